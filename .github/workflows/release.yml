@@ -20,6 +20,7 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 24
+          package-manager-cache: false
       - name: The tag is the version, and the names are ours
         run: |
           test "$GITHUB_REF_NAME" = "v$(node -p "require('./package.json').version")"
@@ -58,10 +59,12 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 24
+          package-manager-cache: false
       - run: npm publish ./*.tgz --provenance --access public --ignore-scripts
 
   image:
-    needs: build
+    # The npm job waits for the owner's approval, and nothing may be published before that.
+    needs: npm
     runs-on: ubuntu-latest
     permissions:
       contents: read
