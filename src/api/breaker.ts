@@ -59,7 +59,7 @@ function partOf(path: EndpointPath, { storage, vmid }: Readonly<Record<string, s
 function hintFor(name: string): string | undefined {
   if (name === CLUSTER) return undefined;
   return name === '/cluster/resources'
-    ? 'Nearly every question needs it, so repeat the call after that time.'
+    ? 'Nearly every tool needs it, so repeat the call after that time.'
     : 'Answers about the rest of the cluster are not affected.';
 }
 

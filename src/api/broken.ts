@@ -29,13 +29,13 @@ export function cutOffNode(node: string): Broken {
   return {
     node,
     what: `${node} refuses the token, which the rest of the cluster accepts`,
-    next: `It has probably lost its cluster. On ${node}: pvecm status; systemctl status pve-cluster.`,
+    next: `It has probably lost contact with the cluster. On ${node}: pvecm status; systemctl status pve-cluster.`,
   };
 }
 
 export const NO_QUORUM: Broken = {
   what: 'No quorum, so nothing can be changed or started',
-  next: 'pvecm status on a node that works shows whose votes are missing.',
+  next: 'Run pvecm status on a working node to see which votes are missing.',
 };
 
 /** What is broken according to these failures, each once. */

@@ -108,7 +108,7 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
 
 function silentError(what: string, cause: TransportError, broken: Broken | undefined): ApiError {
   return new ApiError('timeout', `${what}: ${cause.message}.`, {
-    hint: broken?.next ?? `It is left alone for ${SILENCE_MS / 1000} s. PROXMOX_TIMEOUT sets the time limit of a request.`,
+    hint: broken?.next ?? `It won't be tried again for ${SILENCE_MS / 1000} s. PROXMOX_TIMEOUT sets the time limit of a request.`,
     broken,
     cause,
   });

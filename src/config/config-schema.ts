@@ -56,7 +56,7 @@ export const healthSchema = z.strictObject({
   thresholds: z
     .record(z.string().regex(/^[A-Za-z][A-Za-z0-9._-]{0,63}$/), z.number())
     .optional()
-    .describe("Limits that replace the checks' own, by name."),
+    .describe('Thresholds to use instead of the defaults, by name.'),
 });
 
 export const fileSchema = z.strictObject({

@@ -49,7 +49,7 @@ export function leftOut(stoppedAfter: number | undefined, guests: readonly Guest
   return {
     ...NO_GAPS,
     coverage: 'partial',
-    why: `${rest} of ${guests.length} guests were not asked (those after ${stoppedAfter}): node= asks those of one node`,
+    why: `${rest} of ${guests.length} guests were not read (vmids above ${stoppedAfter}): use node= to read one node at a time`,
   };
 }
 

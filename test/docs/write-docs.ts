@@ -15,7 +15,7 @@ export interface Shown {
   readonly token?: string | undefined;
 }
 
-/** docs/tools/NAME.md: what the tool answers, its parameters, what it reads, and a real answer of the demo cluster. */
+/** docs/tools/NAME.md: what the tool answers, its parameters, what it reads, and a real answer from the demo cluster. */
 export function toolPage(tool: Tool, shown: readonly Shown[]): string {
   const optIn = !DEFAULT_TOOLSETS.some((name) => name === tool.toolset);
   const lines = [
@@ -88,7 +88,7 @@ export function toolIndex(tools: readonly Tool[]): string {
     NOTE,
     '# Tools',
     '',
-    'Each page has the parameters and a real answer of the demo cluster. An assistant picks the tools itself.',
+    'Each page has the parameters and a real answer from the demo cluster. An assistant picks the tools itself.',
     '',
   ];
   for (const toolset of TOOLSETS) {

@@ -133,18 +133,18 @@ export const TABLE: readonly Row[] = [
     outage: 'pvestatd-stopped',
     entries: ['pve1'],
     culprit: /figures of pve2 are (?:2|3)[.\d]* min old/,
-    lines: [[...OVERVIEW, /^states and figures of pve2 are (?:2|3)[.\d]* min old;/]],
+    lines: [[...OVERVIEW, /^status and usage data from pve2 are (?:2|3)[.\d]* min old;/]],
   },
   {
     outage: 'figures-missing',
     entries: ['pve1'],
-    culprit: /pve2 reports no states and figures/,
+    culprit: /pve2 reports no status or usage data/,
     lines: [
-      [...NODES, /^pve2 reports no states and figures; 3 nodes, 2 online/],
+      [...NODES, /^pve2 reports no status or usage data; 3 nodes, 2 online/],
       [...GUESTS, /11 running, 11 unknown \(on pve2, pve3\)/],
       [...STATUS, /on pve2: running/],
       [...GUEST, /^ci-node \(VM 124\) on pve2: running/],
-      ['check_health', { check: ['Q02'] }, /pve3/, /pve2\b.*its vote is missing/],
+      ['check_health', { check: ['Q02'] }, /pve3/, /pve2\b.*its vote may be missing/],
     ],
   },
   { outage: 'pmxcfs-stopped', entries: ['pve1'], culprit: /pve2.*offline/i, lines: [[...OVERVIEW, OFFLINE]] },
@@ -158,7 +158,7 @@ export const TABLE: readonly Row[] = [
     outage: 'pmxcfs-restarted',
     entries: ['pve2'],
     // The states of storages are unknown, too, so all storages are asked, including the offline one.
-    culprit: /pve2 reports no states and figures|'pbs-offsite' is not online/,
+    culprit: /pve2 reports no status or usage data|'pbs-offsite' is not online/,
     lines: [
       [...NODES, /; 3 nodes, 2 online/],
       [...GUESTS, /35 guests: state unknown/],

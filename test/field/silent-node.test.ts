@@ -17,11 +17,11 @@ const ask = async (tool: string, args: Readonly<Record<string, unknown>> = {}) =
 const WHY = /^Problem: pve2 \(timeout\): Online, but it reports nothing/m;
 
 it.each([
-  ['list_guests', /^pve2 reports no states and figures; 35 guests: 11 running, 11 unknown \(on pve2, pve3\)/],
+  ['list_guests', /^pve2 reports no status or usage data; 35 guests: 11 running, 11 unknown \(on pve2, pve3\)/],
   ['list_nodes', /; 3 nodes, 2 online/],
   ['get_cluster_overview', /2 of 3 nodes online/],
   ['list_storage', /; 17 storages: 4 inactive/],
-  ['check_health', /^pve2 reports no states and figures/],
+  ['check_health', /^pve2 reports no status or usage data/],
 ])('%s: says why there are no figures', async (tool, headline) => {
   const text = await ask(tool);
   expect(text).toMatch(headline);
@@ -35,5 +35,5 @@ it('guest and node states are read from the node itself', async () => {
 });
 
 it("the node's vote is not reported as missing", async () => {
-  expect(await ask('check_health', { check: ['Q02'] })).not.toMatch(/pve2\b.*its vote is missing/);
+  expect(await ask('check_health', { check: ['Q02'] })).not.toMatch(/pve2\b.*its vote may be missing/);
 });

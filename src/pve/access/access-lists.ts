@@ -18,7 +18,7 @@ export const ACCESS_TABLES = {
   }),
   tokens: table({
     token: text(),
-    privilege_separated: bool('no: it can do all that its user can'),
+    privilege_separated: bool('no: it can do everything its user can'),
     expires: text('time or never'),
   }),
   groups: table({ group: text(), members: list(), permissions: list('role on path') }),

@@ -159,7 +159,7 @@ function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly Acc
           severity: 'warning',
           code: 'token-not-separated',
           subject: token.id,
-          what: `privilege separation is off: the token can do all that ${user.user} can (it ${can})`,
+          what: `privilege separation is off: the token can do everything ${user.user} can (it ${can})`,
           evidence: can,
           fix: `${modify} --privsep 1`,
         });
@@ -274,7 +274,7 @@ function factorFindings(facts: AccessFacts, user: AccessUser, level: Level | und
       code: 'legacy-second-factor',
       subject: user.user,
       what: 'second factor still in the old format, in user.cfg: set it up again',
-      evidence: 'keys in the user list',
+      evidence: 'stored in user.cfg',
       fix: undefined,
     });
   return findings;

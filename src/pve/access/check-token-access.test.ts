@@ -34,7 +34,7 @@ describe('check_token_access', () => {
   it('auditor: sees every area, holds no other privileges, and gets the commands for more', async () => {
     const { text, data, requests } = await as('auditor');
     expect(text.split('\n')[0]).toBe(
-      "mcp@pve!auditor sees all 11 areas that PVEAuditor shows; logs and updates need more than PVEAuditor; it holds only audit privileges and can't write",
+      "mcp@pve!auditor sees all 11 areas that PVEAuditor covers; logs and updates need more than PVEAuditor; it holds only audit privileges and can't write",
     );
     expect(text).toContain('can_write: no');
     expect(text).toContain('privilege_separated: yes');
@@ -58,7 +58,7 @@ describe('check_token_access', () => {
   it('noacl: sees no area, and gets the commands for all of them', async () => {
     const { text, requests } = await as('noacl');
     expect(text.split('\n')[0]).toBe(
-      'mcp@pve!noacl fully sees 0 of the 11 areas that PVEAuditor shows; logs and updates need more than PVEAuditor; it has no privileges',
+      'mcp@pve!noacl fully sees 0 of the 11 areas that PVEAuditor covers; logs and updates need more than PVEAuditor; it has no privileges',
     );
     expect(row(text, 'guests')).toEqual(expect.arrayContaining(['guests', 'none', 'VM.Audit on /vms']));
     expect(text).toContain(

@@ -243,7 +243,7 @@ function reviewNotes(facts: AccessFacts, known: KnownObjects): readonly string[]
     ...(open.length === 0
       ? []
       : [
-          `The identity provider manages the second factors of ${open.map((r) => r.realm).join(', ')}, so they can't be checked here.`,
+          `The identity provider manages the second factors of realm ${open.map((r) => r.realm).join(', ')}, so they can't be checked here.`,
         ]),
     ...(unsure.length === 0
       ? []

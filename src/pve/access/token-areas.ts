@@ -93,7 +93,7 @@ export function areasOf(release: Release): readonly Area[] {
     },
     {
       area: 'tasks',
-      reads: [core("everybody's tasks", 'Sys.Audit', '/', 'path'), core('task history and logs of nodes', 'Sys.Audit', '/nodes')],
+      reads: [core("all users' tasks", 'Sys.Audit', '/', 'path'), core('task history and logs of nodes', 'Sys.Audit', '/nodes')],
     },
     {
       area: 'access',
@@ -115,7 +115,7 @@ export function areasOf(release: Release): readonly Area[] {
       area: 'logs',
       reads: [
         further('optional', 'system logs of nodes', 'Sys.Syslog', '/nodes'),
-        further('optional', "everybody's entries in the cluster log", 'Sys.Syslog', '/', 'path'),
+        further('optional', "all users' entries in the cluster log", 'Sys.Syslog', '/', 'path'),
       ],
     },
     { area: 'updates', reads: [further('discouraged', 'pending updates', 'Sys.Modify', '/nodes')] },

@@ -1,4 +1,4 @@
-import { counted, formatTime } from '../../answer/units.ts';
+import { formatTime } from '../../answer/units.ts';
 import type { TokenAccess } from './token-access.ts';
 import type { AreaAccess, ReadAccess } from './token-areas.ts';
 
@@ -44,8 +44,8 @@ export function tokenHeadline(access: TokenAccess): string {
   const whole = core.filter((a) => a.lacks.length === 0).length;
   const sees =
     whole === core.length
-      ? `sees all ${core.length} areas that PVEAuditor shows`
-      : `fully sees ${whole} of the ${core.length} areas that PVEAuditor shows`;
+      ? `sees all ${core.length} areas that PVEAuditor covers`
+      : `fully sees ${whole} of the ${core.length} areas that PVEAuditor covers`;
   const others = access.areas.filter((a) => !isCore(a) && a.sees !== 'all').map((a) => a.area);
   const more = others.length === 0 ? '' : `; ${others.join(' and ')} need more than PVEAuditor`;
   return `${access.identity.id} ${sees}${more}; ${writeText(access)}`;
@@ -54,8 +54,7 @@ export function tokenHeadline(access: TokenAccess): string {
 /** Whether the token could change something, judged by its privileges. */
 export function writeText(access: TokenAccess): string {
   const changing = access.excess.filter((e) => e.effect === 'changes');
-  if (changing.length > 0)
-    return `${counted(changing.length, 'privilege')} ${changing.length === 1 ? 'allows' : 'allow'} changes`;
+  if (changing.length > 0) return `${changing.length} of its privileges ${changing.length === 1 ? 'allows' : 'allow'} changes`;
   if (access.excess.length > 0) return "it can't write";
   return access.holdsAny ? "it holds only audit privileges and can't write" : 'it has no privileges';
 }

@@ -1,7 +1,7 @@
 import type { DemoRole } from 'fake-proxmox/types.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { worldOf } from '../../../test/support/demo-world.ts';
-import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
+import { AT_NOON, callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { cursorOf, tableOf } from '../../../test/support/read-answer.ts';
 
 type Rows = Record<string, string>[];
@@ -46,7 +46,9 @@ describe('check_backup_coverage', () => {
   });
 
   test('days and reasons can be requested, and come from the logs of the runs', async () => {
-    const { rows } = await as('auditor', { fields: ['vmid', 'days', 'reason'] });
+    const noon = await openHarness(AT_NOON);
+    const rows = guestsOf((await noon.call('check_backup_coverage', { fields: ['vmid', 'days', 'reason'] })).text);
+    await noon.close();
     const of = (vmid: number) => rows.find((row) => row['vmid'] === String(vmid));
     expect(of(100)).toMatchObject({ days: 'b'.repeat(14), reason: 'without scsi1' });
     expect(of(122)?.['days']).toMatch(/^b+o+$/);
@@ -134,7 +136,7 @@ describe('check_backup_coverage', () => {
       const { text } = await other.call('check_backup_coverage', { vmid: 122 });
       expect(guestsOf(text)[0]).toMatchObject({
         state: 'unreachable',
-        issues: expect.stringMatching(/^job target pbs-main doesn't respond/),
+        issues: expect.stringMatching(/^backup storage pbs-main can't be reached/),
       });
       expect(text).toContain('Problem:');
     } finally {

@@ -317,7 +317,7 @@ interface NoteFacts {
 function notesOf({ templates, everywhere, scan, orphans, maxAge }: NoteFacts): readonly string[] {
   const notes: string[] = [];
   if (maxAge !== undefined) notes.push(`"stale" means older than ${formatDuration(maxAge)} here (max_age).`);
-  if (templates > 0) notes.push(`${templates} templates are not checked (state=template lists them).`);
+  if (templates > 0) notes.push(`${counted(templates, 'template')} not checked (state=template lists them).`);
   const servers = everywhere.byGuest.map((s) => s.storage).join(', ');
   if (everywhere.bare) notes.push('Backups whose size and verification are hidden count as usable.');
   if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they take several pages.');

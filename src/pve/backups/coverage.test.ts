@@ -232,8 +232,8 @@ describe('details', () => {
   test('missing, disabled and hidden job targets are reported once each, and so is an offline node', () => {
     const jobs = ['off', 'gone', 'gone', 'far'].map((storage, i) => job({ id: String(i), storage }));
     expect(judge({ jobs, nodes: [] }).issues).toEqual([
-      'job target off is disabled',
-      'job target gone does not exist',
+      'backup storage off is disabled',
+      'backup storage gone does not exist',
       'backups on far not visible: needs Datastore.Audit on /storage/far',
       'no job can back it up while pve1 is offline',
     ]);

@@ -263,10 +263,10 @@ function isAllRead(guest: Guest, { allStorages, server, everywhere }: BackupFact
 
 function targetIssue({ storage, state, needs }: Target): readonly string[] {
   if (state === 'hidden') return [`backups on ${storage} not visible${needs === undefined ? '' : `: needs ${needs}`}`];
-  if (state === 'unreachable') return [`job target ${storage} doesn't respond`];
+  if (state === 'unreachable') return [`backup storage ${storage} can't be reached`];
   if (state === 'unasked') return [`${storage} was not checked`];
-  if (state === 'disabled') return [`job target ${storage} is disabled`];
-  return state === 'missing' ? [`job target ${storage} does not exist`] : [];
+  if (state === 'disabled') return [`backup storage ${storage} is disabled`];
+  return state === 'missing' ? [`backup storage ${storage} does not exist`] : [];
 }
 
 /** Sort key: the worst coverage comes first. */

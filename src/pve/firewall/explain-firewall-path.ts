@@ -142,13 +142,13 @@ function overall(traces: readonly TracedNic[]): {
 
 function sourceText(given: string, source: PathQuestion['source'], path: TracedPath): string {
   if ('range' in source) return valueMeant(given, ['any']) === undefined ? given.trim() : `anywhere (${EVERYWHERE})`;
-  const addresses = path.sourceAddresses.length === 0 ? 'interface address not known' : path.sourceAddresses.join(', ');
+  const addresses = path.sourceAddresses.length === 0 ? 'IP address unknown' : path.sourceAddresses.join(', ');
   return `${guestTitle(source.guest)} (${addresses})`;
 }
 
 function targetText(target: Guest, traces: readonly TracedNic[]): string {
   const addresses = [...new Set(traces.flatMap((t) => t.addresses))];
-  return `${guestTitle(target)} (${addresses.length === 0 ? 'interface address not known' : addresses.join(', ')})`;
+  return `${guestTitle(target)} (${addresses.length === 0 ? 'IP address unknown' : addresses.join(', ')})`;
 }
 
 function nicRow(t: TracedNic) {
@@ -186,6 +186,6 @@ function notesOf(question: PathQuestion, path: TracedPath): readonly string[] {
     notes.push(`The guest's status is ${question.target.status}; the verdict applies while it is running.`);
   if (path.unplugged.length > 0) notes.push(`Ignored, because link_down is set: ${path.unplugged.join(', ')}.`);
   if (path.family === 4 && 'guest' in question.source)
-    notes.push('This is about IPv4. For IPv6, give an IPv6 address as source.');
+    notes.push('Only IPv4 was checked. For IPv6, give an IPv6 address as source.');
   return notes;
 }

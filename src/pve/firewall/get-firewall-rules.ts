@@ -125,13 +125,9 @@ const UNKNOWN_VNET = /invalid vnet/i;
 /** The error for a VNet if neither its options nor its rules can be read. */
 function noVnet(vnet: string, [problem]: readonly Problem[]): ApiError {
   if (problem !== undefined && !UNKNOWN_VNET.test(problem.message)) return errorOf(problem);
-  return new ApiError(
-    'not-found',
-    `The firewall knows no VNet ${JSON.stringify(vnet)}. Either it does not exist, or it is not applied yet.`,
-    {
-      hint: VNETS_HINT,
-    },
-  );
+  return new ApiError('not-found', `VNet ${JSON.stringify(vnet)} does not exist, or has not been applied yet.`, {
+    hint: VNETS_HINT,
+  });
 }
 
 const VNETS_HINT = 'get_sdn (toolset sdn) lists them.';
@@ -220,9 +216,9 @@ function enabledText(
   if (options === undefined) return "unknown, because its options can't be read";
   if (!levelEnabled(level.scope, options)) return WITHOUT[level.scope];
   if (level.scope === 'cluster') return 'on';
-  if (datacenter === undefined) return 'on here, but it is unknown whether the datacenter firewall is on';
-  const on = level.scope === 'vnet' ? 'on, on nodes that use nftables' : 'on';
-  return levelEnabled('cluster', datacenter) ? on : 'on here, but without effect because the datacenter firewall is off';
+  if (datacenter === undefined) return 'on, but it is unknown whether the datacenter firewall is on';
+  const on = level.scope === 'vnet' ? 'on, but only for nodes that use nftables' : 'on';
+  return levelEnabled('cluster', datacenter) ? on : 'on, but without effect because the datacenter firewall is off';
 }
 
 /** The protocols and ports of a macro, such as `["tcp/80,443"]`; undefined if it is unknown. */

@@ -76,7 +76,7 @@ export function tracePath(facts: PathFacts): PathResult {
   if (unplugged !== undefined) return { verdict: 'blocked', by: `${unplugged.level}: ${unplugged.by}`, levels: [unplugged] };
   if (facts.datacenterOn === false) {
     const by = 'the datacenter firewall is off, so nothing is filtered anywhere';
-    return { verdict: 'not filtered', by, levels: [single('datacenter', 'option enable', 'unfiltered', 'the firewall is off')] };
+    return { verdict: 'not filtered', by, levels: [single('datacenter', 'enable option', 'unfiltered', 'the firewall is off')] };
   }
   const levels = [
     ...(facts.from === undefined ? [] : [guestLevel(facts.from, 'out', facts)]),
@@ -129,23 +129,22 @@ function isPartlyListed({ packet, names }: PathFacts): boolean {
 
 function guestRules(side: GuestSide, direction: 'in' | 'out', facts: PathFacts): LevelResult {
   const level = `${side.label} ${side.nic} ${direction}bound`;
-  if (side.nicFirewall === false)
-    return single(level, 'firewall flag of the interface', 'unfiltered', `${side.nic} has firewall=0`);
+  if (side.nicFirewall === false) return single(level, "interface's firewall flag", 'unfiltered', `${side.nic} has firewall=0`);
   const { options } = side;
   const before = direction === 'in' ? beforeIn(level, facts) : beforeOut(level, side);
   // The blacklist applies to every interface with firewall=1, even if the guest's firewall is off.
   if (direction === 'in' && side.nicFirewall === true && before?.outcome === 'drop') return before;
   const on = options === undefined ? undefined : (boolOf(options['enable']) ?? false);
   if (on === false) {
-    const off = single(level, 'option enable', 'unfiltered', "the guest's firewall is off");
+    const off = single(level, 'enable option', 'unfiltered', "the guest's firewall is off");
     if (direction === 'out' || before === undefined) return off;
     const by = side.nicFirewall === undefined ? `${before.by}, which counts if the interface has firewall=1` : before.by;
     return { ...before, outcome: 'unknown', by: `${off.by}; ${by}`, steps: [...before.steps, ...off.steps].map(undecided) };
   }
   if (on === undefined || options === undefined)
-    return single(level, 'option enable', 'unknown', "the guest's firewall options can't be read");
+    return single(level, 'enable option', 'unknown', "the guest's firewall options can't be read");
   if (side.nicFirewall === undefined)
-    return single(level, 'firewall flag of the interface', 'unknown', "the guest's configuration can't be read");
+    return single(level, "interface's firewall flag", 'unknown', "the guest's configuration can't be read");
   if (dhcp(options, direction, facts.packet)) return single(level, 'option dhcp', 'accept', 'the option dhcp allows DHCP');
   if (before !== undefined && before.outcome !== 'unknown') return before;
   if (side.rules === undefined) return single(level, 'rules', 'unknown', "the guest's rules can't be read");
@@ -188,12 +187,12 @@ function dhcp(options: FirewallOptions, direction: 'in' | 'out', packet: Packet)
 
 function vnetLevel(side: VnetSide, facts: PathFacts): LevelResult {
   const { label: level, options } = side;
-  if (options === undefined) return single(level, 'option enable', 'unknown', "the VNet's firewall can't be read");
-  if (boolOf(options['enable']) !== true) return single(level, 'option enable', 'unfiltered', "the VNet's firewall is off");
+  if (options === undefined) return single(level, 'enable option', 'unknown', "the VNet's firewall can't be read");
+  if (boolOf(options['enable']) !== true) return single(level, 'enable option', 'unfiltered', "the VNet's firewall is off");
   if (side.nftables === false)
-    return single(level, 'nftables of the node', 'unfiltered', 'the node does not use nftables, so VNet rules do nothing');
+    return single(level, "node's nftables option", 'unfiltered', 'the node does not use nftables, so VNet rules do nothing');
   if (side.nftables === undefined)
-    return single(level, 'nftables of the node', 'unknown', "it can't be read whether the node uses nftables");
+    return single(level, "node's nftables option", 'unknown', 'it is not known whether the node uses nftables');
   if (side.rules === undefined) return single(level, 'rules', 'unknown', "the VNet's rules can't be read");
   const policy = policyOf(options, 'policy_forward', 'ACCEPT');
   return walk({ level, rules: side.rules, policy, direction: 'forward', nic: undefined, names: side.names }, facts);

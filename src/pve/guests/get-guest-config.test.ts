@@ -31,7 +31,7 @@ describe('get_guest_config', () => {
     ]);
     // Two pending changes also wait for the next cloud-init image; each is counted only once.
     const pending = tableOf(text, 'pending');
-    expect(text.split('\n')[0]).toMatch(new RegExp(`; ${pending.length} pending changes, already included$`));
+    expect(text.split('\n')[0]).toMatch(new RegExp(`; ${pending.length} pending changes \\(shown as if applied\\)$`));
     expect(pending.find((p) => p['key'] === 'searchdomain')).toMatchObject({ applies: 'next start, next cloud-init image' });
     expect(pending.map((p) => p['key'])).toEqual([...(worldOf(h.demo).guests.get(100)?.detail.changes.keys() ?? [])].sort());
     expect(pending.find((p) => p['key'] === 'memory')).toMatchObject({ now: '4096 MiB', after: '8192 MiB' });

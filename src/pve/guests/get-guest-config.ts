@@ -138,7 +138,7 @@ export const getGuestConfig = defineTool({
       args.snapshot !== undefined ? `as of snapshot ${args.snapshot}` : args.current === true ? 'as it is running' : '';
     const disks = config.disks.filter((d) => !NO_DISKS.has(d.kind)).length;
     return {
-      headline: `${guestTitle(target)}${state === '' ? '' : `, ${state}`}: ${counted(disks, 'disk')}, ${counted(config.nics.length, 'network interface')}${waiting.length === 0 ? '' : `; ${counted(waiting.length, 'pending change')}${args.current === true ? '' : ', already included'}`}`,
+      headline: `${guestTitle(target)}${state === '' ? '' : `, ${state}`}: ${counted(disks, 'disk')}, ${counted(config.nics.length, 'network interface')}${waiting.length === 0 ? '' : `; ${counted(waiting.length, 'pending change')}${args.current === true ? '' : ' (shown as if applied)'}`}`,
       sections: {
         // The API leaves out tags with unexpected characters; the inventory has them.
         config: summaryRow(config, args.snapshot === undefined ? target.tags : []),
@@ -205,7 +205,7 @@ async function withoutConfig(call: Call, target: Guest, error: ApiError, notes: 
   const status = await attempt(where, () => readGuestStatus(call, target));
   const refused: Gaps = { problems: [problemFrom(error, where)], coverage: 'partial', hidden: [] };
   return {
-    headline: `${guestTitle(target)}: configuration can't be read; only its status`,
+    headline: `${guestTitle(target)}: its configuration can't be read, so only its status is shown`,
     sections: {
       config: {
         name: status.data?.name ?? target.name,

@@ -144,7 +144,7 @@ function statusRow(status: GuestStatus, guest: Guest) {
         ? undefined
         : status.memFromGuest
           ? 'the guest (balloon driver)'
-          : 'the host (caches of the guest included)',
+          : 'the host (includes guest caches)',
     mem_on_host: status.memHost,
     balloon: status.balloon === status.maxMem ? undefined : status.balloon,
     balloon_min: status.balloonMin,

@@ -103,7 +103,7 @@ export const listGuests = defineTool({
       },
       gaps: mergeGaps(coverage, reportGaps(inventory, call.session.derive(found, nodesOf))),
       notes: leftOutNotes(args, listed, inventory),
-      next: args.status === 'locked' && found.length > 0 ? ['check_health check=G01 shows which locks are left over'] : [],
+      next: args.status === 'locked' && found.length > 0 ? ['check_health check=G01 shows which locks are stale'] : [],
     };
   },
 });

@@ -56,10 +56,10 @@ describe('list_snapshots', () => {
     try {
       const snapshots = await large.call('list_snapshots', { limit: 1 });
       expect(snapshots.stats.requests).toBeLessThanOrEqual(510);
-      expect(snapshots.text).toMatch(/Coverage: partial - \d+ of \d+ guests were not asked \(those after \d+\): node=/);
+      expect(snapshots.text).toMatch(/Coverage: partial - \d+ of \d+ guests were not read \(vmids above \d+\): use node=/);
       const inside = await large.call('list_guests', { sort: 'disk', limit: 1 });
       expect(inside.stats.requests).toBeLessThanOrEqual(310);
-      expect(inside.text).toMatch(/Coverage: partial - \d+ of \d+ guests were not asked/);
+      expect(inside.text).toMatch(/Coverage: partial - \d+ of \d+ guests were not read/);
     } finally {
       await large.close();
     }

@@ -59,7 +59,7 @@ export const listSnapshots = defineTool({
             ]),
         ...(stuck.length > 0
           ? [
-              `Stuck: an operation on ${stuck.map((s) => s.name).join(', ')} was interrupted or is still running${target.lock === undefined ? '' : `; the guest is locked (${target.lock})`}.`,
+              `Stuck: creating, deleting or rolling back snapshot ${stuck.map((s) => s.name).join(', ')} was interrupted or is still running${target.lock === undefined ? '' : `; the guest is locked (${target.lock})`}.`,
             ]
           : []),
       ],

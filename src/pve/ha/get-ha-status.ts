@@ -218,7 +218,7 @@ function headline(
   const silent = managers.filter((m) => m.problem !== undefined);
   const broken = (rules ?? []).filter((r) => r.enabled && r.errors.length > 0).length;
   return [
-    `HA: ${counted(managed, 'managed resource')}${ignored}, ${faulty === 0 ? 'all as requested' : `${faulty} ${faulty === 1 ? 'needs' : 'need'} attention`}${quorum}`,
+    `HA: ${counted(managed, 'managed resource')}${ignored}, ${faulty === 0 ? 'all in their requested state' : `${faulty} ${faulty === 1 ? 'needs' : 'need'} attention`}${quorum}`,
     ...(silent.length === 0
       ? []
       : [`no heartbeat: ${silent.map((m) => `${m.role === 'lrm' ? 'LRM' : m.role} on ${m.node}`).join(', ')}`]),

@@ -53,7 +53,7 @@ describe('list_replication', () => {
     expect(at.length).toBeGreaterThan(2);
     expect(Math.min(...at)).toBeGreaterThan(0);
     expect(at).toEqual([...at].sort((a, b) => b - a));
-    expect((await h.call('list_replication', { job: '205-0' })).text).toContain('Its node has no log of it.');
+    expect((await h.call('list_replication', { job: '205-0' })).text).toContain('The source node has no log for this job.');
     const unknown = await h.call('list_replication', { job: '131-0' });
     expect(unknown.text).toContain('Problem: pve3 (node-unreachable)');
     expect(unknown.text).not.toContain('has no log');

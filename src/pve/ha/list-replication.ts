@@ -76,7 +76,7 @@ export const listReplication = defineTool({
       },
       gaps: mergeGaps(reading, coverage, ...[...logs.values()].map((read) => read?.gaps ?? NO_GAPS)),
       notes: [
-        ...(log?.lines.length === 0 && log.gaps.problems.length === 0 ? ['Its node has no log of it.'] : []),
+        ...(log?.lines.length === 0 && log.gaps.problems.length === 0 ? ['The source node has no log for this job.'] : []),
         ...(never.length === 0 ? [] : [`No copy on the target yet: ${never.join(', ')}.`]),
         ...(rows.some((r) => r.state === 'late')
           ? ['Late means that the last sync is older than two intervals of the schedule plus the duration of the last run.']

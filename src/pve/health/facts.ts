@@ -65,7 +65,7 @@ const membership = audited('cluster membership', 2, async ({ call }) => complete
 const tasks = ofOnline(audited('recent tasks', 1, ({ call, base, node }) => readDay(call, base.inventory, node)));
 const jobs = audited('backup jobs', 1, ({ call, base }) => readBackupJobs(call, base.inventory));
 const definitions = ofCluster('storage configuration', 1, ({ call }) => readStorageDefinitions(call));
-const access = ofCluster('users, tokens, entries and second factors', 5, readAccessReview);
+const access = ofCluster('users, tokens, permissions and second factors', 5, readAccessReview);
 const details = ofGuests('configuration and pending changes of every guest', 1, async (call, { guest }) => {
   const { running, changes } = await readPending(call, guest);
   return { config: parseGuestConfig(running, guest.type), changes };
@@ -151,7 +151,7 @@ export const FACTS = {
   jobs,
   /** Two requests instead of three, because `membership` already sends the first one. */
   ha: audited(
-    'state and rules of HA',
+    'HA status and rules',
     2,
     async ({ call }) => {
       const { data, ...gaps } = await readHa(call);
@@ -234,7 +234,7 @@ export const FACTS = {
   details,
   snapshots: ofGuests('snapshots of each guest', 1, async (call, { guest }) => ({ snapshots: await readSnapshots(call, guest) })),
   agents,
-  fileSystems: ofGuests('file systems of running machines', 1, readInside, { from: [agents], right: agentRight }),
+  fileSystems: ofGuests('file systems of running VMs', 1, readInside, { from: [agents], right: agentRight }),
   guestFirewalls,
   /** Only set if one call could read all guests of the cluster, or of the requested node. */
   oneGo: { from: [details], read: readOneGo },

@@ -29,7 +29,7 @@ describe('get_cluster_overview', () => {
     says(/^Node offline: pve3 .*HA last heard from it .*1\.1 d ago/);
     says(/^Disk failing: pve1 \/dev\/sdb/);
     // Which guests are not backed up, and why.
-    says(/^Backup job fails: backup-nightly 12 times in a row, .*122 dc01: not running after guest-agent freeze/);
+    says(/^Backup job failing: backup-nightly 12 failures in a row .*122 dc01: not running after guest-agent freeze/);
     says(/^Guest in no backup job: 102 WIN11-desktop, 106 broken, .*205 samba/);
     // What is full, and what soon will be.
     says(
@@ -47,9 +47,9 @@ describe('get_cluster_overview', () => {
     const nodes = tableOf(text, 'nodes');
     expect(nodes.map((n) => [n['node'], n['if_node_fails']])).toEqual([
       ['pve3', ''],
-      ['pve2', '7 guests stop; quorum lost, so HA also fences pve1; qmclone 123 aborted'],
+      ['pve2', '7 guests stop; quorum lost, so HA also fences pve1; qmclone 123 would be aborted'],
       // The HA manager of pve2 is dead, so no watchdog runs there.
-      ['pve1', '13 guests stop; quorum lost; vzdump 116 aborted'],
+      ['pve1', '13 guests stop; quorum lost; vzdump 116 would be aborted'],
     ]);
   });
 

@@ -38,7 +38,7 @@ export function lossByNode(cluster: Cluster, allGuests: boolean): ReadonlyMap<st
         ...(lost ? [`quorum lost${fenced(fencedWith(node, cluster, cluster.ha, cluster.now))}`] : []),
         ...running
           .filter((task) => task.node === node && !isConsole(task))
-          .map((task) => `${`${task.type} ${task.id ?? ''}`.trim()} aborted`),
+          .map((task) => `${`${task.type} ${task.id ?? ''}`.trim()} would be aborted`),
       ];
       if (parts.length > 0) return [[node, parts.join('; ')] as const];
       return allGuests ? [[node, 'nothing stops'] as const] : [];

@@ -147,7 +147,7 @@ export async function readUpdateLists(scene: Scene): Promise<Fact<PerNode<readon
 /** Only the guest agent knows how full the file systems inside a running VM are. */
 export async function readInside(call: Call, { guest, agent }: GuestDetail): Promise<Partial<GuestDetail>> {
   if (guest.type !== 'qemu' || guest.status !== 'running') return {};
-  if (agent !== 'answers') throw new ApiError('not-configured', 'No guest agent responds');
+  if (agent !== 'answers') throw new ApiError('not-configured', 'No response from a guest agent');
   return { fileSystems: await readFileSystems(call, guest) };
 }
 

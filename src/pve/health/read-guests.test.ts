@@ -93,6 +93,6 @@ test('disk use inside VMs is read if their agent responds, and reported as missi
     ['silent', undefined],
     [undefined, undefined],
   ]);
-  expect(facts.fileSystems.lacks).toEqual([{ why: 'guests 101 and 102: No guest agent responds', spared: 'asked' }]);
+  expect(facts.fileSystems.lacks).toEqual([{ why: 'guests 101 and 102: No response from a guest agent', spared: 'asked' }]);
   expect(facts.agents.lacks).toEqual([]);
 });

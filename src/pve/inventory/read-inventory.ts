@@ -328,7 +328,7 @@ export function offlineGaps(inventory: Inventory, only?: ReadonlySet<string>): G
     problems: down.map((n) => ({
       where: { node: n.node },
       kind: 'node-unreachable' as const,
-      message: "Offline: can't be read now.",
+      message: "The node is offline, so it can't be read.",
     })),
     coverage: down.length === 0 ? 'complete' : 'partial',
     hidden: [],
@@ -338,7 +338,7 @@ export function offlineGaps(inventory: Inventory, only?: ReadonlySet<string>): G
 /** A node that works but doesn't report its state; `since` is the age of its last report. */
 function mute(node: string, since?: string): Broken {
   return {
-    what: since === undefined ? `${node} reports no states and figures` : `states and figures of ${node} are ${since} old`,
+    what: since === undefined ? `${node} reports no status or usage data` : `status and usage data from ${node} are ${since} old`,
     next: `get_node_status and get_guest_status ask the node itself. If it lasts, on ${node}: systemctl restart pvestatd.`,
   };
 }

@@ -170,6 +170,6 @@ export function requireOnlineNode(inventory: Inventory, node: string): string {
   const status = inventory.nodes.find((n) => n.node === node)?.status ?? 'unknown';
   if (status === 'online') return node;
   throw new ApiError('node-unreachable', `Node ${node} is ${status}, so this can't be read now.`, {
-    hint: `list_guests node=${node} shows its guests; get_metrics node=${node} timeframe=week shows its metrics until it went down.`,
+    hint: `list_guests node=${node} shows its guests; get_metrics node=${node} timeframe=week shows its metrics until contact was lost.`,
   });
 }

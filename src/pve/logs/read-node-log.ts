@@ -81,7 +81,7 @@ export async function readSyslog(call: Call, wish: LogWish): Promise<LogPart> {
   return {
     ...part,
     since,
-    notes: offset === undefined ? [`The time zone of ${node} could not be read, so the span is in UTC.`] : [],
+    notes: offset === undefined ? [`The time zone of ${node} could not be read, so the period is taken as UTC.`] : [],
   };
 }
 

@@ -110,6 +110,6 @@ function headline(rows: readonly Row[], nodes: number): string {
         .map((r) => `${name(r)}: ${r.days_left} d`)
         .join('; ')})`,
     );
-  else if (expired.length === 0 && rows.length > 0) parts.push(`none has less than ${SOON_DAYS} days left`);
+  else if (expired.length === 0 && rows.length > 0) parts.push(`none expires within ${SOON_DAYS} days`);
   return parts.join('; ');
 }

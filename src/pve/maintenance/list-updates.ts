@@ -180,8 +180,8 @@ function headline(
   // If a list of updates is hidden, "no update visible" doesn't mean that there is none.
   const parts = [
     hiddenOn === 0
-      ? `${counted(rows.length, 'package')} to update on ${counted(nodes, 'node')}${fixes === 0 ? '' : `, ${fixes === rows.length ? 'all' : `${fixes} of them`} from Debian (security or serious bugs)`}`
-      : `The list of updates on ${counted(hiddenOn, 'node')} is hidden from this token; ${rows.length === 0 ? 'no update' : counted(rows.length, 'update')} of Proxmox packages visible`,
+      ? `${counted(rows.length, 'package')} to update on ${counted(nodes, 'node')}${fixes === 0 ? '' : `, ${fixes === rows.length ? 'all' : `${fixes} of them`} from Debian (security or important bug fixes)`}`
+      : `The list of updates on ${counted(hiddenOn, 'node')} is hidden from this token; ${counted(rows.length, 'Proxmox package update')} visible`,
   ];
   if (unread > 0) parts.push(`${counted(unread, 'node')} could not be read`);
   if (waiting > 0) parts.push(`${waiting} ${waiting === 1 ? 'node needs' : 'nodes need'} a reboot to start a newer kernel`);

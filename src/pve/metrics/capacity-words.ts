@@ -56,7 +56,8 @@ function lossWords(online: readonly Fate[], onNode: string | undefined, visible:
     words.push(`if ${tight.join(' or ')} fails, its ${visible}guests fit elsewhere only if they use no more memory than now`);
   const fatal = online.filter((n) => n.keeps === false).map((n) => n.node);
   if (words.length === 0) {
-    if (of('unknown').length > 0) words.push(`it is not known whether the rest of the cluster has enough memory for ${whose}`);
+    if (of('unknown').length > 0)
+      words.push(`can't tell whether the other nodes have enough memory if ${onNode ?? 'a node'} fails`);
     else if (of('no-other-node').length > 0) words.push('there is no other node to take over');
     // Without quorum, free memory is of no use.
     else if (fatal.length < online.length) words.push(`the rest of the cluster has enough memory for ${whose}`);
@@ -101,6 +102,6 @@ export function overviewNotes(nodes: readonly Fate[], forecasts: readonly Storag
       notes.push('Only visible guests are counted. Hidden ones may need memory, too, so if_node_fails can be "unknown".');
   }
   if (forecasts.some((f) => f.forecast !== undefined))
-    notes.push("Forecasts extend the last month's trend. full_in is empty if usage is flat, falls or varies too much.");
+    notes.push("Forecasts extrapolate the last month's trend. full_in is empty if usage is flat, falling or erratic.");
   return notes;
 }

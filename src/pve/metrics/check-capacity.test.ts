@@ -111,7 +111,7 @@ describe('check_capacity', () => {
   test("scoped and noacl tokens get no claims about what they can't see", async () => {
     for (const role of ['scoped', 'noacl'] as const) {
       const { text } = await as(role);
-      expect(text.split('\n')[0]).toContain('is not known');
+      expect(text.split('\n')[0]).toContain("can't tell whether");
       expect(text).not.toMatch(/\tfits\t/);
       expect(text).toContain('Hidden: node metrics: needs Sys.Audit on /nodes');
       expect(text).toContain('Hidden: guests: needs VM.Audit on /vms');

@@ -254,11 +254,11 @@ function notesFor(
   if (!nodeOnline)
     notes.push(
       newest === undefined
-        ? `Node ${target.node} is not online and recorded nothing in this span. Try a longer timeframe.`
+        ? `Node ${target.node} is not online and recorded nothing in this period. Try a longer timeframe.`
         : `Node ${target.node} is not online. These are older measurements, the last from ${minutes(newest)}.`,
     );
   const empty = wanted.filter((s) => !digests.some((d) => d.series === s)).map((s) => s.name);
-  if (empty.length > 0 && digests.length > 0) notes.push(`Nothing was recorded for ${empty.join(', ')} in this span.`);
+  if (empty.length > 0 && digests.length > 0) notes.push(`Nothing was recorded for ${empty.join(', ')} in this period.`);
   // For a stopped guest, Proxmox VE records only how many CPUs and how much memory and disk space it has.
   const stopped = measured.filter(({ values }) => values.size > 0 && !values.has('cpu')).length;
   if (target.kind === 'guest' && stopped > measured.length / 100)

@@ -22,7 +22,7 @@ describe('get_guest, section migration', () => {
 
   test('a VM on shared storage can move live', async () => {
     const { text, targets, verdict } = await ask(124);
-    expect(text).toContain('can move live to pve1');
+    expect(text).toContain('can migrate live to pve1');
     expect(verdict).toEqual({ live_migration: 'yes', offline_migration: 'yes', ha_recovery: 'yes' });
     expect(targets.get('pve1')).toMatchObject({ live_migration: 'yes', offline_migration: 'yes', ha_recovery: 'yes' });
     expect(targets.get('pve3')).toMatchObject({
@@ -36,17 +36,17 @@ describe('get_guest, section migration', () => {
   test.each<[number, string, readonly string[]]>([
     [
       101,
-      "can't move (host devices, paths of the node)",
-      ['blocks: host devices', 'blocks: paths of the node', 'blocks live: mapped devices', 'blocks live: saved memory'],
+      "can't migrate (host devices, host paths)",
+      ['blocks: host devices', 'blocks: host paths', 'blocks live: mapped devices', 'blocks live: saved memory'],
     ],
-    [104, "can't move (linked clone)", ['blocks: linked clone']],
-    [109, "can't move (lock)", ['blocks: lock', 'blocks live: snapshots']],
-    [111, "can't move (local ISO)", ['blocks: local ISO']],
-    [112, "can't move (host devices)", ['blocks: host devices']],
-    [116, "can't move (lock)", ['blocks: lock']],
-    [117, "can't move (snapshots)", ['blocks: snapshots']],
-    [122, 'can move live to pve1', []],
-    [221, 'can move with a restart to pve1', ['blocks live: container']],
+    [104, "can't migrate (linked clone)", ['blocks: linked clone']],
+    [109, "can't migrate (lock)", ['blocks: lock', 'blocks live: snapshots']],
+    [111, "can't migrate (local ISO)", ['blocks: local ISO']],
+    [112, "can't migrate (host devices)", ['blocks: host devices']],
+    [116, "can't migrate (lock)", ['blocks: lock']],
+    [117, "can't migrate (snapshots)", ['blocks: snapshots']],
+    [122, 'can migrate live to pve1', []],
+    [221, 'can migrate in restart mode to pve1', ['blocks live: container']],
   ])('guest %i: %s', async (vmid, words, blocking) => {
     const { text, obstacles } = await ask(vmid);
     expect(text.split('\n')[0]).toContain(words);
@@ -62,14 +62,14 @@ describe('get_guest, section migration', () => {
       'is free on local-lvm',
     ])
       expect(remarks).toContain(words);
-    expect((await ask(101)).targets.get('pve2')?.['remarks']).toContain('another processor (Intel Xeon E-2288G)');
+    expect((await ask(101)).targets.get('pve2')?.['remarks']).toContain('different CPU (Intel Xeon E-2288G)');
     // A local disk keeps HA from starting the guest elsewhere.
     expect((await ask(122)).verdict).toMatchObject({ live_migration: 'yes', ha_recovery: 'no', data_to_copy: '100 GiB' });
   });
 
   test("if the configuration can't be read, migration is unknown, never possible", async () => {
     const refused = await ask(200);
-    expect(refused.text).toContain('it is unknown whether it can move');
+    expect(refused.text).toContain('it is unknown whether it can migrate');
     expect(refused.text).toContain('needs VM.Config.Options on /vms/200');
     const off = await ask(130);
     expect(off.verdict).toEqual({ live_migration: 'unknown', offline_migration: 'unknown', ha_recovery: 'unknown' });

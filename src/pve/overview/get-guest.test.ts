@@ -102,7 +102,7 @@ describe('get_guest', () => {
     expect(tableOf(text, 'addresses').map((a) => a['address'])).toEqual(['192.0.2.10/24', '2001:db8:2::10/64', '172.17.0.1/16']);
     expect(text.split('\n')[0]).toContain('no snapshots');
     expect(tableOf(text, 'pending').map((p) => p['key'])).toEqual([...(guest?.detail.changes.keys() ?? [])].sort());
-    expect(recordOf(text, 'firewall')).toMatchObject({ filtered_nics: 'net0', state: expect.stringContaining('not for net1') });
+    expect(recordOf(text, 'firewall')).toMatchObject({ filtered_nics: 'net0', state: expect.stringContaining('off for net1') });
 
     for (const row of tableOf(text, 'backups')) {
       const all = world.backups(row['storage'] ?? '', 'pve1').filter((b) => b.vmid === 100);

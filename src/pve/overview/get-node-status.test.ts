@@ -110,7 +110,7 @@ describe('get_node_status', () => {
       last_backup: expect.stringMatching(/, \d(?:\.\d)? d ago$/),
       backup_on: 'pbs-main',
     });
-    expect(lost[2]).toMatchObject({ vmid: '131', last_backup: '', replication: 'job to pve1, which may never have run' });
+    expect(lost[2]).toMatchObject({ vmid: '131', last_backup: '', replication: 'replication to pve1, last sync unknown' });
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(h.demo.requests.slice(before).filter((r) => r.path.startsWith('/nodes/pve3'))).toEqual([]);
   });

@@ -112,15 +112,15 @@ export function replicationRows({ replication }: Dossier) {
 /** Shows only the guest's own settings, which have no effect while the datacenter firewall is off. */
 export function firewallRow({ firewall, config }: Dossier) {
   if (config !== undefined && !config.nics.some((nic) => nic.firewall)) {
-    return { state: config.nics.length === 0 ? 'off: no network interface' : 'off: not enabled on any interface' };
+    return { state: config.nics.length === 0 ? 'off (no network interface)' : 'off (not enabled on any interface)' };
   }
   if (firewall === undefined) return undefined;
   const flagged = config?.nics.filter((nic) => nic.firewall).map((nic) => nic.key);
-  if (!levelEnabled('guest', firewall)) return { state: 'off: not enabled for this guest' };
+  if (!levelEnabled('guest', firewall)) return { state: 'off (not enabled for this guest)' };
   const policy = policies('guest', firewall);
   const open = config?.nics.filter((nic) => !nic.firewall).map((nic) => nic.key) ?? [];
   return {
-    state: `on, if the datacenter firewall is on${flagged === undefined ? '; interfaces unknown' : open.length === 0 ? '' : `; not for ${open.join(', ')}`}`,
+    state: `on, if the datacenter firewall is on${flagged === undefined ? '; interfaces unknown' : open.length === 0 ? '' : `; off for ${open.join(', ')}`}`,
     filtered_nics: flagged,
     policy_in: policy.in,
     policy_out: policy.out,

@@ -27,11 +27,7 @@ export function findingsOf(facts: MigrationFacts): MigrationFinding[] {
     return found;
   }
   if (config.type === 'lxc')
-    add(
-      'blocks live',
-      'container',
-      isActive(guest) ? 'can only move with a restart: stopped, moved, started again' : "can't move while it is running",
-    );
+    add('blocks live', 'container', isActive(guest) ? 'can only migrate in restart mode' : "can't migrate while it is running");
   diskFindings(facts, config, add);
   snapshotFindings(facts, config, add);
   deviceFindings(config, add);
@@ -41,7 +37,7 @@ export function findingsOf(facts: MigrationFacts): MigrationFinding[] {
   if (files.length > 0) add('note', 'snippets', `${files.join(', ')} on a local storage: must exist on the target, too`);
   if (config.values.has('args'))
     add('note', 'args', 'its raw QEMU arguments (args) may refer to things on this node; check them yourself');
-  if (config.values.has('hugepages')) add('note', 'hugepages', 'they must be free on the target, too');
+  if (config.values.has('hugepages')) add('note', 'hugepages', 'the target needs enough free hugepages');
   if (facts.ha?.status?.resources.some((r) => r.vmid === guest.vmid && r.state === 'error') === true)
     add('note', 'HA', "in state error: HA won't move it until that is cleared");
   return found;
@@ -51,7 +47,7 @@ type Add = (effect: Effect, what: string, detail: string) => void;
 
 function diskFindings(facts: MigrationFacts, config: GuestConfig, add: Add): void {
   const ties = diskTies(config, facts.storages, facts.inventory);
-  if (ties.paths.length > 0) add('blocks', 'paths of the node', diskNames(ties.paths));
+  if (ties.paths.length > 0) add('blocks', 'host paths', diskNames(ties.paths));
   if (ties.unseen.length > 0)
     add('unknown', 'storages', `${diskNames(ties.unseen)}: not visible, so it is unknown whether they are shared`);
   const clones = ties.local.filter((d) => d.cloneOf !== undefined);
@@ -65,7 +61,7 @@ function diskFindings(facts: MigrationFacts, config: GuestConfig, add: Add): voi
     add(
       'copies',
       'local disks',
-      `${diskNames(copied)}: copied${size === 0 ? '' : `, ${formatBytes(size)}`}${config.type === 'qemu' ? ' (live needs --with-local-disks)' : ''}`,
+      `${diskNames(copied)}: ${size === 0 ? 'must be copied' : `${formatBytes(size)} to copy`}${config.type === 'qemu' ? ' (live migration needs --with-local-disks)' : ''}`,
     );
   }
 }
@@ -99,17 +95,17 @@ function snapshotFindings(facts: MigrationFacts, config: GuestConfig, add: Add):
   }
   const held = local.filter((d) => facts.snapshotVolumes.has(d.volume));
   const fixed = held.filter((d) => !sendsSnapshots(facts, d));
-  if (fixed.length > 0) add('blocks', 'snapshots', `of ${diskNames(fixed)}: this kind of storage can't send them`);
+  if (fixed.length > 0) add('blocks', 'snapshots', `${diskNames(fixed)}: snapshots can't be migrated from this storage type`);
   else if (held.length > 0 && config.type === 'qemu' && !(facts.replication ?? []).some((job) => !job.disabled))
-    add('blocks live', 'snapshots', `of ${diskNames(held)}: copied only while the guest is off`);
+    add('blocks live', 'snapshots', `${diskNames(held)}: snapshots can only be migrated offline`);
   else if (held.length > 0 && config.type === 'qemu')
-    add('note', 'snapshots', `of ${diskNames(held)}: while it is running, copied only to nodes it is replicated to`);
+    add('note', 'snapshots', `${diskNames(held)}: with snapshots, live migration only works to a replication target`);
   if (fixed.length === 0 && local.length > 0 && facts.snapshotsLeft > 0)
     add('unknown', 'snapshots', `${facts.snapshotsLeft} of ${snapshots.length} were not checked`);
   const states = facts.stateStorages.filter((s) => reachOf(s, storages, inventory) === 'local');
   const withMemory = snapshots.filter((s) => s.vmState === true);
   if (states.length > 0)
-    add('blocks live', 'saved memory', `saved memory of snapshots is on ${states.join(', ')}, a local storage`);
+    add('blocks live', 'saved memory', `the RAM state of its snapshots is on ${states.join(', ')}, a local storage`);
   else if (withMemory.length > 0)
     add(
       'note',
@@ -139,7 +135,7 @@ function deviceFindings(config: GuestConfig, add: Add): void {
     add(
       'blocks live',
       'mapped devices',
-      `${mapped.map((t) => `${t.key} (${t.mapping})`).join(', ')}: passed through, so it can only move while it is off`,
+      `${mapped.map((t) => `${t.key} (${t.mapping})`).join(', ')}: passed through, so it can only migrate offline`,
     );
   }
 }
@@ -154,7 +150,7 @@ function driveFindings({ storages, inventory }: MigrationFacts, config: GuestCon
   }
   const physical = drives.filter((d) => d.storage === undefined && d.volume !== 'none');
   if (physical.length > 0)
-    add('blocks', 'drive of the node', `${physical.map((d) => d.key).join(', ')}: uses the node's own drive or file`);
+    add('blocks', 'host drive', `${physical.map((d) => d.key).join(', ')}: uses the node's own drive or file`);
   if (unseen.length > 0) add('unknown', 'ISO', `${diskNames(unseen)}: not visible, so it is unknown whether it is shared`);
 }
 

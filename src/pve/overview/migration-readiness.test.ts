@@ -93,13 +93,8 @@ describe('the guest itself', () => {
       'yes yes yes',
       ['copies: local disks'],
     ],
-    ['a disk of the host', facts(vm({ scsi1: '/dev/disk/by-id/x' })), 'no no no', ['blocks: paths of the node']],
-    [
-      'a directory of the host',
-      facts(ct({ mp0: '/mnt/x,mp=/x' })),
-      'no no no',
-      ['blocks: paths of the node', 'blocks live: container'],
-    ],
+    ['a disk of the host', facts(vm({ scsi1: '/dev/disk/by-id/x' })), 'no no no', ['blocks: host paths']],
+    ['a directory of the host', facts(ct({ mp0: '/mnt/x,mp=/x' })), 'no no no', ['blocks: host paths', 'blocks live: container']],
     ['a directory marked as shared', facts(ct({ mp0: '/mnt/x,mp=/x,shared=1' })), 'no yes yes', ['blocks live: container']],
     [
       'a linked clone on a local storage',
@@ -109,7 +104,7 @@ describe('the guest itself', () => {
     ],
     ['a linked clone on a shared storage', facts(vm({ scsi1: 'nas:base-9-disk-0/vm-100-disk-0' })), 'yes yes yes', []],
     ['a local ISO', facts(vm({ ide2: 'lvm:iso/x.iso,media=cdrom' })), 'no no no', ['blocks: local ISO']],
-    ["the node's own drive", facts(vm({ ide2: 'cdrom,media=cdrom' })), 'no no no', ['blocks: drive of the node']],
+    ["the node's own drive", facts(vm({ ide2: 'cdrom,media=cdrom' })), 'no no no', ['blocks: host drive']],
     ['a device without mapping', facts(vm({ hostpci0: '0000:01:00.0' })), 'no no no', ['blocks: host devices']],
     ['a serial socket is not a device', facts(vm({ serial0: 'socket', usb0: 'spice' })), 'yes yes yes', []],
     ['a device of a container', facts(ct({ dev0: '/dev/ttyUSB0' })), 'no yes yes', ['blocks live: container', 'note: devices']],
@@ -248,11 +243,11 @@ describe('the target', () => {
       "unknown unknown unknown: can't see whether bridge a exists there",
     ],
     ['has the VNet', on('c'), 'yes yes yes: '],
-    ['has a broken zone', on('a'), 'risky risky risky: VNet a: zone z is error there'],
+    ['has a broken zone', on('a'), 'risky risky risky: VNet a: zone z is in state error there'],
     ['is not in the zone', on('b'), 'no no no: VNet b: zone only1 is not on this node'],
     ['lacks the shared storage', facts(vm({ scsi1: 'limited:b' })), 'no no no: storage limited is not available there'],
     ["can't reach the shared storage", facts(vm({ scsi1: 'san:b' })), 'no no no: storage san is not available there'],
-    ['lacks the local storage', facts(vm({ scsi1: 'here:b' })), 'yes yes no: no storage here there: choose another one'],
+    ['lacks the local storage', facts(vm({ scsi1: 'here:b' })), 'yes yes no: no storage here there: choose a target storage'],
     [
       'is too full',
       facts(vm({ scsi1: 'lvm:b,size=95G' })),
@@ -268,7 +263,7 @@ describe('the target', () => {
     [
       'has a replication job, but not the storage',
       facts(vm({ scsi1: 'here:b' }), { replication: job }),
-      'yes yes no: no storage here there: choose another one',
+      'yes yes no: no storage here there: choose a target storage',
     ],
     ['has the mapping', mapped(['node=n1', 'node=n2']), 'no yes yes: '],
     ['lacks the mapping', mapped(['node=n1']), 'no no no: mapping gpu has no device there'],
@@ -281,13 +276,13 @@ describe('the target', () => {
     [
       'has another processor',
       host('Intel(R) Xeon(R) CPU E5-2680 v4 @ 2.40GHz'),
-      'risky yes yes: another processor (Intel Xeon E5-2680 v4)',
+      'risky yes yes: different CPU (Intel Xeon E5-2680 v4)',
     ],
     ['has an unknown processor', host(undefined), 'unknown yes yes: unknown whether it has the same CPU'],
     [
       'has little memory',
       facts(vm({}), {}, { maxMem: 100 * GIB }),
-      'risky yes risky: it can use 100 GiB, but only 56 GiB of memory is free',
+      'risky yes risky: it needs up to 100 GiB of memory, but only 56 GiB is free',
     ],
   ])('%s', (_name, given, expected) => {
     expect(one(given)).toBe(expected);
@@ -375,21 +370,21 @@ describe('HA', () => {
 });
 
 test.each<[MigrationFacts, string]>([
-  [facts(vm({})), 'can move live to n2'],
-  [facts(ct({})), 'can move with a restart to n2'],
-  [facts(vm({}), {}, { status: 'stopped' }), 'can move to n2'],
-  [facts(vm({ hostpci0: '0000:01:00.0', ide2: 'lvm:iso/x.iso,media=cdrom' })), "can't move (host devices, local ISO)"],
+  [facts(vm({})), 'can migrate live to n2'],
+  [facts(ct({})), 'can migrate in restart mode to n2'],
+  [facts(vm({}), {}, { status: 'stopped' }), 'can migrate to n2'],
+  [facts(vm({ hostpci0: '0000:01:00.0', ide2: 'lvm:iso/x.iso,media=cdrom' })), "can't migrate (host devices, local ISO)"],
   [
     facts(vm({ scsi1: 'zfs:b' }), { snapshots: parseSnapshots([{ name: 'a' }]).snapshots, snapshotVolumes: new Set(['zfs:b']) }),
-    'can move offline to n2',
+    'can migrate offline to n2',
   ],
   [
     facts(vm({ cpu: 'host' }), { ownCpu: 'a', targets: [{ ...n2, cpuModel: 'b' }] }),
-    'can move offline to n2; live to n2 is risky',
+    'can migrate offline to n2; live migration to n2 is risky',
   ],
-  [facts(vm({ net0: 'virtio=A,bridge=vmbr9' })), "can't move: no other node can run it"],
-  [facts(vm({}), { targets: [] }), "can't move: there is no other node"],
-  [facts(undefined), 'it is unknown whether it can move'],
+  [facts(vm({ net0: 'virtio=A,bridge=vmbr9' })), "can't migrate: no other node can run it"],
+  [facts(vm({}), { targets: [] }), "can't migrate: there is no other node"],
+  [facts(undefined), 'it is unknown whether it can migrate'],
 ])('summary in words, case %#', (given, words) => {
   expect(migrationWords(judged(given), given.guest)).toBe(words);
 });

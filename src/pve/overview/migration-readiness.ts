@@ -86,7 +86,7 @@ const EFFECTS: readonly Effect[] = ['blocks', 'blocks live', 'unknown', 'copies'
 
 /** HA has to start the guest on another node without the lost node's disks and devices. */
 function recoveryInGeneral(facts: MigrationFacts, findings: readonly MigrationFinding[]): Verdict {
-  const fatal = ['paths of the node', 'linked clone', 'host devices', 'local ISO', 'drive of the node'];
+  const fatal = ['host paths', 'linked clone', 'host devices', 'local ISO', 'host drive'];
   if (findings.some((f) => fatal.includes(f.what))) return 'no';
   // Local disks are judged for each target, because it may have a replica of them.
   if (facts.config === undefined || findings.some((f) => f.effect === 'unknown' && f.what !== 'snapshots')) return 'unknown';
@@ -94,7 +94,7 @@ function recoveryInGeneral(facts: MigrationFacts, findings: readonly MigrationFi
 }
 
 /**
- * One clause for a headline: `can move live to pve2, pve4`, `can move offline to pve2`, `can't move (local ISO, host devices)`.
+ * One clause for a headline: `can migrate live to pve2, pve4`, `can migrate offline to pve2`, `can't migrate (local ISO, host devices)`.
  */
 export function migrationWords({ findings, targets, live, off }: MigrationReadiness, guest: Guest): string {
   const to = (key: 'live' | 'off', verdict: Verdict) =>
@@ -104,14 +104,14 @@ export function migrationWords({ findings, targets, live, off }: MigrationReadin
       .slice(0, 4)
       .join(', ');
   const blockers = [...new Set(findings.filter((f) => f.effect === 'blocks').map((f) => f.what))];
-  if (blockers.length > 0) return `can't move (${blockers.join(', ')})`;
+  if (blockers.length > 0) return `can't migrate (${blockers.join(', ')})`;
   const rests = isAtRest(guest);
-  if (!rests && live === 'yes') return `can move live to ${to('live', 'yes')}`;
+  if (!rests && live === 'yes') return `can migrate live to ${to('live', 'yes')}`;
   // A stopped guest can only move offline, so the headline doesn't say how.
-  const how = rests ? '' : guest.type === 'lxc' ? ' with a restart' : ' offline';
-  const risky = !rests && live === 'risky' ? `; live to ${to('live', 'risky')} is risky` : '';
-  if (off === 'yes') return `can move${how} to ${to('off', 'yes')}${risky}`;
-  if (off === 'risky') return `may move${how} to ${to('off', 'risky')}, with risk${risky}`;
-  if (off === 'unknown' || live === 'unknown') return 'it is unknown whether it can move';
-  return targets.length === 0 ? "can't move: there is no other node" : "can't move: no other node can run it";
+  const how = rests ? '' : guest.type === 'lxc' ? ' in restart mode' : ' offline';
+  const risky = !rests && live === 'risky' ? `; live migration to ${to('live', 'risky')} is risky` : '';
+  if (off === 'yes') return `can migrate${how} to ${to('off', 'yes')}${risky}`;
+  if (off === 'risky') return `migrating${how} to ${to('off', 'risky')} is risky${risky}`;
+  if (off === 'unknown' || live === 'unknown') return 'it is unknown whether it can migrate';
+  return targets.length === 0 ? "can't migrate: there is no other node" : "can't migrate: no other node can run it";
 }

@@ -57,7 +57,7 @@ export function judgeTarget(
   if (freeMemory !== undefined && needs !== undefined && needs > freeMemory) {
     judged.live = worst(judged.live, 'risky');
     judged.recovery = worst(judged.recovery, 'risky');
-    remark(judged, 'risky', `it can use ${formatBytes(needs)}, but only ${formatBytes(freeMemory)} of memory is free`);
+    remark(judged, 'risky', `it needs up to ${formatBytes(needs)} of memory, but only ${formatBytes(freeMemory)} is free`);
   }
   // The most serious remarks come first.
   const remarks = judged.remarks.sort((a, b) => WORSE[b.verdict] - WORSE[a.verdict]).map(({ text }) => text);
@@ -98,7 +98,7 @@ function judgeStorages(facts: MigrationFacts, config: GuestConfig, target: Targe
       );
     const here = copied.filter((d) => d.storage === name);
     if (reach !== 'local' || here.length === 0) continue;
-    if (there === 'no') remark(judged, 'yes', `no storage ${name} there: choose another one`);
+    if (there === 'no') remark(judged, 'yes', `no storage ${name} there: choose a target storage`);
     else if (!replicated) roomFor(target, name, total(here), judged);
   }
   if (copied.length === 0) return;
@@ -149,7 +149,7 @@ function bridgeAt(
     const state = inventory.networks.find((n) => n.id === zone.id && n.node === target.node)?.status;
     return state === 'available' || state === 'ok'
       ? { verdict: 'yes', remark: '' }
-      : { verdict: 'risky', remark: `VNet ${bridge}: zone ${zone.id} is ${state ?? 'in an unknown state'} there` };
+      : { verdict: 'risky', remark: `VNet ${bridge}: zone ${zone.id} is in state ${state ?? 'unknown'} there` };
   }
   const sure = target.interfaces !== undefined && target.bridgesSure && vnets !== undefined;
   return sure
@@ -168,7 +168,7 @@ function judgeMappings({ mappings }: MigrationFacts, config: GuestConfig, { node
 function judgeProcessor({ ownCpu }: MigrationFacts, config: GuestConfig, { cpuModel }: TargetFacts, judged: Judgement): void {
   if (!usesHostCpu(config)) return;
   if (ownCpu === undefined || cpuModel === undefined) rule(judged, 'unknown', 'unknown whether it has the same CPU', 'live');
-  else if (ownCpu !== cpuModel) rule(judged, 'risky', `another processor (${plainCpu(cpuModel)})`, 'live');
+  else if (ownCpu !== cpuModel) rule(judged, 'risky', `different CPU (${plainCpu(cpuModel)})`, 'live');
 }
 
 /** A CPU model without trademarks and clock speed, such as `Intel Xeon E-2288G`. */

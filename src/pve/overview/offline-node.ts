@@ -36,7 +36,7 @@ export function offlineAnswer(
       ...lost,
       problems: lost.problems.filter(({ where }) => where.node !== name),
     }),
-    next: [`get_metrics node=${name} timeframe=week shows its metrics until it went down`],
+    next: [`get_metrics node=${name} timeframe=week shows its metrics until contact was lost`],
   };
 }
 
@@ -64,7 +64,7 @@ function lostRow({ guest, backup, unasked, disks, replication }: LostGuest) {
     last_backup: backup?.time,
     backup_on: backup?.storage ?? (unasked ? 'not checked' : undefined),
     replication:
-      replication.length === 0 ? undefined : replication.map((job) => `job to ${job.target ?? '?'}, which may never have run`),
-    disks_on: disks?.map(({ storage, node: home }) => (home === undefined ? storage : `${storage} of ${home}`)),
+      replication.length === 0 ? undefined : replication.map((job) => `replication to ${job.target ?? '?'}, last sync unknown`),
+    disks_on: disks?.map(({ storage, node: home }) => (home === undefined ? storage : `${storage} (${home})`)),
   };
 }

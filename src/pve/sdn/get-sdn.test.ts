@@ -48,7 +48,7 @@ describe('get_sdn', () => {
       { zone: 'campus', pending: 'changed', changes: 'mtu: unset -> 1496', nodes: 'pve1, pve2' },
       { zone: 'overlay', pending: 'new', nodes: 'all' },
     ]);
-    expect(text).toContain('6 with unapplied changes');
+    expect(text).toContain('unapplied changes to 6 objects');
   });
 
   test('shows the status of a zone on each node, errors first, and reports the offline node', () => {

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { bool, int, list, table, text } from '../../answer/spec.ts';
+import { counted } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { attempt, errorOf, mergeGaps } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
@@ -193,7 +194,7 @@ function headline(sdn: Sdn, complete: boolean, inventory: Inventory | undefined,
     return `SDN is not used: ${counts.join(', ')}`;
   const faults = sdn.zones === undefined ? '' : faultText(inventory);
   const applied = objects.length === 0 || faults !== '' ? '' : '; all applied';
-  const state = pending === 0 ? applied : `; ${pending} with unapplied changes`;
+  const state = pending === 0 ? applied : `; unapplied changes to ${counted(pending, 'object')}`;
   return `SDN: ${counts.join(', ')}${complete ? '' : ' visible'}${state}${faults}`;
 }
 

@@ -43,7 +43,7 @@ function diskWords(disk: GuestDisk): string {
   if (disk.kind === 'unused') return `${disk.key}, not in use`;
   if (disk.kind === 'cloud-init') return `${disk.key}, cloud-init drive`;
   if (disk.kind === 'state') return 'saved memory';
-  if (disk.kind === 'bind') return `${disk.key}: ${disk.volume} of the host`;
+  if (disk.kind === 'bind') return `${disk.key}: bind mount of ${disk.volume}`;
   const part = disk.kind === 'efi' ? ', EFI variables' : disk.kind === 'tpm' ? ', TPM state' : '';
   return `${disk.key}${disk.kind === 'mount' && disk.mount !== undefined ? ` at ${disk.mount}` : ''}${part}${size}`;
 }
@@ -58,13 +58,11 @@ function effectWithoutStorage(guest: Guest, config: GuestConfig, disks: readonly
     return `${needed.map((d) => d.key).join(', ')}: I/O errors`;
   }
   if (needed.length > 0) return "can't start";
-  if (disks.some((d) => d.kind === 'state')) return 'starts from cold: its saved memory is gone';
+  if (disks.some((d) => d.kind === 'state')) return 'loses its hibernation state and boots from scratch';
   const drive = disks.find((d) => d.kind === 'cdrom' || d.kind === 'cloud-init');
   if (drive !== undefined || files.length > 0) {
-    const what = drive === undefined ? files.join(', ') : `the drive ${drive.key}`;
-    return isActive(guest)
-      ? `${what}: keeps running, but can't start again with this configuration`
-      : `${what}: can't start with this configuration`;
+    const what = drive === undefined ? files.join(', ') : drive.key;
+    return isActive(guest) ? `keeps running, but can't start again without ${what}` : `can't start without ${what}`;
   }
   return 'loses only a volume that is not in use';
 }
@@ -103,28 +101,28 @@ function onNetwork(facts: ImpactFacts, guest: Guest, config: GuestConfig): Depen
   );
 }
 
-/** How an interface reaches the target: `VLAN 20`, `by VNet office`; undefined if it doesn't. */
+/** How an interface reaches the target: `VLAN 20`, `via VNet office`; undefined if it doesn't. */
 function wayOf({ target, vnets, zones }: ImpactFacts, nic: GuestNic): string | undefined {
   const vnet = vnets?.find((v) => v.id === nic.bridge);
   const zone = vnet === undefined ? undefined : zones?.find((z) => z.id === vnet.settings.get('zone'));
   if (target.kind === 'vlan') {
     const vlan = Number(target.id);
     if (nic.vlan === vlan) return `on ${nic.bridge ?? 'no bridge'}`;
-    if (vnet !== undefined && isVlanZone(zone) && Number(vnet.settings.get('tag')) === vlan) return `by VNet ${vnet.id}`;
+    if (vnet !== undefined && isVlanZone(zone) && Number(vnet.settings.get('tag')) === vlan) return `via VNet ${vnet.id}`;
     return nic.trunks !== undefined && holdsVlan(nic.trunks, vlan) ? `as trunk on ${nic.bridge ?? 'no bridge'}` : undefined;
   }
   if (nic.bridge === target.id) return nic.vlan === undefined ? '' : `VLAN ${nic.vlan}`;
   return target.kind === 'bridge' && vnet !== undefined && zone?.settings.get('bridge') === target.id
-    ? `by VNet ${vnet.id}`
+    ? `via VNet ${vnet.id}`
     : undefined;
 }
 
 function effectWithoutNetwork({ target }: ImpactFacts, guest: Guest, config: GuestConfig, nics: readonly GuestNic[]): string {
-  if (guest.template) return 'nothing now, but clones of it use it too';
+  if (guest.template) return 'no effect now, but new clones would use it';
   // A guest doesn't start without its bridge; a missing VLAN only stops its traffic.
-  if (!isActive(guest)) return target.kind === 'vlan' ? 'nothing now' : "can't start";
+  if (!isActive(guest)) return target.kind === 'vlan' ? 'no effect now' : "can't start";
   const up = nics.filter((nic) => !nic.linkDown);
-  if (up.length === 0) return 'nothing now: link down';
+  if (up.length === 0) return 'no effect: link down';
   const rest = config.nics.filter((nic) => !nic.linkDown && !nics.includes(nic));
   if (rest.length === 0) return 'has no network';
   return `loses ${up.map((nic) => nic.key).join(', ')}, keeps ${rest.map((nic) => nic.key).join(', ')}`;
@@ -182,7 +180,7 @@ function effectWithoutNode(
   const loss = ties.local.length > 0 ? ', from its replica: changes since the last run are lost' : '';
   const start = managed ? 'HA can start it on another node' : 'you can start it on another node';
   const still = facts.quorum === undefined || keepsQuorum(facts.quorum, facts.target.id) !== false;
-  return `${stops}; ${still ? '' : 'once there is a quorum again, '}${start}${loss}`;
+  return `${stops}; ${still ? '' : 'once quorum is restored, '}${start}${loss}`;
 }
 
 function sidOf(guest: Guest): string {
@@ -199,8 +197,8 @@ function strictRule({ ha, target }: ImpactFacts, guest: Guest): string | undefin
       r.resources.includes(sidOf(guest)) &&
       onlyNode(r.nodes, target.id),
   );
-  if (rule !== undefined) return `HA rule ${rule.rule}: only there`;
+  if (rule !== undefined) return `HA rule ${rule.rule} allows no other node`;
   const resource = ha?.status?.resources.find((r) => r.sid === sidOf(guest));
   const group = ha?.groups?.find((g) => g.group === resource?.group && g.restricted && onlyNode(g.nodes, target.id));
-  return group === undefined ? undefined : `HA group ${group.group}: only there`;
+  return group === undefined ? undefined : `HA group ${group.group} allows no other node`;
 }

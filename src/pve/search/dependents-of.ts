@@ -117,11 +117,11 @@ function headlineOf(
   const others = dependents.length - guests.length;
   const scope = `${counted(read, 'guest configuration')} read`;
   const title = `${target.kind} ${target.id}`;
+  const word = `${continued ? 'further ' : ''}${visibleWord(gaps)}`;
   if (dependents.length === 0) {
     const sure = gaps.coverage === 'complete' && !continued && unfinished === undefined;
-    return `${title}: ${sure ? 'nothing depends on it' : `nothing ${continued ? 'else ' : ''}found that depends on it`} (${scope})`;
+    return `${title}: ${sure ? 'nothing depends on it' : `no ${word}dependents found`} (${scope})`;
   }
-  const word = `${continued ? 'further ' : ''}${visibleWord(gaps)}`;
   const objects = others === 0 || unfinished !== undefined ? '' : counted(others, 'other object');
   if (guests.length === 0)
     return `${title}: no ${continued ? 'further ' : ''}guest found that depends on it${objects === '' ? '' : `, but ${objects} ${others === 1 ? 'does' : 'do'}`} (${scope})`;

@@ -313,14 +313,14 @@ function unasked(plan: Plan, scan: ConfigScan | undefined, asked: LiveScan | und
   if (asked !== undefined && silent.length === 0) return NO_GAPS;
   const why =
     asked === undefined
-      ? `${counted(open.length, 'guest')} may have addresses that are not in their configuration (DHCP, or set inside)`
+      ? `${counted(open.length, 'guest')} may have addresses that are not in their configuration (DHCP, or set inside the guest)`
       : `addresses of ${counted(silent.length, 'guest')} are unknown: not running, or no agent answers`;
   return { ...NO_GAPS, coverage: 'unknown', why };
 }
 
 function foreignWords(address: AddressQuery | undefined, sources: AddressSources | undefined): readonly string[] {
   if (address?.kind !== 'ip' || sources === undefined || sources.foreignIpams.length === 0) return [];
-  return [`Addresses in the external IPAM ${sources.foreignIpams.join(', ')} can't be read through Proxmox VE.`];
+  return [`Addresses in an external IPAM (${sources.foreignIpams.join(', ')}) can't be read through Proxmox VE.`];
 }
 
 function plainNotes(search: Search, count: number): readonly string[] {
@@ -335,7 +335,7 @@ function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: C
   if (scan === undefined) {
     if (count > 0 && !plan.search.inConfigs) return [];
     const machines =
-      HOST_NAME.test(plan.search.text) && !plan.search.inConfigs ? ', then asks running machines for their host names' : '';
+      HOST_NAME.test(plan.search.text) && !plan.search.inConfigs ? ', then asks running VMs for their host names' : '';
     return [`${call} (reads ${readable.length} guest configurations${machines})`];
   }
   // Guests report the MAC addresses that are in their configurations, so asking them helps only if the address wasn't found

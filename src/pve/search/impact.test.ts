@@ -63,21 +63,16 @@ describe('a storage', () => {
       'ISO, running',
       {},
       vm({ scsi0: 'lvm:a', ide2: 'nas:iso/x.iso,media=cdrom' }),
-      "the drive ide2: keeps running, but can't start again with this configuration",
+      "keeps running, but can't start again without ide2",
     ],
-    [
-      'ISO, stopped',
-      stopped,
-      vm({ scsi0: 'lvm:a', ide2: 'nas:iso/x.iso,media=cdrom' }),
-      "the drive ide2: can't start with this configuration",
-    ],
+    ['ISO, stopped', stopped, vm({ scsi0: 'lvm:a', ide2: 'nas:iso/x.iso,media=cdrom' }), "can't start without ide2"],
     [
       'snippet',
       {},
       vm({ scsi0: 'lvm:a', hookscript: 'nas:snippets/h.pl' }),
-      "hookscript: keeps running, but can't start again with this configuration",
+      "keeps running, but can't start again without hookscript",
     ],
-    ['saved memory', stopped, vm({ scsi0: 'lvm:a', vmstate: 'nas:s' }), 'starts from cold: its saved memory is gone'],
+    ['saved memory', stopped, vm({ scsi0: 'lvm:a', vmstate: 'nas:s' }), 'loses its hibernation state and boots from scratch'],
     ['unused volume', {}, vm({ scsi0: 'lvm:a', unused0: 'nas:u' }), 'loses only a volume that is not in use'],
     ['nothing on it', {}, vm({ scsi0: 'lvm:a', ide2: 'none,media=cdrom' }), undefined],
     ['a storage with a similar name', {}, vm({ scsi0: 'nas2:a' }), undefined],
@@ -98,7 +93,7 @@ describe('a storage', () => {
     ]);
     expect(dependentObjects({ ...nas, jobs }).map((d) => [d.id, d.status, d.effect])).toEqual([
       ['a', 'enabled', 'its backups fail'],
-      ['b', 'disabled', 'nothing now: the job is off'],
+      ['b', 'disabled', 'no effect: the job is disabled'],
     ]);
     expect(dependentObjects(nas)).toEqual([]);
   });
@@ -248,13 +243,13 @@ describe('a node', () => {
       ),
     });
     expect(all.map((d) => `${d.kind} ${d.id}: ${d.effect}`)).toEqual([
-      'HA rule off: nothing now: the rule is off',
+      'HA rule off: no effect: the rule is disabled',
       "HA rule pinned: its resources can't run anywhere else",
       'HA rule prefers: loses one of its nodes; n2 remains',
       'backup job j: does not run',
       "mapping gpu: guests with this device can't start anywhere",
       "replication 105-0: replication stops, and the replica on this node can't be used",
-      'replication 106-0: nothing now: the job is off',
+      'replication 106-0: no effect: the job is disabled',
       'replication 108-0: nothing lost: it has never succeeded',
       'storage only: nothing on it can be used',
       'zone z: its VNets exist only here',
@@ -271,7 +266,7 @@ describe('a node', () => {
     const guest = { node: 'n1', haState: 'started' };
     expect(effect({ ...n1, quorum: quorum(3) }, guest, shared)).toBe('stops; HA can start it on another node');
     expect(effect({ ...n1, quorum: quorum(2) }, guest, shared)).toBe(
-      'stops; once there is a quorum again, HA can start it on another node',
+      'stops; once quorum is restored, HA can start it on another node',
     );
   });
 
@@ -361,18 +356,18 @@ describe('networks', () => {
       'a link that is down',
       'bridge:vmbr0',
       vm({ net0: 'virtio=A,bridge=vmbr0,link_down=1' }),
-      ['net0 (link down)', 'nothing now: link down'],
+      ['net0 (link down)', 'no effect: link down'],
     ],
     [
       'a VNet that uses the bridge',
       'bridge:vmbr0',
       ct({ net0: 'name=eth0,bridge=office' }),
-      ['net0 by VNet office', 'has no network'],
+      ['net0 via VNet office', 'has no network'],
     ],
     ['a VNet in a tunnel', 'bridge:vmbr0', vm({ net0: 'virtio=A,bridge=far' }), undefined],
     ['the VNet itself', 'vnet:far', vm({ net0: 'virtio=A,bridge=far' }), ['net0', 'has no network']],
     ['a VLAN by its tag', 'vlan:20', vm({ net0: 'virtio=A,bridge=vmbr0,tag=20' }), ['net0 on vmbr0', 'has no network']],
-    ['a VLAN by its VNet', 'vlan:20', vm({ net0: 'virtio=A,bridge=office' }), ['net0 by VNet office', 'has no network']],
+    ['a VLAN by its VNet', 'vlan:20', vm({ net0: 'virtio=A,bridge=office' }), ['net0 via VNet office', 'has no network']],
     ['a VXLAN with the same number', 'vlan:20', vm({ net0: 'virtio=A,bridge=far' }), undefined],
     ['a trunk', 'vlan:20', vm({ net0: 'virtio=A,bridge=vmbr0,trunks=10;15-25' }), ['net0 as trunk on vmbr0', 'has no network']],
     ['another bridge', 'bridge:vmbr0', vm({ net0: 'virtio=A,bridge=vmbr01' }), undefined],
@@ -382,7 +377,7 @@ describe('networks', () => {
   test("a stopped guest can't start without its bridge", () => {
     const config = vm({ net0: 'virtio=A,bridge=vmbr0,tag=20' });
     expect(why('bridge:vmbr0', config, { status: 'stopped' })?.at(-1)).toBe("can't start");
-    expect(why('vlan:20', config, { status: 'stopped' })?.at(-1)).toBe('nothing now');
+    expect(why('vlan:20', config, { status: 'stopped' })?.at(-1)).toBe('no effect now');
   });
   test('lists affected node addresses, zones and VNets', () => {
     const objects = (on: string) =>
@@ -395,12 +390,12 @@ describe('networks', () => {
     ]);
     expect(objects('vlan:20')).toEqual([
       'node n1: vmbr0.20: 10.2.0.1/24: loses this address',
-      'vnet office: is this VLAN in zone campus: carries no traffic',
+      'vnet office: uses this VLAN in zone campus: carries no traffic',
     ]);
     expect(objects('bridge:vmbr9')).toEqual([]);
   });
   test('says which nodes have the bridge', () => {
-    expect(impactNotes(facts('bridge:vmbr0', rest))[0]).toContain('is a bridge of n1');
+    expect(impactNotes(facts('bridge:vmbr0', rest))[0]).toContain('is a bridge on n1');
     expect(impactNotes(facts('bridge:vmbr9', rest))).toEqual(['No bridge vmbr9 on n1.']);
     // Without SDN.Audit bridges are hidden, so a missing bridge is not reported.
     expect(impactNotes(facts('bridge:vmbr9', { ...rest, bridgesSure: false }))).toEqual([]);

@@ -65,7 +65,11 @@ function jobsOf({ jobs, target }: ImpactFacts): Dependent[] {
     const hit = target.kind === 'storage' ? targetsOf(job).includes(target.id) : job.node === target.id;
     if (!hit) return [];
     const why = target.kind === 'storage' ? 'writes its backups there' : 'for guests of this node only';
-    const effect = !job.enabled ? 'nothing now: the job is off' : target.kind === 'storage' ? 'its backups fail' : 'does not run';
+    const effect = !job.enabled
+      ? 'no effect: the job is disabled'
+      : target.kind === 'storage'
+        ? 'its backups fail'
+        : 'does not run';
     return [{ ...bare, kind: 'backup job', id: job.id, status: job.enabled ? 'enabled' : 'disabled', why: [why], effect }];
   });
 }
@@ -86,7 +90,7 @@ function rulesOf({ ha, target }: ImpactFacts): Dependent[] {
         id: rule.rule,
         status: !rule.enabled ? 'disabled' : rule.errors.length > 0 ? 'ignored' : 'enabled',
         why: [`lists this node for ${rule.resources.join(', ')}`],
-        effect: rule.enabled ? effectOn(rule.nodes, rule.strict === true) : 'nothing now: the rule is off',
+        effect: rule.enabled ? effectOn(rule.nodes, rule.strict === true) : 'no effect: the rule is disabled',
       }),
     ),
     ...(ha?.groups ?? []).filter(hits).map(
@@ -107,7 +111,7 @@ function replicationOf({ replication, target }: ImpactFacts): Dependent[] {
     const now = neverSynced(state)
       ? 'nothing lost: it has never succeeded'
       : "replication stops, and the replica on this node can't be used";
-    const effect = job.disabled ? 'nothing now: the job is off' : now;
+    const effect = job.disabled ? 'no effect: the job is disabled' : now;
     const status = job.disabled ? 'disabled' : 'enabled';
     return [{ ...bare, kind: 'replication', id: job.id, status, why: [`copies guest ${job.vmid ?? '?'} to this node`], effect }];
   });
@@ -125,7 +129,7 @@ function onlyOnNode({ storages, mappings, zones, target, inventory }: ImpactFact
         kind: 'storage',
         id: s.storage,
         status: s.enabled ? undefined : 'disabled',
-        why: ['only this node has it'],
+        why: ['exists only on this node'],
         effect: 'nothing on it can be used',
       });
   }
@@ -135,7 +139,7 @@ function onlyOnNode({ storages, mappings, zones, target, inventory }: ImpactFact
         ...bare,
         kind: 'mapping',
         id,
-        why: ['only this node has it'],
+        why: ['exists only on this node'],
         effect: "guests with this device can't start anywhere",
       });
   }
@@ -159,7 +163,7 @@ function networkObjects(facts: ImpactFacts): Dependent[] {
         kind: 'zone',
         id: zone.id,
         why: ['uses this bridge'],
-        effect: names.length === 0 ? 'nothing now: no VNets' : `cuts off VNets ${names.join(', ')}`,
+        effect: names.length === 0 ? 'no effect: no VNets' : `cuts off VNets ${names.join(', ')}`,
       });
     }
     if (target.kind !== 'vlan' || !isVlanZone(zone)) continue;
@@ -169,7 +173,7 @@ function networkObjects(facts: ImpactFacts): Dependent[] {
           ...bare,
           kind: 'vnet',
           id: vnet.id,
-          why: [`is this VLAN in zone ${zone.id}`],
+          why: [`uses this VLAN in zone ${zone.id}`],
           effect: 'carries no traffic',
         });
     }
@@ -266,6 +270,6 @@ function bridgeNotes({ target, networks, bridgesSure }: ImpactFacts): readonly s
   return having.length === 0
     ? [`No bridge ${target.id} on ${networks.map((n) => n.node).join(', ')}.`]
     : [
-        `${target.id} is a bridge of ${having.join(', ')}${having.length > 1 ? '; if one fails, only guests on that node are affected' : ''}.`,
+        `${target.id} is a bridge on ${having.join(', ')}${having.length > 1 ? '; if one fails, only guests on that node are affected' : ''}.`,
       ];
 }

@@ -29,7 +29,9 @@ describe('search_inventory for addresses', () => {
     expect(text).toMatch(
       /Next: search_inventory query="192.0.2.10" deep=true \(also asks 7 guest agents and 5 containers; one that doesn't respond takes a few seconds\)/,
     );
-    expect(text).toMatch(/Coverage: .*\d+ guests may have addresses that are not in their configuration \(DHCP, or set inside\)/);
+    expect(text).toMatch(
+      /Coverage: .*\d+ guests may have addresses that are not in their configuration \(DHCP, or set inside the guest\)/,
+    );
     expect((await ask('10.20.0.60')).rows).toEqual(['guest 205: 10.20.0.60/24: config net0']);
   });
 
@@ -88,7 +90,7 @@ describe('search_inventory for addresses', () => {
     const lab = await ask('10.30.0');
     expect(lab.rows).toContain('guest 100: 10.30.0.100: SDN IPAM labnet');
     expect(lab.rows).toContain('network labnet: 10.30.0.1: SDN IPAM labnet, gateway');
-    expect(lab.text).toContain("Note: Addresses in the external IPAM netbox, phpipam can't be read through Proxmox VE.");
+    expect(lab.text).toContain("Note: Addresses in an external IPAM (netbox, phpipam) can't be read through Proxmox VE.");
   });
 
   test('a MAC address that two guests share is reported', async () => {

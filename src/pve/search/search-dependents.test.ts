@@ -42,7 +42,7 @@ describe('search_inventory depends_on', () => {
     expect(rows.find((r) => r['id'] === '111')?.['why']).toBe('ide2: virtio-win-0.1.271.iso mounted');
     expect(lostOf(rows, '101')).toContain('hookscript');
     expect(lostOf(rows, '103')).toBe('the template and its linked clones are gone');
-    expect(lostOf(rows, 'backup-lab')).toBe('nothing now: the job is off');
+    expect(lostOf(rows, 'backup-lab')).toBe('no effect: the job is disabled');
     expect(text).toContain('Note: Each node has its own storage local');
     const nas = await ask('storage:nas-backup');
     expect(nas.ids).toEqual(['backup job 6c2f41d0a9c3be17f7d5e0f4a1b2c3d4e5f60718:1', 'backup job backup-weekly-all']);
@@ -52,7 +52,7 @@ describe('search_inventory depends_on', () => {
   test('a node: shows what HA does with its guests, and the effect on rules, replicas and quorum', async () => {
     const { rows, text, requests } = await ask('node:pve2');
     // pve3 is already offline, so the cluster loses quorum if pve2 fails.
-    expect(lostOf(rows, '120')).toBe('stops; once there is a quorum again, HA can start it on another node');
+    expect(lostOf(rows, '120')).toBe('stops; once quorum is restored, HA can start it on another node');
     expect(lostOf(rows, '122')).toMatch(/^stops until the node is back \(disks only on this node: scsi0 on local-lvm/);
     expect(lostOf(rows, '220')).toBe("stops; HA can't start it elsewhere (disks only on this node: rootfs on local-lvm)");
     expect(lostOf(rows, '101-0')).toBe("replication stops, and the replica on this node can't be used");
@@ -76,10 +76,10 @@ describe('search_inventory depends_on', () => {
   test('a bridge: lists guests by their running configuration, not by pending changes', async () => {
     const { rows, text } = await ask('bridge:vmbr1');
     // The deletion of net1 is still pending, so the guest still has this interface.
-    expect(rows.find((r) => r['id'] === '100')).toMatchObject({ why: 'net1 (link down)', effect: 'nothing now: link down' });
+    expect(rows.find((r) => r['id'] === '100')).toMatchObject({ why: 'net1 (link down)', effect: 'no effect: link down' });
     expect(lostOf(rows, '112')).toBe('loses net1, keeps net0, net2, net3');
     expect(lostOf(rows, '115')).toBe('has no network');
-    expect(text).toContain('vmbr1 is a bridge of pve1');
+    expect(text).toContain('vmbr1 is a bridge on pve1');
     const main = await ask('bridge:vmbr0');
     expect(lostOf(main.rows, 'pve1')).toBe('loses its address in the cluster');
     expect(lostOf(main.rows, 'campus')).toContain('VNets office');
@@ -87,19 +87,19 @@ describe('search_inventory depends_on', () => {
 
   test('finds what depends on a VLAN, a VNet or a mapping', async () => {
     expect((await ask('vlan:20')).ids).toEqual(['guest 100', 'guest 102', 'guest 112', 'guest 116', 'vnet office']);
-    expect((await ask('vnet:office')).text).toMatch(/^vnet office: nothing found that depends on it/);
+    expect((await ask('vnet:office')).text).toMatch(/^vnet office: no dependents found/);
     const lab = await ask('vnet:labnet');
     expect(lab.rows).toMatchObject([{ kind: 'guest', id: '204', why: 'net1', effect: 'loses net1, keeps net0' }]);
     expect(lab.text).toMatch(/^vnet labnet: 1 guest \(1 running\) depends on it/);
     // A guest on a VNet also depends on the VNet's VLAN and on the bridge of its zone.
     const voice = await ask('vlan:30');
     expect(voice.rows.find((r) => r['id'] === '203')).toMatchObject({
-      why: 'net1 by VNet voice',
+      why: 'net1 via VNet voice',
       effect: 'loses net1, keeps net0',
     });
     const trunk = await ask('bridge:vmbr0');
     expect(trunk.rows.find((r) => r['id'] === '203')).toMatchObject({
-      why: 'net0, net1 by VNet voice',
+      why: 'net0, net1 via VNet voice',
       effect: 'has no network',
     });
     const gpu = await ask('mapping:gpu-a');
@@ -130,7 +130,7 @@ describe('search_inventory depends_on', () => {
     ]) {
       const { text, isError, rows } = await ask(target, blind);
       expect(isError, text).toBe(false);
-      expect(text).toContain('nothing found that depends on it');
+      expect(text).toContain('no visible dependents found');
       expect(text).not.toContain('nothing depends');
       expect(text).not.toContain('none has a bridge');
       expect(text).toContain('Hidden: guests: needs VM.Audit on /vms');

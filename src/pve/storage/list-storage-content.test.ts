@@ -22,14 +22,14 @@ describe('list_storage_content', () => {
     ]);
     expect(text).toContain('Problem: storage nas-media (unreachable)');
     expect(text).toContain('Problem: pve3 (node-unreachable)');
-    expect(text).toContain('Note: Nothing on local of pve2.');
+    expect(text).toContain('Note: Nothing on local (pve2).');
     const templates = await h.call('list_storage_content', { storage: 'local', content: 'vztmpl' });
     expect(tableOf(templates.text).map((r) => r['node'])).toEqual(['pve2', 'pve1']);
   });
 
   test('backups of all storages are grouped by guest, flawed ones first', async () => {
     const { text } = await callAs(h.demo, 'logs', 'list_storage_content', { content: 'backup' });
-    expect(text).toMatch(/^(\d+) readable volumes on 5 storages; 2 of \1 empty or damaged$/m);
+    expect(text).toMatch(/^(\d+) volumes could be listed on 5 storages; 2 of \1 empty or damaged$/m);
     const rows = tableOf(text);
     expect(rows.slice(0, 2).map((r) => [r['vmid'], r['flaws']])).toEqual([
       ['200', expect.stringMatching(/^failed verification \(pbs-main, /)],
@@ -38,7 +38,9 @@ describe('list_storage_content', () => {
     expect(rows.find((r) => r['vmid'] === '9001')).toMatchObject({ guest: '(no such guest)', backups: '1' });
     expect(text.length).toBeLessThan(3_000);
     // The default token can't see sizes, so the answer must not call any backup good.
-    expect((await h.call('list_storage_content', { content: 'backup' })).text).toMatch(/; whether they are good can't be seen$/m);
+    expect((await h.call('list_storage_content', { content: 'backup' })).text).toMatch(
+      /; their size and verification state are hidden$/m,
+    );
     const one = await callAs(h.demo, 'logs', 'list_storage_content', { content: 'backup', vmid: 220 });
     expect(tableOf(one.text).map((r) => r['size'])).toContain('161 B');
   });
@@ -96,7 +98,7 @@ describe('list_storage_content', () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: /\/storage\/nas-backup\// });
     const { text } = await callAs(h.demo, 'full', 'list_storage_content', { storage: 'nas-backup', content: 'backup' });
     off();
-    expect(text).toMatch(/^0 readable volumes on nas-backup/);
+    expect(text).toMatch(/^0 volumes could be listed on nas-backup/);
     expect(text).toContain('Problem: pve1/nas-backup');
   });
 

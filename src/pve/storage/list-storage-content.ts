@@ -50,7 +50,7 @@ export const listStorageContent = defineTool({
   searchHint:
     'iso isos image images template templates volume volumes file files backup backups orphaned disks vzdump uploaded downloaded',
   params: {
-    node: node.describe('Default: any that reaches it').optional(),
+    node: node.describe('Default: any node that has it').optional(),
     storage: storage.optional(),
     content: z.enum(CONTENT_KINDS).optional(),
     vmid: vmid.optional(),
@@ -77,7 +77,7 @@ export const listStorageContent = defineTool({
     const place = choose(inventory, candidates, args.storage, args.node, await seesStorage(call, args.storage));
     const reading = await readPlace(call, place, args, inventory);
     return {
-      headline: `${describe(reading)} on ${args.storage}${place.storage.shared ? ' (shared)' : ` of ${place.node}`}`,
+      headline: `${describe(reading)} on ${args.storage}${place.storage.shared ? ' (shared)' : ` (${place.node})`}`,
       sections: { volumes: await volumeTable(call, reading.data, inventory) },
       gaps: mergeGaps(reading, await detailsOf(call, reading.data)),
       notes: notesFor(place, args),
@@ -115,7 +115,7 @@ async function ofAll(call: Call, args: Filters, inventory: Inventory, storages: 
       headline,
       sections: { kinds: results.flatMap((r) => kindRows(r.storage, r.volumes)) },
       gaps: withDetails,
-      next: ['list_storage_content with storage, content or vmid lists them'],
+      next: ['list_storage_content with storage=, content= or vmid= lists the volumes'],
     };
   const table = await volumeTable(call, volumes, inventory);
   if (args.summed === true && args.content === 'backup') {
@@ -124,10 +124,10 @@ async function ofAll(call: Call, args: Filters, inventory: Inventory, storages: 
     const flawed = rows.reduce((sum, row) => sum + (row.flaws?.length ?? 0), 0);
     const judged = volumes.filter((v) => v.backup?.source === 'content').length;
     return {
-      headline: `${headline}; ${judged === 0 ? "whether they are good can't be seen" : `${flawed} of ${judged} empty or damaged`}`,
+      headline: `${headline}; ${judged === 0 ? 'their size and verification state are hidden' : `${flawed} of ${judged} empty or damaged`}`,
       sections: { backups: rows },
       gaps: withDetails,
-      next: ['list_storage_content content=backup vmid=... lists each of a guest'],
+      next: ['list_storage_content content=backup vmid=... lists the backups of one guest'],
     };
   }
   return {
@@ -144,7 +144,7 @@ function emptyNotes(
 ) {
   const empty = results
     .filter((r) => r.isWhole && r.volumes.length === 0)
-    .map(({ storage: s }) => (s.shared ? s.storage : `${s.storage} of ${s.nodes.join()}`));
+    .map(({ storage: s }) => (s.shared ? s.storage : `${s.storage} (${s.nodes.join()})`));
   if (empty.length === 0) return [];
   const rest = empty.length > 8 ? ` and ${empty.length - 8} more` : '';
   return [`Nothing on ${empty.slice(0, 8).join(', ')}${rest}.`];
@@ -308,11 +308,12 @@ function refuseDead(storage: Storage, id: string, where: string): void {
 
 /** Counts the volumes. If content is hidden or unread, the text says that this is only a part. */
 function describe({ data: volumes, ...gaps }: Reading<readonly Volume[]>): string {
-  const word = visibleWord(gaps) || (gaps.problems.length > 0 ? 'readable ' : '');
+  const word = visibleWord(gaps);
+  const partly = word === '' && gaps.problems.length > 0 ? ' could be listed' : '';
   const counts = new Map<string, number>();
   for (const v of volumes) counts.set(v.content, (counts.get(v.content) ?? 0) + 1);
   const kinds = [...counts].map(([kind, n]) => `${n} ${kind}`);
-  return `${counted(volumes.length, `${word}volume`)}${kinds.length > 1 ? ` (${kinds.join(', ')})` : ''}`;
+  return `${counted(volumes.length, `${word}volume`)}${kinds.length > 1 ? ` (${kinds.join(', ')})` : ''}${partly}`;
 }
 
 function notesFor({ storage: { storage: id, content: kinds, namespace } }: Place, { content }: Filters): string[] {
@@ -333,7 +334,7 @@ function detailsOf(call: Call, volumes: readonly Volume[]): Promise<Gaps> {
 /** On a backup server, backups that are missing from the list can still be found guest by guest. */
 function nextFor({ storage: id, plugin }: Storage, { hidden }: Gaps, vmid: number | undefined): string[] {
   if (plugin !== 'pbs' || vmid !== undefined || hidden.length === 0) return [];
-  return [`list_storage_content storage=${id} vmid=... finds the backups of one guest, check_backup_coverage those of all`];
+  return [`list_storage_content storage=${id} vmid=... finds the backups of one guest; check_backup_coverage checks all guests`];
 }
 
 function toRow(v: Volume, guests: ReadonlyMap<number, Guest>, absence: (vmid: number) => string) {

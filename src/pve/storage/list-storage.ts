@@ -82,7 +82,7 @@ export const listStorage = defineTool({
         ...systems.flatMap((group) =>
           group.length < 2 ? [] : [`${placed(group)} share one file system, so their free space counts once.`],
         ),
-        ...(onRoot.length === 0 ? [] : [`Storages on their node's root file system, which must not fill up: ${placed(onRoot)}.`]),
+        ...(onRoot.length === 0 ? [] : [`Filling these storages also fills their node's root file system: ${placed(onRoot)}.`]),
         ...(unsure.length === 0
           ? []
           : [`The state of ${counted(names(unsure), 'more storage')} is unknown now; state=unknown lists them.`]),

@@ -124,7 +124,7 @@ async function statusOf(call: Call, node: string, upid: string): Promise<TaskSta
     const error = toApiError(thrown);
     if (error.kind !== 'not-found') throw error;
     throw new ApiError('not-found', `Node ${node} has no such task, or has already deleted its log.`, {
-      hint: 'list_recent_tasks lists tasks, including how those without a log ended.',
+      hint: 'list_recent_tasks shows how tasks ended, even if their logs are gone.',
     });
   }
 }
@@ -158,7 +158,7 @@ const ENDINGS: Readonly<Record<TaskState, string>> = {
   ok: 'succeeded',
   warning: 'ended with warnings',
   failed: 'failed',
-  unknown: 'ended with unknown result',
+  unknown: 'ended with an unknown result',
   closed: 'was closed',
 };
 

@@ -107,7 +107,7 @@ export interface TaskQuery {
   /** For example `vzdump`. */
   readonly type?: string | undefined;
   readonly vmid?: number | undefined;
-  /** Tasks that ran in this span, in seconds since the epoch, including those that started earlier and ended in it. */
+  /** Tasks that ran in this period, in seconds since the epoch, including those that started earlier and ended in it. */
   readonly since?: number | undefined;
   readonly until?: number | undefined;
   /** Maximum number of rows per node, newest first. */

@@ -88,7 +88,7 @@ const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = 
   { pattern: /received interrupt|interrupted by signal|got signal|terminated/i, cause: 'Someone, or a shutdown, interrupted it' },
   {
     pattern: /start(up)? (for|of) .*failed|kvm: |qemu exited|failed to start/i,
-    cause: 'The guest could not start; the lines above the last one usually name the device or option',
+    cause: 'The guest could not start; the log usually names the device or option',
   },
   {
     pattern: /no quorum|cluster not ready|quorum/i,

@@ -99,7 +99,7 @@ function rankOf(source: string | null | undefined): number {
 function headline(events: readonly TimelineEvent[], from: number, to: number, visible: string, lacking: boolean): string {
   const count = (grade: Grade): number => events.filter((e) => e.grade === grade).length;
   const span = `${(isoTime(from) ?? '').slice(0, 16)}Z to ${(isoTime(to) ?? '').slice(0, 16)}Z (${formatDuration(to - from)})`;
-  if (events.length === 0) return `0 ${visible}events from ${span}${lacking ? ', in what could be read' : ''}`;
+  if (events.length === 0) return `0 ${visible}events from ${span}${lacking ? ' in the sources that could be read' : ''}`;
   const first = events.find((e) => e.grade === 'error');
   const begin =
     first === undefined
@@ -112,11 +112,11 @@ function notesOf(data: TimelineSources, vmid: number | undefined): readonly stri
   const troubled = data.ha === undefined ? [] : haNow(data.ha, vmid);
   return [
     ...(troubled.length > 0 ? [`HA keeps no history. Right now: ${troubled.slice(0, 8).join(', ')}.`] : []),
-    ...(data.moreTasks ? ['More tasks ran in this span than were read. A shorter span shows them all.'] : []),
+    ...(data.moreTasks ? ['More tasks ran in this period than were read. A shorter period shows them all.'] : []),
     ...(vmid === undefined
       ? [
-          'Only the latest start of each node and guest, and the latest run of each replication, are known. get_node_log has the journal.',
+          'Only the latest start of each node and guest, and the latest run of each replication, are known. get_node_log has the journal (needs Sys.Syslog).',
         ]
-      : [JOBS_NAME_NO_GUEST, 'The cluster log names no guests, so it is left out here. Without vmid it is included.']),
+      : [JOBS_NAME_NO_GUEST, 'The cluster log is only included without vmid=.']),
   ];
 }

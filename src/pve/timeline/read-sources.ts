@@ -79,7 +79,7 @@ export async function readTimelineSources(
       log ?? NO_GAPS,
       nameRefused(ha ?? NO_GAPS, 'HA status'),
       replication,
-      nameRefused(metrics, 'measurements'),
+      nameRefused(metrics, 'metrics'),
       // Replication jobs of guests that the token can't see are hidden like the guests.
       coverage,
     ),
@@ -124,7 +124,7 @@ async function readAllMetrics(
   );
   const more = cutGaps(
     guest === undefined && nodes.length > MAX_METRICS,
-    `only the measurements of the first ${MAX_METRICS} of ${nodes.length} nodes were read (node=NAME reads any)`,
+    `only the metrics of the first ${MAX_METRICS} of ${nodes.length} nodes were read (node=NAME reads any)`,
   );
   const data = out.results.map(({ item, data: points }) => ({
     node: item.node,

@@ -21,10 +21,10 @@ describe('taskEvents', () => {
     );
     expect(events.map((e) => [e.time - NOW, e.grade, e.vmid, e.what])).toEqual([
       [-600, 'error', 100, 'vzdump 100 by root@pam failed after 10 min: no space'],
-      [-900, 'info', 101, 'qmstart 101 by root@pam, ok in 5 s'],
-      [-60, 'info', undefined, 'qmmove by root@pam ended, ok after 2 h'],
+      [-900, 'info', 101, 'qmstart 101 by root@pam started and succeeded after 5 s'],
+      [-60, 'info', undefined, 'qmmove by root@pam succeeded after 2 h'],
       [-30, 'info', undefined, 'qmclone by root@pam started and is still running'],
-      [-40, 'warning', undefined, 'x by root@pam ended with unknown result (unexpected status)'],
+      [-40, 'warning', undefined, 'x by root@pam ended with an unknown result (unexpected status)'],
     ]);
   });
 });

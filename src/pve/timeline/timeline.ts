@@ -66,10 +66,10 @@ function endingOf(task: Task, atEnd: boolean): string {
   const after = took === undefined ? '' : ` after ${took}`;
   if (task.state === 'failed') return ` failed${after}: ${status ?? 'no reason given'}`;
   if (task.state === 'warning') return ` ended with warnings${after}`;
-  if (task.state === 'unknown') return ` ended with unknown result (${status ?? 'no status'})`;
+  if (task.state === 'unknown') return ` ended with an unknown result (${status ?? 'no status'})`;
   if (task.state === 'running') return ' started and is still running';
   if (task.state === 'closed') return ` closed${after}`;
-  return atEnd ? ` ended, ok${after}` : `, ok${took === undefined ? '' : ` in ${took}`}`;
+  return atEnd ? ` succeeded${after}` : ` started and succeeded${after}`;
 }
 
 /** Identical messages that are at most this many seconds apart are one event. */

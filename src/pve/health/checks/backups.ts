@@ -28,9 +28,7 @@ export const backupChecks: readonly Check[] = [
       if (!jobs.some((j) => j.enabled)) return [];
       const { uncovered, templates } = jobCoverage(jobs, guests);
       const evidence =
-        templates.length === 0
-          ? 'not selected by any enabled job'
-          : `templates in no job either: ${some(templates.map(labelOf), 2)}`;
+        templates.length === 0 ? 'not selected by any enabled job' : `also these templates: ${some(templates.map(labelOf), 2)}`;
       return uncovered.map((g) => ({ on: onGuest(g), evidence: disabledFor(jobs, g) ?? evidence }));
     },
   }),
@@ -243,14 +241,14 @@ export const backupChecks: readonly Check[] = [
     id: 'PVE-B14',
     area: 'backups',
     severity: 'critical',
-    what: 'Backup job fails',
+    what: 'Backup job failing',
     why: 'some of its guests get no new backups',
     needs: ['failedRuns'],
     uses: ['guests'],
     judge: ({ failedRuns, guests: known }) =>
       failedRuns.map(({ job, last, count, since, guests, isWhole }) => {
         const first = new Date(since * 1000).toISOString().slice(0, 10);
-        const often = count === 1 ? 'last run failed' : `${count} times in a row, since ${first}`;
+        const often = count === 1 ? 'last run failed' : `${count} failures in a row since ${first}`;
         const lost = guests.map((g) => g.vmid);
         // If the log names no guest, the run failed before the first one, so all guests of the job are affected.
         const on = onJob(job, known);

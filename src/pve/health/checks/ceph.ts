@@ -53,7 +53,7 @@ export const cephChecks: readonly Check[] = [
     'PVE-E03',
     'warning',
     'Ceph flags set',
-    'something Ceph normally does by itself is turned off',
+    'automatic tasks such as scrubbing or rebalancing are turned off',
     'ceph osd unset FLAG',
     ({ flags }) => {
       const set = flags ?? [];
@@ -65,7 +65,7 @@ export const cephChecks: readonly Check[] = [
     'PVE-E04',
     'warning',
     'Ceph daemons run different versions',
-    'that is only meant for upgrades',
+    'mixed versions are only supported during an upgrade',
     'ceph versions',
     ({ versions }) => {
       const running = new Map<string, string[]>();

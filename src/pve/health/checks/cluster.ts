@@ -28,7 +28,7 @@ export const clusterChecks: readonly Check[] = [
     area: 'cluster',
     severity: 'critical',
     what: 'Node offline',
-    why: "its guests are down or can't be checked, and its vote is missing",
+    why: "its guests are down or can't be checked, and its vote may be missing",
     command: 'ssh <node> systemctl status corosync pve-cluster',
     needs: ['nodes'],
     uses: ['guests', 'ha'],

@@ -168,7 +168,7 @@ export const firewallChecks: readonly Check[] = [
     id: 'PVE-F08',
     area: 'firewall',
     severity: 'warning',
-    what: 'Node administration open to everyone',
+    what: 'Node management ports open to everyone',
     why: 'anyone can attack the logins: limit the rule to addresses you trust',
     needs: ['clusterFirewall'],
     also: ['nodeFirewalls', 'securityGroups'],

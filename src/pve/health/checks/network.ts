@@ -73,7 +73,9 @@ export const networkChecks: readonly Check[] = [
           if (!/bond/i.test(bond.type) || !bond.active) return [];
           const members = bond.ports.map((port) => interfaces.find((i) => i.name === port));
           const down = members.flatMap((m) => (m === undefined || m.active ? [] : [m.name]));
-          return down.length === 0 ? [] : [{ on: onPart(node, bond.name), evidence: `${some(down)} of ${some(bond.ports)}` }];
+          return down.length === 0
+            ? []
+            : [{ on: onPart(node, bond.name), evidence: `${some(down)} is down (members: ${some(bond.ports)})` }];
         }),
       ),
   }),

@@ -39,7 +39,7 @@ export const replicationChecks: readonly Check[] = [
         const age = ageOf(last, replication, by);
         const allowed = r.interval * by.threshold('replication-intervals') + (r.state?.duration ?? 0);
         return age > allowed
-          ? [{ on: onJob(r), evidence: `last ${formatDuration(age)} ago, due every ${formatDuration(r.interval)}` }]
+          ? [{ on: onJob(r), evidence: `last sync ${formatDuration(age)} ago, due every ${formatDuration(r.interval)}` }]
           : [];
       }),
   }),

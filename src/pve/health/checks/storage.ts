@@ -81,7 +81,7 @@ export const storageChecks: readonly Check[] = [
     area: 'storage',
     severity: 'warning',
     what: 'Storage limited to a node that does not exist',
-    why: "left over from a removed node, or a typo, and the intended node can't use it",
+    why: "the node was removed, or its name is misspelt and it can't use the storage",
     command: 'pvesm set <storage> --nodes NODES',
     needs: ['definitions', 'nodes'],
     judge: ({ definitions, nodes }) => {

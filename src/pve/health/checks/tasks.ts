@@ -1,7 +1,7 @@
 import { counted, formatDuration } from '../../../answer/units.ts';
 import { inARow } from '../../tasks/in-a-row.ts';
 import { isConsole, type Task, type TaskState, taskVmid } from '../../tasks/read-tasks.ts';
-import { type Check, defineCheck, type Finding, onNode, onThing, some } from '../check.ts';
+import { type Check, defineCheck, type Finding, onNode, onThing } from '../check.ts';
 
 export const taskChecks: readonly Check[] = [
   defineCheck({
@@ -49,6 +49,7 @@ export const taskChecks: readonly Check[] = [
 
 /** A finding about more different tasks than this doesn't say how each ended, because that wouldn't fit. */
 const WITH_REASON = 2;
+const MAX_NAMED = 4;
 
 /** One finding per node: how many tasks, what they did and, if they are few, how they ended. */
 function byNode(tasks: readonly Task[], state: TaskState): readonly Finding[] {
@@ -56,11 +57,17 @@ function byNode(tasks: readonly Task[], state: TaskState): readonly Finding[] {
   return [...new Set(rows.map(({ last }) => last.node))].map((node) => {
     const own = rows.filter(({ last }) => last.node === node);
     const said = own.map(({ last: { type, id, status }, count }) =>
-      [count === 1 ? undefined : count, type, id, status === undefined || own.length > WITH_REASON ? undefined : `(${status})`]
+      [
+        type,
+        id,
+        count === 1 ? undefined : `(${count} times)`,
+        status === undefined || own.length > WITH_REASON ? undefined : `(${status})`,
+      ]
         .filter((part) => part !== undefined)
         .join(' '),
     );
     const count = own.reduce((sum, row) => sum + row.count, 0);
-    return { on: onNode(node), evidence: `${counted(count, 'task')}: ${some(said)}` };
+    const named = `${said.slice(0, MAX_NAMED).join(', ')}${said.length > MAX_NAMED ? ' and others' : ''}`;
+    return { on: onNode(node), evidence: `${counted(count, 'task')}: ${named}` };
   });
 }

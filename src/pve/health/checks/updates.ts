@@ -23,7 +23,7 @@ export const updateChecks: readonly Check[] = [
     area: 'updates',
     severity: 'info',
     what: 'Updates available',
-    why: "according to the node's package lists, which may be old",
+    why: 'the node is missing fixes, and there may be more if its package lists are old',
     command: 'ssh <node> "apt update && apt dist-upgrade"',
     needs: ['updates'],
     judge: ({ updates }) =>

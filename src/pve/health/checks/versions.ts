@@ -15,7 +15,7 @@ export const versionChecks: readonly Check[] = [
     area: 'versions',
     severity: 'warning',
     what: 'Nodes run different releases',
-    why: 'migration only works reliably from older to newer nodes, and is only meant for upgrades',
+    why: 'migration only works reliably from older to newer nodes',
     command: 'apt update && apt dist-upgrade (one node at a time)',
     needs: ['versions', 'everyNode'],
     judge: ({ versions }) =>
