@@ -21,10 +21,10 @@ const cluster: Cluster = JSON.parse(given);
 const [vmid, node] = [100, 'pve1'];
 
 const ALL = '/cluster/resources';
-/** The program reads these to find out what the token can't see, and mentions it in its lists. */
+/** The program reads these so that its lists can say what is hidden from the token. */
 const RIGHTS = ['/access/permissions', '/access/acl'];
 const GUEST = `/nodes/${node}/qemu/${vmid}`;
-/** Each question with the requests of its floor, in rounds: those of one round are sent together. */
+/** Each tool call, with the bare requests that it needs. The requests in each inner list are sent in parallel. */
 const QUESTIONS: readonly (readonly [tool: string, args: Record<string, unknown>, floor: readonly (readonly string[])[]])[] = [
   ['list_nodes', {}, [[ALL, ...RIGHTS]]],
   ['list_guests', {}, [[ALL, ...RIGHTS]]],

@@ -126,7 +126,7 @@ function rowsOf(text, firstColumn) {
   });
 }
 
-/** Questions, each with a function that returns the mistake in an answer; undefined if there is none. */
+/** Generators of tool calls. Each call has a check that returns what is wrong with the answer, or undefined. */
 function questions(cluster) {
   const byVmid = new Map(cluster.guests.map((g) => [g.vmid, g]));
   const onlineGuests = cluster.guests.filter((g) => cluster.online[g.node]);
@@ -196,7 +196,7 @@ function questions(cluster) {
   ];
 }
 
-/** Questions from a caller without privileges, who must not see anything. */
+/** Tool calls for a caller without privileges, who must not see anything. */
 function blindQuestions(cluster) {
   const guest = cluster.guests[0];
   return [

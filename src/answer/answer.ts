@@ -2,9 +2,9 @@ import type { Broken } from '../api/broken.ts';
 import type { Gaps } from '../api/reading.ts';
 import type { OutputSpec, SectionsOf, SortKey } from './spec.ts';
 
-/** What a tool answers, before it becomes text or structured data. */
+/** A tool's result, before it is rendered as text or structured data. */
 export interface Answer<O extends OutputSpec = OutputSpec> {
-  /** One line with the counts; the renderer adds "N of M shown" if it cuts rows. No full stop needed. */
+  /** One line with the counts; the renderer adds "N of M shown" if it omits rows. No full stop needed. */
   readonly headline: string;
   /** In the order of the tool's declaration; a section that wasn't asked for is absent. */
   readonly sections: SectionsOf<O>;

@@ -23,7 +23,7 @@ describe('shareOut', () => {
 });
 
 describe('fitted', () => {
-  /** A part with lines of equal length. If some are cut, a note of 5 characters says so. */
+  /** A part with lines of equal length. If some are omitted, a note of 5 characters says so. */
   const part = (lines: number, length: number, other: Partial<Part> = {}): Part => ({
     weight: 1,
     around: 0,

@@ -1,6 +1,6 @@
 /** Decides how much of an answer fits into its character limit. */
 
-/** A part of an answer that can be cut between its units: rows, lines, entries. Sizes are in characters. */
+/** A part of an answer that can be truncated after any of its units (rows, lines, entries). Sizes are in characters. */
 export interface Part {
   /** Share of the room, relative to other parts, if not everything fits. */
   readonly weight: number;
@@ -15,7 +15,7 @@ export interface Part {
   more(shown: number): number;
 }
 
-/** Builds units until no more could fit: an answer of ten thousand rows costs only what it shows. */
+/** Builds units only until `room` is exceeded, so a huge table is never rendered in full. */
 export function buildUpTo<T, U>(
   room: number,
   items: readonly T[],
@@ -87,7 +87,7 @@ function sizeOf(part: Part, shown: number): number {
 
 /** The characters that one part needs. */
 interface Claim {
-  /** Always granted: the part's title, its required units, and the line that says what was cut. */
+  /** Always granted: the part's title, its required units, and the truncation notice. */
   readonly min: number;
   /** For the whole part. */
   readonly full: number;

@@ -86,7 +86,7 @@ describe('a cursor is refused', () => {
   });
 
   const seal = cursor.slice(0, 16);
-  /** A genuine cursor's seal with changed content. */
+  /** Tampers with a genuine cursor's content but keeps its signature. */
   const forged = (change: (content: unknown[]) => unknown) => {
     const content: unknown = JSON.parse(Buffer.from(cursor.slice(16), 'base64url').toString());
     return seal + Buffer.from(JSON.stringify(change(Array.isArray(content) ? content : []))).toString('base64url');

@@ -2,7 +2,7 @@
  * Cursors say where a list continues. The HTTP server keeps no state, so a cursor holds everything: the call's arguments, which
  * need not be repeated unless they are long, and the last row's sort key. Unlike an offset, the key neither repeats nor skips rows
  * when others appear or vanish. The cursor also says when the first page was requested, so that `since=2d` means the same on every
- * page. Its seal shows that this server created it for the same cluster and token, so tools can trust it.
+ * page. Its signature proves that this server created it for the same cluster and token, so tools can trust it.
  */
 import { createHash, createHmac } from 'node:crypto';
 import { z } from 'zod';
@@ -12,9 +12,9 @@ import type { SortKey } from './spec.ts';
 
 /** Increase this when the meaning of a cursor's content changes, so that older cursors are refused. */
 const VERSION = 4;
-/** Length of the seal, which comes first. */
+/** Length of the HMAC signature at the start of a cursor. */
 const SEAL_CHARS = 16;
-/** Arguments up to this length are stored in the cursor. Of longer ones it has only a digest, so the caller must repeat them. */
+/** Arguments up to this length are stored in the cursor. Longer ones are stored as a hash, so the caller must repeat them. */
 const MAX_ARGS = 200;
 
 /** Where a list continues. */
@@ -31,7 +31,7 @@ export interface CursorScope {
   readonly tool: string;
   /** The call's arguments, without those that only choose how much is shown. */
   readonly args: Readonly<Record<string, unknown>>;
-  /** Cluster and token, as one text that can't be guessed. */
+  /** An unguessable string that identifies the cluster and token. */
   readonly identity: string;
 }
 
@@ -80,7 +80,7 @@ export function isCursorOf(cursor: string, identity: string): boolean {
   return contentOf(cursor, { identity }) !== undefined;
 }
 
-/** The arguments of a call, completed with those of the first page if its cursor holds them. */
+/** The arguments of a call, merged with those of the first page if its cursor holds them. */
 export function withCursorArgs(raw: unknown, scope: Pick<CursorScope, 'tool' | 'identity'>): unknown {
   const given: Readonly<Record<string, unknown>> = typeof raw === 'object' && raw !== null ? { ...raw } : {};
   const [tool, args] = (typeof given['cursor'] === 'string' && contentOf(given['cursor'], scope)) || [];

@@ -1,10 +1,10 @@
-/** The start of a text in at most `max` characters, with `…` if something was cut. */
+/** Truncates a string to at most `max` characters, including the trailing `…`. */
 export function shorten(text: string, max: number): string {
   if (text.length <= max) return text;
   if (max < 1) return '';
   const kept = text.slice(0, max - 1);
   const last = kept.charCodeAt(kept.length - 1);
-  // Half a surrogate pair is not a character.
+  // Don't split a surrogate pair.
   return `${last >= 0xd800 && last <= 0xdbff ? kept.slice(0, -1) : kept}…`;
 }
 

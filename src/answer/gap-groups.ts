@@ -25,7 +25,7 @@ export interface HiddenGroup {
   readonly paths: readonly string[];
 }
 
-/** Replaces a name where it is a word of its own. */
+/** Replaces a name where it appears as a whole word. */
 function replaceName(text: string, name: string | number | undefined, by: string): string {
   if (name === undefined || name === '' || !text.includes(String(name))) return text;
   const escaped = String(name).replace(/[.*+?^${}()|[\]\\/-]/g, '\\$&');

@@ -49,7 +49,7 @@ function ownColumn(key: string): string {
 }
 
 /**
- * Merges the answers. Paged tables keep the tool's order across clusters (the newest task of all comes first), with equal keys by
+ * Merges the answers. Paged tables keep the tool's order across clusters (the newest task of all comes first), with ties broken by
  * cluster; everything else is listed cluster by cluster. A cluster that didn't answer is reported as a problem.
  *
  * @param parts in the order in which they are listed
@@ -193,8 +193,8 @@ function endOf(cluster: string, { rows, key, unfinished }: Paged<Row>): { after:
 }
 
 /**
- * Turns a merged key into the cluster's own key up to which its rows were shown. It may be a little early but never late, because
- * the renderer skips rows that were shown before. Undefined: from the start.
+ * Converts a merged key to the key after which this cluster's reader resumes; undefined means from the start. The result is never
+ * too late. It may be slightly early, which is harmless because the renderer skips rows that were already shown.
  */
 export function resumeAt(after: SortKey | undefined, cluster: string): SortKey | undefined {
   if (after === undefined) return undefined;
@@ -225,7 +225,7 @@ function justBefore(key: SortKey): SortKey {
     const before = last - Math.max(Number.MIN_VALUE, Math.abs(last) * Number.EPSILON);
     return Number.isFinite(before) ? [...rest, before] : rest;
   }
-  // Long texts are folded in keys, which keeps the order of their beginnings only.
+  // Folding preserves the sort order of only a long string's prefix, so stay within that prefix.
   const start = (last ?? '').slice(0, /^[\x20-\x7e]*$/.test(last ?? '') ? 40 : 14);
   const code = start.charCodeAt(start.length - 1);
   return start === '' || code === 0 ? rest : [...rest, `${start.slice(0, -1)}${String.fromCharCode(code - 1)}\uffff`];

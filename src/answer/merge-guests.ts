@@ -1,4 +1,4 @@
-/** Combines the answers about several guests: one that can't be found or read costs only its own rows. */
+/** Combines the answers for several guests. A guest that can't be found or read doesn't affect the others. */
 import { mergeGaps, type Reading } from '../api/reading.ts';
 import type { Answer } from './answer.ts';
 import { isRow, rowsOf } from './merge-clusters.ts';

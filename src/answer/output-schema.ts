@@ -24,7 +24,7 @@ function described(schema: z.ZodType, ...words: (string | undefined)[]): z.ZodTy
   return about === '' ? schema : schema.describe(about);
 }
 
-/** Every cell may be missing: values that the API doesn't report are left out. */
+/** Any cell may be missing: values that the API doesn't report are left out. */
 function rowSchema(columns: Columns): z.ZodType {
   const shape = Object.entries(columns).flatMap(([name, { kind, about, extra }]) =>
     extra === true ? [] : [[columnKey(name, kind), described(cellSchema(kind), about, UNITS[kind]).optional()] as const],

@@ -1,4 +1,4 @@
-/** A failed call in words: what happened, why, and what to do next. */
+/** Renders the error message of a failed call: what happened, why, and what to do next. */
 import { type ErrorKind, toApiError } from '../api/errors.ts';
 import { oneLine } from '../redact/plain-text.ts';
 import { shorten } from './cut.ts';

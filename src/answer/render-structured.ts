@@ -13,7 +13,7 @@ import { columnKey, sectionKey } from './structured-shape.ts';
 import { isAbsent, isoTime, textItems } from './units.ts';
 import { cutWords, unfinishedWords } from './words.ts';
 
-/** Length limits for the texts in a row, longest first. The first one that makes the row short enough is used. */
+/** Length limits for the strings in a row, longest first. The first one that makes the row short enough is used. */
 const TEXT_CAPS = [1000, 300, 100, 40, 16, 6] as const;
 /** Maximum number of places listed for one problem, and of paths for one hidden thing. */
 const MAX_PLACES = 10;
@@ -103,7 +103,7 @@ function block(
   value: (shown: number) => unknown,
   { units = sizes.length, least = 0 }: { readonly units?: number; readonly least?: number } = {},
 ): Block {
-  // `around` is the size of `"key":[],`, and `more` that of the key's entry in `shown`, if it is cut.
+  // `around` is the size of `"key":[],`, and `more` that of the key's entry in `shown`, if it is truncated.
   return { key, weight, around: key.length + 6, sizes, units, least, more: () => key.length + 30, value };
 }
 
@@ -201,7 +201,7 @@ function shownEntry(progress: Progress): Frame {
 
 /**
  * Renders the structured form. Its JSON text has at most `options.maxChars` characters. Below 300 it may be longer, because JSON
- * can't be cut just anywhere.
+ * can't be truncated at an arbitrary point.
  */
 export function renderStructured(sections: readonly Section[], answer: Remarks, options: RenderOptions): Rendered {
   const { maxChars } = options;
@@ -264,7 +264,7 @@ export function renderStructured(sections: readonly Section[], answer: Remarks, 
   return draft.text.length <= maxChars ? draft : tooSmall(headline, answer, options);
 }
 
-/** All that can be said if nothing else fits. No cursor, because nothing was shown. */
+/** The minimal answer, used if nothing else fits. No cursor, because nothing was shown. */
 function tooSmall(headline: string, { gaps }: Remarks, { maxChars, redacted }: RenderOptions): Rendered {
   const structured = {
     summary: shorten(headline, 60),

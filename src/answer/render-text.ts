@@ -56,7 +56,7 @@ interface ListParts {
   readonly head?: readonly string[];
   /** May end early, with as many lines as the budget can hold. */
   readonly lines: readonly string[];
-  /** Number of lines if nothing is cut. */
+  /** Number of lines before truncation. */
   readonly units?: number;
   /** Number of lines that are always shown. */
   readonly least?: number;
@@ -67,7 +67,7 @@ interface ListParts {
   readonly wrapping?: number;
 }
 
-/** Characters of a line including its end. */
+/** Length of a line, including its newline. */
 function lineSize(line: string): number {
   return line.length + 1;
 }
@@ -87,7 +87,7 @@ function block(parts: ListParts): Block {
 
 const cutLine = (units: number) => (shown: number) => `... ${shown} of ${units} shown`;
 
-/** An empty list or text counts as blank, too, because a column with nothing else is left out. */
+/** Empty lists and strings count as blank too, so a column that contains nothing else is omitted. */
 function isBlank(value: unknown): boolean {
   return isAbsent(value) || value === '' || (Array.isArray(value) && value.length === 0);
 }
@@ -102,7 +102,8 @@ function tableBlock(section: TableSection, title: readonly string[], limits: Lim
   const header = rows.length === 0 ? [] : [columns.map(([key]) => key).join('\t')];
   const lines = buildUpTo(limits.total, rows, rowLine, lineSize);
   const parts = { head: [...title, ...header], lines, units: rows.length };
-  // A paged table needs no line about cut rows, because the headline counts them, but at least one row, so that paging advances.
+  // A paged table needs no truncation notice, because the headline has the row counts. It always shows at least one row, so that
+  // paging advances.
   return block(page === undefined ? { ...parts, weight: 3, more: cutLine(rows.length) } : { ...parts, weight: 4, least: 1 });
 }
 

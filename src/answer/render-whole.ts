@@ -1,4 +1,4 @@
-/** The whole answer for the view: no rows are cut, and tables come column by column. */
+/** The whole answer for the view: no rows are dropped, and tables are in columnar format. */
 import { cleanText, oneLine } from '../redact/plain-text.ts';
 import type { Answer, RenderOptions } from './answer.ts';
 import { groupHidden, groupProblems } from './gap-groups.ts';
@@ -46,7 +46,7 @@ export function renderWhole<O extends OutputSpec>(
 ): Record<string, unknown> {
   const sections = resolveSections(output, answer, { fields, after, before, whole: true });
   const page = pagedTable(sections)?.page;
-  // No rows are cut here, so there is a cursor only if the reader stopped early.
+  // No rows are dropped here, so there is a cursor only if the reader stopped early.
   const progress = page === undefined ? undefined : progressOf(page, page.rows.length);
   return {
     as_of: isoTime(now / 1000),

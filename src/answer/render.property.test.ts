@@ -238,7 +238,7 @@ describe('following cursors', () => {
       const part = () => (random() < 0.5 ? below(random, 5) - 2 : words(random, 400));
       const things: Thing[] = times(below(random, 200), (i) => ({
         id: `id-${i}`,
-        // Many keys begin alike. The index makes them unique, except in every fifth seed, where keys can be equal.
+        // Many keys share a prefix. The index makes them unique, except in every fifth seed, where keys can be equal.
         order: [part(), ...(seed % 5 === 0 ? [] : [part(), i])],
         more: row(random, of),
       }));

@@ -5,8 +5,8 @@ import { resolveSections } from './sections.ts';
 import type { OutputSpec } from './spec.ts';
 
 /**
- * Renders an answer within its budget. A longer one is cut at the end of a row or line and says so; the cursor leads to the rest
- * of a paged table.
+ * Renders an answer within its budget. A longer one is truncated at the end of a row or line and says so; the cursor leads to the
+ * rest of a paged table.
  *
  * @throws ApiError `bad-argument` for an unknown field
  */

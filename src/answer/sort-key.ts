@@ -48,7 +48,7 @@ function foldPart(part: string | number): string | number {
   return typeof part === 'number' ? foldNumber(part) : foldText(part);
 }
 
-/** The small form of a key. Folding it again changes nothing. */
+/** The compact form of a key. Folding it again changes nothing. */
 export function foldKey(key: SortKey): SortKey {
   if (key.length <= MAX_PARTS) return key.map(foldPart);
   const rest = hash(JSON.stringify(key.slice(MAX_PARTS - 1).map(foldPart)));
@@ -74,7 +74,7 @@ export function compareSortKeys(a: SortKey, b: SortKey): number {
   return compareFolded(foldKey(a), foldKey(b));
 }
 
-/** Sorts names as people count: `net2` before `net10`. Deterministic, and a total order. */
+/** Natural sort order: `net2` before `net10`. Deterministic, and a total order. */
 export function compareNatural(a: string, b: string): number {
   const left = a.split(/(\d+)/);
   const right = b.split(/(\d+)/);

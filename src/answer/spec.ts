@@ -82,7 +82,7 @@ export interface EntriesSpec {
   readonly form: 'entries';
   readonly about?: string;
 }
-/** Long free text that others wrote (a log, notes), shown between marks with a random tag. */
+/** Long free text from the cluster (a log, notes), shown between delimiters with a random tag. */
 export interface ProseSpec {
   readonly form: 'prose';
   readonly about?: string;
@@ -103,7 +103,7 @@ export function prose(about?: string): ProseSpec {
   return about === undefined ? { form: 'prose' } : { form: 'prose', about };
 }
 
-/** A row's position in a total order, ascending. Negate a number to sort downwards, and end with something unique. */
+/** A row's position in a total order, ascending. Negate a number for descending order, and end with something unique. */
 export type SortKey = readonly (string | number)[];
 
 /** Rows with their total order, which a cursor can continue. An answer has at most one such table. */

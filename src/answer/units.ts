@@ -1,4 +1,4 @@
-/** Values in units that people read. `undefined` always means "not reported", and never becomes zero or "no". */
+/** Formats values in human-readable units. `undefined` always means "not reported", and never becomes zero or "no". */
 import { oneLine } from '../redact/plain-text.ts';
 import type { Kind } from './spec.ts';
 
@@ -99,8 +99,8 @@ export function formatBool(value: boolean): string {
 }
 
 /**
- * Texts separated by commas, or by semicolons if one contains a comma; an empty list is `-`. If the list is too long, it is cut
- * after an item and the others are counted: `a, b +3`.
+ * Joins items with commas, or with semicolons if one contains a comma; an empty list is `-`. A list that is too long is truncated
+ * and ends with the number of omitted items: `a, b +3`.
  */
 export function formatList(items: readonly string[], max: number): string {
   if (items.length === 0) return '-';

@@ -8,7 +8,7 @@ export function unfinishedWords(why: string, max: number): string {
   return `not finished${reason === '' ? '' : ` (${reason})`}: the counts are incomplete until the last page`;
 }
 
-/** Says that the answer was cut and how to see the rest, for parts that no cursor continues. */
+/** The truncation notice for sections without paging; it says how to see the rest. */
 export function cutWords(maxChars: number): string {
   return `cut to ${maxChars} characters; ask for fewer sections or a narrower filter to see the rest`;
 }

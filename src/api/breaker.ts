@@ -3,7 +3,10 @@ import { type Broken, silentNode } from './broken.ts';
 import { type EndpointPath, isRelayed } from './endpoints.ts';
 import { ApiError } from './errors.ts';
 
-/** How long to send nothing to something that didn't answer. Under 10 s, because answers must be right by then after an outage. */
+/**
+ * How long requests to an unresponsive node or component are blocked. Under 10 s, because answers must be correct again within 10 s
+ * of the end of an outage.
+ */
 export const SILENCE_MS = 8_000;
 
 /** What a request depends on besides the entry node, from general to specific. */
@@ -16,7 +19,7 @@ export interface Dependencies {
   readonly part: string;
 }
 
-/** Remembers what didn't answer, so that the next question about it fails at once. */
+/** A circuit breaker: remembers what didn't respond, so that further requests to it fail fast. */
 export interface Breaker {
   /**
    * Throws if something that the request depends on is silent. After {@link SILENCE_MS}, one request is let through as a probe.
@@ -55,7 +58,7 @@ function partOf(path: EndpointPath, { storage, vmid }: Readonly<Record<string, s
   return vmid === undefined ? path.replace('/nodes/{node}/', '') : `guest ${vmid}`;
 }
 
-/** What else is affected. Nearly every question starts with the list of resources. */
+/** A hint about what else is affected. Nearly every tool call starts by reading `/cluster/resources`. */
 function hintFor(name: string): string | undefined {
   if (name === CLUSTER) return undefined;
   return name === '/cluster/resources'

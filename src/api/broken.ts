@@ -38,7 +38,7 @@ export const NO_QUORUM: Broken = {
   next: 'Run pvecm status on a working node to see which votes are missing.',
 };
 
-/** What is broken according to these failures, each once. */
+/** The distinct outages behind these failures. */
 export function brokenIn(failures: readonly { readonly broken?: Broken | undefined }[]): readonly Broken[] {
   return [...new Map(failures.flatMap(({ broken }) => (broken === undefined ? [] : [[broken.what, broken]]))).values()];
 }

@@ -6,7 +6,7 @@ import type { Sender } from './get.ts';
 import { createTargets } from './targets.ts';
 import { type Phase, TransportError } from './transport-error.ts';
 
-/** How an entry node responds: to a question that it answers itself, to one that it relays, and to a relayed `/status`. */
+/** How an entry node responds: to a request that it answers itself, to one that it relays, and to a relayed `/status`. */
 interface Manner {
   readonly own: number | Phase;
   readonly relayed?: number | Phase;

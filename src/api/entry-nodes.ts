@@ -12,7 +12,7 @@ import { LATE, within } from './within.ts';
 const DOUBT_MS = 3_000;
 /** Time limit of such a check; a node needs 3 s to refuse a token. */
 const STATE_MS = 4_000;
-/** For this many milliseconds, other questions use the result of a check, too. */
+/** How long the result of a check is reused for other requests, in milliseconds. */
 const KNOWN_MS = 2_000;
 
 /** A request that can be sent to any entry node. */
@@ -37,7 +37,7 @@ export interface Result {
   readonly answer: Answered | TransportError | ApiError;
 }
 
-/** The nodes at the configured URLs. Each can answer for the whole cluster, and relays questions about other nodes to them. */
+/** The nodes at the configured URLs. Each can answer for the whole cluster, and relays requests for other nodes to them. */
 export interface EntryNodes {
   /** Asks the entry nodes in turn until one isn't to blame for the outcome. */
   ask(question: Question): Promise<Result>;
@@ -79,7 +79,7 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
       : again;
   }
 
-  /** Checks a node with a question that any working node answers at once. Several callers share one check. */
+  /** Checks a node with a request that any working node answers at once. Several callers share one check. */
   function stateAt(index: number, pathAndQuery: string, question: Question): Promise<State> {
     const key = `${index} ${pathAndQuery} ${question.authorization}`;
     const underWay = states.get(key);
@@ -163,7 +163,7 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
         failures.push({ host, came, index });
         continue;
       }
-      // The failed entry nodes are left alone for a while, because another one worked.
+      // Another entry node worked, so back off from those that failed.
       for (const worse of failures) targets.failed(worse.index);
       targets.worked(index);
       return { index, blame: blamed, answer: came instanceof TransportError ? came : await answered(came, index, question) };
@@ -174,14 +174,14 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
     return { index: NOBODY, blame: 'entry', answer: noneOfUse(failures) };
   }
 
-  /** An entry node that is cut off from most of the cluster still answers, so the one that sees more nodes is believed. */
+  /** An entry node that is cut off from most of the cluster still answers, so prefer the one that sees more nodes. */
   async function askWhoSeesMore(question: Question, first: Turn): Promise<Turn> {
     const sight = sightOf(first);
     const others = targets.order().filter((index) => index !== first.index && !targets.isResting(index));
     if (sight === undefined || isMost(sight) || others.length === 0) return first;
     const second = await askInTurn(question, others);
     const isBetter = (sightOf(second) ?? 0) > sight;
-    // The entry nodes that were not chosen are left alone for a while, so that not every question is asked twice.
+    // Back off from the entry nodes that were not chosen, to avoid sending every request twice.
     const asked = second.index === NOBODY ? others : [second.index];
     for (const worse of isBetter ? [first.index] : asked) targets.failed(worse);
     return isBetter ? second : first;
@@ -210,7 +210,7 @@ function ownName(body: string): string | undefined {
   }
 }
 
-/** The node that the entry node relays the question to; undefined if it answers itself. */
+/** The node that the entry node relays the request to; undefined if it answers itself. */
 function relayedTo({ path, pathAndQuery }: Question): string | undefined {
   return isRelayed(path) ? /^\/nodes\/([^/?]+)/.exec(pathAndQuery)?.[1] : undefined;
 }

@@ -13,7 +13,7 @@ export interface FanOut<K, T> {
 
 /**
  * Reads something for every item at the same time; `Limits` caps the requests per node and cluster. Results keep the order of the
- * items. A failure costs only its own row, and items that weren't read in time are reported.
+ * items. A failed item doesn't affect the others, and items that weren't read in time are reported.
  */
 export async function fanOut<K, T>(
   call: Call,

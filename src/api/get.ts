@@ -37,7 +37,7 @@ export type OpenSender = (tls: TlsSettings, connectTimeoutMs: number) => Sender;
 /** Connections are kept for the next request. The API closes idle ones after 5 s without notice, so ours close earlier. */
 const KEEP = { keepAlive: true, timeout: 3_000 };
 
-/** A request, and the signal that ends its attempt to connect. */
+/** Request options, plus a signal that aborts the connection attempt. */
 export interface Wanted extends RequestOptions {
   readonly stop: AbortSignal;
 }
@@ -145,7 +145,7 @@ function endAfter(stop: AbortController, phase: 'connect' | 'timeout', ms: numbe
   return setTimeout(() => stop.abort(tooLate(phase, ms)), ms).unref();
 }
 
-/** Sends a request and returns the head of the answer. If the wait is stopped, it fails at once and the connection is closed. */
+/** Sends a request and resolves when the response headers arrive. On abort, it rejects at once and closes the connection. */
 export function answerTo(question: ClientRequest, stop: AbortSignal): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const end = (): void => {

@@ -9,8 +9,8 @@ import { atLeast, type Release } from './release.ts';
 type Params = Readonly<Record<string, string | number>>;
 
 /**
- * Finds the meaning of an unsuccessful answer. The API says what is wrong in the reason phrase, in the body's `message`, in both
- * or in neither, and most "not found" errors have status 500.
+ * Converts an error response to an ApiError. The API says what is wrong in the reason phrase, in the body's `message`, in both or
+ * in neither, and most "not found" errors have status 500.
  */
 export function errorFromAnswer(path: EndpointPath, params: Params, answer: Answered, release: Release | undefined): ApiError {
   const { message, errors } = errorBody(answer.body);
@@ -56,7 +56,7 @@ export function errorFromAnswer(path: EndpointPath, params: Params, answer: Answ
   return businessError(said, node, detail);
 }
 
-/** Texts with which the API says that something doesn't exist. */
+/** API error messages that mean "not found". */
 const NOT_FOUND = /does not exist|no such |not found|unable to find|doesn't exist|no rule at position|not defined/i;
 const NOT_CONFIGURED = [
   {
@@ -72,8 +72,8 @@ const NOT_CONFIGURED = [
 ] as const;
 
 function businessError(said: string, node: string | undefined, detail: { status: number }): ApiError {
-  // The text after `Agent error:` comes from the guest and could be anything, so it is shortened, quoted, and not searched for a
-  // meaning.
+  // The text after `Agent error:` comes from the guest and could be anything, so it is shortened, quoted, and not matched against
+  // known errors.
   const agent = /^Agent error: (.*)$/.exec(said)?.[1];
   if (agent !== undefined)
     return new ApiError('upstream', `The guest agent answered with an error: ${JSON.stringify(oneLine(agent, 100))}.`, detail);
@@ -162,7 +162,7 @@ function errorBody(body: string): { message: string | undefined; errors: Record<
   return { message, errors };
 }
 
-/** Error texts of the API can contain server paths, whole command lines and secrets. Readers get one clean line. */
+/** API error messages can contain server paths, whole command lines and secrets. Readers get one clean line. */
 function tidy(text: string): string {
   const withoutPlace = cleanText(repairMojibake(text)).replace(/ at \/\S+ line \d+\.?.*$/s, '');
   return oneLine(scrubFreeText(withoutPlace).text, 300).replace(/\s*\.?\s*$/, '');

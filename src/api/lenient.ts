@@ -37,13 +37,13 @@ export function listOf(value: unknown, what: string): readonly Raw[] {
   return rows.length > MAX_COMPARED ? rows : [...new Map(rows.map((row) => [JSON.stringify(row), row])).values()];
 }
 
-/** A non-empty text; numbers become text. */
+/** A non-empty string; numbers are converted to strings. */
 export function textOf(value: unknown): string | undefined {
   if (typeof value === 'string') return value === '' ? undefined : value;
   return typeof value === 'number' || typeof value === 'bigint' ? String(value) : undefined;
 }
 
-/** A finite number, also from text; undefined for "N/A" or an empty text. */
+/** A finite number, parsed from a string if necessary; undefined for "N/A" or an empty string. */
 export function numberOf(value: unknown): number | undefined {
   if (typeof value === 'number') return Number.isFinite(value) ? value : undefined;
   if (typeof value !== 'string' || value.trim() === '') return undefined;
@@ -84,7 +84,7 @@ export function tagsOf(value: unknown): readonly string[] {
   return [...new Set(text.split(/[;,\s]+/).filter((tag) => tag !== ''))].sort();
 }
 
-/** The items of a field such as `content` or `nodes`, whether it is a comma-separated text or an array. */
+/** The items of a field such as `content` or `nodes`, whether it is a comma-separated string or an array. */
 export function commaList(value: unknown): readonly string[] {
   if (Array.isArray(value)) return value.flatMap((v) => textOf(v) ?? []);
   return (
@@ -118,7 +118,7 @@ export function sizeOf(value: unknown): number | undefined {
   return Math.round(Number(match[1]) * (SIZE_UNITS[match[2] ?? ''] ?? 1));
 }
 
-/** Compares texts by code unit, so the order doesn't depend on the machine's language. */
+/** Compares strings by code unit, so the order doesn't depend on the locale. */
 export function byText(a: string | undefined, b: string | undefined): number {
   const x = a ?? '';
   const y = b ?? '';

@@ -15,11 +15,11 @@ const MAX_LANES = 1_000;
 
 /** Limits the requests to one cluster, whoever sends them. */
 export interface Limits {
-  /** Runs the work when a slot of the node (or of the entry node, if undefined) and one of the cluster are free. */
+  /** Runs `work` once both the node (the entry node, if undefined) and the cluster have a free slot. */
   run<T>(node: string | undefined, work: () => Promise<T>): Promise<T>;
   /**
-   * Runs work of an identity that the API hasn't accepted yet, one piece at a time per caller. A wrong token blocks a slot for
-   * three seconds, so a caller who sends many of them must not hold up other callers, not even those with new tokens.
+   * Runs requests with a token that the API hasn't accepted yet, one at a time per caller. A wrong token blocks a slot for three
+   * seconds, so a caller who sends many of them must not hold up other callers, not even those with new tokens.
    */
   stranger<T>(caller: string, work: () => Promise<T>): Promise<T>;
   /** The node answered, so it gets its full number of slots. */

@@ -22,13 +22,13 @@ export interface WireRequest extends Question {
   readonly params: Readonly<Record<string, string | number>>;
   /** The caller who sent this token; undefined once the API has accepted it, and for the server's own tokens. */
   readonly stranger?: string | undefined;
-  /** Called when it is this request's turn; returns why it must not be sent any more. */
+  /** Called when the request leaves the queue; returns an error if it should no longer be sent. */
   refused?(): ApiError | undefined;
 }
 
 /**
- * The connection to one cluster: its entry nodes, sockets, limits, and the memory of silent parts. Shared by all identities at
- * this cluster; holds nothing that only some of them can see.
+ * The connection to one cluster: its entry nodes, sockets, limits, and circuit breaker. Shared by all identities on this cluster;
+ * holds nothing that only some of them can see.
  */
 export interface Link {
   readonly settings: ClusterSettings;
@@ -63,7 +63,7 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
       const probed = breaker.check(on);
       const answer = remembering(request, on);
       if (probed === undefined) return answer;
-      // A probe continues after its call stopped waiting, so that a part that is slow but works is noticed.
+      // The probe keeps running after the call stops waiting, so that a slow response still resets the breaker.
       const quick = await within(PROBE_MS, answer);
       if (quick === LATE) {
         throw new ApiError('timeout', `${probed} still does not answer.`, { broken: silentNodeIn(probed, on) });
@@ -88,7 +88,7 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
       limits.warm(on.node);
     } else {
       breaker.giveBack(on);
-      // If the cluster answered another question meanwhile, the entry nodes work, and only this part is silent.
+      // If the cluster answered another request meanwhile, the entry nodes work, and only this part is silent.
       if (waited() >= slowMs) breaker.trip(on, blame === 'entry' && heard >= started ? 'part' : blame);
       if (blame !== 'entry') limits.cold(on.node);
     }

@@ -1,7 +1,7 @@
 import type { Broken } from './broken.ts';
 import { ApiError, type ErrorKind, toApiError } from './errors.ts';
 
-/** The place of a problem. */
+/** Where a problem occurred. */
 export interface Where {
   readonly cluster?: string;
   readonly node?: string;
@@ -161,14 +161,14 @@ export function cutGaps(cut: boolean, why: string): Gaps {
  * @param what what could not be read: `HA status`
  */
 export function errorOf({ kind, message, needs }: Problem, what?: string): ApiError {
-  // The missing privilege, which errors show on a line of its own, says more than "not permitted".
+  // Errors show the missing privilege on a separate line, which makes the "not permitted" message redundant.
   const why = needs === undefined ? `: ${message}` : '';
   return new ApiError(kind, what === undefined ? message : `${what} can't be read${why}`, { needs });
 }
 
 /**
- * Turns refusals into hidden things: a missing privilege is not a fault. Anything else stays a problem. Every answer's gaps go
- * through this in the end; readers call it to name what is hidden, such as `datacenter options`.
+ * Moves permission errors from `problems` to `hidden`, because a missing privilege is not a failure. Anything else stays a problem.
+ * Every answer's gaps go through this in the end; readers call it to name what is hidden, such as `datacenter options`.
  */
 export function nameRefused(gaps: Gaps, what?: string): Gaps {
   const problems: Problem[] = [];
@@ -188,7 +188,7 @@ export function nameRefused(gaps: Gaps, what?: string): Gaps {
   return { problems, hidden, coverage: gaps.coverage, why: gaps.why };
 }
 
-/** Without names, so that refusals for several nodes or guests become one line; their paths follow. */
+/** A generic label, so that permission errors for several nodes or guests merge into one line that lists their paths. */
 function someData({ vmid, storage, node }: Where): string {
   if (vmid !== undefined) return 'some guest data';
   if (storage !== undefined) return 'some storage data';

@@ -17,7 +17,7 @@ export interface AclRow {
   readonly propagate: boolean;
 }
 
-/** A question about a kind of object: are all of them visible? */
+/** Identifies a kind of object, to check whether the token can see all objects of that kind. */
 export interface Question {
   readonly privilege: Privilege;
   /** The path of these objects: `/vms`, `/storage`, `/nodes`, `/pool`, `/sdn/zones`, ... or `/`. */

@@ -15,8 +15,7 @@ import { fillPath } from './segments.ts';
 import { isMost, sightIn } from './sight.ts';
 
 /**
- * How long an answer can be used again, in milliseconds. Answers that aren't listed here are shared only while they are being
- * read.
+ * How long responses are cached, in milliseconds. Responses from other endpoints are shared only while the request is in flight.
  */
 const TTL_MS: Partial<Record<EndpointPath, number>> = {
   '/cluster/resources': 2_000,
@@ -82,8 +81,8 @@ export interface Session {
   /** Short hash of cluster, token id and secret. */
   readonly key: string;
   /**
-   * Finds this identity's secret in many encodings, and whatever can only be a secret. Created once, because that costs more than
-   * using it.
+   * Finds this identity's secret in many encodings, and anything that is unmistakably a secret. Created once, because building it
+   * costs more than using it.
    */
   readonly scrubber: Scrubber;
   /** The administrator's settings for health checks; the same for every cluster and identity. */
@@ -91,8 +90,8 @@ export interface Session {
   now(): number;
   get(path: EndpointPath, params: Params, query: Query, caller: Caller): Promise<Got>;
   /**
-   * The result of a pure function of an answer or of another derived result: calculated once, and kept as long as its source.
-   * Shared, so never change it.
+   * Memoises a pure function of a response or of another derived value, for as long as the source is alive. The result is shared,
+   * so never mutate it.
    */
   derive<S extends object, T>(from: S, make: (from: S) => T): T;
   release(caller: Caller): Promise<Release | undefined>;

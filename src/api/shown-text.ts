@@ -21,7 +21,7 @@ export function namedRows<T>(rows: readonly Raw[], key: string, make: (name: str
     .map(({ made }) => made);
 }
 
-/** A text that somebody wrote: one line, shortened, without secrets. Double encoding is repaired. */
+/** Sanitises user-written text: one line, truncated, secrets redacted, double encoding repaired. */
 export function lineOf(text: string, max = 200): string {
   return oneLine(scrubFreeText(repairMojibake(text)).text, max);
 }

@@ -1,4 +1,4 @@
-/** How long a failed base URL is left alone; doubled with every further failure, up to the maximum. */
+/** Initial back-off for a failed base URL; it doubles with every further failure, up to the maximum. */
 const REST_MS = 15_000;
 const MAX_REST_MS = 240_000;
 
@@ -6,7 +6,7 @@ const MAX_REST_MS = 240_000;
 export interface Targets {
   /** Indices to try, best first. All of them, so that a request fails only if every entry node did. */
   order(): readonly number[];
-  /** True if this URL failed recently and is left alone. */
+  /** True if this URL failed recently and is still in its back-off period. */
   isResting(index: number): boolean;
   url(index: number): string;
   failed(index: number): void;

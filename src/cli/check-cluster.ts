@@ -12,7 +12,7 @@ import { cleanText } from '../redact/plain-text.ts';
 import { inspectTls, type TlsState } from './inspect-tls.ts';
 import type { ProbeResult, ProbeTargets } from './write-probe.ts';
 
-/** A failure, in words for a person. */
+/** A failure with a human-readable message. */
 export interface Failure {
   readonly kind: string;
   readonly message: string;

@@ -22,7 +22,7 @@ export function verdictOf(report: ClusterReport): Verdict {
   for (const { url, failure } of report.targets) {
     if (failure !== undefined) reasons.push(`${new URL(url).host} does not answer`);
   }
-  // Refusals for a missing privilege are reported below, as areas.
+  // Permission errors are left out here: missing privileges are reported below, by area.
   const failed = report.timings.filter((t) => t.failure !== undefined && t.failure.kind !== 'forbidden');
   if (failed.length > 0) reasons.push(`${failed.map((t) => t.path).join(', ')} failed`);
   if (report.access === undefined) reasons.push("the token's privileges could not be read");

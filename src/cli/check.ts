@@ -62,7 +62,7 @@ function chosenClusters(settings: Settings, name: string | undefined): readonly 
 }
 
 async function checkAll(clusters: readonly ClusterSettings[], flags: CheckFlags): Promise<ExitCode> {
-  // Texts from the API could contain the secret, so the whole report is scrubbed again.
+  // Strings from the API could contain the secret, so the whole report is scrubbed again.
   const scrub = createScrubber(clusters.map((c) => c.tokenSecret.reveal()));
   const reports = [];
   for (const cluster of clusters) {

@@ -9,7 +9,7 @@ export function clientEntry(name: string, { command, args }: Launch, flags: read
   return JSON.stringify({ mcpServers: { [name]: { command, args: [...args, ...flags] } } }, undefined, 2);
 }
 
-/** A command line for people; arguments with special characters are quoted. */
+/** A command line to paste into a shell; arguments with special characters are quoted. */
 export function commandLine({ command, args }: Launch, flags: readonly string[]): string {
   return [command, ...args, ...flags]
     .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`))

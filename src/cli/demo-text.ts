@@ -26,7 +26,8 @@ export function columnsOf(text: string): readonly string[] {
 }
 
 /**
- * An answer for a terminal: aligned columns and lines within the width. Of the lines after `maxLines`, only remarks are shown.
+ * Formats an answer for a terminal: aligns columns and truncates long lines. After `maxLines`, only lines that match REMARK are
+ * shown.
  */
 export function answerForTerminal(text: string, width: number, maxLines: number | undefined): readonly string[] {
   // The cursor is for the model; a person uses --full.

@@ -156,7 +156,7 @@ function textOf(result: CallToolResult): string {
   return result.content.map((part) => (part.type === 'text' ? part.text : `(${part.type})`)).join('\n');
 }
 
-/** How to continue: in your own client, first with the demo cluster, then with a real one. */
+/** The next steps shown after the demo: how to connect your own client to the demo cluster, then to a real one. */
 function goOnText(paint: Paint): string {
   const launch = ownLaunch();
   return [

@@ -9,7 +9,7 @@ export interface HttpTokenFlags {
   readonly expires?: string;
 }
 
-/** The start of every token, by which people and secret scanners recognise it. */
+/** Makes tokens easy to recognise, for people and for secret scanners. */
 const PREFIX = 'mcpx_';
 const SECRET_BYTES = 32;
 const DAY_MS = 86_400_000;

@@ -76,7 +76,7 @@ export async function inspectTls(url: string, tls: TlsSettings, timeoutMs = TIME
   });
 }
 
-/** Pure: judges a certificate by the settings. `fault` is why its chain or name is wrong. */
+/** Decides whether a certificate is trusted under these settings. `fault` is the chain or host name error, if any. */
 export function judge(tls: TlsSettings, leaf: Leaf | undefined, fault: string | undefined): Omit<TlsState, 'leaf'> {
   if (!tls.verify) return { state: 'unchecked', by: undefined, why: fault };
   const by = tls.caPem === undefined ? 'system' : 'ca';

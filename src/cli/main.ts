@@ -1,13 +1,13 @@
 #!/usr/bin/env node
 /**
- * The program's entry. Without a command it serves over stdio, as every MCP client expects, and loads only what that needs.
- * Commands for people are separate chunks.
+ * The program's entry point. Without a command it serves over stdio, as every MCP client expects, and loads only what that needs.
+ * The other commands are in separate chunks.
  */
 import module from 'node:module';
 import { join } from 'node:path';
 
-// Node 22 and later start faster with code that an earlier start compiled. It is kept in the user's own cache: someone who can
-// write to the common temporary folder could have this program run their code.
+// Node 22 and later start faster with a compile cache. It is kept in the user's own cache folder: someone who can write to the
+// shared temporary folder could have this program run their code.
 const { XDG_CACHE_HOME, LOCALAPPDATA, HOME } = process.env;
 const cache = XDG_CACHE_HOME || LOCALAPPDATA || (HOME && join(HOME, '.cache'));
 if (cache) (module as { enableCompileCache?(folder: string): void }).enableCompileCache?.(join(cache, 'mcp-proxmox'));

@@ -28,7 +28,7 @@ const HTTP_ONLY = [
 /** Flags whose value is optional. */
 const OPTIONAL_VALUE: ReadonlySet<string> = new Set(['--http', '--metrics']);
 
-/** Standard output belongs to the protocol; lines for people go to standard error. */
+/** Standard output is reserved for the protocol, so messages for the user go to standard error. */
 function tell(line: string): void {
   process.stderr.write(`mcp-proxmox: ${line}\n`);
 }

@@ -30,7 +30,7 @@ export function widthOf(screen: Screen): number {
   return Math.max(MIN_COLUMNS, screen.columns ?? DEFAULT_COLUMNS);
 }
 
-/** Cuts the text to a width and marks the cut. Counts code points, which is close enough for a terminal. */
+/** Truncates the text to a width, with an ellipsis. Counts code points, which is close enough for a terminal. */
 export function clip(text: string, width: number): string {
   const points = [...text];
   return points.length <= width ? text : `${points.slice(0, Math.max(0, width - 1)).join('')}…`;

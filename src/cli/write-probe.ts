@@ -41,7 +41,7 @@ const TIMEOUT_MS = 10_000;
 interface Probe {
   readonly method: 'PUT' | 'POST';
   readonly template: string;
-  /** Undefined if the token sees no node, storage or guest that would fit. */
+  /** Undefined if the token can't see a suitable node, storage or guest. */
   readonly path: string | undefined;
 }
 

@@ -24,9 +24,9 @@ export function parseBaseUrls(list: string): Parsed<readonly string[]> {
 }
 
 /**
- * One base URL in its normal form: scheme, host, port and path prefix, without trailing slash and without `/api2/json`.
- * Port 8006 is added if the URL has neither a port nor a path prefix; write `:443` for a proxy at the root of a host.
- * No fault repeats any part of the URL: it may contain a password.
+ * One base URL in its normal form: scheme, host, port and path prefix, without trailing slash and without `/api2/json`. Port 8006
+ * is added if the URL has neither a port nor a path prefix; write `:443` for a proxy at the root of a host. Error messages never
+ * include any part of the URL: it may contain a password.
  */
 export function parseBaseUrl(text: string): Parsed<string> {
   const fault = (what: string, accepts = ACCEPTS): Parsed<string> => ({ fault: { what, accepts } });
@@ -65,7 +65,7 @@ export function parseBaseUrl(text: string): Parsed<string> {
   return { value: `${url.protocol}//${url.hostname}${shownPort === undefined ? '' : `:${shownPort}`}${prefix.value}` };
 }
 
-/** The path without the API's own part and without trailing slashes; `''` if nothing is left. */
+/** The path without the API suffix (such as `/api2/json`) and without trailing slashes; `''` if nothing is left. */
 function pathPrefix(path: string): Parsed<string> {
   const prefix = path
     .replace(/\/+$/, '')

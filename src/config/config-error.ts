@@ -2,8 +2,8 @@ import type { Fault } from './parsed.ts';
 import { withoutUuids } from './quoted.ts';
 
 /**
- * One wrong setting. `variable` names it the way it was given (`PROXMOX_URL`, `--toolsets`, `clusters.main.urls[0]`), and
- * `accepts` says what would be right. UUIDs are removed from all texts, because token secrets are UUIDs.
+ * One wrong setting. `variable` names it the way it was given (`PROXMOX_URL`, `--toolsets`, `clusters.main.urls[0]`), and `accepts`
+ * says what would be right. UUIDs are removed from all messages, because token secrets are UUIDs.
  */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';

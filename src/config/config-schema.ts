@@ -41,7 +41,7 @@ export const clusterSchema = z
 /** A cluster entry of the right form, its values not yet checked. */
 export type ClusterEntry = z.infer<typeof clusterSchema>;
 
-/** Accepts the findings of one check, for one object or everywhere. */
+/** A rule that ignores the findings of one check, for one object or everywhere. */
 export const ignoreSchema = z.strictObject({
   id: z
     .string()

@@ -19,7 +19,7 @@ export interface Behaviour {
   readonly timeoutMs: number | undefined;
 }
 
-/** Reads BEHAVIOUR_VARIABLES and their flags; a flag overrides its variable. Notes what is wrong. */
+/** Reads BEHAVIOUR_VARIABLES and their flags; a flag overrides its variable. Adds errors to `problems`. */
 export function behaviourFromEnvironment(sources: Sources, flags: ConfigFlags, problems: Problems): Behaviour {
   return {
     toolsets:
@@ -33,8 +33,8 @@ export function behaviourFromEnvironment(sources: Sources, flags: ConfigFlags, p
 }
 
 /**
- * The one cluster that the environment or the settings file describes, or undefined after noting what is wrong or missing.
- * `timeoutMs` is undefined if none was given.
+ * The one cluster that the environment or the settings file describes. If a setting is wrong or missing, adds it to `problems` and
+ * returns undefined. `timeoutMs` is undefined if none was given.
  */
 export function clusterFromEnvironment(
   sources: Sources,

@@ -27,10 +27,10 @@ export interface FileSettings {
   readonly secretVariables: ReadonlySet<string>;
 }
 
-/** What it takes to read a cluster besides its entry in the file. */
+/** The context needed to read a cluster's entry. */
 interface Surroundings {
   readonly sources: Sources;
-  /** The file's folder, where its relative paths start. */
+  /** The file's folder, against which relative paths are resolved. */
   readonly folder: string;
   /** Time-out of clusters without their own, in milliseconds. */
   readonly timeoutMs: number | undefined;
@@ -38,7 +38,7 @@ interface Surroundings {
 }
 
 /**
- * Reads a JSON configuration file; undefined if it can't be read or isn't JSON. Wrong entries are noted under their path in the
+ * Reads a JSON configuration file; undefined if it can't be read or isn't JSON. Wrong entries are reported under their path in the
  * file (`clusters.main.urls[0]`). Messages never contain secrets, and quote only short plain words from the file.
  */
 export function readConfigFile(
@@ -69,7 +69,7 @@ export function readConfigFile(
   const secretVariables = new Set<string>();
   let inline = false;
   for (const { name, raw } of entries) {
-    // Cluster by cluster, so that a mistake in one doesn't hide wrong values in another.
+    // Each cluster is validated separately, so that a mistake in one doesn't hide wrong values in another.
     const entry = clusterSchema.safeParse(raw);
     if (!entry.success) continue;
     if (entry.data.tokenSecretEnv !== undefined) secretVariables.add(entry.data.tokenSecretEnv);

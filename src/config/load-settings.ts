@@ -69,8 +69,8 @@ function environmentClusters(
 }
 
 /**
- * A configuration file holds everything about connections. Variables beside it would be ignored silently, so they are refused.
- * `secretVariables` are those from which the file takes secrets; undefined if the file couldn't be read.
+ * A configuration file holds all connection settings. Connection variables that are also set would be ignored silently, so they are
+ * refused. `secretVariables` are those from which the file takes secrets; undefined if the file couldn't be read.
  */
 function refuseTwoConnections(
   config: string,

@@ -1,6 +1,6 @@
 /**
- * What is wrong with a value and what would be right. Neither text contains a secret. Together they complete a message that starts
- * with the variable's name.
+ * What is wrong with a value and what would be right. Neither string contains a secret. Together they complete a message that
+ * starts with the variable's name.
  */
 export interface Fault {
   /** `"flase" is not a boolean` */

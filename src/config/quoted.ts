@@ -1,12 +1,12 @@
-/** Short words that messages can repeat: long enough for any setting, too short for a token secret. */
+/** Short words that are safe to quote in messages: long enough for any setting, too short for a token secret. */
 const SHOWABLE = /^[A-Za-z0-9][A-Za-z0-9 ._-]{0,23}$/;
 /** Eight or more hex digits in a row may be part of a token secret. */
 const HEX_RUN = /[0-9a-f]{8}/i;
 const UUID = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/gi;
 
 /**
- * A wrong value as a message may show it: quoted if it is a short plain word, otherwise only `the value`. People paste secrets
- * into the wrong variable, so anything that could be a token secret is never repeated.
+ * Formats an invalid value for an error message: quoted if it is a short plain word, otherwise only `the value`. People paste
+ * secrets into the wrong variable, so anything that could be a token secret is never shown.
  */
 export function quoted(value: string): string {
   return SHOWABLE.test(value) && !HEX_RUN.test(value) ? `"${value}"` : 'the value';

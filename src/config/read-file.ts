@@ -67,7 +67,7 @@ export interface NamedFile extends FileText {
   readonly shown: string;
 }
 
-/** The file that a setting names, or a fault with its name and the reason, never its content. */
+/** Reads the file that a setting names. An error gives the file's name and the reason, never its content. */
 export function readNamedFile(readFile: ReadFile, given: Given, accepts: string): Parsed<NamedFile> {
   if (given.text.includes('\0')) return { fault: { what: 'the file name holds a NUL character', accepts } };
   const path = resolvePath(given.text, given.base);

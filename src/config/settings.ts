@@ -39,7 +39,7 @@ export interface ClusterSettings {
   readonly toolsets?: readonly ToolsetName[];
 }
 
-/** Accepts the findings of one check, for one object or everywhere. */
+/** A rule that ignores the findings of one check, for one object or everywhere. */
 export interface HealthIgnore {
   /** The check's id, such as `PVE-Q01`. */
   readonly id: string;

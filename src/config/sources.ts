@@ -16,7 +16,7 @@ import {
 /** The sources of the settings, with every variable already looked up. */
 export interface Sources {
   readonly given: ReadonlyMap<VariableName, Given>;
-  /** Variables that are misspelt or have an unusable value, so not in `given`; each is already noted as a problem. */
+  /** Variables that are misspelt or have an unusable value, so not in `given`; each is already recorded as a problem. */
   readonly refused: ReadonlySet<VariableName>;
   /** Variables from the environment that are ignored because a settings file gives the connection. */
   readonly ignored: ReadonlySet<string>;
@@ -38,9 +38,9 @@ export interface SourceOptions {
 }
 
 /**
- * Looks up every variable. With `--settings`, connection variables come from that file alone, so that its URL is never used with
- * a token from the environment. The others come from the environment first, then from the file. Empty variables count as not set.
- * Notes problems, including variables that look like misspellings of ours.
+ * Looks up every variable. With `--settings`, connection variables come from that file alone, so that its URL is never used with a
+ * token from the environment. The others come from the environment first, then from the file. Empty variables count as not set.
+ * Records problems, including variables that look like misspellings of ours.
  */
 export function gatherSources(options: SourceOptions, problems: Problems): Sources {
   const { env, flags, readFile, cwd } = options;

@@ -28,7 +28,7 @@ export function closest(word: string, known: readonly string[]): string | undefi
   let best: { word: string; distance: number } | undefined;
   for (const candidate of known) {
     const allowed = Math.max(1, Math.floor(candidate.length / 3));
-    // If the lengths differ too much, the words do, too. This also limits the work for hostile input.
+    // The edit distance is at least the difference in length. Skipping early also limits the work for hostile input.
     if (Math.abs(candidate.length - word.length) > allowed) continue;
     const distance = editDistance(word, candidate);
     if (distance <= allowed && (best === undefined || distance < best.distance)) best = { word: candidate, distance };

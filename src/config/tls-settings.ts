@@ -16,7 +16,7 @@ export interface TlsInput {
 export type TlsNames = Readonly<Record<keyof TlsInput, string>>;
 
 /**
- * Checks the TLS settings one by one and together, reads the CA file, and notes what is wrong. `urls` is undefined if the URLs
+ * Checks the TLS settings one by one and together, reads the CA file, and records any problems. `urls` is undefined if the URLs
  * themselves are wrong.
  */
 export function readTls(

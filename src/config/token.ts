@@ -10,8 +10,8 @@ const ID_ACCEPTS = 'user@realm!tokenname, such as mcp@pve!assistant';
 const SECRET_ACCEPTS = 'the UUID that Proxmox VE showed once, when the token was created';
 
 /**
- * A token's full id. The faults name the usual mistakes but never repeat the value, because people often paste the secret along
- * with it.
+ * Parses a full token id. Error messages name the usual mistakes but never include the value, because people often paste the secret
+ * along with it.
  */
 export function parseTokenId(text: string): Parsed<string> {
   const fault = (what: string): Parsed<string> => ({ fault: { what, accepts: ID_ACCEPTS } });
@@ -32,7 +32,7 @@ export function parseTokenId(text: string): Parsed<string> {
   return { value: text };
 }
 
-/** A token's secret, in lower or upper case. The faults reveal only the kind of mistake. */
+/** Parses a token secret, in lower or upper case. Error messages reveal only the kind of mistake. */
 export function parseTokenSecret(text: string): Parsed<string> {
   if (SECRET.test(text)) return { value: text };
   const what = text.includes('!')

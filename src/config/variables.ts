@@ -23,7 +23,7 @@ export type VariableName = (typeof VARIABLES)[number];
 /** Environment variables, like `process.env`. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** A value as it was given, trimmed and not empty, and the folder where a relative path in it starts. */
+/** A setting's raw value (trimmed, never empty), and the base folder in case it is a relative path. */
 export interface Given {
   readonly text: string;
   readonly base: string;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { redactAnswer } from './redact-answer.ts';
 
-/** An ordinary word, so that only its place shows that it is secret. */
+/** An ordinary word, so that only the field it appears in marks it as a secret. */
 const SECRET = 'sunflower';
 
 /** Answers with a secret in a place where the endpoint can have one. */

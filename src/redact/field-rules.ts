@@ -8,7 +8,7 @@ import { isSecretName } from './secret-names.ts';
 import { scrubSmbios } from './smbios.ts';
 import { summarizeSshKeys } from './ssh-keys.ts';
 
-/** Counts hidden values at the current place. */
+/** Records that values were redacted in the current field. */
 export type Hide = (count?: number) => void;
 
 /**
@@ -20,12 +20,12 @@ export type FieldRule = (value: unknown, hide: Hide) => unknown;
 /** Leaves the field out: not because it is secret, but because it is too big to be useful (the PEM of a certificate). */
 export const DROPPED: unique symbol = Symbol('dropped');
 
-/** Empty values and switches (`0`, `1`, `yes`, null) only say whether something is set, so they stay readable. */
+/** Empty values and boolean flags (`0`, `1`, `yes`, null) only say whether something is set, so they stay readable. */
 function isUnset(value: unknown): boolean {
   return typeof value === 'object' ? value === null : isFlag(String(value ?? ''));
 }
 
-/** Hides a whole value at any depth; keeps its structure, empty values and switches. */
+/** Hides a whole value at any depth; keeps its structure, empty values and boolean flags. */
 export function hideAll(value: unknown, hide: Hide, depth = 0): unknown {
   if (value === REDACTED || isUnset(value)) return value;
   if (depth < 32) {
@@ -41,13 +41,13 @@ export function hideAll(value: unknown, hide: Hide, depth = 0): unknown {
 /** The whole field is secret. */
 export const secret: FieldRule = (value, hide) => hideAll(value, hide);
 
-/** The list with its items changed; the same list if none was. */
+/** Like `map`, but returns the original array if no item changed. */
 function mapped(list: readonly unknown[], change: (item: unknown) => unknown): unknown {
   const items = list.map(change);
   return items.every((item, i) => item === list[i]) ? list : items;
 }
 
-/** Applies `rule` to a string or to each string of a list; hides anything else that isn't a switch. */
+/** Applies `rule` to a string or to each string of a list; hides anything else that isn't a boolean flag. */
 function perString(rule: (text: string, hide: Hide) => unknown): FieldRule {
   const apply: FieldRule = (value, hide) => {
     if (typeof value === 'string') return value === '' || value === REDACTED ? value : rule(value, hide);

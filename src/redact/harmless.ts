@@ -23,7 +23,7 @@ const SENTENCE_WORDS = words(
   'zie staat bij het de geen patrz jest viz je см',
 );
 
-/** How error messages of the API begin. */
+/** Prefixes of the API's error messages. */
 const MESSAGE =
   /^(?:property is (?:missing|not)|type check\b|value (?:must|may|does|is|can|'[^']*' )|invalid \w|unable to|authentication (?:failed|failure|required|error)|could not|failed to)/i;
 
@@ -47,7 +47,7 @@ export function isHarmless(value: string, rest: string = value): boolean {
   return SENTENCE_WORDS.has(first.toLowerCase()) && !rest.split(/\s+/).some(looksMadeUp);
 }
 
-/** Words with digits and signs that aren't passwords: sizes, dates, addresses, versions, paths, host names, options. */
+/** Words with digits and symbols that aren't passwords: sizes, dates, addresses, versions, paths, host names, options. */
 const ORDINARY =
   /^(?:[\d.,:/-]+[a-z%°]{0,4}|v?\d+(?:\.\d+)+\S*|\p{L}+[-_/.]?\d+|(?:[\p{L}\d_-]+[.@])+[\p{L}\d-]+|~?\.{0,2}\/\S*|-\S*|\S*:\/\/\S*|[0-9a-f]{2}(?::[0-9a-f]{2}){3,})$/iu;
 

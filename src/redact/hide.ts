@@ -23,7 +23,7 @@ export interface Span {
   readonly end: number;
 }
 
-/** Text farther away doesn't matter for a value. The limit also keeps a scan linear on a huge text without line breaks. */
+/** How far to look ahead from a value, in characters. The limit also keeps a scan linear on a huge text without line breaks. */
 const MAX_REACH = 4096;
 
 /** The rest of the line from a position on. */
@@ -82,7 +82,7 @@ export function hideBehind(text: string, pattern: RegExp, isSecret: (candidate: 
     const rest = lineFrom(text, start);
     const lead = lineBefore(text, match.index);
     if (!rest.startsWith(REDACTED) && isSecret({ value, rest, before, lead })) found.push({ start, end: start + value.length });
-    // Searches on from the harmless value, because a secret can follow it: `Access admin : admin / x`.
+    // Resumes the search at the harmless value, because a secret can follow it: `Access admin : admin / x`.
     else pattern.lastIndex = start;
   }
   return hideSpans(text, found);

@@ -19,7 +19,7 @@ export const SECRET_LABEL =
   '|(?:api|access|private|priv|client|secret|auth|encryption|shared|master|signing|account|recovery|license)[-_ ]?(?:keys?|codes?)' +
   `|credentials?|cookie|${START}(?:creds|pin(?:[- ]?code)?|(?:snmp[- ])?community(?: string)?))`;
 
-/** Words that announce an account and its password. Longer ones may also end compounds (`Standardzugang`). */
+/** Words that introduce an account and its password. Longer ones may also end compounds (`Standardzugang`). */
 export const LOGIN_LABEL =
   '(?:log[- ]?[io]n|credentials?|access|username|zugang(?:sdaten)?|anmeldung|benutzer(?:name)?|connexion|identifiants?|utilisateur' +
   '|acceso|usuario|credenciales|accesso|utente|credenziali|acesso|inloggning|toegang|gebruiker|dostęp|логин' +

@@ -9,7 +9,7 @@ import { isWorkingDirectory } from './working-directory.ts';
  * one big pattern, because the end of a value depends on how it is written.
  */
 
-/** Endings with which a name still means the secret itself: `password_hash`, `db_password2`. */
+/** Suffixes that still refer to the secret itself: `password_hash`, `db_password2`. */
 const WORD_SUFFIX =
   '(?:[-_]?(?:hash|hashed|value|string|text|plain|clear|base64|b64|data|root|admin|user|db|web|ipmi|ldap|smtp|\\d{1,3})){0,2}';
 

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { decodeUtf8 } from './encodings.ts';
 
-/** Most texts are printable ASCII and need no cleaning. */
+/** Most strings are printable ASCII and need no cleaning. */
 const PLAIN = /^[\x20-\x7e]*$/;
 
 /**
@@ -39,7 +39,7 @@ export function cleanText(text: string, options: { multiline?: boolean } = {}): 
 }
 
 /**
- * One line for a table cell: cleaned, with single spaces, and at most `max` UTF-16 units including the `…` that marks a cut.
+ * One line for a table cell: cleaned, with single spaces, and at most `max` UTF-16 units including the `…` that marks truncation.
  * Never splits a character.
  */
 export function oneLine(text: string, max: number): string {

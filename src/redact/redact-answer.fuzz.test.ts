@@ -35,7 +35,7 @@ const base64 = (text: string) => Buffer.from(text, 'utf8').toString('base64');
 
 const CHARACTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.!$%^*+~';
 
-/** A made-up secret that can't be mistaken for a switch or a placeholder. */
+/** A made-up secret that can't be mistaken for a boolean flag or a placeholder. */
 function makeSecret(random: () => number): string {
   let secret = 'zQ7';
   for (let i = 0; i < 12; i += 1) secret += CHARACTERS[Math.floor(random() * CHARACTERS.length)] ?? '';

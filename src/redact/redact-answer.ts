@@ -137,7 +137,7 @@ function lineOf(item: unknown): string | undefined {
   return typeof line === 'string' ? line : undefined;
 }
 
-/** The object with its fields changed; the same object if none was. */
+/** Maps an object's values; returns the original object if none changed. */
 function mapped<T extends JsonObject>(object: T, change: (value: unknown, field: string) => unknown): T {
   let out: T | undefined;
   for (const field of Object.keys(object)) {
@@ -188,7 +188,7 @@ class Redaction {
   }
 
   #scrub(text: string, kind: TextKind): string {
-    // Our own secret is hidden before anything is cut: half of it would not be recognised.
+    // Redact our own secret first: another scrubber could remove part of it, and the rest would no longer match.
     const result = scrubVisible(text, (visible) => scrubInTurn(visible, [this.#own.text, SCRUBBERS[kind]]));
     if (result.redacted > 0) this.#hide(result.redacted);
     return result.text;

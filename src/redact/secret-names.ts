@@ -6,7 +6,7 @@
 
 const words = (text: string): ReadonlySet<string> => new Set(text.split(' '));
 
-/** Endings of joined words: `cipassword`, `truenas_adminpassword`, `clientsecret`, `apitoken`. */
+/** Suffixes of compound names: `cipassword`, `truenas_adminpassword`, `clientsecret`, `apitoken`. */
 const SECRET_ENDING = /(?:passwords?|passwd|passphrase|passwort|kennwort|secrets?|token|credentials?|apikeys?|pass)$/;
 
 /** Words that end like a secret but aren't one. */
@@ -23,8 +23,8 @@ const KEY_QUALIFIERS = words(
 const KEY_ENDING = /^(?:api|private|client|secret|access|auth|encryption|preshared|shared|master|signing)keys?$/;
 
 /**
- * Last words with which a name describes a secret instead of naming one (`token-id`, `password-reset`, `secret_expire`,
- * `keystone_password_path`).
+ * A name that ends in one of these words refers to a secret's metadata, not to the secret itself (`token-id`, `password-reset`,
+ * `secret_expire`, `keystone_password_path`).
  */
 const ABOUT_WORDS = words(
   'id ids name type kind expire expires expiry expiration expired ttl count length locked enable enabled disabled required policy reset change changed age bits size format fingerprint file path script command algorithm method hint present set auth',
@@ -46,7 +46,7 @@ function isSecretWord(word: string): boolean {
   return SECRET_ENDING.test(word) && !HARMLESS_ENDINGS.has(word);
 }
 
-/** A longer name isn't a field name, so it isn't judged. */
+/** Longer strings can't be field names, so they aren't checked. */
 const MAX_NAME_LENGTH = 120;
 
 /**

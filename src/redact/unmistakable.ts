@@ -31,7 +31,7 @@ function scrubPem(text: string): Scrubbed {
     if (start < (found.at(-1)?.end ?? 0)) continue;
     while (ends[0] !== undefined && ends[0] < start) ends.shift();
     const [end = Number.POSITIVE_INFINITY] = ends;
-    // A key without its end: hides the lines that still look like the key, but not the text after them.
+    // A key without its END line: hides the lines that still look like the key, but not the text after them.
     PEM_BODY_WITHOUT_END.lastIndex = start + begin.length;
     const body = PEM_BODY_WITHOUT_END.exec(text)?.[0].length ?? 0;
     found.push({ start, end: end - start <= MAX_PEM_LENGTH ? end : start + begin.length + body });

@@ -33,7 +33,7 @@ export interface AuditLog {
   close(): Promise<void>;
 }
 
-/** Maximum length of each text in the log. */
+/** Maximum length of each string in the log. */
 const MAX_TEXT = 200;
 /** Text beyond this length isn't searched for secrets, so it is left out. */
 const MAX_READ = 2_000;
@@ -51,7 +51,8 @@ const MAX_ALL = 100;
 export function auditLine(call: CallRecord, known: Scrubber): string {
   const { outcome, caller } = call;
   const carried = [...(caller.secrets ?? []), ...[...(caller.tokens?.values() ?? [])].map((token) => token.secret)];
-  // Half a secret would not be recognised, so the last word of a cut text goes, and the final cut comes after the cleaning.
+  // A partial secret wouldn't be recognised. So truncating to MAX_READ also drops the last word, and truncating to MAX_TEXT happens
+  // only after redaction.
   const read = (text: string) => (text.length > MAX_READ ? text.slice(0, MAX_READ).replace(/\S{1,300}$/, '') : text);
   const clean = (text: string) => shorten(known.text(scrubFreeText(without(carried, read(text))).text).text, MAX_TEXT);
   return JSON.stringify({
@@ -80,7 +81,7 @@ function without(secrets: readonly Secret[], text: string): string {
   return secrets.reduce((rest, secret) => rest.replaceAll(secret.reveal(), REDACTED), text);
 }
 
-/** The arguments for the log: limited in size, with every text cleaned. */
+/** The arguments for the log: limited in size, with secrets redacted in every string. */
 function plain(value: unknown, clean: (text: string) => string, left: { entries: number }, depth: number): unknown {
   left.entries -= 1;
   if (depth >= MAX_DEPTH || left.entries < 0) return '…';

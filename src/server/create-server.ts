@@ -19,7 +19,7 @@ import { VERSION } from './version.ts';
 const LIST_TTL_MS = 300_000;
 
 export interface ServerParts {
-  /** Opens the runtime for the first question; later calls return the same one. */
+  /** Opens the runtime on first use; later calls return the same one. */
   readonly runtime: () => Promise<Runtime>;
   /** How many clusters are configured. Default: one. */
   readonly clusters?: number;
@@ -31,8 +31,8 @@ export interface ServerParts {
 }
 
 /**
- * An MCP server. It loads the runtime and the tools on the first question, so an instance that only does the handshake costs
- * little (some clients start a second process just for that).
+ * An MCP server. It loads the runtime and the tools on first use, so an instance that only does the handshake costs little (some
+ * clients start a second process just for that).
  */
 export function createMcpServer({
   runtime,

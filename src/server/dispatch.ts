@@ -1,6 +1,6 @@
 /**
- * Finds the cluster that a call is about. The tools themselves know only one cluster. If several are configured, every tool gets
- * a `cluster` argument here, and questions about whole clusters can go to all of them at once.
+ * Finds the cluster that a call is about. The tools themselves know only one cluster. If several are configured, every tool gets a
+ * `cluster` argument here, and calls about whole clusters can go to all of them at once.
  */
 import { z } from 'zod';
 import type { Answer } from '../answer/answer.ts';
@@ -32,8 +32,8 @@ export interface Dispatched extends ToolOutcome {
 }
 
 /**
- * Whether a question can go to all clusters at once. One about a single node, storage, task or guest can't: its tool requires an
- * argument that names it.
+ * Whether a tool can run on all clusters at once. A tool for a single node, storage, task or guest can't, because it requires an
+ * argument that names the object.
  */
 export function isClusterWide(tool: Tool): boolean {
   const { shape } = tool.schema;
@@ -159,7 +159,7 @@ function askAll(tool: Tool, raw: unknown, targets: readonly Target[], options: D
       const parts = await Promise.all(
         targets.map(async ({ cluster, session }): Promise<ClusterAnswer> => {
           if (session instanceof Error) return { cluster, answer: session };
-          // No progress is reported, because that of several clusters can't be combined.
+          // No progress is reported, because progress from several clusters can't be combined.
           const call = createCall(session, { signal: options.signal, budgetMs: options.budgetMs });
           try {
             return { cluster, answer: await prepared.run(call, { after: resumeAt(after, cluster), asked }) };

@@ -3,7 +3,7 @@ import { ProtocolError, ProtocolErrorCode } from '@modelcontextprotocol/server';
 const MAX_CHARS = 1_000;
 
 /**
- * Runs a handler. Errors that weren't made for the client become an internal error: their own text could hold anything, so it
+ * Runs a handler. Errors that aren't meant for the client become an internal error: their message could contain anything, so it
  * goes only to the log.
  */
 export async function guarded<T>(handle: () => Promise<T>): Promise<T> {

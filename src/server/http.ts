@@ -160,7 +160,7 @@ function createListener(
     maxHeaderSize: MAX_HEADER_BYTES,
     headersTimeout: 10_000,
     requestTimeout: 30_000,
-    // Longer than load balancers keep idle connections, so that they close one before this server does.
+    // Longer than the idle time-out of load balancers, so that they close an idle connection before this server does.
     keepAliveTimeout: 75_000,
     connectionsCheckingInterval: CHECK_CONNECTIONS_MS,
   };
@@ -214,7 +214,7 @@ function listen(server: Server | TlsServer, { host, port }: ListenAddress, flag:
     server.listen(port, host, () => {
       const bound = server.address();
       if (typeof bound !== 'object' || bound === null) return resolve(`${urlHost(host)}:${port}`);
-      // What is allowed on this machine only (no authentication, metrics) must not depend on name resolution.
+      // Check the bound address: `localhost` could resolve to an external one, and `--no-auth` and metrics rely on loopback.
       if (!isLoopback(host) || isLoopback(bound.address)) return resolve(`${urlHost(host)}:${bound.port}`);
       server.close();
       const fault = {

@@ -104,7 +104,7 @@ export function registerContext(server: Server, runtime: () => Promise<Runtime>,
   );
 }
 
-/** With several clusters, an address such as `proxmox://guests/100` would be ambiguous: no resources, no completion. */
+/** With several clusters, a URI such as `proxmox://guests/100` would be ambiguous: no resources, no completion. */
 function onlySession(runtime: Runtime): Session | undefined {
   return runtime.settings.clusters.size === 1 ? runtime.session() : undefined;
 }

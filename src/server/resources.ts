@@ -18,7 +18,7 @@ import type { Runtime } from './runtime.ts';
 const MAX_LISTED = 200;
 const MIME = 'text/plain';
 
-/** A family of resources: a tool's answers, each with an address. */
+/** A group of resources that share a URI pattern and are served by one tool. */
 interface ResourceFamily {
   readonly uri: string;
   readonly name: string;
@@ -71,10 +71,10 @@ function families(runtime: Runtime): readonly { readonly family: ResourceFamily;
   });
 }
 
-/** What listing or completing cost, and the kind of error if the cluster could not be asked. */
+/** Request statistics for a listing or completion, and the kind of error if the cluster couldn't be queried. */
 export type Asked = Pick<ToolOutcome, 'stats' | 'errorKind'>;
 
-/** The cluster, its nodes and its first guests. If the cluster can't be reached, only what needs no request is listed. */
+/** The cluster, its nodes and its first guests. If the cluster can't be reached, only static resources are listed. */
 export async function listResources(
   runtime: Runtime,
   session: Session,
@@ -107,7 +107,7 @@ export function listResourceTemplates(runtime: Runtime): ResourceTemplateType[] 
 }
 
 /**
- * The answer of the tool behind an address; undefined if there is no such address.
+ * Reads a resource by calling its tool; undefined if the URI is unknown.
  *
  * @throws ProtocolError with the tool's message if it can't be read
  */
@@ -160,7 +160,7 @@ export async function completeValue(
   return { values: [...new Set(candidates)].filter((c) => c.toLowerCase().startsWith(start)), asked };
 }
 
-/** Never throws: if the cluster can't be asked, completions and lists lack its names, and reading a resource says why. */
+/** Never throws. If the query fails, lists and completions omit nodes and guests; reading a resource reports the error. */
 async function inventoryOf(
   session: Session,
   signal: AbortSignal,

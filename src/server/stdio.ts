@@ -44,7 +44,7 @@ function readyTools({ clusters, toolsets, output }: Settings): ListedTool[] {
 }
 
 function warmUp([, runtime]: readonly [unknown, Runtime]): void {
-  // Compiles the patterns for secrets, the slowest part of a first answer. A text of this length is enough for that.
+  // Scrubbing a string of this length compiles the redaction patterns, which is the slowest part of the first call.
   runtime.session().scrubber.text(' '.repeat(2_000));
   // Saves compiled code for the next start. On exit would be too late, because clients kill their servers. Needs Node 22; the
   // types are those of Node 20.

@@ -5,7 +5,7 @@ export type Report = (done: number, total: number, what: string) => void;
 const AFTER_MS = 1_000;
 const EVERY_MS = 500;
 
-/** Passes on no report in the first second, and then at most one every half second. */
+/** Drops progress reports during the first second, then forwards at most one every half second. */
 export function throttled(report: Report, now: () => number = Date.now): Report {
   let next = now() + AFTER_MS;
   let last = 0;

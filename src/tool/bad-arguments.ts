@@ -3,7 +3,7 @@ import { ApiError } from '../api/errors.ts';
 import { quoted } from '../config/quoted.ts';
 import { closest } from '../config/suggest.ts';
 
-/** Maximum number of faults that the error names, to keep it short. */
+/** Maximum number of validation issues listed in the error, to keep it short. */
 const MOST = 4;
 
 /** The tool that lists the values of a parameter. */

@@ -1,6 +1,6 @@
 /**
- * Questions that need requests for each guest, spread over several pages. A page reads guests by vmid until its time is up. Its
- * cursor, `[stage, vmid]`, names the part of the question and the last guest that was read; the next page continues there.
+ * Paging for tools that need requests for each guest. A page reads guests in vmid order until its time is up. Its cursor,
+ * `[stage, vmid]`, holds the stage of the scan and the last guest that was read; the next page continues there.
  */
 import { compareSortKeys } from '../answer/sort-key.ts';
 import type { Paged, SortKey } from '../answer/spec.ts';
@@ -42,7 +42,7 @@ export function goesOn(stage: number | string, stoppedAfter: number | undefined,
   return stoppedAfter === undefined ? undefined : { after: [stage, stoppedAfter], why };
 }
 
-/** The gap in an answer that no cursor continues: which guests were not read, and how to ask about them. */
+/** The gap to report in an answer without paging: which guests were not read, and how to ask about them. */
 export function leftOut(stoppedAfter: number | undefined, guests: readonly Guest[]): Gaps {
   if (stoppedAfter === undefined) return NO_GAPS;
   const rest = guests.filter((g) => g.vmid > stoppedAfter).length;
@@ -54,8 +54,8 @@ export function leftOut(stoppedAfter: number | undefined, guests: readonly Guest
 }
 
 /**
- * Reads something from each guest. Each page gets past at least one guest, however slow its node is, so that following the
- * cursors always ends.
+ * Reads something from each guest. Each page gets past at least one guest, however slow its node is, so that paging always
+ * terminates.
  *
  * @param guests sorted by vmid
  * @param most maximum number of guests per page

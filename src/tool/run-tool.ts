@@ -32,7 +32,7 @@ export interface RunOptions extends CallOptions {
 
 const MAX_ERROR_CHARS = 1_000;
 
-/** A question with checked arguments: how to read its answer, and what its cursors are tied to. */
+/** A tool call with validated arguments: how to read its answer, and what its cursors are tied to. */
 export interface Question {
   readonly output: OutputSpec;
   readonly prepared: PreparedCall;
@@ -40,7 +40,7 @@ export interface Question {
   read(position: PagePosition): Promise<Answer>;
 }
 
-/** What `respond` needs besides the question. */
+/** What `respond` needs besides the tool call itself. */
 export interface Surroundings extends Pick<RunOptions, 'form' | 'maxChars' | 'whole'> {
   /** Counts the requests and hidden secrets while the answer is being read. */
   readonly stats: CallStats;
@@ -71,7 +71,7 @@ export function runTool(tool: Tool, raw: unknown, session: Session, options: Run
   });
 }
 
-/** Answers a question: checks, reads, renders and scrubs. Never throws, because a failure is an answer, too. */
+/** Handles a tool call: validates, reads, renders and scrubs. Never throws; failures are returned as error results. */
 export async function respond(around: Surroundings, ask: () => Question): Promise<ToolOutcome> {
   const { stats, form, maxChars, scrub } = around;
   try {

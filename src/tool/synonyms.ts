@@ -3,7 +3,7 @@
  * After a rename, the old name belongs here.
  */
 
-/** Parameters, each with the other names that may mean it. */
+/** Aliases for each parameter. */
 export const PARAMETER_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   vmid: ['id', 'vm', 'ct', 'container', 'guest', 'guest_id', 'vm_id', 'ct_id', 'container_id', 'target', 'destination', 'dest'],
   name: ['guest_name', 'vm_name', 'hostname'],
@@ -44,7 +44,7 @@ export const PARAMETER_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   max_age: ['age', 'older_than'],
 };
 
-/** Accepted values, each with the other words that may mean it. A word is replaced only if the parameter accepts the value. */
+/** Aliases for each accepted value. An alias is replaced only if the parameter accepts the value. */
 export const VALUE_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   any: ['internet', 'anywhere', 'everywhere', 'all', 'world', 'outside', 'public', '*'],
   qemu: ['vm', 'vms', 'kvm', 'virtual machine'],
@@ -85,7 +85,7 @@ function plainName(name: string): string {
 }
 
 /**
- * The parameter that an argument with another name means; undefined if there is none.
+ * Resolves an alias to its parameter; undefined if there is none.
  *
  * @param free parameters of the tool that were not given
  */
@@ -98,7 +98,7 @@ export function parameterMeant(name: string, free: readonly string[]): string | 
   );
 }
 
-/** The accepted value that is meant; undefined if there is none. */
+/** Resolves an alias to an accepted value; undefined if there is none. */
 export function valueMeant(value: string, known: readonly string[]): string | undefined {
   const plain = value.trim().toLowerCase();
   const spelled = (text: string) => text.toLowerCase().replace(/[-_\s]+/g, ' ');

@@ -9,7 +9,7 @@ export interface Question {
   readonly args: Readonly<Record<string, unknown>>;
 }
 
-/** The outcome of a question; undefined while it is running. */
+/** The outcome of a tool call; undefined while it is running. */
 export type Reply = { readonly answer: Answer } | { readonly error: string; readonly kind?: string | undefined } | undefined;
 export type Replies = Readonly<Record<string, Reply>>;
 
@@ -23,7 +23,7 @@ export function answersIn(replies: Replies): readonly Answer[] {
     .filter((answer) => answer !== undefined);
 }
 
-/** The words for an empty list: only a complete answer proves that there are none. */
+/** The message for an empty list: only a complete answer proves that there are none. */
 export function noneOf(answer: Answer | undefined, none = 'there are none'): string {
   return answer?.['coverage'] === 'complete' ? none : 'none can be seen';
 }
@@ -36,7 +36,7 @@ export function items(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-/** The rows of a table, which comes column by column. */
+/** Converts one of an answer's tables, which are stored as columns, into rows. */
 export function rows(answer: Answer | undefined, table: string): readonly Row[] {
   const columns = Object.entries(record(answer?.[table])).map(([key, values]) => [key, items(values)] as const);
   const length = Math.max(0, ...columns.map(([, values]) => values.length));

@@ -8,7 +8,7 @@ const LABELLED = 60;
 const ACROSS = 13;
 const STEP = 5;
 
-/** What a guest's backups are worth today, from good to bad. */
+/** The backup states of a guest, from best to worst. */
 export const KINDS = [
   { kind: 'f', words: 'fresh' },
   { kind: 'p', words: 'without a disk' },

@@ -38,7 +38,7 @@ export function drawBackups(place: Place, replies: Replies, node?: string): read
   return [headerOf(place, replies, title, node !== undefined && `${node} · `), backupsBody(place, replies)];
 }
 
-/** The last days of each guest, and why it has no fresh backup. With many guests, the days of each node. */
+/** Each guest's backup history by day, and why it has no fresh backup. With many guests, the history is shown per node. */
 export function backupsBody(place: Place, replies: Replies): Element {
   const answer = answerOf(replies['Backups']);
   const guests = rows(answer, 'guests');
@@ -103,7 +103,7 @@ function byGuest(place: Place, guests: readonly Row[], now: number): readonly Ch
   ];
 }
 
-/** The days of one guest. Screen readers skip them, because the words beside them say the same. */
+/** One cell per day of a guest's backup history. Hidden from screen readers, because the adjacent text says the same. */
 export function dayCells(row: Row): Element {
   const excluded = texts(row, 'excluded').length > 0;
   const cells = [...(text(row, 'days') ?? '')].map((day) => {
@@ -138,7 +138,7 @@ function byNode(place: Place, guests: readonly Row[], now: number): readonly Chi
     const cells = Array.from({ length }, (_, index) => {
       const marks = days.map((each) => each[index]);
       const bad = marks.filter((mark) => mark === 'o' || mark === 'n').length;
-      // If one guest's day isn't known, the node's day doesn't count as good.
+      // A day isn't shown as good if the state of any of the node's guests is unknown for that day.
       return { bad, unseen: bad === 0 && marks.includes('?') };
     });
     return { node, guests: days.length, cells, total: cells.reduce((sum, { bad }) => sum + bad, 0) };

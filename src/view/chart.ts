@@ -14,7 +14,7 @@ export interface Chart {
   /** Values at the bottom and at the top edge. */
   readonly from: number;
   readonly to: number;
-  /** The health check warns from this value on. */
+  /** The health check's warning threshold. */
   readonly warn?: number | undefined;
   /** Formats the values on the axis; without it, the chart shows none. */
   readonly format?: ((value: number) => string) | undefined;

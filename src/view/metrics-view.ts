@@ -18,7 +18,7 @@ export interface Measured {
   readonly node: string | undefined;
 }
 
-/** Questions for the summary and the points of the same metrics. Asked together, they share one request to the cluster. */
+/** Tool calls for the summary and the data points of the same metrics. Sent together, they share one API request. */
 export function seriesQuestions(args: Question['args']): Readonly<Record<string, Question>> {
   return { Figures: { tool: 'get_metrics', args }, Points: { tool: 'get_metrics', args: { ...args, points: true } } };
 }

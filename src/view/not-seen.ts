@@ -63,7 +63,7 @@ export function headerOf(
 }
 
 /**
- * The line "Not seen", which every view has, even if nothing is missing. Unfolded, it shows the reasons, and the commands that
+ * The line "Not seen", which every view has, even if nothing is missing. When expanded, it shows the reasons, and the commands that
  * grant missing privileges.
  */
 function notSeen(replies: Replies): Element {

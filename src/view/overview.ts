@@ -39,7 +39,7 @@ export function drawOverview(place: Place, replies: Replies): readonly Element[]
     return [headerOf(place, replies, verdict(replies), undefined, h('p.er', error))];
   return [
     headerOf(place, replies, verdict(replies), undefined, health !== undefined && counts(findings)),
-    // The report shows all findings unfolded, so they get a column of their own.
+    // The report shows all findings expanded, so they get a column of their own.
     ...(place.live
       ? [h('div.cols', first, stores), h('div.cols', machines, tasks)]
       : [h('div.cols', first, h('div', stores, machines, tasks))]),
@@ -72,10 +72,10 @@ export function counts(findings: readonly Row[]): Element {
   );
 }
 
-/** Checks about how full something is. */
+/** Checks that report high usage. */
 const ABOUT_USE: ReadonlySet<string> = new Set(['PVE-S03', 'PVE-N01', 'PVE-N02']);
 
-/** The severity that the ABOUT_USE checks found, by node or storage. The bars use it, so that the view judges nothing itself. */
+/** The severity that the ABOUT_USE checks found, by node or storage. The bars use it, so the view needs no thresholds. */
 function levelsOf(findings: readonly Row[]): ReadonlyMap<string, string> {
   const levels = new Map<string, string>();
 

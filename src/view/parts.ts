@@ -6,16 +6,16 @@ import { dateTime } from './words.ts';
 /** Where a view is drawn. */
 export interface Place {
   readonly cluster: string;
-  /** True for a card in a chat, where the parts start folded. */
+  /** True for a card in a chat, where the sections start collapsed. */
   readonly card: boolean;
   /** True if links work. In the report they don't, because no program answers them. */
   readonly live: boolean;
 }
 
 /**
- * Part of a view that opens and closes, with its answer in the heading.
+ * A collapsible section of a view, with its conclusion in the heading.
  *
- * @param small the answer as a small picture, for a card
+ * @param small a small graphic for the heading, shown only in a chat card
  */
 export function part(place: Place, name: string, heading: Child, body: Child, small?: Child): Element {
   return h(
@@ -37,7 +37,7 @@ export function partOf(place: Place, name: string, reply: Reply, draw: (answer: 
   return answer === undefined ? missing(place, name, reply) : draw(answer);
 }
 
-/** A part without an answer: hatched while it is awaited, or with the error. */
+/** A section without data: shows a hatched bar while loading, or the error. */
 export function missing(place: Place, name: string, reply: Reply): Element {
   if (reply !== undefined && 'error' in reply) return part(place, name, "can't be read", h('p.m.er', reply.error));
   return part(place, name, '…', waiting(name));

@@ -9,10 +9,10 @@ import { type Place, part } from './parts.ts';
 import { type Child, type Element, h, toHtml } from './tree.ts';
 import { count, dateTime } from './words.ts';
 
-/** The overview's question about backups is replaced by the one about backups by day, whose answer contains the same and more. */
+/** The overview's tool calls, with its backup call replaced by the per-day one, which returns a superset of the data. */
 export const REPORT = { ...OVERVIEW, ...backupQuestions(undefined) };
 
-/** What the next report compares itself with; stored in the page. */
+/** Data stored in the page, so that the next report can show what has changed. */
 export interface Remembered {
   readonly asOf: number;
   readonly findings: readonly KnownFinding[];

@@ -8,7 +8,7 @@ import { drawOverview, OVERVIEW } from './overview.ts';
 import { type Place, route } from './parts.ts';
 import type { Element } from './tree.ts';
 
-/** A view: what it asks, and what it draws from the answers so far. */
+/** A view: the tool calls that it needs, and how to draw the replies received so far. */
 export interface View {
   readonly questions: Readonly<Record<string, Question>>;
   draw(place: Place, replies: Replies): readonly Element[];

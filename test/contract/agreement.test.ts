@@ -168,8 +168,8 @@ describe.each<[seed: number, role: DemoRole]>([
     const asked = { check: ['B01', 'B09', 'B10'], severity: 'info', fields: ['id', 'names'] };
     const findings = rows(await ask('check_health', asked), 'findings');
     const found = (id: string) => [findings.find((f) => f['id'] === id)?.['names'] ?? []].flat().map(String);
-    // If backup servers must be asked guest by guest, the health check asks only about a few: it may report fewer
-    // guests, but no others.
+    // If backup servers must be asked guest by guest, the health check asks only about a few: it may report only a subset of the
+    // guests.
     const whole = role === 'full';
     for (const [id, state] of [
       ['PVE-B09', 'stale'],

@@ -12,11 +12,11 @@ vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 /** A tool may send a few more requests if more guests mean more groups, pools or pages, but never one per guest. */
 const SLACK = 6;
-/** Maximum number of requests per question on the small cluster. */
+/** Maximum number of requests per call on the small cluster. */
 const MOST = 60;
 /**
- * True if a call needs requests per guest: backup servers list backups per guest; `deep`, `depends_on` and the holders of devices
- * need the configurations; snapshots and file systems can only be read per guest. Each tool limits its time and number of guests.
+ * True if a call needs requests per guest: backup servers list backups per guest; `deep`, `depends_on` and `list_hardware` need the
+ * configurations; snapshots and file systems can only be read per guest. Each tool limits its time and number of guests.
  */
 function isAboutEachGuest(name: string, args: Readonly<Record<string, unknown>>): boolean {
   if (name === 'list_snapshots') return args['vmid'] === undefined && args['name'] === undefined;

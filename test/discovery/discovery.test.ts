@@ -1,6 +1,6 @@
 /**
- * Some clients show a model only the tools that match its search words. This test ranks all tools much like Codex and Claude
- * Code, for queries that were written before the descriptions. If better texts find more tools, raise the expected numbers.
+ * Some clients show a model only the tools that match its search words. This test ranks all tools much like Codex and Claude Code,
+ * for queries that were written before the descriptions. If better descriptions find more tools, raise the expected numbers.
  */
 import { expect, test } from 'vitest';
 import { catalog } from '../../src/pve/catalog.ts';

@@ -11,7 +11,7 @@ const texts = files.map((file) => ({ file, text: readFileSync(file, 'utf8') }));
 const PATH =
   /(?<![\w./-]|\]\()(?:\.ci|\.github|bench|docs|packages|packaging|scripts|src|test|tools(?!\/(?:list|call)\b))\/[\w./*{}$-]+/g;
 
-/** The path without what can't be checked: everything from a placeholder (`NAME.md`, `**`) or node_modules on. */
+/** The part of a path that can be checked: everything before the first placeholder (`NAME.md`, `**`) or node_modules. */
 function spelledOut(path: string): string {
   const parts = path.replace(/[./]+$/, '').split('/');
   const end = parts.findIndex((part) => /[*{}$]|^NAME\b|^node_modules$/.test(part));

@@ -38,7 +38,7 @@ export function toolPage(tool: Tool, shown: readonly Shown[]): string {
       const { needs, needsBefore9: before, since, rows } = endpointSpec(path);
       const releases = before ? ` (before 9.0: ${privileges(before)})` : since === undefined ? '' : ` (from ${since})`;
       const refused = /^(.*), otherwise refused$/.exec(rows ?? '')?.[1];
-      // A text such as `Sys.Audit on /access for other users` is about some of the requests only.
+      // A requirement such as `Sys.Audit on /access for other users` applies only to some requests.
       const needed = refused === undefined || refused.includes(' for ') ? [needText(needs), refused] : [refused];
       return `| \`${path}\` | ${needed.filter(Boolean).join('; ')}${releases} | ${refused === undefined ? (rows ?? '') : ''} |`;
     }),

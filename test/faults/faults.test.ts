@@ -1,5 +1,5 @@
 /**
- * Field faults T2, T14, T20: a failure costs only its own part of an answer. With faults on each kind of dependency, every tool
+ * Field faults T2, T14, T20: a failure affects only its own part of an answer. With faults on each kind of dependency, every tool
  * answers in time, says what is missing, and still shows everything that doesn't depend on the fault.
  */
 
@@ -21,7 +21,7 @@ vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 /** Time limit of one request. With less, a working node would seem silent whenever this process is busy. */
 const TIMEOUT_MS = 1_000;
-/** Time limit of a call, with a reserve for a busy machine. */
+/** Time limit of a call, with a margin for a busy machine. */
 const BUDGET_MS = 21_000;
 
 const ALL: readonly Tool[] = coveredTools.map(([, tool]) => tool);
@@ -59,7 +59,7 @@ async function attempt(tool: Tool, args: Args, harness: Harness): Promise<Attemp
  * a fault
  */
 async function attemptAll(tools: readonly Tool[], shared: boolean): Promise<Attempt[]> {
-  // Silent nodes are remembered for a few seconds. The clock is stopped, so that they still are when the call is repeated.
+  // Unresponsive nodes are remembered for a few seconds. The clock is frozen, so that this doesn't expire between calls.
   const now = Date.now();
   const open = (): Promise<Harness> => openHarness({ demo, cluster: { timeoutMs: TIMEOUT_MS }, clock: () => now });
   const common = await open();
@@ -131,7 +131,7 @@ function toolsOn(on: DependencyName): readonly Tool[] {
   );
 }
 
-/** Many kinds of fault for what most tools need; for the rest, only an immediate error and a request that never ends. */
+/** The inventory and a node, which most tools need, get many kinds of fault. Other dependencies get only a 500 and a hang. */
 const SCENARIOS: readonly (readonly [kind: FaultKind, on: DependencyName])[] = [
   ...(['status-500', 'hang', 'html', 'status-595', 'status-596'] as const).map((kind) => [kind, 'inventory'] as const),
   ...(['status-500', 'hang', 'broken-json', 'status-595', 'status-596'] as const).map((kind) => [kind, 'a node'] as const),
@@ -160,7 +160,7 @@ describe('T14 every fault on every dependency', () => {
   });
 });
 
-/** Repeats the calls that waited for something silent: they must not wait for it again. */
+/** Repeats the calls in which a request timed out: they must not wait for it again. */
 async function waitsAgain(attempts: readonly Attempt[]): Promise<string[]> {
   const wrong: string[] = [];
   for (const one of attempts) {
@@ -176,8 +176,8 @@ async function waitsAgain(attempts: readonly Attempt[]): Promise<string[]> {
 }
 
 /**
- * T2: calls about other things that fail or lose rows about pve1 while only pve2 has a fault. With a filter by state, fewer rows
- * are no mistake.
+ * T2: a fault on pve2 must not make an unrelated call fail or lose rows about pve1. Calls that filter by state are allowed to
+ * return fewer rows.
  */
 function lost(one: Attempt): string[] {
   const before = usual.get(named(one));

@@ -1,7 +1,7 @@
 /**
- * Field fault T2: a node that accepts connections but never answers, with the real time-out and budget of a call. Every question
- * about the whole cluster is answered in time with what the other nodes report, and the next call doesn't wait for the silent
- * node again, whether it asks for the node itself, its storages or its guests.
+ * Field fault T2: a node that accepts connections but never answers, with the real time-out and budget of a call. Every
+ * cluster-wide call is answered in time with what the other nodes report, and the next call doesn't wait for the silent node again,
+ * whether it asks for the node itself, its storages or its guests.
  */
 
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
@@ -15,7 +15,7 @@ vi.setConfig({ testTimeout: 90_000, hookTimeout: 90_000 });
 const BUDGET_MS = 20_000;
 const SECOND_CALL_MS = 2_000;
 
-/** Questions about the whole cluster that need the nodes, and what the healthy node must have reported. */
+/** Cluster-wide calls that query the nodes, each with a pattern for the data expected from the healthy node. */
 const QUESTIONS: readonly (readonly [tool: string, args: Readonly<Record<string, unknown>>, from: RegExp])[] = [
   ['check_backup_coverage', {}, /nas-backup/],
   ['check_capacity', {}, /pve1/],
@@ -34,7 +34,7 @@ const asked: { harness: Harness; first: ToolOutcome; tookMs: number }[] = [];
 beforeAll(async () => {
   const demo = await createLocalCluster();
   demo.faults.add('node-hangs');
-  // All at once, each with its own session, so that none profits from what another learned about the silent node.
+  // All at once, each with its own session, so that none benefits from what another learned about the silent node.
   await Promise.all(
     QUESTIONS.map(async ([tool, args], index) => {
       const harness = await openHarness({ demo, role: 'full' });

@@ -1,6 +1,6 @@
 /**
- * Tokens of one cluster never see each other's rows, however their calls are interleaved. Equal questions of one token become one
- * request, a caller that gives up doesn't affect others, and a cursor doesn't work with another token.
+ * Tokens of one cluster never see each other's rows, however their calls are interleaved. Identical reads with the same token share
+ * one request, a caller that cancels doesn't affect others, and a cursor doesn't work with another token.
  */
 
 import type { DemoRole } from 'fake-proxmox/types.ts';
@@ -126,7 +126,7 @@ describe('identities', () => {
     setTimeout(() => alone.abort(), 100);
     await expect(only).rejects.toMatchObject({ kind: 'cancelled' });
     off();
-    // A later question doesn't join the request that was given up.
+    // A later read doesn't reuse the cancelled request.
     await expect(createCall(session).get('/cluster/resources', {})).resolves.toBeDefined();
   });
 

@@ -1,6 +1,6 @@
 /**
  * Replaces single fields in the embedded cluster's answers with values of a wrong type. No tool may crash, show rubbish or read a
- * wrong value as "there is none", and one bad row must not cost the whole list.
+ * wrong value as "there is none", and one bad row must not make the whole list fail.
  */
 import { createLocalCluster, type LocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';

@@ -1,6 +1,6 @@
 /**
- * What answers must say in each outage, based on how a real cluster behaved. An answer that lacks more than usual must name the
- * `culprit`. `lines` are further questions, each with what the answer must say and, optionally, what it must not say.
+ * What answers must say in each outage, based on how a real cluster behaved. An answer that is missing data because of the outage
+ * must name the `culprit`. `lines` are additional calls, each with what the answer must say and, optionally, what it must not say.
  */
 import type { OutageName } from 'fake-proxmox/outages/outages.ts';
 
@@ -12,9 +12,9 @@ export interface Row {
   readonly outage: OutageName;
   /** The entry nodes, in the order of PROXMOX_URL. */
   readonly entries: readonly ('pve1' | 'pve2')[];
-  /** Asked at once, while lists from before the outage are still cached. */
+  /** Make the calls immediately, while lists from before the outage are still cached. */
   readonly atOnce?: true;
-  /** Undefined if no answer may lack more than usual. */
+  /** Undefined if the outage must not cause any missing data. */
   readonly culprit?: RegExp;
   readonly lines?: readonly Line[];
 }
@@ -32,7 +32,7 @@ const REPLICATION = ['list_replication', {}] as const;
 const SHARED = ['list_storage_content', { storage: 'nas-backup' }] as const;
 const ACCESS = ['check_token_access', {}] as const;
 
-/** Questions that are asked in every outage. */
+/** Calls that are made in every outage. */
 export const KINDS: readonly Question[] = [
   OVERVIEW,
   HEALTH,

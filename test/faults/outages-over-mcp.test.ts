@@ -1,5 +1,5 @@
 /**
- * The table of outages as a client sees it, over stdio and HTTP: one question of each kind in each outage. Outages with the same
+ * The table of outages as a client sees it, over stdio and HTTP: one call of each kind in each outage. Outages with the same
  * transport and entry nodes share a server.
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -13,7 +13,7 @@ import { KINDS, lacksIn, type Question, type Row, TABLE, wrongLines } from './ou
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 60_000 });
 
-/** Time limit of a call, with a reserve for a busy machine. */
+/** Time limit of a call, with a margin for a busy machine. */
 const BUDGET_MS = 21_000;
 /** Answers must be right again within this time after an outage. */
 const HEALED_MS = 10_000;
@@ -38,7 +38,7 @@ interface Server extends Opened {
   readonly usual: Lacks;
 }
 
-/** What answers lack, by question. */
+/** The lines that report missing data, by tool call. */
 type Lacks = ReadonlyMap<string, readonly string[]>;
 
 const TRANSPORTS = {

@@ -1,4 +1,4 @@
-/** Simple faults of the API or of a proxy in between: each costs only the part of an answer that it affects, and is reported. */
+/** Simple faults of the API or of a proxy in between: each is reported, and the rest of the answer stays intact. */
 import { createLocalCluster, type LocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import type { ChangeableAnswer } from 'fake-proxmox/types.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -22,7 +22,7 @@ async function under(match: string, change: (answer: ChangeableAnswer) => Partia
 
 const MULTI = 'first line\nsecond line at /usr/share/perl5/PVE/Storage.pm line 7.\n';
 
-/** Each fault once in the cluster's list of resources, without which there is no answer, and once in one node's response. */
+/** Each fault is injected once into /cluster/resources, which the whole answer depends on, and once into a node's response. */
 it.each<[string, Partial<ChangeableAnswer>, RegExp]>([
   ['a redirect', { status: 302, reason: 'Found', body: '', location: 'https://login.example/' }, /redirects are never followed/],
   ['a 403 in the middle of a call', { status: 403, reason: 'Permission check failed', body: '' }, /Not allowed|needs /],

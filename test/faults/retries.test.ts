@@ -33,7 +33,7 @@ interface Counted {
   readonly sent: number;
 }
 
-/** Calls every tool, and counts how often each relevant request was wanted and sent. */
+/** Calls every tool, and counts how often it asked for each relevant request and how often that was actually sent. */
 async function counted(
   options: HarnessOptions,
   counts: (request: LoggedRequest) => boolean,
@@ -66,7 +66,7 @@ async function counted(
   return found;
 }
 
-/** Path and query as one text, whatever the types of the values. */
+/** Path and query as one string, whatever the types of the values. */
 function questionOf(path: string, query: Readonly<Record<string, unknown>>): string {
   const said = Object.entries(query).flatMap(([key, value]) =>
     value === undefined ? [] : [`${key}=${value === true ? 1 : value === false ? 0 : value}`],
@@ -83,7 +83,7 @@ function timesOf(items: readonly string[]): Map<string, number> {
 const told = ({ what, wanted, sent }: Counted): string => `${what} wanted ${wanted}, sent ${sent} times`;
 /** Requests that were sent more than once in a call. */
 const repeated = (found: readonly Counted[]): string[] => found.filter(({ sent }) => sent > 1).map(told);
-/** Requests that were sent more than twice for each time that a tool wanted them. */
+/** Requests that were retried more than once per read. */
 const overdone = (found: readonly Counted[]): string[] => found.filter(({ wanted, sent }) => sent > 2 * wanted).map(told);
 
 describe('T30 retries', () => {

@@ -26,7 +26,7 @@ beforeAll(async () => {
 });
 afterAll(() => harness.close());
 
-/** Texts with a special meaning in a path, query, shell, log, terminal, regular expression or object. */
+/** Strings with a special meaning in a path, query, shell, log, terminal, regular expression or object. */
 const TRICKS: readonly string[] = [
   '..',
   '.',

@@ -12,7 +12,7 @@ import { catalog, toolsOf } from '../../src/pve/catalog.ts';
 
 const GOLDEN = new URL('./tools.json', import.meta.url);
 const MAX_DEFAULT_BYTES = 24_000;
-/** With the hints, which no model reads. */
+/** Size limit including the search hints, which the model doesn't see. */
 const MAX_WITH_HINTS = 27_000;
 const MAX_DEFAULT_TOOLS = 30;
 const MAX_INSTRUCTIONS = 800;

@@ -1,4 +1,4 @@
-/** Every health check with hand-made facts: it reports what it must, and stays silent if something is only nearly wrong. */
+/** Every health check with hand-made facts: it must report real problems and stay silent on near misses. */
 import { describe, expect, test } from 'vitest';
 import { HEALTH_THRESHOLDS } from '../../src/config/health-thresholds.ts';
 import { canConcernGuest, isOfWhole } from '../../src/pve/health/asked-checks.ts';
@@ -37,9 +37,9 @@ describe.each(healthChecks.map((check) => [check.id, check] as const))('%s', (id
 
   test(`${check.what}: fires`, () => {
     const findings = judge(check, found.fires) ?? [];
-    // A question about one node or guest skips checks of the whole cluster, so their findings must not be about a node or guest.
+    // A call for one node or guest skips checks of the whole cluster, so their findings must not be about a node or guest.
     if (isOfWhole(check)) expect(findings.flatMap((f) => f.on.node ?? f.on.nodes ?? f.on.vmid ?? [])).toEqual([]);
-    // A question about one guest runs only the checks that can report guests.
+    // A call for one guest runs only the checks that can report guests.
     expect(findings.some(({ on }) => on.vmid !== undefined || (on.vmids ?? []).length > 0)).toBe(canConcernGuest(check));
     const on = findings.map((f) =>
       f.severity === undefined || f.severity === check.severity ? f.on.name : `${f.on.name}:${f.severity}`,

@@ -116,7 +116,7 @@ function faultOf(part: string, exists: Exists, node?: string): string | undefine
   if (part.startsWith('web interface: ') || TOOLS.has(first)) return undefined;
   if (first === 'ssh')
     return isThere('node', second, exists) ? faultOf(rest.join(' ').replace(/^"|"$/g, ''), exists, second) : 'no such node';
-  // The person who fills in the guest also knows its node.
+  // A command with a VMID placeholder needs no ssh: the user who fills it in knows which node the guest is on.
   if (node === undefined && LOCAL.test(part) && !/ (?:VMID|NEWID) /.test(part)) return 'needs ssh to one node';
   if (SYSTEM.test(`${part} `)) return undefined;
   if (first === 'pvesh' && second === 'get')
@@ -159,7 +159,7 @@ function misfit(pattern: readonly string[], words: readonly string[], exists: Ex
   return stranger === undefined ? undefined : `${stranger[1]} is no ${stranger[0]}`;
 }
 
-/** Words in capitals are for a person to replace. */
+/** Upper-case words are placeholders for the user to fill in. */
 function isThere(kind: string, name: string, exists: Exists): boolean {
   return /^[A-Z]+$/.test(name) || kind === 'text' || exists(kind, name);
 }

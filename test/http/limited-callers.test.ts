@@ -35,7 +35,7 @@ afterAll(async () => {
   await Promise.all([here.close(), there.close()]);
 });
 
-/** Fails if an answer says more about the other cluster than the question did. */
+/** Fails if an answer reveals the other cluster's name or port, except by echoing the name in "There is no cluster". */
 function expectSilent(text: string, what: string): void {
   const told = text.replaceAll(`There is no cluster \\"${OTHER}\\"`, '').replaceAll(`There is no cluster "${OTHER}"`, '');
   expect(told, what).not.toContain(OTHER);

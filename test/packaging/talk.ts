@@ -2,7 +2,7 @@ import { Client } from '@modelcontextprotocol/client';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import manifest from '../../package.json' with { type: 'json' };
 
-/** Starts a server as a client would, and asks one question about the demo cluster. */
+/** Starts a server as a client would, and makes one tool call to the demo cluster. */
 export async function talkTo(command: string, args: readonly string[], env: Readonly<Record<string, string>>): Promise<string> {
   const client = new Client({ name: 'packaging-test', version: '1' }, { versionNegotiation: { mode: 'auto' } });
   await client.connect(new StdioClientTransport({ command, args: [...args], env: { PATH: process.env['PATH'] ?? '', ...env } }));

@@ -2,7 +2,7 @@ import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect, test } from 'vitest';
 import questions from './questions.json' with { type: 'json' };
 
-/** Proves an answer: the rows at `get` that match `where` are those in `gives`, or `gives` is their number. */
+/** Verifies an expected answer: `gives` holds the rows at `get` that match `where`, or just their count. */
 interface Proof {
   /** `{upid}` is replaced with that field of the previously found row. */
   readonly get: string;

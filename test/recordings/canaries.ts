@@ -7,7 +7,7 @@ import type { RecordedRole } from './recording-set.ts';
 export interface RecordedCanary {
   /** Its name, for the message of a failing test. */
   readonly what: string;
-  /** Every text to search for: as received, and decoded. */
+  /** Every string to search for: as received, and decoded. */
   readonly forms: readonly string[];
   /** An API path whose answer contains the secret. */
   readonly path: string;

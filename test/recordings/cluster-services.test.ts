@@ -24,7 +24,7 @@ describe('on recorded answers of a real 9.2.11', () => {
       ['vm:100', 'started', 'started'],
       ['vm:101', 'stopped', 'stopped'],
     ]);
-    // The manager's words without the node and the time, which have columns of their own.
+    // The manager's status text without the node and the time, which have columns of their own.
     expect(tableOf(text, 'managers')[1]).toMatchObject({
       role: 'lrm',
       node: 'pve1',

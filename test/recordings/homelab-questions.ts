@@ -3,7 +3,7 @@ type Args = Readonly<Record<string, unknown>>;
 const guests = [100, 101, 102, 103, 104, 105, 110, 111, 112, 200, 201, 202, 203].map((vmid) => ({ vmid }));
 const nodes = ['pve1', 'pve2', 'pve3'].map((node) => ({ node }));
 
-/** Questions about the recorded cluster "homelab": about every guest and node, and about what is broken or unusual there. */
+/** Tool calls for the recorded cluster "homelab". They cover every guest and node, and whatever is broken or unusual. */
 export const HOMELAB_QUESTIONS: Readonly<Record<string, readonly Args[]>> = {
   get_cluster_overview: [{}],
   check_health: [{}, { deep: true }, ...nodes, { vmid: 101 }, { vmid: 200 }, { area: ['backups'] }, { area: ['ha'] }],

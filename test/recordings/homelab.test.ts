@@ -1,4 +1,4 @@
-/** The first recorded cluster: three tokens ask every tool, and each answer is compared with the raw data. */
+/** The first recorded cluster: every tool is called with three tokens, and each answer is compared with the raw data. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { HOMELAB_QUESTIONS } from './homelab-questions.ts';
 import { type Asked, compareWithRaw } from './raw-truth.ts';
@@ -11,7 +11,7 @@ beforeAll(async () => {
   sessions = await openReplaySessions(() => RECORDED_AT * 1000);
   for (const role of RECORDED_ROLES) {
     const asked: Asked[] = [];
-    // `noacl` sees nothing, so one question per tool is enough.
+    // `noacl` sees nothing, so one call per tool is enough.
     for (const [tool, list] of Object.entries(HOMELAB_QUESTIONS))
       for (const args of role === 'noacl' ? list.slice(0, 1) : list)
         asked.push({ tool, args, ...(await sessions.ask(role, tool, args)) });

@@ -1,8 +1,9 @@
 import { loadRecordings, type QueryValues, type RecordedRole, type RecordingSet, rowsOf } from './recording-set.ts';
 
 /**
- * Compares answers with their raw data, calculated here without any code of the program. In every answer, rows that name a guest,
- * node or storage must say the same as the API; lists must be complete; and nothing that the token can't see may be named.
+ * Compares answers with values computed from the raw API data, without using any of the program's code. In every answer, rows that
+ * name a guest, node or storage must say the same as the API; lists must be complete; and nothing that the token can't see may be
+ * named.
  */
 
 type Row = Readonly<Record<string, unknown>>;
@@ -171,7 +172,7 @@ function nodeTruth(n: Row): Row {
   };
 }
 
-/** @param asked the node that the question was about */
+/** @param asked the node that the call was about */
 function storageTruth(row: Row, { storages, free, nodes }: Raw, asked: unknown): Row {
   const isUp = (name: unknown): boolean => nodes.some((n) => n['node'] === name && n['status'] === 'online');
   const named: unknown[] = isUp(asked) ? [asked] : [row['nodes'] ?? row['node'] ?? 'shared'].flat();

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 
 /**
- * Answers of two test clusters with Proxmox VE 9.2.11, each queried with three tokens, then trimmed (`data/*.jsonl`). Every
- * secret in them was planted and opens nothing; `canaries.ts` lists those of the first cluster.
+ * Answers of two test clusters with Proxmox VE 9.2.11, each queried with three tokens, then trimmed (`data/*.jsonl`). Every secret
+ * in them was planted and grants no access; `canaries.ts` lists those of the first cluster.
  */
 
 /**

@@ -90,7 +90,7 @@ export function storageContent(set: RecordingSet, { path, query, params }: Repla
     const noGuest = row.content === 'import' || row.content === 'snippets';
     return wanted && (query.vmid === undefined || (row.vmid === undefined ? noGuest : String(row.vmid) === query.vmid));
   });
-  // An error such as `not online`, `disabled` or `does not exist` applies to every question about the storage.
+  // An error such as `not online`, `disabled` or `does not exist` applies to every request for the storage.
   return narrowed ?? (whole && whole.status !== 200 ? whole : disabledStorage(set, path, params.storage));
 }
 

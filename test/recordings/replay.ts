@@ -138,7 +138,7 @@ function emptyGuestFirewall(set: RecordingSet, { path, query }: ReplayRequest): 
   return { path, params: query, status: 200, reason: 'OK', body: { data: [] } };
 }
 
-/** The running configuration: the saved one, but with the current values of everything that waits for the next start. */
+/** The running configuration: the saved one without its pending changes. */
 function currentConfig(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   if (!only(query, ['current']) || query.current !== '1') return undefined;
   const plain = set.find(path);

@@ -53,8 +53,7 @@ function variationsOf(tool: Tool): Args[][] {
 }
 
 /**
- * One or two typical calls: the first example, and one with other parameters. Without deep reads, which are many similar
- * requests.
+ * One or two typical calls: the first example, and one with other parameters. Skips `deep` calls, which send many similar requests.
  */
 export function typical(examples: readonly Args[]): Args[] {
   return representatives(

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 
-/** A forwarder in front of a server, which can count and cut connections. */
+/** A TCP proxy in front of a server, which can count and drop connections. */
 export interface Door {
   readonly url: string;
   /** How many connections were opened. */

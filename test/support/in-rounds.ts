@@ -1,6 +1,6 @@
 import type { LocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 
-/** A demo cluster that records in how many rounds it was asked. */
+/** A demo cluster that records its requests in rounds, to count sequential round trips. */
 export interface InRounds {
   readonly cluster: LocalCluster;
   /**

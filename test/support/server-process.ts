@@ -65,7 +65,7 @@ export async function connectClient(
   };
 }
 
-/** A server process spoken to by hand, line by line. */
+/** A server process driven with raw JSON-RPC lines instead of an MCP client. */
 export interface RawServer {
   send(message: unknown): void;
   /** The next message that passes the test. */

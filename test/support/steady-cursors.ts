@@ -1,6 +1,4 @@
-/**
- * Makes the cursors in an answer readable, and removes their seal and time of creation: only these differ between two equal calls.
- */
+/** Decodes the cursors in an answer and removes their signature and timestamp, which differ even between identical calls. */
 export function steadyCursors(text: string): string {
   return text.replace(/cursor="([\w-]+)"/g, (_, cursor: string) =>
     Buffer.from(cursor.slice(16), 'base64url')

@@ -3,7 +3,7 @@ import { stripVTControlCharacters } from 'node:util';
 
 /** A program in a pseudo-terminal, used the way a person would use it. */
 export interface TerminalSession {
-  /** Waits until a text appears in the output after the text of the previous call. */
+  /** Waits until `text` appears in the output after the previous match. */
   expect(text: string | RegExp): Promise<void>;
   type(keys: string): void;
   /** Everything shown, including control sequences. */

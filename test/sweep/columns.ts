@@ -11,7 +11,7 @@ export function columnsOf({ name, output }: Tool): readonly string[] {
   );
 }
 
-/** The columns that have a value in an answer; whole answers leave out the others. */
+/** The columns that have a value in an answer; `whole` omits empty columns. */
 export function filledIn({ name }: Tool, { whole = {} }: ToolOutcome): readonly string[] {
   return Object.entries(whole).flatMap(([section, data]) =>
     typeof data === 'object' && data !== null ? Object.keys(data).map((column) => `${name} ${section}.${column}`) : [],

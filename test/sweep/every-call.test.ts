@@ -33,9 +33,9 @@ import { wrongTimes } from './times.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
-/** Number of calls made at the same time. Equal reads among them become one request, which saves time. */
+/** Number of calls made at the same time. Identical reads among them become one request, which saves time. */
 const AT_ONCE = 24;
-/** Enough for whole answers: what is cut off can't be checked. */
+/** Large enough to avoid truncation, so that the whole answer can be checked. */
 const MAX_CHARS = 40_000;
 
 interface Round {
@@ -61,7 +61,7 @@ const ROUNDS: readonly Round[] = [
   { release: '7.4', role: 'noacl', form: 'structured', calls: few },
 ];
 const LESS: readonly DemoRole[] = ['noacl', 'scoped', 'blind-one', 'auditor', 'backup-one', 'logs'];
-/** The answer is about the token itself, so a token with fewer privileges gets fewer rows, and still all of them. */
+/** This tool describes the token itself, so fewer rows for a less privileged token don't mean that any are hidden. */
 const ABOUT_ITSELF = 'check_token_access';
 
 /** One accepted finding, so that answers can list it. */
@@ -108,7 +108,7 @@ const pageOf = (tool: Tool, args: Args): Args => (tool.paged ? { limit: 1000, ..
 const recorded = new Map(catalog.map(({ name }) => [name, new Set<EndpointPath>()]));
 /** Columns that had a value in some answer. One is preset, because whether the overview shows it depends on the cache. */
 const filled = new Set(['get_cluster_overview cluster.release']);
-/** Progress texts of all calls. */
+/** Progress messages of all calls. */
 const progress: string[] = [];
 
 /** Makes the calls and returns everything that is wrong with any of them. */
@@ -158,7 +158,7 @@ describe.each(ROUNDS)('T1 T13 T18 T20 T22 on $release as $role', (round) => {
 });
 
 const toldToAll = new Map<string, Promise<ToolOutcome>>();
-/** The answer for a token that sees everything; each question is asked only once. */
+/** The answer for a token that sees everything; each call is made only once. */
 function askAsFull(tool: string, args: Args): Promise<ToolOutcome> {
   const key = `${tool} ${JSON.stringify(args)}`;
   const told = toldToAll.get(key) ?? harnessOf('full').call(tool, args, { form: 'structured', maxChars: MAX_CHARS });

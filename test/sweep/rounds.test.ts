@@ -9,7 +9,7 @@ afterAll(async () => {
   for (const harness of opened) await harness.close();
 });
 
-/** How often an answer waits for the cluster: at the first call of a process, and after a minute without one. */
+/** Sequential round trips to the cluster per call: on a process's first call, and after a minute of inactivity. */
 test.each([
   ['list_nodes', {}, 2, 1],
   ['list_guests', {}, 2, 1],

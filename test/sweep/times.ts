@@ -10,12 +10,12 @@ const UTC = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d)?Z$/;
 export function wrongTimes(seen: Seen): string[] {
   const { text, structured } = seen.outcome;
   const ours = ownWords(text);
-  // The structured form doesn't mark upstream's own text, which may contain local times.
+  // The structured form doesn't mark text quoted from Proxmox, which may contain local times.
   const found = (structured === undefined ? [EPOCH, LOCAL] : [EPOCH]).flatMap((pattern) => pattern.exec(ours) ?? []);
   return [...found.map((time) => `shows the time ${time}`), ...oddCells(seen)];
 }
 
-/** Removes upstream's own text between its marks, and ids and cursors, whose digits may look like a time. */
+/** Removes <upstream-text> blocks, ids and cursors, whose digits may look like a time. */
 function ownWords(text: string): string {
   return text
     .replace(/<(upstream-text-\w+)>[\s\S]*?<\/\1>/g, '')

@@ -38,7 +38,7 @@ export interface EngineOptions {
   readonly facts: ReleaseFacts;
   /** The cluster's clock, epoch milliseconds. */
   readonly now: () => number;
-  /** Receives whatever a handler throws, except a `DemoHttpError`: it is a bug in this package. */
+  /** Called if a handler throws anything but a `DemoHttpError`, which indicates a bug in this package. */
   readonly onCrash: (error: unknown, path: string) => void;
 }
 
@@ -72,7 +72,7 @@ const PENALTY_MS = 3000;
 
 export type Engine = (request: ParsedRequest) => Reply;
 
-/** Builds the engine and compiles the facts once. */
+/** Builds the engine and compiles the schema facts once. */
 export function createEngine(options: EngineOptions): Engine {
   const tables = new Map<string, EndpointTable>([...compileWrites(), ['GET', compileEndpoints(options.facts)]]);
   return function ask(request) {

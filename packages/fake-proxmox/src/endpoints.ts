@@ -1,4 +1,4 @@
-/** Turns the schema facts into tests of permissions and parameters that the engine can run. */
+/** Compiles the schema facts into permission and parameter checks for the engine. */
 import type { EndpointFacts, ReleaseFacts } from './facts.ts';
 import { compilePermission, type PermissionTest } from './permission-check.ts';
 import { createRouter, type Route } from './route.ts';

@@ -121,7 +121,8 @@ export async function startEntryNode({ node, responder, authority, port, idleTim
   );
   // Silent connections and garbage are dropped without an answer.
   server.on('clientError', (_error, socket) => socket.destroy());
-  // Node.js starts to look for idle connections at this event. It must be sent by hand, because the door listens, not the server.
+  // Node.js starts checking for idle connections on this event. It is emitted manually because this server never listens itself:
+  // `openDoor` hands it the connections.
   server.emit('listening');
 
   // New connections wait until the current certificate is in place.

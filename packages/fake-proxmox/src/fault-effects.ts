@@ -9,8 +9,8 @@ const DEFAULT_DRIP_MS = 1000;
 const DRIP_BYTES = 86_400;
 
 /**
- * The reply that a fault returns instead of the true one. Undefined if it replaces none (`slow`) or acts on the connection itself
- * (`hang`, `reset`, `drip`, `cut`, `huge`). `truth` produces the true reply.
+ * The reply that a fault returns instead of the normal one. Undefined if it replaces none (`slow`) or acts on the connection itself
+ * (`hang`, `reset`, `drip`, `cut`, `huge`). `truth` produces the normal reply.
  */
 export function faultReply(fault: Fault, release: DemoRelease, truth: () => Reply): Reply | undefined {
   switch (fault.kind) {
@@ -53,7 +53,7 @@ export function playOnConnection(fault: Fault, response: ServerResponse): void {
   else if (fault.kind === 'huge') flood(response);
 }
 
-/** Sends less than its Content-Length announces, and breaks the connection. */
+/** Sends fewer bytes than Content-Length declares, then drops the connection. */
 function cutOff(response: ServerResponse): void {
   writeHead(response, 200, 'OK', [...JSON_HEADERS, 'Content-Length', '1000']);
   response.write('{"data":[{"id":"node/pve1","type":"node"}', () => response.destroy());

@@ -11,7 +11,7 @@ export interface FaultSwitch {
   clear(): void;
 }
 
-/** The switch that tests use, with what the engine reads from it. */
+/** The `FaultSwitch` that tests use, plus the methods with which the engine reads the active faults. */
 export interface FaultBoard extends FaultSwitch {
   /** The fault for a request to this path (decoded, below /api2/json), if any. The request counts towards its `times`. */
   take(path: string): Fault | undefined;
@@ -26,7 +26,7 @@ interface ActiveFault {
   left: number;
 }
 
-/** Creates a board without faults. If several match, the one that was started first applies. `now` is the cluster's clock. */
+/** Starts with no active faults. If several faults match a request, the oldest applies. `now` is the cluster's clock. */
 export function createFaultBoard(now: () => number): FaultBoard {
   const active = new Set<ActiveFault>();
   const listeners: (() => void)[] = [];

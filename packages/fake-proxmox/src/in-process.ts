@@ -25,8 +25,8 @@ export interface Wait {
 
 export interface InProcess extends Pick<Responder, 'faults' | 'requests'> {
   /**
-   * A GET for a target such as `/api2/json/nodes?x=1`. Undefined if a simulated delay exceeds the time limit or a
-   * fault leaves no answer; real time doesn't count, so a busy machine changes nothing.
+   * A GET for a target such as `/api2/json/nodes?x=1`. Undefined if a simulated delay exceeds the time limit or a fault prevents
+   * the response. Real elapsed time is ignored, so machine load doesn't affect the result.
    */
   get(target: string, authorization: string, wait?: Wait): Promise<ReadAnswer | undefined>;
 }

@@ -5,15 +5,15 @@ const REQUESTS_PER_CONNECTION = 100;
 
 /** Counts the requests on each connection. */
 export interface ConnectionBook {
-  /** False if the connection was given up: any further requests that the client has pipelined are ignored. */
+  /** False once the connection is marked for closing: any further requests that the client has pipelined are ignored. */
   open(socket: Socket): boolean;
   /** Counts a request; true if its answer is the connection's last. */
   count(socket: Socket): boolean;
-  /** Gives up a connection; its current answer is the last. */
+  /** Marks a connection for closing after its current response. */
   giveUp(socket: Socket): void;
 }
 
-/** Creates the counter. A connection is given up after `limit` requests. */
+/** Creates the counter. A connection is marked for closing after `limit` requests. */
 export function createConnectionBook(limit = REQUESTS_PER_CONNECTION): ConnectionBook {
   const counts = new WeakMap<Socket, number>();
   return {

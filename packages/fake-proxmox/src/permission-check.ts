@@ -129,7 +129,7 @@ function compileUserParam([what]: readonly unknown[]): PermissionTest {
   return ({ identity, params }) => (identity !== undefined && identity === params.userid ? undefined : refusal());
 }
 
-/** A missing parameter leaves its place empty. */
+/** The placeholder of a missing parameter is replaced with an empty string. */
 function fillPath(template: string, params: Readonly<Record<string, string>>): string {
   return template.replace(/\{([^}]+)\}/g, (_, name: string) => params[name] ?? '');
 }

@@ -9,7 +9,7 @@ export interface Reply extends ChangeableAnswer {
   readonly relayed?: string;
   /** How long the real API takes for this answer, in milliseconds. */
   readonly afterMs?: number;
-  /** Always compressed, and without a length: the end of the connection ends the body. */
+  /** Always compressed, and without Content-Length: the body ends when the connection closes. */
   readonly streamed?: boolean;
 }
 
@@ -41,7 +41,7 @@ export function errorReply(error: DemoHttpError, format: ReplyFormat, release: D
   // A carriage return breaks the real server's status line, so the client gets a bare 400.
   if (error.message.includes('\r')) return { status: 400, reason: 'Bad Request', body: undefined };
   const [reason = ''] = error.message.split('\n');
-  // Only "not implemented" comes without a line end.
+  // Every message ends with a newline, except for 501 (not implemented).
   const message = status === 501 || error.message.endsWith('\n') ? error.message : `${error.message}\n`;
   const map = errors === undefined ? {} : { errors };
   if (format === 'extjs') {

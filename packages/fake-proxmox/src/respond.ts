@@ -19,7 +19,7 @@ export interface ResponderOptions {
   readonly authDelayMs?: number;
   /** Called if a handler fails because of a bug; by default, the error is printed to stderr. */
   readonly onCrash?: (error: unknown, path: string) => void;
-  /** The clock stays at the data set's moment, so that answers don't depend on when they are asked for. */
+  /** Freezes the clock at the data set's `now`, so that responses don't depend on the time of the request. */
   readonly standingClock?: boolean | undefined;
 }
 

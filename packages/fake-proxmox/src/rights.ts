@@ -59,7 +59,7 @@ function everything(world: World): RightsAt {
   return () => all;
 }
 
-/** A privilege counts if token and user both hold it, and is inherited below if both pass it on. */
+/** A privilege applies only if both the token and the user have it, and propagates only if it does for both. */
 function intersect(token: Rights, user: Rights): Rights {
   if (token.size === 0 || user.size === 0) return NO_RIGHTS;
   const both = new Map<string, 0 | 1>();

@@ -32,7 +32,7 @@ export async function startDemoCluster(options: DemoOptions = {}): Promise<DemoC
   return { ...(await createDemoServer({ ...parts, entryNodes: options.entryNodes, port: options.port })), ...data };
 }
 
-/** Creates the same cluster without a server, for tests with many questions that aren't about the network. */
+/** Creates the same cluster without a server, for tests that make many requests and don't need a network. */
 export async function createLocalCluster(options: Omit<DemoOptions, 'port' | 'entryNodes'> = {}): Promise<LocalCluster> {
   const { data, parts } = await load(options);
   return { ...createInProcess(parts), ...data };

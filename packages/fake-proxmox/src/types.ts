@@ -83,7 +83,7 @@ export interface DemoOptions {
   readonly standalone?: boolean;
   /** The moment that the data set describes, in epoch milliseconds; default: now. */
   readonly now?: number;
-  /** The clock stays at `now`, for answers that must always be the same; by default it runs on from there. */
+  /** Freezes the clock at `now`, for reproducible responses. By default it starts at `now` and keeps running. */
   readonly standingClock?: boolean;
   /** Delay added to every answer. */
   readonly latencyMs?: number;
@@ -145,7 +145,7 @@ export interface HandlerRequest {
   rights(path: string): Rights;
   /** True if the caller has at least one of the privileges at the path. */
   may(path: string, ...anyOf: string[]): boolean;
-  /** Epoch milliseconds now. */
+  /** The current time, in epoch milliseconds. */
   now(): number;
 }
 

@@ -3,7 +3,7 @@
  * write these files by hand, and parsing and printing them would lose all that.
  */
 
-/** A value and its place in the text; `end` is exclusive. */
+/** A value and its position in the text; `end` is exclusive. */
 interface JsonNode {
   readonly kind: 'object' | 'array' | 'scalar';
   readonly start: number;
@@ -34,9 +34,9 @@ function plainValue(node: JsonNode): unknown {
 }
 
 /**
- * Returns the text with one value set, at a path of object keys. Creates missing objects on the way and replaces an existing value.
+ * Returns the text with one value set, at a path of object keys. Creates missing parent objects and replaces an existing value.
  *
- * @throws SyntaxError if the text isn't JSON, TypeError if something on the way isn't an object
+ * @throws SyntaxError if the text isn't JSON, TypeError if a parent isn't an object
  */
 export function setJsonc(text: string, path: readonly string[], value: unknown): string {
   const eol = text.includes('\r\n') ? '\r\n' : '\n';
@@ -73,7 +73,7 @@ function insert(text: string, parent: JsonNode, key: string, value: unknown, uni
   const indent = last === undefined ? lineIndent(text, parent.start) + unit : lineIndent(text, last.keyStart);
   const line = `${indent}${JSON.stringify(key)}: ${print(value, indent, unit, eol)}`;
   if (last === undefined) {
-    // Only white space and comments can be between the braces; comments stay in front.
+    // The object is empty except for white space and comments. The new member is added after the comments.
     const inner = text.slice(parent.start + 1, parent.end - 1).trimEnd();
     return `${text.slice(0, parent.start + 1)}${inner}${eol}${line}${eol}${lineIndent(text, parent.start)}${text.slice(parent.end - 1)}`;
   }
@@ -142,7 +142,7 @@ function parseScalar(text: string, start: number, word: string): unknown {
   try {
     return JSON.parse(word);
   } catch {
-    // `JSON.parse` counts positions from the start of this word; a line number of the file is more useful.
+    // `JSON.parse` counts positions from the start of this token; a line number in the file is more useful.
     throw unexpected(text, start);
   }
 }

@@ -47,7 +47,7 @@ function mergeJson({ root }: ClientDefinition, { name, entry, inputs }: ClientPi
   if (isDeepStrictEqual(servers?.[name], entry) && missing.length === 0) return { text, change: 'none' };
   let merged = setJsonc(text, [root, name], entry);
   for (const input of missing) merged = appendJsonc(merged, ['inputs'], input);
-  // This edits text, so check that it changed only what it should before anybody writes it.
+  // The edit was made on the raw text, so parse the result and verify that nothing else changed.
   const expected = {
     ...before,
     ...(missing.length === 0 ? {} : { inputs: [...known, ...missing] }),

@@ -92,7 +92,7 @@ function headerPath(line: string): readonly string[] | undefined {
   return key?.rest === '' ? key.path : undefined;
 }
 
-/** A dotted key at the start of a text, and the text after it. */
+/** Splits a string into its leading dotted key and the rest. */
 function keyPath(text: string): { path: readonly string[]; rest: string } | undefined {
   const path: string[] = [];
   let rest = text;

@@ -28,10 +28,10 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
 const FLAGS_OF_SERVE = Object.keys(SERVE_FLAGS).map((name) => `--${name}`);
 
 /**
- * Words that fit at the cursor. Pure.
+ * Completions for the word at the cursor. Has no side effects.
  *
- * @param words the words after the program's name; the last one is being typed and may be empty. In bash, an equals
- * sign can be a word of its own.
+ * @param words the words after the program's name; the last one is being typed and may be empty. In bash, an equals sign can be a
+ * word of its own.
  */
 export function completions(words: readonly string[], program: Command): readonly string[] {
   const { before, current } = typedSoFar(words);
@@ -81,7 +81,7 @@ function callWords(words: readonly string[]): readonly string[] {
   if (tool === undefined) return [...catalog.map((t) => t.name), ...flags];
   const parameters = parametersOf(tool);
   const parameter = parameters.find((p) => p.flag === previous && words.length > 1);
-  // A value is being typed, so no flag fits, even if the values aren't known.
+  // A flag's value is being typed, so offer no flags, even if there are no values to suggest.
   if (parameter !== undefined && parameter.type !== 'boolean') return parameter.values;
   const used = new Set(words);
   return [...parameters.map((p) => p.flag), ...flags].filter((flag) => !used.has(flag));

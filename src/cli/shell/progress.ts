@@ -1,6 +1,6 @@
 import { type Report, throttled } from '../../server/throttled.ts';
 
-/** The part of a stream that a report needs, such as `process.stderr`. */
+/** The part of a stream, such as `process.stderr`, that is needed to show progress. */
 export interface ProgressScreen {
   readonly isTTY?: boolean | undefined;
   write(text: string): unknown;
@@ -15,7 +15,7 @@ export interface ProgressLine {
 const ERASE = '\r\u001b[K';
 
 /**
- * Progress for a person or a log: one line that is overwritten on a terminal, otherwise line by line.
+ * Shows progress: overwrites a single line on a terminal, otherwise prints one line per update.
  *
  * @param now returns the current time in milliseconds
  */

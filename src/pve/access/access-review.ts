@@ -7,7 +7,7 @@ import type { AccessData, AccessToken, AccessUser } from './read-access.ts';
 
 /** A problem with users, tokens or permissions that should be corrected. */
 export interface AccessFinding {
-  /** On the scale of check_health, which shows the same findings. */
+  /** Uses the severity levels of check_health, which shows the same findings. */
   readonly severity: 'warning' | 'info';
   /** Stable name of the rule. */
   readonly code: string;
@@ -39,8 +39,8 @@ export function accessFindings(facts: AccessFacts, known: KnownObjects): readonl
 }
 
 /**
- * The commands that remove an ACL entry of a user, group or token that no longer exists. `pveum acl delete` refuses it. Deleting
- * a user or group removes its entries, even if the user is already gone; a group or token must be created again first.
+ * Commands that remove the ACL entry of a deleted user, group or token, which `pveum acl delete` refuses to do. Deleting a user or
+ * group removes its entries. That works for a user who is already gone, but a group or token must be recreated first.
  */
 function deleteEntry(row: AclRow): string {
   const { type, ugid } = row;

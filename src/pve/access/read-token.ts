@@ -55,7 +55,7 @@ function keyOf(read: Read): string {
   return `${read.any.join('|')} ${read.on} ${read.scope}`;
 }
 
-/** The best result of several alternative privileges. */
+/** The widest access that any of the alternative privileges gives. */
 async function reachOf(call: Call, read: Read, permissions: ReadonlyMap<string, Held>): Promise<Reach> {
   const order: readonly Reach['held'][] = ['all', 'except', 'unknown', 'some', 'none'];
   const found: Reach[] = [];
@@ -83,7 +83,7 @@ async function reachOfOne(call: Call, read: Read, permissions: ReadonlyMap<strin
   return reachFrom(gaps, read, permissions);
 }
 
-/** How far a privilege reaches, derived from the gaps that `rights.over` found. */
+/** Which paths a privilege covers, derived from the gaps that `rights.over` found. */
 export function reachFrom(gaps: Gaps, read: Read, permissions: ReadonlyMap<string, Held>): Reach {
   if (gaps.coverage === 'complete') return { held: 'all', paths: [], why: undefined };
   if (gaps.coverage === 'unknown') return { held: 'unknown', paths: [], why: gaps.why };

@@ -12,7 +12,9 @@ export interface Principal {
 /** The roles that apply to a principal on a path, and where they come from. */
 export interface RolesInEffect {
   readonly roles: readonly string[];
-  /** True if this path has entries for the principal itself: a new entry is then added to them. */
+  /**
+   * True if this path has entries for the principal itself: a new entry then adds to the current roles instead of replacing them.
+   */
   readonly own: boolean;
 }
 

@@ -23,7 +23,7 @@ export interface Excess {
   readonly paths: readonly string[];
   /** What this program can read with the privilege. */
   readonly opens: readonly string[];
-  /** False if no tool needs it, or if it allows far more than it is worth. */
+  /** False if no tool needs it, or if its risk far outweighs its benefit. */
   readonly justified: boolean;
 }
 

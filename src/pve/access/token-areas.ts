@@ -14,7 +14,7 @@ export interface Read {
   readonly scope: 'path' | 'below';
   /**
    * - `core`: part of PVEAuditor on `/`
-   * - `optional`: a further read that can be worth granting
+   * - `optional`: beyond PVEAuditor, but may be worth granting
    * - `discouraged`: the privilege allows too much for what it shows
    */
   readonly kind: 'core' | 'optional' | 'discouraged';
@@ -147,7 +147,7 @@ export function effectOf(privilege: string): Effect {
  * - `except`: everything except what is below `paths`
  * - `some`: only what is below `paths`
  * - `none`
- * - `unknown`: held, but something deeper may remove it again (or the privileges could not be read); `why` gives the reason
+ * - `unknown`: held, but a deeper ACL entry may override it (or the privileges could not be read); `why` gives the reason
  */
 export interface Reach {
   readonly held: 'all' | 'except' | 'some' | 'none' | 'unknown';
@@ -178,7 +178,7 @@ export interface TokenFacts {
   readonly release: Release;
   /** The token's own privileges, from /access/permissions. */
   readonly permissions: ReadonlyMap<string, Held>;
-  /** On which paths the token has the privileges that a read needs. */
+  /** The paths on which the token has the privileges that a read needs. */
   readonly reach: (read: Read) => Reach;
   readonly owner: OwnerFacts | undefined;
   readonly ownerPermissions: ReadonlyMap<string, Held> | undefined;
@@ -192,7 +192,7 @@ export interface ReadAccess extends Reach {
 
 export interface AreaAccess {
   readonly area: string;
-  /** How much the token can see of what PVEAuditor shows in this area; of the whole area if PVEAuditor shows nothing there. */
+  /** How much of this area the token can see, counting only what PVEAuditor covers (or everything, if it covers nothing here). */
   readonly sees: Reach['held'];
   readonly reads: readonly ReadAccess[];
   /** Reads allowed by PVEAuditor that are missing or incomplete. */

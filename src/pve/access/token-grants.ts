@@ -84,7 +84,7 @@ function merged(grants: readonly Grant[]): readonly Grant[] {
     found.set(key, {
       ...same,
       areas: union(same.areas, each.areas),
-      // The grant for everything already covers what the others open.
+      // The full PVEAuditor grant already includes what the other grants allow.
       opens: same.everything ? same.opens : union(same.opens, each.opens),
       needs: same.everything ? same.needs : union(same.needs, each.needs),
       notes: union(same.notes, each.notes),

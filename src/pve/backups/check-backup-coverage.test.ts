@@ -175,7 +175,7 @@ describe('check_backup_coverage', () => {
     expect(asked.filter((p) => p.includes('pbs-main'))).toHaveLength(
       [...world.guests.values()].filter((g) => !g.template).length,
     );
-    // Besides 32 requests to the backup server: jobs, their volumes, inventory, storage definitions, six places with backups,
+    // Besides 32 requests to the backup server: jobs, their volumes, inventory, storage definitions, six backup storages,
     // privileges, and the runs of each node with their last ten logs.
     expect(stats.requests - 32).toBeLessThanOrEqual(36);
     expect(asked.every((p) => !p.startsWith('/nodes/pve3'))).toBe(true);

@@ -36,13 +36,13 @@ import {
   type ServerBackups,
 } from './read-coverage.ts';
 
-/** Maximum number of requests to backup servers, guest by guest, in one call; each starts a program on a node. */
+/** Maximum number of per-guest requests to backup servers in one call; each starts a program on a node. */
 const MAX_SERVER_READS = 120;
 /** Maximum number of backup logs to read if the answer shows each day. */
 const MAX_LOGS = 60;
 /** Maximum number of backup logs to read if only each guest's last run matters. */
 const MAX_LAST_LOGS = 10;
-/** Marks row keys of answers that need several pages, because backup servers are read guest by guest. */
+/** Sort key prefix for rows of a guest-by-guest scan of backup servers that spans several pages. */
 const SCAN = 'scan';
 
 const guestColumns = {
@@ -138,7 +138,7 @@ export const checkBackupCoverage = defineTool({
     const filtered = args.state !== undefined || args.node !== undefined || args.pool !== undefined || args.vmid !== undefined;
     const orphans =
       filtered || scan.continued ? [] : await labelled(call, orphansOf(everywhere.data.backups, inventory.guests), guests);
-    // The scan may use up the time. If privileges can't be read afterwards, that is a gap in the answer, not an error.
+    // The scan may use up the time budget. If privileges can't be read afterwards, that is a gap in the answer, not an error.
     const bare = await attempt({}, () => hiddenDetails(call, [...everywhere.data.backups, ...scan.server.backups]));
     const templates = chosen.length - judged.length;
     return {

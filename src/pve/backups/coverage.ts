@@ -66,7 +66,7 @@ export interface GuestCoverage {
   readonly times: readonly number[];
   /** Age in seconds of the backup that decides the state; undefined without one. */
   readonly age: number | undefined;
-  /** The maximum that this age was compared with, in seconds, if any. */
+  /** The limit that `age` was compared with, in seconds, if any. */
   readonly allowed: number | undefined;
   /** Number of backups that were found; undefined if none was found but there may be some. */
   readonly count: number | undefined;
@@ -152,7 +152,7 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
 /**
  * What the last run reports about a guest, and whether the last good backup still exists.
  *
- * @param isRead whether all backups on a storage are known; without a storage, on every storage
+ * @param isRead whether all backups on a storage are known; undefined means every storage
  */
 function runIssues(
   runs: readonly GuestRun[],
@@ -162,7 +162,7 @@ function runIssues(
   const [last] = runs;
   const good = runs.find(({ ok }) => ok);
   const failed = last === undefined || last.ok ? [] : [`last run failed${last.why === undefined ? '' : `: ${last.why}`}`];
-  // The run's time is when its first guest began, so a backup from this run can't be older.
+  // The run's time is when its first backup started, so no backup from this run can be older.
   const isThere = good === undefined || backups.some(({ time = good.time }) => time >= good.time - MINUTE);
   if (isThere || !isRead(good.storage)) return failed;
   return [...failed, `the successful backup of ${isoTime(good.time)?.slice(0, 16)}Z has been deleted`];
@@ -219,13 +219,13 @@ function verdictOn(
   if (late.some(({ state }) => state === 'hidden') || targets.some(({ state }) => state === 'unasked'))
     return verdict('hidden', late);
   if (byJobs === undefined && unasked) return verdict('hidden', late);
-  // An unreachable storage hides only its own jobs: one overdue job elsewhere is enough.
+  // Jobs on an unreachable storage can't be judged, but one overdue job on another storage is enough to report a failure.
   const failed = late.filter(({ state }) => state !== 'unreachable');
   if (failed.length === 0) return verdict('unreachable', late);
   return verdict(judged === undefined ? 'no-usable-backup-found' : 'stale', failed);
 }
 
-/** Whether the guest was skipped on servers that can only be read guest by guest, so that these may hold its missing backups. */
+/** Whether the guest-by-guest scan of backup servers skipped this guest, which may therefore still have backups there. */
 function isUnasked({ vmid }: Guest, { server, everywhere }: BackupFacts): boolean {
   return !server.asked.has(vmid) && !server.failed.has(vmid) && everywhere.places.some(({ state }) => state === 'guests');
 }

@@ -107,7 +107,7 @@ function toldBy(job: BackupJob, notifications: Notifications | undefined): strin
   return notifications && toldOfFailure({ ...job, type: 'vzdump' }, notifications);
 }
 
-/** From this usage on, check whether a storage can still be written to. */
+/** Storages at least this full are checked for remaining writable space. */
 const NEARLY_FULL = 0.85;
 
 /** What keeps jobs from writing to their storages, as sentences. */

@@ -8,7 +8,7 @@ const now = Math.floor(Date.now() / 1000);
 const since = now - 22 * DAY;
 const inventory = parseInventory([{ type: 'node', node: 'a', status: 'online' }]);
 
-/** Since when all runs are known, in days, on a node with these tasks (type and age in days). */
+/** How many days back the run history is complete on a node with these tasks (type and age in days). */
 async function knownDays(tasks: readonly (readonly [type: string, ago: number])[], privileges: object = { 'Sys.Audit': 1 }) {
   const rows = tasks.map(([type, ago]) => {
     const starttime = now - ago * DAY;

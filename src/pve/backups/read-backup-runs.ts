@@ -26,7 +26,7 @@ export interface GuestRun {
 export interface BackupRuns {
   /** By guest, newest first. */
   readonly byGuest: ReadonlyMap<number, readonly GuestRun[]>;
-  /** By node: its runs are completely known from this time on, in seconds since the epoch. Missing if that is uncertain. */
+  /** For each node, the time since which its run history is complete, in seconds since the epoch. Missing if uncertain. */
   readonly knownSince: ReadonlyMap<string, number>;
 }
 
@@ -47,8 +47,8 @@ export async function readBackupRuns(
 ): Promise<Reading<BackupRuns>> {
   const { data, ...gaps } = await readTasks(call, inventory, { type: 'vzdump', since, perNode: PER_NODE });
   const ended = data.tasks.filter((task) => task.state !== 'running');
-  // Of runs for a single guest, read only the logs of the last one, if its reason for failing is unclear, and of the last good
-  // one, which names the storage.
+  // For single-guest runs, read at most two logs per guest: the latest run if it failed for an unclear reason, and the latest
+  // successful run, whose log names the storage.
   const seen = new Set<number>();
   const good = new Set<number>();
   const telling = ended.filter((task) => {
@@ -82,7 +82,7 @@ export async function readBackupRuns(
       const why = guests.find((guest) => guest.vmid === vmid)?.why ?? status;
       add(vmid, { time, ok, why: ok ? undefined : why, storage });
     } else for (const guest of guests) add(guest.vmid, { time, ok: guest.result === 'ok', why: guest.why, storage });
-    // Tasks come newest first: if a run has no usable log, nothing older is known to be complete.
+    // Tasks come newest first, so the history is complete only back to the first run without a usable log.
     if (vmid === undefined && guests.length === 0) lost.add(node);
     if (!lost.has(node)) oldest.set(node, time);
   }
@@ -97,8 +97,8 @@ export async function readBackupRuns(
 }
 
 /**
- * Whether a node still lists a task that ended before a time. Nodes keep only their last 1,000 to 2,000 tasks, so without one, runs may
- * be missing from the list.
+ * Whether a node's task history goes back as far as `time`. Nodes keep only their last 1,000 to 2,000 tasks, so older runs may be
+ * missing.
  */
 async function keepsTasksOf(call: Call, node: string, time: number): Promise<boolean> {
   const { data } = await call.get('/nodes/{node}/tasks', { node }, { until: Math.floor(time), limit: 10 });

@@ -165,7 +165,7 @@ export interface ServerBackups {
   readonly asked: ReadonlySet<number>;
   /** Servers from which a guest's backups could not be read, by vmid. */
   readonly failed: ReadonlyMap<number, readonly string[]>;
-  /** Set if some guests were not reached: those up to this vmid were read. */
+  /** Set if the scan stopped early: guests up to this vmid were read. */
   readonly stoppedAfter: number | undefined;
   readonly gaps: Gaps;
 }

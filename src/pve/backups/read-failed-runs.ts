@@ -91,7 +91,7 @@ export function jobBehind(line: string, node: string, jobs: readonly BackupJob[]
   return alike.length === 1 ? alike[0] : undefined;
 }
 
-/** The job's failed runs in a row, from `last` back; none if the job has run again since. */
+/** The job's consecutive failed runs, going back from `last`; empty if the job has run again since. */
 function inARow(scheduled: readonly Task[], last: Task, { schedule }: BackupJob): readonly Task[] {
   const pause = schedule === undefined ? undefined : longestPause(schedule);
   // A job's runs repeat daily, or at the interval of its schedule if that fits evenly into a day.

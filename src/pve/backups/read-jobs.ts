@@ -21,7 +21,7 @@ export interface BackupJob {
     | {
         readonly kind: 'pool';
         readonly pool: string;
-        /** The token can't see the members of every pool, so a guest that seems to have none may be in this one. */
+        /** The token can't see the members of every pool, so a guest that seems to be in no pool may be in this one. */
         readonly hidden: boolean;
       }
     | { readonly kind: 'guests'; readonly vmids: readonly number[] };

@@ -81,13 +81,13 @@ export const getFirewallRules = defineTool({
       attempt(where, () => readFirewallRules(call, level)),
       wants('aliases') && hasNames ? attempt(where, () => readFirewallAliases(call, level)) : undefined,
       wants('ipsets') && hasNames ? whole(() => readIpSets(call, level), where) : undefined,
-      // Macros are a hundred rows that are the same in every cluster, so they are read only on request.
+      // The hundred or so macros are the same in every cluster, so they are read only on request.
       args.sections?.includes('macros') === true ? attempt({}, () => readFirewallMacros(call)) : undefined,
       level.scope === 'cluster' ? undefined : attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })),
     ]);
     if (level.scope === 'vnet' && options.data === undefined && rules.data === undefined)
       throw noVnet(level.vnet, options.problems);
-    // The datacenter shows all groups, other levels only those in their rules.
+    // Show all security groups for the datacenter; for other levels, only the groups that their rules refer to.
     const named = new Set((rules.data ?? []).filter((r) => r.type === 'group').map((r) => r.action));
     const groups =
       wants('groups') && (level.scope === 'cluster' || named.size > 0)

@@ -65,7 +65,7 @@ export async function readNamedThings(call: Call, level: SetLevel): Promise<Read
 
 export type SetContents = ReadonlyMap<string, readonly RawSetEntry[]>;
 
-/** The entries of some IP sets of a level: one request each. Sets that could not be read are left out. */
+/** The entries of the given IP sets: one request each. Sets that could not be read are left out. */
 export async function readSets(call: Call, level: SetLevel, names: readonly string[]): Promise<Reading<SetContents>> {
   const opened = await fanOut(
     call,
@@ -87,7 +87,7 @@ export function parseSetEntries(data: unknown): readonly RawSetEntry[] {
 }
 
 /**
- * The rules of some security groups: one request each. A group that doesn't exist is left out; one that was not read is
+ * The rules of the given security groups: one request each. A group that doesn't exist is left out; one that was not read is
  * `hidden`.
  *
  * Source: GET /cluster/firewall/groups/{group} (Sys.Audit on /).

@@ -39,7 +39,7 @@ export interface PathFacts {
 
 export type Outcome = 'accept' | 'drop' | 'reject' | 'unfiltered' | 'unknown';
 
-/** One step of the check. Steps are in the order in which the packet meets them. */
+/** One step of the check. Steps are in the order in which the packet passes through them. */
 export interface PathStep {
   readonly level: string;
   /** Position of the rule; `1.0` is the first rule of the group at position 1. */
@@ -214,7 +214,7 @@ interface Chain {
 /** What an undecidable rule would do; `any` for the rules of a group that can't be read. */
 type Doubt = { readonly outcome: 'accept' | 'block' | 'any'; readonly step: PathStep };
 
-/** The first rule that applies decides, otherwise the policy. A doubtful rule matters only if it would decide differently. */
+/** The first matching rule wins; otherwise the policy applies. An undecidable rule matters only if it could change the result. */
 function walk(chain: Chain, facts: PathFacts): LevelResult {
   const steps: PathStep[] = [];
   const doubts: Doubt[] = [];

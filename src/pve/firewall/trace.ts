@@ -8,7 +8,7 @@ import type { FirewallNames } from './names.ts';
 import { type GuestSide, type PathFacts, type PathResult, tracePath } from './path.ts';
 import type { GuestFirewall, PathReading, ReadVnet } from './read-path-facts.ts';
 
-/** The question: does a packet from this source reach the target? */
+/** The connection to trace from a source to a target guest. */
 export interface PathQuestion {
   /** A guest of this cluster, or addresses. */
   readonly source: { readonly guest: Guest } | { readonly range: IpRange };

@@ -4,7 +4,7 @@ import { readByGuest } from '../../tool/guest-by-guest.ts';
 import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { type ConfigQuery, type GuestConfig, readGuestConfig } from './read-guest-config.ts';
 
-/** Configurations of many guests, as far as they were read in time. */
+/** The guest configurations that could be read within the time limit. */
 export interface ConfigScan {
   readonly configs: readonly { readonly guest: Guest; readonly config: GuestConfig }[];
   /** One problem for each unreadable configuration. */
@@ -20,8 +20,7 @@ export function readableGuests(inventory: Inventory): readonly Guest[] {
 }
 
 /**
- * Reads the configuration of each guest. This needs one request per guest, so it is only for questions that nothing cheaper
- * answers.
+ * Reads the configuration of each guest. This needs one request per guest, so use it only if there is no cheaper source.
  *
  * @param query `current` for the running configuration instead of the one after the next start
  */

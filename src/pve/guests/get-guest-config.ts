@@ -125,7 +125,7 @@ export const getGuestConfig = defineTool({
     const [read, pending, cloudInit] = await Promise.all([
       readOrExplain(call, target, args),
       isNow ? attempt(where, () => readPending(call, target)) : undefined,
-      // Only the configuration shows whether there is cloud-init, but waiting for it takes longer than one unnecessary read.
+      // The VM may not use cloud-init, but requesting this in parallel is faster than waiting for the configuration to find out.
       isNow && target.type === 'qemu' ? attempt(where, () => readCloudInitChanges(call, target)) : undefined,
     ]);
     if (!('config' in read)) return withoutConfig(call, target, read.error, resolved.notes);

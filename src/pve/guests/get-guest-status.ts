@@ -134,7 +134,7 @@ function statusRow(status: GuestStatus, guest: Guest) {
   return {
     ...status,
     status: stateOf(status),
-    // The node's own value only covers the time since the same worker process last answered, and is 0 the first time.
+    // Taken from the inventory: the node measures CPU usage since the same API worker's previous request, and reports 0 at first.
     cpu: guest.cpu,
     mem: shareOf(status.mem, status.maxMem),
     mem_used: status.mem,

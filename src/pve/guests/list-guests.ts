@@ -25,7 +25,7 @@ import { readInside } from './read-inside.ts';
 /** Values of `status`. A guest in any of the other states can also be `locked`. */
 const STATUSES = ['running', 'stopped', 'paused', 'suspended', 'prelaunch', 'unknown', 'template', 'locked'];
 
-/** States between running and off. Asking for one of them finds the others, too, and guests suspended to disk. */
+/** States between running and off. Filtering by any of them matches all of them, as well as guests suspended to disk. */
 const HALTED: ReadonlySet<string> = new Set(['paused', 'suspended', 'prelaunch']);
 
 const SORTS = ['vmid', 'name', 'cpu', 'mem', 'uptime'] as const;

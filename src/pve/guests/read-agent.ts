@@ -62,8 +62,8 @@ export function mayAskAgent(guest: Guest, enabled: boolean): boolean {
 }
 
 /**
- * Whether the token can ask every agent, so that hundreds of requests aren't sent only to be refused. Undefined if its privileges
- * can't be read; then the agents' own answers show it.
+ * Whether the token can query guest agents, checked up front to avoid hundreds of refused requests. `held` is undefined if the
+ * token's privileges can't be read; the requests then show whether it has access.
  */
 export async function agentRight(call: Call): Promise<{ readonly privilege: Privilege; readonly held: boolean | undefined }> {
   const nine = atLeast(await call.release(), '9.0');
@@ -73,7 +73,7 @@ export async function agentRight(call: Call): Promise<{ readonly privilege: Priv
 }
 
 /**
- * Whether the agent answers. It counts as silent only if the node reports so: our own time-out may be the node's fault.
+ * Whether the agent answers. It counts as silent only if the node says so: a time-out on our side may be caused by the node.
  *
  * Source: GET /nodes/{node}/qemu/{vmid}/agent/info (VM.GuestAgent.Audit; up to 8.4 VM.Monitor).
  */
@@ -127,7 +127,7 @@ export async function readAgentTimezone(call: Call, guest: Guest): Promise<strin
 }
 
 /**
- * Seconds that the guest's clock is ahead of the node that answers for the cluster. Undefined if either reports no time.
+ * Seconds that the guest's clock is ahead of the entry node's. Undefined if either reports no time.
  *
  * Source: GET /nodes/{node}/qemu/{vmid}/agent/get-time.
  */
@@ -135,7 +135,7 @@ export async function readAgentClock(call: Call, guest: Guest): Promise<number |
   const asked = call.now();
   const got = await call.get('/nodes/{node}/qemu/{vmid}/agent/get-time', placeOf(guest));
   if (got.clockOffset === undefined) return undefined;
-  // The date of an answer is cut to whole seconds, so on average half a second is lost.
+  // The response's Date header is truncated to whole seconds, so add half a second to compensate.
   const took = call.now() - asked;
   return parseAgentClock(got.data, asked + took / 2 + got.clockOffset + 500, took);
 }

@@ -47,8 +47,8 @@ export async function readGuestConfig(call: Call, guest: Guest, query: ConfigQue
 }
 
 /**
- * Reads the configuration and explains the one refusal that an auditor gets for a container with environment variables: Proxmox
- * VE checks VM.Config.Options for the whole answer instead of leaving out `env`.
+ * Reads the configuration and explains the permission error that an auditor gets for a container with environment variables:
+ * Proxmox VE checks VM.Config.Options for the whole answer instead of leaving out `env`.
  */
 export async function explainingRefusal<T>(guest: Guest, read: () => Promise<T>): Promise<T> {
   try {

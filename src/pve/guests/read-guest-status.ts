@@ -20,9 +20,9 @@ export interface GuestStatus {
   readonly memHost: number | undefined;
   /** True if the guest's own balloon driver reported `mem`; false if it is the host's value (including caches). */
   readonly memFromGuest: boolean | undefined;
-  /** Bytes that the balloon leaves to the guest. */
+  /** The guest's current memory size after ballooning, in bytes. */
   readonly balloon: number | undefined;
-  /** Bytes that the balloon always leaves to the guest. */
+  /** Minimum memory with ballooning, in bytes. */
   readonly balloonMin: number | undefined;
   readonly swap: number | undefined;
   readonly maxSwap: number | undefined;

@@ -19,7 +19,7 @@ export interface Snapshot {
 }
 
 export interface SnapshotTree {
-  /** Depth first, older branches before younger ones. */
+  /** Depth first, older branches before newer ones. */
   readonly snapshots: readonly Snapshot[];
   /** The snapshot on which the guest's current state is based. */
   readonly parentOfCurrent: string | undefined;
@@ -60,7 +60,7 @@ export function parseSnapshots(data: unknown): SnapshotTree {
   return { snapshots: inTreeOrder(found), parentOfCurrent };
 }
 
-/** What the storages of a guest's volumes allow; undefined if it could not be read. */
+/** Operations that the guest's storages support; a field is undefined if it could not be read. */
 export interface Possible {
   readonly snapshot: boolean | undefined;
   readonly linkedClone: boolean | undefined;

@@ -25,7 +25,7 @@ export function isNeeded(disk: GuestDisk): boolean {
   return NEEDED.has(disk.kind);
 }
 
-/** Required disks and bind mounts, grouped by what ties them to the node: a local storage, a path, or an unseen storage. */
+/** Required disks and bind mounts, grouped by what ties them to the node: a local storage, a path, or a hidden storage. */
 export function diskTies(
   config: GuestConfig,
   definitions: readonly StorageDefinition[] | undefined,

@@ -235,7 +235,7 @@ export function parseHaRules(data: unknown): readonly HaRule[] {
   return rules.sort((a, b) => byText(a.rule, b.rule));
 }
 
-/** The texts in `{resources: ["text", ...]}`; there can be a single text instead of the list. */
+/** The error messages in `{resources: ["message", ...]}`; a value may also be a single string. */
 function errorTexts(errors: unknown): readonly string[] {
   const found = Object.values(rawOf(errors)).flatMap((texts) =>
     Array.isArray(texts) ? texts.flatMap((text) => cleaned(text) ?? []) : (cleaned(texts) ?? []),

@@ -10,8 +10,8 @@ export interface KnownDevices {
 }
 
 /**
- * The common name of a device that a guest claims by its address, ids or mapping: `NVIDIA Corporation AD102 [GeForce RTX 4090]`.
- * Without one: `not found on pve1`, the mapping's comment, or undefined.
+ * The product name of a passed-through device, looked up by address, ids or mapping: `NVIDIA Corporation AD102 [GeForce RTX 4090]`.
+ * Falls back to `not found on pve1`, the mapping's comment, or undefined.
  */
 export function deviceName({ key, device, mapping }: ClaimedDevice, node: string, known: KnownDevices): string | undefined {
   const entries = known.mappings.filter((m) => m.id === mapping && m.node === node);

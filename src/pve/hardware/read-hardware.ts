@@ -136,10 +136,7 @@ export function parseUsbDevices(data: unknown): readonly UsbDevice[] {
     .sort((a, b) => byText(a.port, b.port) || byText(a.ids, b.ids));
 }
 
-/**
- * Whether the device of a mapping is there: `differs` if another one has its address. Undefined if this can't be
- * checked.
- */
+/** Whether a mapped device is present; `differs` if another device has its address. Undefined if this can't be checked. */
 export function checkPciMapping(
   entry: MappingEntry,
   devices: readonly PciDevice[] | undefined,

@@ -72,12 +72,12 @@ function checkOf(given: string): Check {
   });
 }
 
-/** Whether the caller chose single checks. They are run in full, guest by guest if needed. */
+/** Whether the caller requested specific checks. They are run in full, guest by guest if needed. */
 export function namesChecks({ check }: Asked): boolean {
   return check !== undefined && check.length > 0;
 }
 
-/** Whether the caller chose checks or areas. Everything that these need is then read, whatever it costs. */
+/** Whether the caller requested specific checks or areas. If so, their data is read regardless of the request budget. */
 export function namesWhat(args: Asked): boolean {
   return namesChecks(args) || (args.area !== undefined && args.area.length > 0);
 }
@@ -105,7 +105,7 @@ export function comparingIds(checks: readonly Check[]): string {
   return idList(checks.filter(compares));
 }
 
-/** One call per group of equal cost: `check=S07,G20 (1 request per guest) or check=F01,F10 (2 requests per guest)`. */
+/** Suggested calls, grouped by cost: `check=S07,G20 (1 request per guest) or check=F01,F10 (2 requests per guest)`. */
 export function howToCompare(checks: readonly Check[]): string {
   return [BY_CONFIG, BY_RULES]
     .map((group) => group.filter((c) => checks.includes(c)))
@@ -114,7 +114,7 @@ export function howToCompare(checks: readonly Check[]): string {
     .join(' or ');
 }
 
-/** How to run the checks for which time ran out: alone or, if they were already run alone, in another way. */
+/** Advice for checks that ran out of time: run them separately or, if the caller already did, what to try instead. */
 export function compareAdvice(checks: readonly Check[], node: string | undefined): Scope['advice'] {
   const alone = (group: readonly Check[]): string | undefined =>
     checks.every((c) => group.includes(c)) ? undefined : `ask for ${howToCompare(group.filter((c) => checks.includes(c)))}`;

@@ -11,7 +11,7 @@ import { isOfWhole } from './asked-checks.ts';
 import { healthChecks } from './catalog.ts';
 import { checkHealth } from './check-health.ts';
 
-/** All findings that an auditor gets in the embedded cluster with deep=true. create-areas.ts and the data it names cause them. */
+/** All findings that an auditor gets in the embedded cluster with deep=true. See create-areas.ts for the data behind them. */
 const AUDITOR: Readonly<Record<string, readonly string[]>> = {
   'PVE-Q02 critical': ['pve3'],
   'PVE-Q03 warning': ['cluster'],
@@ -500,7 +500,7 @@ describe('5 nodes and 500 guests', () => {
   });
   afterAll(() => large.close());
   const READABLE = 396;
-  /** Lets the time of a call run out once it has read this many guests. */
+  /** Makes a call run out of time once it has read this many guests. */
   const until = (guests: number) => {
     let isOver = false;
     const progress = (done: number, _: number, what: string): void => {
@@ -675,7 +675,7 @@ test.each([
 test('one guest is also looked up on servers that must be asked guest by guest', async () => {
   const answer = await ask(auditor, { vmid: 122 });
   expect(found(answer)['PVE-B09 warning']).toEqual(['122']);
-  // Age and limit may be rounded to the same text, so the words must be true even then.
+  // The age and the limit may round to the same value, and the wording must still be correct.
   expect(answer.findings.find((f) => f.id === 'PVE-B09')?.evidence).toMatch(/ old, should be under 1\.5 d$/);
   expect(answer.incomplete_checks.filter((row) => row.why.includes('pbs-main'))).toEqual([]);
 });

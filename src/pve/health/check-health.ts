@@ -59,7 +59,7 @@ const detailed = { ...output, findings: table({ ...findingColumns, why: text(), 
 
 /** The last answer of each session, without the parts that are shown only on a first page. */
 const read = new WeakMap<Session, { readonly id: string; readonly rest: Answer<typeof output> }>();
-/** For this many seconds, the next page can use the answer in `read`. */
+/** How long the cached answer in `read` can be reused for later pages, in seconds. */
 const KEPT_S = 600;
 
 export const checkHealth = defineTool({
@@ -97,8 +97,7 @@ export const checkHealth = defineTool({
     const deep = args.deep === true || args.vmid !== undefined || namesChecks(args);
     const checks = from === 0 ? asked : asked.filter(isOfGuests);
     const guests = guestsToScan({ base, node: onNode, vmid: args.vmid });
-    // If an answer is too long, its last rows are cut. The next page must then cover the same guests, or these rows would never
-    // be shown.
+    // If an answer is truncated, the next page must cover the same guests, or the omitted rows would never be shown.
     const end = segment.end ?? WHOLE;
     const upTo = end === WHOLE || end >= (guests.at(-1)?.vmid ?? 0) ? undefined : end;
     const { facts, scan } = await readHealthFacts(call, factsOf(checks), {
@@ -114,11 +113,11 @@ export const checkHealth = defineTool({
     const { health } = call.session;
     const scope = { minimum: args.severity ?? 'info', node: args.node, vmid: args.vmid, inventory: base.inventory };
     const verdict = judgeHealth(checks, facts, judging(call.now(), health.thresholds), scope, health.ignore);
-    // Only checks of single guests continue on the next page. Without any, there is no next page.
+    // Only per-guest checks continue on the next page. Without any, there is no next page.
     const unfinished = asked.some(isOfGuests) ? (scan?.stoppedAfter ?? upTo) : undefined;
-    // A page that shows cut rows ends with the same guest as the page that cut them, even if less was read this time.
+    // A page that continues a truncated one keeps that page's guest range, even if fewer guests were read this time.
     const mark = segment.end ?? unfinished ?? WHOLE;
-    // True if this page only shows rows that did not fit on the page before, which already showed everything else.
+    // True if this page only shows the rows that did not fit on the previous page.
     const goesOn = segment.end !== undefined;
     const [worst] = verdict.groups;
     const rows = verdict.groups.map(findingRow);
@@ -197,11 +196,11 @@ const WHOLE = 0;
 /** The guests that one page covers (or several pages, if the rows don't fit on one): those after `from`, up to `end`. */
 interface Segment {
   readonly from: number;
-  /** `WHOLE`, or the last guest; undefined on the first page of a segment, which finds out how far it gets. */
+  /** `WHOLE`, or the last vmid; undefined on the first page of a segment, where the end is not known yet. */
   readonly end: number | undefined;
 }
 
-/** Where this page starts: after a row of the previous page, whose key has an `end`, or after the previous page's guests. */
+/** The segment for a cursor. A cursor with an `end` continues the previous page's segment; one without starts a new segment. */
 function segmentAt(after: SortKey | undefined): Segment {
   const [from, end] = after ?? [];
   return { from: typeof from === 'number' ? from : 0, end: typeof end === 'number' ? end : undefined };

@@ -136,7 +136,7 @@ export interface Check {
   judge(facts: HealthFacts, by: Judging): readonly Finding[] | undefined;
 }
 
-/** Declares a check: a pure function of facts, with all texts about its findings. */
+/** Declares a check: a pure function of facts, plus the messages that describe its findings. */
 export function defineCheck<const N extends FactName, const A extends FactName = never, const U extends FactName = never>(
   definition: CheckDefinition<N, A, U>,
 ): Check {
@@ -150,7 +150,7 @@ export function defineCheck<const N extends FactName, const A extends FactName =
     judge(facts, by) {
       if (needs.some((name) => facts[name].data === undefined)) return undefined;
       const given = Object.fromEntries([...needs, ...also, ...uses].map((name) => [name, facts[name].data]));
-      // These are the names that the definition lists, and the first line made sure that the needed ones have data.
+      // The cast is safe: `given` has exactly the facts that the definition lists, and the required ones were checked above.
       return definition.judge(given as unknown as Needed<N> & Useful<A | U>, by);
     },
   };
@@ -178,7 +178,7 @@ interface LimitDefinition<N extends FactName, U extends FactName>
   measure(facts: Needed<N> & Useful<U>): readonly Use[];
 }
 
-/** Declares a check that only compares: any use that reaches a limit is a finding. */
+/** Declares a simple threshold check: any usage that reaches a limit is a finding. */
 export function limitCheck<const N extends FactName, const U extends FactName = never>({
   limits,
   measure,

@@ -19,8 +19,8 @@ export interface Lack {
   readonly kind?: ErrorKind | undefined;
   readonly broken?: Broken | undefined;
   /**
-   * Set if nothing went wrong: only a deep check (`deep`) or a check of its area (`area`) reads the fact, or it doesn't apply to
-   * this call, release or cluster (`asked`).
+   * Set if the fact was skipped on purpose: it is read only by a deep check (`deep`) or a check of its area (`area`), or it doesn't
+   * apply to this call, release or cluster (`asked`).
    */
   readonly spared?: 'deep' | 'area' | 'asked' | undefined;
 }
@@ -45,7 +45,7 @@ export interface HealthBase {
   readonly seesCluster: boolean;
 }
 
-/** What the question is about, and how much may be read for it. */
+/** What the call covers, and how much data to read for it. */
 export interface Scope {
   readonly base: HealthBase;
   /** Set if the call is only about this node. */
@@ -60,7 +60,7 @@ export interface Scope {
   readonly after?: number | undefined;
   /** Only guests with a vmid up to and including this one. */
   readonly upTo?: number | undefined;
-  /** What to do if time ran out before all guests were read, for the two facts that need them all. */
+  /** Advice to show if time runs out before all guests are read, for the two facts that need every guest. */
   readonly advice: { readonly oneGo: string; readonly everyFirewall: string };
 }
 

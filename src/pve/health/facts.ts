@@ -227,7 +227,7 @@ export const FACTS = {
   nodeFirewalls: ofNodes('node firewalls', (call, node) => readRulesOfLevel(call, { scope: 'node', node }), 2),
   vnetFirewalls: ofCluster('VNet firewalls', 25, readVnetFirewalls, { deep: true }),
   securityGroups: audited('security groups', 31, ({ call }) => readSecurityGroups(call), { deep: true }),
-  /** Backup servers that can only be read guest by guest are asked about the requested guest, or those without another backup. */
+  /** Per-guest queries to backup servers are limited to the requested guest, or to guests with no backup elsewhere. */
   backups: ofCluster('backups on storages', 4 + MAX_MISSING, readBackups, { node: 4, deep: true }),
   /** Only set if the token can see the disks of every guest. */
   volumes: ofCluster('disks on storages', 4, ({ call, base }) => readGuestVolumes(call, base.inventory), { node: 4, deep: true }),
@@ -261,7 +261,7 @@ function known<T>(tell: (base: Scope['base'], scope: Scope) => Fact<T>): FactEnt
   return { read: async (scene) => seen(tell(scene.base, scene)) };
 }
 
-/** Offline nodes report nothing to the cluster, so they are added to what is missing. */
+/** Marks a fact as missing for offline nodes, which report nothing to the cluster. */
 function ofOnline<T>(entry: FactEntry<T>): FactEntry<T> {
   return {
     ...entry,

@@ -23,7 +23,7 @@ describe('get_cluster_overview', () => {
     expect(text.split('\n')[0]).toMatch(/; Cluster demo: quorate, 2 of 3 nodes online; 32 guests, 17 running, and 3 templates; /);
     const findings = tableOf(text, 'findings').map((row) => `${row['what']}: ${row['on']} ${row['evidence']}`);
     const says = (words: RegExp) => expect(findings.filter((finding) => words.test(finding))).toHaveLength(1);
-    // Only the findings cut from this table are counted: check_health finds more.
+    // Only the findings omitted from this table are counted: check_health finds more.
     expect(text).toMatch(/^Note: check_health lists \d+ findings omitted here, and also covers /m);
     // What is broken, and since when.
     says(/^Node offline: pve3 .*HA last heard from it .*1\.1 d ago/);

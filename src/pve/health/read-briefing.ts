@@ -25,7 +25,7 @@ const OF_NODES: readonly FactName[] = ['replication', 'thinPools', 'services', '
 
 export interface Briefing {
   readonly base: HealthBase;
-  /** The inventory, with the age of old figures. */
+  /** The inventory, with `reportedAgo` set on nodes whose data is stale. */
   readonly inventory: Inventory;
   readonly facts: HealthFacts;
   /** Whether some of the last day's failures may be missing. */
@@ -108,7 +108,7 @@ interface Wish {
   read(): Promise<unknown>;
 }
 
-/** Further data, most important first. Each wish adds what it reads to `facts`. */
+/** Optional reads, most important first. Each adds its result to `facts`. */
 function wishesOf(call: Call, base: HealthBase, facts: MutableFacts, day: Reading<DayOfTasks | undefined>): readonly Wish[] {
   const scope = scopeOf(base);
   const wish = <K extends FactName>(name: K, cost = factCost(entryOf(name), scope)): Wish => ({

@@ -27,7 +27,7 @@ import type { DayOfTasks } from '../tasks/read-day.ts';
 import { askedNodes, askNodes, type Fact, type Lack, lacksOf, type PerNode, type Scene, type Scope } from './fact.ts';
 import type { GuestDetail } from './read-guests.ts';
 
-/** Unless the check is thorough, only this many nodes with failed backups are asked about their jobs in larger clusters. */
+/** In larger clusters, backup runs are read from at most this many nodes with failed backups, unless the check is thorough. */
 const MAX_FAILING = 2;
 /** In clusters with at most this many nodes, all are asked about their backup jobs. */
 export const FEW_NODES = 3;

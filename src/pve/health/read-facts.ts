@@ -91,7 +91,7 @@ export async function readHealthFacts(
     await Promise.all(names.map(async (name) => facts.set(name, await scene.once(entryOf(name).read))));
   }
   return {
-    // One entry per name, made by that name's own reader.
+    // The cast is safe: every fact name has an entry, and any data in it comes from that fact's reader.
     facts: Object.fromEntries(facts) as HealthFacts,
     scan: plan.some(isOfGuests) ? await scene.once(scanGuests) : undefined,
   };

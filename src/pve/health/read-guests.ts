@@ -82,7 +82,7 @@ export interface GuestScan {
   readonly details: Details;
   /** Set if time ran out: guests up to this vmid were read, none after it. */
   readonly stoppedAfter: number | undefined;
-  /** Set if these are not all guests in question: `only 24 of 400 guests could be read in one call`. */
+  /** Set if the scan covers only some of the guests: `only 24 of 400 guests could be read in one call`. */
   readonly cut: string | undefined;
   /** Parts that the token can't read. */
   readonly barred: ReadonlyMap<GuestFact, Lack>;
@@ -168,7 +168,7 @@ export async function readOneGo(scene: Scene): Promise<Fact<true>> {
 }
 
 /**
- * Some checks claim that no guest has a certain rule, which takes the rules of all guests. Guests on offline nodes are returned as
+ * Checks that report that no guest has a certain rule need the rules of all guests. Guests on offline nodes are returned as
  * `unreachable`.
  *
  * @param rules the fact that contains the guests' rules

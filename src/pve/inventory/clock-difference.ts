@@ -1,6 +1,6 @@
 /**
- * Difference between two clocks in whole seconds; 0 if it is within the measurement error: dates are cut to whole seconds, and
- * the other clock was read at an unknown moment of the request.
+ * Difference between two clocks in whole seconds; 0 if it is within the measurement error: timestamps are truncated to whole
+ * seconds, and the other clock was read at an unknown point during the request.
  *
  * @param tookMs duration of the request
  */

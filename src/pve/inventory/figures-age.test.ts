@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ageOfFigures, type Sighting } from './figures-age.ts';
 
-/** The ages found by several looks at one node. Each pair is our clock and the uptime that the node shows. */
+/** The ages computed from successive samples of one node. Each pair is our clock time and the node's reported uptime. */
 function looks(...pairs: readonly (readonly [at: number, uptime: number])[]): (number | undefined)[] {
   let seen: Sighting | undefined;
   return pairs.map(([at, uptime]) => {

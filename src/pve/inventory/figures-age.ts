@@ -1,4 +1,4 @@
-/** One look at a node's uptime. All values are in seconds, and times are by our own clock. */
+/** One sample of a node's uptime. All values are in seconds, and times are by our own clock. */
 export interface Sighting {
   /** When the node must have started, according to recent figures. */
   readonly started: number;
@@ -12,10 +12,10 @@ const USUAL_S = 30;
 const OLDEST_S = 300 + USUAL_S;
 
 /**
- * How old a node's figures are, if older than usual. If a node no longer reports, the API keeps returning the same uptime, which
- * shows only in comparison with an earlier look.
+ * The age of a node's figures, if they are stale. When a node stops reporting, the API keeps returning the same uptime, which can
+ * only be detected by comparing it with an earlier sample.
  *
- * @returns the age in seconds, and what to remember until the next look
+ * @returns the age in seconds, and the sample to pass as `before` next time
  */
 export function ageOfFigures(
   before: Sighting | undefined,
@@ -25,15 +25,15 @@ export function ageOfFigures(
   const started = at - uptime;
   const fresh = { age: undefined, seen: { started, uptime, at } };
   const passed = at - (before?.at ?? at);
-  // A lower uptime means a restart if the node can have restarted since the earlier look. Otherwise another entry node returned
-  // older figures.
+  // A lower uptime means a restart if it fits into the time since the previous sample. Otherwise another entry node returned older
+  // figures.
   if (before === undefined || (uptime < before.uptime && uptime <= passed + USUAL_S)) return fresh;
   const age = started - before.started;
   if (age <= USUAL_S) return { age: undefined, seen: { started: Math.min(started, before.started), uptime, at } };
-  // The API never returns figures this old, so the node has restarted since the earlier look.
+  // The API never returns figures this old, so the node has restarted since the previous sample.
   if (age > OLDEST_S) return fresh;
   if (passed <= USUAL_S) return { age, seen: before };
-  // The uptime grows, so the node reports: a clock was changed, or the node restarted twice within minutes.
+  // The uptime is increasing, so the node is still reporting: a clock was changed, or the node restarted twice within minutes.
   if (uptime - before.uptime >= passed - USUAL_S) return fresh;
   return { age, seen: { started: before.started, uptime, at } };
 }

@@ -8,15 +8,15 @@ import { isFencedWithoutQuorum } from './guest-state.ts';
 import { type Inventory, withAges } from './read-inventory.ts';
 
 /**
- * Checks the inventory by asking the nodes themselves, because the cluster calls a node online even if its API hangs, and returns
- * figures that are minutes old as if they were new.
+ * Checks the inventory by asking the nodes themselves, because the cluster lists a node as online even if its API hangs, and
+ * returns figures that are minutes old as if they were new.
  *
  * Source: GET /nodes/{node}/status (Sys.Audit on /nodes/{node}), if the token has that privilege.
  *
  * @param most maximum number of nodes to ask
  */
 export async function askNodes(call: Call, inventory: Inventory, most: number): Promise<Reading<Inventory>> {
-  // If a node reports but shows no figures, the token lacks the privilege, and the request would be refused.
+  // If a node is reporting but its figures are missing, the token lacks Sys.Audit there, and the request would be refused.
   const asked = inventory.nodes.filter((n) => n.status === 'online' && (n.hasFigures || !n.reports)).map(({ node }) => node);
   const { results, gaps } = await eachNode(call, asked.slice(0, most), async (_, node) =>
     timeOf(rawOf((await call.get('/nodes/{node}/status', { node })).data)['uptime']),

@@ -67,7 +67,7 @@ export function parseClusterStatus(data: unknown): ClusterStatus {
   };
 }
 
-/** An external arbiter that gives its vote to one side. */
+/** An external vote provider that breaks ties between cluster partitions. */
 export interface QDevice {
   readonly state: string | undefined;
   readonly algorithm: string | undefined;
@@ -85,13 +85,13 @@ export interface CorosyncNode {
 
 /** The votes behind the quorum. */
 export interface Votes {
-  /** All configured votes, including the external arbiter's. */
+  /** All configured votes, including the QDevice's. */
   readonly expected: number;
-  /** Votes of online members, and the arbiter's if it is connected. */
+  /** Votes of online members, and the QDevice's if it is connected. */
   readonly present: number;
   /** Votes needed for a majority. */
   readonly needed: number;
-  /** Votes of the arbiter, if there is one. */
+  /** Votes of the QDevice, if there is one. */
   readonly qdevice: number | undefined;
 }
 
@@ -103,7 +103,7 @@ export interface Quorum {
 }
 
 /**
- * Votes of the members and of the external arbiter; only for a cluster, because a single node has no such configuration.
+ * Votes of the members and of the QDevice; only for a cluster, because a single node has no such configuration.
  *
  * Source: GET /cluster/config/nodes and GET /cluster/config/qdevice (Sys.Audit on /).
  */
@@ -135,7 +135,7 @@ export function parseCorosyncNodes(data: unknown): readonly CorosyncNode[] {
     .sort((a, b) => byText(a.node, b.node));
 }
 
-/** An empty answer means that there is no arbiter. */
+/** An empty answer means that there is no QDevice. */
 export function parseQDevice(data: unknown): QDevice | undefined {
   const row = rawOf(data);
   const state = cleaned(row['State']);
@@ -147,8 +147,8 @@ export function parseQDevice(data: unknown): QDevice | undefined {
 }
 
 /**
- * Adds up the votes. Undefined if it is unknown how many the arbiter has, or if the cluster has quorum although too few nodes are
- * online: a node whose pve-cluster service is down still votes, or somebody has lowered the number of votes needed.
+ * Adds up the votes. Undefined if the QDevice's votes are unknown, or if the cluster has quorum although too few nodes are online:
+ * a node whose pve-cluster service is down still votes, or somebody has lowered the number of votes needed.
  */
 export function countVotes(
   nodes: readonly CorosyncNode[],
@@ -167,7 +167,7 @@ export function countVotes(
   return { expected, present, needed, qdevice: qdevice === undefined ? undefined : arbiter };
 }
 
-/** With the algorithm `ffsplit`, the arbiter has one vote; with `lms`, one fewer than the number of nodes. */
+/** With the algorithm `ffsplit`, the QDevice has one vote; with `lms`, one fewer than the number of nodes. */
 function qdeviceVotes(qdevice: QDevice, nodes: number): number | undefined {
   const algorithm = qdevice.algorithm?.toLowerCase() ?? '';
   if (algorithm.includes('fifty') || algorithm.includes('split')) return 1;

@@ -121,7 +121,7 @@ export async function readInventory(call: Call): Promise<Inventory> {
 const sightings = new WeakMap<Session, Map<string, Sighting>>();
 
 /**
- * The inventory, with the age of old figures.
+ * The inventory, with `reportedAgo` set on nodes whose data is stale.
  *
  * @param live uptimes that nodes just reported themselves; without them, only a comparison with an earlier read shows the age
  */

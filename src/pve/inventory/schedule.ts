@@ -22,7 +22,7 @@ const WORDS: ReadonlyMap<string, string> = new Map([
 
 const WEEKDAYS = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday'];
 
-/** The days on which a schedule is tried out to find its longest interval: three years from 2023 on, including a leap year. */
+/** The days over which a schedule is simulated to find its longest interval: three years from 2023, including a leap year. */
 const SAMPLE = Array.from({ length: 3 * 366 }, (_, index) => {
   const day = 19_358 + index;
   const at = new Date(day * DAY * 1000);
@@ -91,7 +91,7 @@ function gaps(sorted: readonly number[]): readonly number[] {
   return sorted.slice(1).map((value, index) => value - (sorted[index] ?? value));
 }
 
-/** Seconds after midnight, in order. A text without a colon means minutes of every hour. */
+/** Seconds after midnight, in order. A value without a colon means minutes of every hour. */
 function timesOf(clock: string): readonly number[] | undefined {
   const parts = clock.split(':');
   const [hourText = '', minuteText = '', secondText = '0', ...more] = parts.length === 1 ? ['*', ...parts] : parts;
@@ -103,7 +103,7 @@ function timesOf(clock: string): readonly number[] | undefined {
   return times.sort((a, b) => a - b);
 }
 
-/** Weekdays (0 is Sunday) in a text such as `mon,thu`, `mon..fri` or `fri..mon`; full names work, too. */
+/** Weekdays (0 is Sunday) in a string such as `mon,thu`, `mon..fri` or `fri..mon`; full names work, too. */
 function weekdaysOf(text: string): ReadonlySet<number> | undefined {
   const found = new Set<number>();
   for (const part of text.split(',')) {

@@ -9,7 +9,7 @@ import type { Guest } from '../inventory/read-inventory.ts';
 /** Maximum number of lines that a search reads, newest first. */
 export const MAX_SEARCHED = 5_000;
 const MAX_LINE = 500;
-/** Time span that is read if `since` is missing. The API always reads all of a span, so it must not be long. */
+/** Default time range if `since` is missing. The API always reads the whole range, so keep it short. */
 const DEFAULT_SPAN_S = 86_400;
 
 /** What to read from a log. Times are seconds since the epoch. */
@@ -21,18 +21,18 @@ export interface LogWish {
   readonly until: number | undefined;
 }
 
-/** Lines of a log, newest first, without the secrets that patterns can find. */
+/** Lines of a log, newest first, with recognisable secrets redacted. */
 export interface LogPart {
   readonly lines: readonly string[];
-  /** The number of all lines in the span, if it is known. */
+  /** The total number of lines in the time range, if known. */
   readonly total: number | undefined;
-  /** Start of the span that was read, if there is one. */
+  /** Start of the time range that was read, if there is one. */
   readonly since: number | undefined;
   readonly notes: readonly string[];
 }
 
 /**
- * The newest lines of a node's journal. With a span the API can't limit the number of lines, so all of the span is read.
+ * The newest lines of a node's journal. The API can't combine a time range with a line limit, so the whole range is read.
  *
  * Source: GET /nodes/{node}/journal (Sys.Syslog on the node).
  */
@@ -58,8 +58,8 @@ export function parseJournal(data: unknown): readonly string[] {
 }
 
 /**
- * The newest lines of a node's syslog within a span, by default a day. The API pages from the oldest line, so the first request
- * finds the total and the second reads the end. It expects times in the node's time zone.
+ * The newest lines of a node's syslog within a time range, by default a day. The API pages from the oldest line, so the first
+ * request finds the total and the second reads the end. It expects times in the node's time zone.
  *
  * Source: GET /nodes/{node}/syslog (Sys.Syslog on the node; at most two requests), /nodes/{node}/time.
  */
@@ -138,7 +138,7 @@ export async function readTail(page: Page, lines: number): Promise<Pick<LogPart,
   return { lines: [...parsed].reverse().map(cleanLine), total: parsed.length === 0 ? 0 : Math.max(total, parsed.length) };
 }
 
-/** The texts of rows `{n, t}`, oldest first. For an empty log, the API returns one made-up line, which is dropped. */
+/** The lines in `{n, t}` rows, oldest first. For an empty log, the API returns a placeholder line, which is dropped. */
 export function parseLogPage(data: unknown): readonly string[] {
   const lines = [...listOf(data, 'log lines')]
     .sort((a, b) => (intOf(a['n']) ?? 0) - (intOf(b['n']) ?? 0))

@@ -14,7 +14,7 @@ export interface Fate extends NodeCapacity {
   readonly blind: boolean;
 }
 
-/** If a storage will be full only after this time, the headline doesn't mention it. */
+/** The headline mentions a storage only if it will be full within this time. */
 const SOON_SECONDS = 90 * 86_400;
 
 function whenWords(fullIn: number, confidence: Forecast['confidence']): string {

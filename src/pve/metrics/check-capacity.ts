@@ -137,7 +137,7 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
       definitions,
     );
   const about = onStorage === undefined;
-  // Other storages on the same file system help to fill it.
+  // Include other storages on the same file system, because they use up the same free space.
   const measured = byFileSystem(storages).flatMap((group) => (group.some((s) => wanted.includes(s)) ? group : []));
   const [histories, free, membership, thin] = await Promise.all([
     readStorageHistories(call, measured, inventory),

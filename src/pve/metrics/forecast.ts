@@ -38,7 +38,7 @@ export interface Forecast {
 
 const DAY = 86_400;
 const LEAST_DAYS = 4;
-/** Less than this share of the size in a month doesn't count as growth. */
+/** Monthly growth below this fraction of the total size counts as flat. */
 const FLAT_SHARE = 0.005;
 /** If the line fits worse than this, the trend is `noisy`. */
 const LEAST_FIT = 0.5;
@@ -104,7 +104,7 @@ export interface StorageForecast {
   readonly forecast: Forecast | undefined;
 }
 
-/** Forecasts for storages. Those on one file system fill up together, so the one that fills it soonest decides for all. */
+/** Forecasts for storages. Those on one file system fill up together, so they all get the earliest forecast. */
 export function forecastStorages(
   histories: readonly StorageHistory[],
   free: ReadonlyMap<Storage, number>,
@@ -121,7 +121,7 @@ export function forecastStorages(
   });
 }
 
-/** The storage that will be full first; one whose forecast has a low confidence only if there is no other. */
+/** The storage that will be full first. Low-confidence forecasts are used only if there are no others. */
 export function soonest(forecasts: readonly StorageForecast[]): StorageForecast | undefined {
   const doubt = ({ forecast }: StorageForecast): number => Number(forecast?.confidence === 'low');
   return forecasts

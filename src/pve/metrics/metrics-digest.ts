@@ -51,7 +51,7 @@ export function gridOf(points: readonly Point[]): Grid {
   return { step, slots, resolutions: joined(resolutions) };
 }
 
-/** Drops resolutions of a single point: where two steps meet, the distance between the points matches neither. */
+/** Drops single-point runs: where the step size changes, the interval between two points matches neither size. */
 function joined(resolutions: readonly Resolution[]): readonly Resolution[] {
   const real = resolutions.filter((r) => r.points > 1);
   return real.length === 0 ? resolutions : real;

@@ -15,7 +15,7 @@ export interface Filling {
   readonly fullIn: number | undefined;
 }
 
-/** Storages that are less full get no forecast. */
+/** Only storages at least this full get a forecast. */
 const NEARLY = 0.85;
 
 /** The storages that are nearly full, fullest first, at most `most`. */

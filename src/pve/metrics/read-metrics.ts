@@ -110,8 +110,8 @@ function withoutNoDisk(point: Point): Point {
 }
 
 /**
- * Points with numeric values (pressure of containers comes as text), sorted, each moment once. The newest one is left out while
- * it is empty: its time isn't over yet, so it isn't a gap.
+ * Points with numeric values (container pressure arrives as strings), sorted, one per timestamp. The newest point is dropped if it
+ * is empty: its interval hasn't ended yet, so it isn't a gap.
  */
 export function parsePoints(data: unknown): readonly Point[] {
   const points = new Map<number, Point>();
@@ -123,7 +123,7 @@ export function parsePoints(data: unknown): readonly Point[] {
       const number = key === 'time' ? undefined : numberOf(value);
       if (number !== undefined) values.set(key, number);
     }
-    // Where the old and the new RRD format meet, a moment can appear twice.
+    // Where the old and the new RRD format meet, a timestamp can appear twice.
     if (values.size > 0 || !points.has(time)) points.set(time, { time, values });
   }
   const sorted = [...points.values()].sort((a, b) => a.time - b.time);

@@ -30,7 +30,7 @@ const HEADROOM = 1.5;
 
 /**
  * Whether a guest is too large or too small, by its own measurements: the 95th percentile counts as typical use, the 99th as
- * maximum (single peaks are no reason to grow). A guest is too large if half of what it has would be enough, including a reserve.
+ * maximum (to ignore brief spikes). A guest is too large if half of what it has would be enough, including headroom.
  */
 export function sizingOf(guest: SizedGuest, points: readonly Point[]): Sizing {
   const cpu = points.flatMap((p) => p.values.get('cpu') ?? []);

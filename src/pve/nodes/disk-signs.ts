@@ -1,6 +1,6 @@
 import type { Smart } from './read-disks.ts';
 
-/** Error counters that usually rise before a disk fails, by their names in SMART tables and texts. */
+/** Error counters that usually rise before a disk fails, by their names in SMART tables and text output. */
 const COUNTERS: readonly { readonly named: RegExp; readonly what: string }[] = [
   { named: /^Reallocated_Sector_Ct$/i, what: 'reallocated sectors' },
   { named: /^Current_Pending_Sector$/i, what: 'pending sectors' },
@@ -10,8 +10,8 @@ const COUNTERS: readonly { readonly named: RegExp; readonly what: string }[] = [
 ];
 
 /**
- * Signs of failure such as `2216 reallocated sectors`. A disk that counts such errors may still pass its own check. ATA disks
- * report a table, NVMe and SAS disks a text.
+ * Signs of failure such as `2216 reallocated sectors`. A disk with such errors may still pass its SMART health check. ATA disks
+ * report a table; NVMe and SAS disks report plain text.
  */
 export function signsOf({ attributes, text }: Pick<Smart, 'attributes' | 'text'>): readonly string[] {
   const reported = [...attributes.map(({ name, raw }) => ({ name, raw: raw ?? '' })), ...linesOf(text)];

@@ -97,7 +97,7 @@ export function isFailing(disk: Pick<Disk, 'health'>): boolean {
   return disk.health !== undefined && !/^(passed|ok)$/i.test(disk.health);
 }
 
-/** An attribute of a SMART table, in the disk's own words. */
+/** A SMART attribute, as the disk reports it. */
 export interface SmartAttribute {
   readonly id: string;
   readonly name: string;
@@ -283,7 +283,7 @@ export interface ZfsFault {
 export interface ZfsDetail {
   readonly status: string | undefined;
   readonly action: string | undefined;
-  /** Last scrub or resilver, in ZFS's words. */
+  /** Last scrub or resilver, as ZFS reports it. */
   readonly scan: string | undefined;
   readonly errors: string | undefined;
   /** Devices that aren't online or have errors. */

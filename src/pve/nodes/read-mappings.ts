@@ -4,7 +4,7 @@ import { byText, listOf, propertiesOf } from '../../api/lenient.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
 import { cleaned, oneLineOf } from '../../api/shown-text.ts';
 
-/** A cluster-wide name for a device or directory, with its place on one node. */
+/** A cluster-wide name for a device or directory, with its location on one node. */
 export interface MappingEntry {
   readonly kind: 'pci' | 'usb' | 'dir';
   readonly id: string;

@@ -108,7 +108,7 @@ async function readDetails(
   return { data: new Map(out.results.map((r) => [r.item.name, r.data])), ...mergeGaps(out.gaps, cut) };
 }
 
-/** A disk can pass its own check and still lose sectors, which only its SMART values show. */
+/** A disk can pass its health check and still lose sectors, which only its SMART values show. */
 async function readCounters(
   call: Call,
   node: string,

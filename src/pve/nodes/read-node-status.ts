@@ -199,7 +199,7 @@ export interface NodeClock {
   readonly time: number | undefined;
   /** Seconds that the node is ahead of the machine this program runs on. */
   readonly ahead: number | undefined;
-  /** Seconds that the node is ahead of the node that answers for the cluster. */
+  /** Seconds that the node is ahead of the entry node. */
   readonly aheadOfEntry: number | undefined;
 }
 
@@ -218,7 +218,7 @@ export async function readNodeClock(call: Call, node: string): Promise<NodeClock
 export function parseNodeClock(data: unknown, askedMs: number, tookMs: number, entryOffsetMs: number | undefined): NodeClock {
   const row = rawOf(data);
   const time = timeOf(row['time']);
-  // The answer and its date are cut to whole seconds, not rounded, so on average half a second is lost.
+  // The node's time and the Date header are truncated to whole seconds, not rounded, so on average half a second is lost.
   const ahead = time === undefined ? undefined : time + 0.5 - (askedMs + tookMs / 2) / 1000;
   return {
     timezone: cleaned(row['timezone']),

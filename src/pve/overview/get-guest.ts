@@ -259,7 +259,7 @@ function migrationNotes(migration: MigrationReadiness | undefined): readonly str
   return ['Based on the configuration, not on a test migration: "yes" means that no obstacle is known.', ...left];
 }
 
-/** Cuts lists and records what was cut. */
+/** Truncates lists and records what was omitted. */
 class More {
   readonly #vmid: number;
   readonly #cut: string[] = [];

@@ -206,8 +206,8 @@ interface MachineWish {
 }
 
 /**
- * Asks the agent a single question first: if it doesn't respond, that costs one timeout instead of one per question. Addresses
- * from the configuration are still shown.
+ * Sends the agent a single command first: if it doesn't respond, that costs one timeout instead of one per command. Addresses from
+ * the configuration are still shown.
  */
 async function askMachine(call: Call, guest: Guest, config: GuestConfig | undefined, wish: MachineWish) {
   const where = { node: guest.node, vmid: guest.vmid };
@@ -223,7 +223,7 @@ async function askMachine(call: Call, guest: Guest, config: GuestConfig | undefi
     return { agent: undefined, live: live?.data, gaps: live ?? NO_GAPS };
   }
   const os = await attempt(where, () => readOsInfo(call, guest));
-  // If an old agent doesn't know one question, it may still answer the others.
+  // An old agent that doesn't support one command may still support the others.
   if (os.problems.some((p) => p.kind !== 'upstream')) {
     const silent = os.problems.some((p) => p.kind === 'timeout');
     return { agent: report(silent ? 'not responding' : 'enabled'), live: undefined, gaps: os };

@@ -20,7 +20,7 @@ export interface SdnObject {
   readonly pending: Pending;
   /** What the next apply changes: `mtu: unset -> 1496`. */
   readonly changes: readonly string[];
-  /** All other settings, as one-line texts; secrets are hidden. */
+  /** All other settings, as single-line strings; secrets are hidden. */
   readonly settings: ReadonlyMap<string, string>;
 }
 
@@ -195,7 +195,7 @@ function sdnObject(row: Raw, idKey: string): SdnObject | undefined {
     id: oneLine(id, 100),
     type: textOf(row['type']) ?? textOf(coming['type']),
     pending,
-    // Everything about a new object is a change, and its settings show it.
+    // A new object needs no list of changes: it would only repeat the settings.
     changes: pending === 'changed' ? changes : [],
     settings: new Map([...settings].sort(([a], [b]) => byText(a, b))),
   };

@@ -7,18 +7,18 @@ import type { AddressSources, VlanOfVnet } from '../sdn/read-address-sources.ts'
 /** What an address search looks for. */
 export type AddressQuery =
   | { readonly kind: 'ip'; readonly range: IpRange }
-  /** Hexadecimal digits of a MAC address, or its beginning. */
+  /** Hexadecimal digits of a MAC address or MAC prefix. */
   | { readonly kind: 'mac'; readonly hex: string }
   | { readonly kind: 'vlan'; readonly vlan: number };
 
 const MAC = /^[0-9a-f]{2}(?:[:-][0-9a-f]{2}){2,5}$/i;
 const VLAN = /^(?:vlan|tag)[\s:=-]*(\d{1,4})$/i;
-/** `10.20.0` or `10.20.`: the beginning of an address. */
+/** `10.20.0` or `10.20.`: an address prefix. */
 const BEGINNING = /^(\d{1,3}\.\d{1,3})(?:\.|(\.\d{1,3})\.?)$/;
 
 /**
- * The address that a text asks for: IP, CIDR, range, beginning (`10.20.0`), MAC address or its beginning, `vlan 20`. Undefined
- * for anything else.
+ * Parses a search string as an IP address, CIDR, range, IP prefix (`10.20.0`), MAC address, MAC prefix or `vlan 20`. Undefined for
+ * anything else.
  */
 export function parseAddressQuery(text: string): AddressQuery | undefined {
   const given = text.trim();
@@ -184,7 +184,7 @@ export function holdsVlan(vlans: string, vlan: number): boolean {
   });
 }
 
-/** If one owner has more addresses, the rest is only counted. */
+/** Maximum number of addresses shown per owner; the rest are only counted. */
 const MAX_VALUES = 6;
 
 /** The addresses of one owner with their sources: `192.0.2.10/24: cloud-init net0, agent eth0 (net0)`. */
@@ -222,9 +222,7 @@ export interface Duplicate {
   readonly holders: readonly { readonly holder: Holder; readonly sources: readonly string[] }[];
 }
 
-/**
- * Addresses that several owners have. The reader decides whether that is a mistake or a shared virtual address.
- */
+/** Addresses that several owners have. It is up to the user to decide whether that is a mistake or a shared virtual address. */
 export function duplicatesOf(entries: readonly AddressEntry[]): readonly Duplicate[] {
   const groups = new Map<string, AddressEntry[]>();
   for (const entry of entries) {

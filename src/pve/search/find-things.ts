@@ -33,7 +33,7 @@ import { type Finding, foundGuest, parseSearch, type Search, searchConfig, searc
 import { askable, type LiveAnswer, type LiveScan, type LiveWish, scanLive } from './live-scan.ts';
 
 /**
- * Where a row was found, and its place in the answer: 0 for sources without a request per guest, 1 for configurations, 2 for
+ * Where a row was found, and its position in the answer: 0 for sources without a request per guest, 1 for configurations, 2 for
  * reports by running guests. Within 1 and 2 the rows are in the order of the scan, so that a cursor can continue it.
  */
 type Stage = 0 | 1 | 2;

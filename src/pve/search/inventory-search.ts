@@ -18,7 +18,7 @@ export interface Finding {
   readonly tags: readonly string[];
   /** What matched: `name`, `vmid`, `tag db`, `net0: ...`. */
   readonly match: readonly string[];
-  /** Order in the answer: 0 for an exact match, 1 for a match at the beginning, 2 for any other. */
+  /** Order in the answer: 0 for an exact match, 1 for a prefix match, 2 for any other. */
   readonly rank: 0 | 1 | 2;
 }
 
@@ -28,7 +28,7 @@ export interface Search {
   readonly text: string;
   /** True for an IP address. It matches only as a whole, so that 10.0.0.1 isn't found in 10.0.0.11. */
   readonly ip: boolean;
-  /** Hexadecimal digits of a MAC address or its beginning, without separators. */
+  /** Hexadecimal digits of a MAC address or MAC prefix, without separators. */
   readonly mac: string | undefined;
   /** True if the text can only be in configurations, such as an address or a volume. */
   readonly inConfigs: boolean;
@@ -48,7 +48,7 @@ function hexOf(text: string): string {
   return text.toLowerCase().replace(/[^0-9a-f]/g, '');
 }
 
-/** The row of a guest, the same for every way of finding it. */
+/** The row of a guest, regardless of how it was found. */
 export function foundGuest(guest: Guest): Omit<Finding, 'match' | 'rank'> {
   const { vmid, name, node, pool, tags } = guest;
   return { kind: 'guest', id: String(vmid), name, node, status: statusOf(guest), pool, tags };

@@ -14,7 +14,10 @@ export function flawOf(backup: Backup): string | undefined {
   return undefined;
 }
 
-/** `newest backup unusable: only 161 B (nas, 2026-11-29T02:00Z)`: one text per flaw and storage. Expects the newest first. */
+/**
+ * One message per flaw and storage, such as `newest backup unusable: only 161 B (nas, 2026-11-29T02:00Z)`. Expects the newest
+ * backup first.
+ */
 export function flawsOf(backups: readonly Backup[]): readonly string[] {
   const groups = new Map<string, Backup[]>();
   for (const backup of backups) {

@@ -83,7 +83,7 @@ async function readDryRun(
     return parseDryRun(data, where.storage);
   } catch (thrown) {
     if (!(thrown instanceof ApiError && /^error pruning backups/i.test(thrown.message))) throw thrown;
-    // The API says that pruning failed. That would alarm an administrator, although nothing was to be pruned.
+    // The API says that pruning failed. That would alarm an administrator, although this was only a dry run.
     throw new ApiError(thrown.kind, "The node couldn't list the backups; its system log says why.", {
       status: thrown.status,
       cause: thrown,

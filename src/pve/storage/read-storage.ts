@@ -64,7 +64,7 @@ export function parseStorageDefinitions(data: unknown): readonly StorageDefiniti
     .sort((a, b) => byText(a.storage, b.storage));
 }
 
-/** The storage in whose path a directory of the host lies; the innermost if there are several. */
+/** The storage whose path contains this host directory; the innermost if there are several. */
 export function storageAt(directory: string, definitions: readonly StorageDefinition[]): StorageDefinition | undefined {
   return definitions
     .filter(({ path }) => path !== undefined && directory.startsWith(`${path}/`))

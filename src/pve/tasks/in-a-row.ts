@@ -4,7 +4,7 @@ const DAY = 86_400;
 /** Seconds by which a job may start late: the scheduler needs up to a minute, and starts several jobs one after the other. */
 export const LATE = 120;
 
-/** Repeated runs of the same task that all went wrong. */
+/** A streak of consecutive failed runs of the same task. */
 export interface Row {
   /** The newest run. */
   readonly last: Task;
@@ -14,13 +14,13 @@ export interface Row {
 }
 
 /**
- * Tasks that ended in one of these states, with repeats combined; a success in between starts a new row.
+ * Tasks that ended in one of these states, with repeats combined; a success in between starts a new streak.
  *
  * @param tasks newest first, including successful ones
  */
 export function inARow(tasks: readonly Task[], states: readonly TaskState[]): readonly Row[] {
   const rows: Row[] = [];
-  /** The newest task of each row that may still grow, with the row's index in `rows`. */
+  /** The newest task of each streak that may still grow, with the streak's index in `rows`. */
   const open = new Map<Task, number>();
   for (const task of tasks) {
     const newest = [...open.keys()].find((one) => isRepeat(task, one));
@@ -34,7 +34,7 @@ export function inARow(tasks: readonly Task[], states: readonly TaskState[]): re
   return rows;
 }
 
-/** Whether two tasks repeat each other: for the same guest or object or, without one, at the same time of day. */
+/** Whether two tasks are runs of the same job: same node, type and id and, if they have no id, the same time of day. */
 function isRepeat(a: Task, b: Task): boolean {
   return a.node === b.node && a.type === b.type && a.id === b.id && (a.id !== undefined || isSameTimeOfDay(a, b));
 }

@@ -1,7 +1,7 @@
 import type { Guest } from '../inventory/read-inventory.ts';
 import { type Task, taskVmid } from './read-tasks.ts';
 
-/** Locks that are a state, not left by a task: a hibernated guest stays locked until it is started. */
+/** Locks that mark a state rather than a running task: a hibernated guest stays locked until it is started. */
 const STATES: ReadonlySet<string> = new Set(['suspended']);
 
 /** Whether the guest's lock is left over from a task that no longer runs. */

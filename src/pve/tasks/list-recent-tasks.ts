@@ -17,7 +17,7 @@ import { isVague } from './task-failure.ts';
 
 /** More than any node keeps, so all tasks are counted; a node searches its whole list anyway. */
 const KEPT = 5_000;
-/** How far back failures in a row are followed, in seconds. */
+/** How far back to look for consecutive failures, in seconds. */
 const ROW_SPAN = 30 * 86_400;
 /** Maximum number of logs that are read for one answer. */
 const MAX_CAUSES = 10;

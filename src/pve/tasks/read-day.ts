@@ -16,15 +16,15 @@ const TROUBLE: readonly TaskState[] = ['failed', 'warning', 'unknown'];
 /** What is running, and what went wrong. Newest first. */
 export interface DayOfTasks {
   readonly running: readonly Task[];
-  /** Tasks that ended badly within a day. */
+  /** Tasks that ended with a problem in the last 24 hours. */
   readonly trouble: readonly Task[];
   /** Nodes on which more may have gone wrong than `trouble` shows. */
   readonly cut: readonly string[];
 }
 
 /**
- * Running tasks and the problems of a day, for all tools that report them. The cluster's own list holds the newest 25 tasks of
- * each node, so only nodes with more tasks in a day are asked directly.
+ * Running tasks and the problems of the last 24 hours, for all tools that report them. The cluster's own list holds the newest 25
+ * tasks of each node, so only nodes with more tasks in a day are asked directly.
  *
  * Source: GET /cluster/tasks (empty without Sys.Audit on /), and GET /nodes/{node}/tasks for busy nodes.
  *

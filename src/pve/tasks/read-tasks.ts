@@ -7,8 +7,8 @@ import { scrubFreeText } from '../../redact/scrub-text.ts';
 import { type Inventory, offlineGaps, onlineNodes } from '../inventory/read-inventory.ts';
 
 /**
- * The state of a task in our own words; the raw status is kept beside it. `closed`: a user's console, which rarely ends with "OK",
- * so its result means nothing.
+ * The normalised state of a task; the raw status is kept beside it. `closed`: a user's console, which rarely ends with "OK", so its
+ * result means nothing.
  */
 export type TaskState = 'running' | 'ok' | 'warning' | 'failed' | 'unknown' | 'closed';
 
@@ -23,7 +23,7 @@ export interface Task {
   readonly start: number | undefined;
   readonly end: number | undefined;
   readonly state: TaskState;
-  /** The API's own words: `OK`, `WARNINGS: 2`, or an error text. */
+  /** The status as the API reports it: `OK`, `WARNINGS: 2`, or an error message. */
   readonly status: string | undefined;
 }
 

@@ -32,7 +32,7 @@ export function tellsOfFailure(text: string): boolean {
   return RELEVANT.test(text) && !HARMLESS.test(text);
 }
 
-/** Texts that logs use for well-known causes, and what an administrator would check. */
+/** Log messages that point to well-known causes, and what an administrator would check. */
 const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = [
   {
     pattern: /no space left on device|not enough (free )?space|disk quota exceeded|ENOSPC|out of space/i,

@@ -94,7 +94,7 @@ async function readLog(call: Call): Promise<Reading<readonly ClusterLogEntry[] |
   return withGaps(log.data, log, coverage);
 }
 
-/** The finest measurements that reach back far enough. */
+/** The highest-resolution RRD timeframe that reaches back far enough. */
 export function timeframeFor(from: number, now: number): Timeframe {
   // A few missing minutes at the start aren't worth coarser measurements for the whole span.
   const age = now - from - SLACK_S;

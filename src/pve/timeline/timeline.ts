@@ -39,7 +39,7 @@ export function mergeEvents(span: Span, ...lists: readonly (readonly TimelineEve
     .sort((a, b) => a.time - b.time || rank(a) - rank(b) || byText(a.node, b.node) || byText(a.what, b.what));
 }
 
-/** Tasks that went wrong or began before the span, at the time they ended; all others at the time they began. */
+/** One event per task: at its end time if it went wrong or began before the span, otherwise at its start time. */
 export function taskEvents(tasks: readonly Task[], span: Span): readonly TimelineEvent[] {
   return tasks.flatMap((t): TimelineEvent[] => {
     const { start, end } = t;
@@ -296,7 +296,7 @@ function jumpsOf(points: readonly Point[], watched: Watched): readonly Jump[] {
     const size = before === undefined || after === undefined ? 0 : sizeOf(before, after, watched);
     const time = points[i]?.time;
     if (before === undefined || after === undefined || time === undefined || size < 1) continue;
-    // Moments next to a jump look like jumps, too, so only the steepest one counts.
+    // Points next to a jump look like jumps, too, so only the steepest one counts.
     const last = found.at(-1);
     if (last === undefined || i - last.index > APART) found.push({ index: i, size, time, before, after });
     else if (size > last.size) found[found.length - 1] = { index: i, size, time, before, after };

@@ -21,7 +21,7 @@ export const MIN_TOKEN_CHARS = 32;
 const MAX_TOKEN_CHARS = 512;
 const PROXY_NAME = /^[\w.@+:\\/-]{1,128}$/;
 
-/** Says who sent a request, or why that can't be known. */
+/** Identifies the caller of a request, or returns the reason for refusing it. */
 export function authenticate(
   request: IncomingMessage,
   mode: AuthMode,
@@ -105,7 +105,7 @@ export function takeOwnTokens(
   const sent = names.map((name) => ({ name, value: request.headers[name] }));
   for (const name of names) delete request.headers[name];
   for (const { name, value } of sent) {
-    // Ignoring the token would answer with other permissions than the caller asked for.
+    // Ignoring the token would run the call with different privileges from those that the caller intended.
     if (!enabled) return refuse("This server doesn't accept Proxmox tokens from callers.");
     const suffix = name.slice(OWN_TOKEN.length + 1);
     if (suffix === '' && configured > 1) return refuse('There are several clusters: send X-Proxmox-Token-<cluster>.');

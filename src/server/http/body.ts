@@ -3,7 +3,7 @@ import type { Refusal } from './refusal.ts';
 
 /** Requests are small: the longest arguments of any tool are a few kilobytes. */
 export const MAX_BODY_BYTES = 1024 * 1024;
-/** A megabyte usually arrives in under a thousand pieces. Sent byte by byte, it would take a hundred times the memory. */
+/** A megabyte usually arrives in under a thousand chunks. Sent byte by byte, it would take a hundred times the memory. */
 const MAX_PIECES = 4_096;
 /** Messages of the protocol are a dozen levels deep; thousands of levels would exhaust the stack. */
 const MAX_DEPTH = 64;

@@ -61,7 +61,7 @@ export function createLimiter(now: () => number = Date.now): Limiter {
       let held = 1;
       return {
         add(messages) {
-          // Waiting would not help: that many messages never fit.
+          // Retrying wouldn't help: the batch alone exceeds the limit.
           if (messages + 1 > Math.min(limits.maxConcurrent, limits.ratePerMinute))
             return { refused: 'batch', retryAfterSeconds: 0 };
           const more = messages === 0 ? undefined : take(account, limits, messages);

@@ -1,4 +1,4 @@
-/** Each reason gets at most one line in this time, however many requests are refused. */
+/** Each reason is logged at most once per interval, however many requests are refused. */
 const EVERY_MS = 10_000;
 
 /** Reports refused requests and connections, without letting their senders fill the log. */

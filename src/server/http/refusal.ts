@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 /** Why a request is refused. Its message reveals nothing about callers, clusters or the machine. */
 export interface Refusal {
   readonly status: number;
-  /** A word for the metrics. */
+  /** The label used in the metrics. */
   readonly reason: string;
   readonly message: string;
   readonly headers?: Readonly<Record<string, string>> | undefined;

@@ -21,7 +21,7 @@ function update(element: Element, { attributes }: Drawn): void {
   }
 }
 
-/** Changes an element's children to what was drawn. Elements with the same tag are updated in place, which keeps the focus. */
+/** Updates an element's children to match `drawn`. Elements with the same tag are updated in place, which keeps the focus. */
 export function show(parent: Element, drawn: readonly (Drawn | string)[]): void {
   const space = parent.namespaceURI === SVG ? SVG : null;
   drawn.forEach((node, index) => {

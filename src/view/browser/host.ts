@@ -3,7 +3,7 @@ import type { Question, Reply } from '../answers.ts';
 import { replyOf } from './source.ts';
 
 const REVISION = '2026-01-26';
-/** Style properties that the view takes over from the chat. */
+/** CSS variables that the view inherits from the chat client. */
 const STYLED = ['--color-background-primary', '--color-text-primary', '--color-text-secondary', '--font-sans'];
 
 export interface HostEvents {

@@ -1,4 +1,4 @@
-/** The view in a browser: sends its questions, draws what is already known, and redraws with each answer. */
+/** The view in a browser: makes its tool calls, draws what is already known, and redraws with each answer. */
 import { answerOf, type Reply, record, text } from '../answers.ts';
 import { OVERVIEW } from '../overview.ts';
 import { link, type Place } from '../parts.ts';

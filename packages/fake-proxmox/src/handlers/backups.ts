@@ -50,7 +50,7 @@ function jobRow(request: HandlerRequest, job: DemoBackupJob): Row {
   };
 }
 
-/** The next run by the schedule, for disabled jobs too; the key is missing if there is none. */
+/** The next scheduled run, even for disabled jobs; the key is missing if there is none. */
 function nextRun(request: HandlerRequest, job: DemoBackupJob): Row {
   const next = nextEvents(job.schedule, seconds(request), 1, localOffset)?.[0];
   return next === undefined ? {} : { 'next-run': next };

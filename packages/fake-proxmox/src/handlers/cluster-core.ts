@@ -50,7 +50,7 @@ export function versionOf(release: DemoRelease): Row {
   };
 }
 
-/** /version, and the cluster's resources, status, tasks, next free vmid and bulk actions. */
+/** /Handlers for /version, and for the cluster's resources, status, tasks, next free vmid and bulk actions. */
 export function clusterCoreHandlers(world: DemoWorld): HandlerTable {
   return {
     '/version': (request) => ({ ...versionOf(request.release), console: 'html5' }),

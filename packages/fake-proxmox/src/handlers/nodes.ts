@@ -44,7 +44,7 @@ const NODE_DIRECTORY = [
 const SERVICE_ACTIONS = ['state', 'start', 'stop', 'restart', 'reload'];
 const BRIDGES: ReadonlySet<unknown> = new Set(['bridge', 'OVSBridge']);
 
-/** /nodes, and the state and configuration of one node. */
+/** /Handlers for /nodes, and for the state and configuration of one node. */
 export function nodesHandlers(world: DemoWorld): HandlerTable {
   const upkeep = (request: HandlerRequest) => world.areas.maintenance.node(nodeOf(world, request).node);
   return {

@@ -78,7 +78,7 @@ function configured(job: ReplicationJob): Row {
   };
 }
 
-/** Times in epoch seconds. Those that the demo job doesn't fix follow from its schedule. */
+/** Times in epoch seconds. Those that the job doesn't specify are derived from its schedule. */
 function syncTimes(job: ReplicationJob, request: HandlerRequest): { lastSync: number; lastTry: number; nextSync: number } {
   const period = job.every * 60;
   const now = seconds(request);

@@ -37,8 +37,8 @@ export function guestResource(world: DemoWorld, request: HandlerRequest, guest: 
 }
 
 /**
- * A node in /nodes (`index`) or /cluster/resources: `offline` without contact, `unknown` without figures. A node that was lost a
- * moment ago keeps its sizes.
+ * A node in /nodes (`index`) or /cluster/resources: `offline` without contact, `unknown` without figures. A node that has only just
+ * gone offline still shows its capacity.
  */
 export function nodeRow(request: HandlerRequest, node: DemoNode, place: 'index' | 'resources'): Row {
   const time = figuresTime(node, seconds(request));

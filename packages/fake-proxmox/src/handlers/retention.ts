@@ -59,7 +59,7 @@ function markGroup(group: readonly DemoBackup[], options: Retention): Map<DemoBa
   return marks;
 }
 
-/** Marks all backups; each guest's are judged separately. */
+/** Marks all backups; each guest's are evaluated separately. */
 export function markBackups(backups: readonly DemoBackup[], options: Retention): Map<DemoBackup, string> {
   const groups = new Map<string, DemoBackup[]>();
   for (const backup of backups) {

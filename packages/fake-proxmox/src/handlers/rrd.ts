@@ -116,13 +116,13 @@ function noise(name: string, time: number): number {
   return (hash(`${name}/${time}`) / 0xffffffff) * 2 - 1;
 }
 
-/** A daily wave with noise around 1: busiest in the afternoon. */
+/** A daily cycle that varies around 1, with noise. It peaks in the afternoon. */
 function wave(name: string, time: number): number {
   const day = Math.sin(((time % DAY) / DAY) * 2 * Math.PI - 2.2);
   return Math.max(0.05, 1 + 0.35 * day + 0.18 * noise(name, time));
 }
 
-/** True during a gap in the collection: once for three quarters of an hour on the second node. */
+/** True during the simulated 45-minute gap in the metrics of pve2. */
 function isGap(world: DemoWorld, node: string, time: number): boolean {
   const now = Math.floor(world.now / 1000);
   return node === 'pve2' && time > now - 20_400 && time < now - 17_700;

@@ -169,7 +169,7 @@ function zoneOf(vnets: readonly SdnVnet[], id: string): string {
   return vnets.find((vnet) => vnet.id === id)?.zone ?? '';
 }
 
-/** Properties that follow from a subnet's name: `zone-address-mask`. */
+/** Properties derived from a subnet's name: `zone-address-mask`. */
 function addressing(subnet: SdnSubnet): Row {
   const match = /^(.*)-(\d+)$/.exec(subnet.id.slice(subnet.zone.length + 1));
   const network = match?.[1] ?? '';

@@ -22,7 +22,7 @@ const STORAGE_DIRECTORY = [
 /** Types that store volumes as files. */
 const FILE_KINDS: ReadonlySet<string> = new Set(['dir', 'nfs', 'cifs', 'cephfs', 'btrfs']);
 
-/** /storage and /nodes/{node}/storage: storages with their content. RRD data comes from other handlers. */
+/** /Handlers for /storage and /nodes/{node}/storage: storages with their content. RRD data comes from other handlers. */
 export function storageHandlers(world: DemoWorld): HandlerTable {
   const root = '/nodes/{node}/storage/{storage}';
   const digest = digestOf(world.storages.map(({ storage, section }) => [storage, section]));

@@ -3,7 +3,7 @@ import { extendRights, moveGuest, revokeTokens, withdrawRights } from './changes
 
 /** The parts of a node that can be broken, and how. A part that isn't named works. */
 export interface BrokenParts {
-  /** The web server on port 8006. `dying`: it breaks off the next request and stays stopped. */
+  /** The web server on port 8006. `dying`: it aborts the next request and stays stopped. */
   readonly pveproxy?: 'frozen' | 'stopped' | 'without TLS' | 'dying';
   /** Answers privileged requests, behind the web server. */
   readonly pvedaemon?: 'stopped';

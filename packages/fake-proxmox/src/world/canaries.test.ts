@@ -8,7 +8,7 @@ import { createWorld } from './create-world.ts';
 
 const NOW = Date.UTC(2026, 0, 14, 11, 30);
 
-/** Everything an all-powerful caller can read about guests, nodes, storage and tasks, as one text. */
+/** Everything a caller with all privileges can read about guests, nodes, storage and tasks, as one string. */
 function readEverything(release: DemoRelease): string {
   const world = createWorld({ now: NOW, release });
   const table = createHandlers(world);

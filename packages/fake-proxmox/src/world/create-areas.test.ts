@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { type Asker, createAsker, NOW } from '../handlers/area-request.fixture.ts';
 import { collectCanaries } from './canaries.ts';
 
-/** The answers that contain the areas' secrets, as one text. */
+/** The answers that contain the areas' secrets, as one string. */
 function everythingLeaky(asker: Asker): string {
   const identity = asker.world.areas.access.tokens.full.id;
   const get = (path: string, query: Record<string, string> = {}) => JSON.stringify(asker.reply(path, { identity, query }));
@@ -29,7 +29,7 @@ function everythingLeaky(asker: Asker): string {
   ].join('\n');
 }
 
-/** Places of the planted secrets that must appear in those answers. */
+/** Matches the locations of the planted secrets that must appear in those answers. */
 const OWN = /^\/access|^\/cluster\/(sdn|metrics|notifications|options|log|acme)|\/(ceph|report|apt|journal|syslog)/;
 
 describe('planted secrets', () => {

@@ -11,7 +11,7 @@ import type {
 } from './types.ts';
 import { GIB, KIB, MIB, TIB } from './units.ts';
 
-/** The specification of a guest; its live figures follow from configuration and load. */
+/** The specification of a guest; its live figures are derived from configuration and load. */
 export interface GuestSpec {
   readonly vmid: number;
   readonly node: string;
@@ -37,7 +37,7 @@ export interface GuestSpec {
   readonly cloudinitChanges?: Readonly<Record<string, PendingChange>>;
 }
 
-/** The sizes of a guest. Generated guests get them before their configuration, which is only created when needed. */
+/** A guest's CPU, memory and disk capacity. Separate from the configuration, which is built lazily for generated guests. */
 export interface GuestFigures {
   readonly cpus: number;
   readonly maxmem: number;

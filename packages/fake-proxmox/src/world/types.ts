@@ -166,7 +166,7 @@ export interface DemoNode {
   readonly services: Readonly<Record<string, { readonly state: string; readonly active: string; readonly unit: string }>>;
   readonly config: Readonly<Record<string, string>>;
   readonly timezone: string;
-  /** Seconds the node's clock is ahead of the world's. */
+  /** Seconds the node's clock is ahead of the cluster's clock. */
   readonly clockSkew: number;
   readonly subscription: Readonly<Record<string, string>>;
 }
@@ -305,7 +305,7 @@ export interface NodeDisks {
 
 /** A planted secret. */
 export interface Canary {
-  /** Its place, such as `/nodes/pve1/qemu/101/config args`. */
+  /** Where it is planted, such as `/nodes/pve1/qemu/101/config args`. */
   readonly place: string;
   readonly value: string;
   /** Other encodings in which it appears in answers. */

@@ -47,7 +47,7 @@ export const taskChecks: readonly Check[] = [
   }),
 ];
 
-/** A finding about more different tasks than this doesn't say how each ended, because that wouldn't fit. */
+/** A finding shows each task's result only if it has at most this many distinct tasks; more wouldn't fit. */
 const WITH_REASON = 2;
 const MAX_NAMED = 4;
 
