@@ -16,6 +16,9 @@ const TERMINAL = /\x1b\[[0-?]{0,64}[ -/]{0,8}[@-~]?|\x1b[\]PX^_][^\x07\x1b\n]{0,
  */
 const INVISIBLE = /(?![\ufe0e\ufe0f])\p{Default_Ignorable_Code_Point}|[\ufff9-\ufffb]/gu;
 
+/** These two selectors mean nothing unless they follow an emoji, and inside `password` they would hide the label. */
+const STRAY_SELECTOR = /(?<!\p{Extended_Pictographic})[\ufe0e\ufe0f]/gu;
+
 const LONE_SURROGATE = /\p{Surrogate}/gu;
 
 /**
@@ -30,7 +33,7 @@ export function cleanText(text: string, options: { multiline?: boolean } = {}): 
   const visible = text
     .replace(TERMINAL, '')
     .replace(INVISIBLE, '')
-    .replace(/[\ufe0e\ufe0f]{2,}/g, (run) => run.charAt(0))
+    .replace(STRAY_SELECTOR, '')
     .replace(LONE_SURROGATE, '\ufffd')
     .replace(/\r\n?|[\0\u0085\u2028\u2029\v\f]/g, '\n');
   return options.multiline === true

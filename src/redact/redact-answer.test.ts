@@ -797,6 +797,8 @@ describe('a label is recognised even if invisible characters split it', () => {
   const TEARS: [string, (label: string) => string][] = [
     ['zero-width space', (label) => label.replace('ss', 's\u200bs')],
     ['soft hyphen', (label) => label.replace('ss', 's\u00ads')],
+    ['emoji selector', (label) => label.replace('ss', 's\ufe0fs')],
+    ['text selector', (label) => `${label}\ufe0e`],
     ['byte order mark', (label) => `${label}\ufeff`],
     ['colour', (label) => `\x1b[1;33m${label}\x1b[0m`],
     ['control character', (label) => label.replace('ss', 's\x01s')],
