@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { EndpointPath } from './endpoints.ts';
 import { createEntryNodes } from './entry-nodes.ts';
 import { ApiError } from './errors.ts';
@@ -17,6 +17,10 @@ interface Manner {
 
 /** Time limit of a request. The limits for checking a silent node are derived from it. */
 const TIMEOUT_MS = 100;
+
+// With real timers, a busy machine can let a request time out before its check does.
+beforeEach(() => void vi.useFakeTimers().setTimerTickMode('nextTimerAsync'));
+afterEach(() => void vi.useRealTimers());
 
 const WELL: Manner = { own: 200 };
 const HANGING: Manner = { own: 'timeout' };
