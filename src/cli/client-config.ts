@@ -1,3 +1,5 @@
+import { shellWord } from '../answer/shell-word.ts';
+
 /** How a client starts this program. */
 export interface Launch {
   readonly command: string;
@@ -11,7 +13,5 @@ export function clientEntry(name: string, { command, args }: Launch, flags: read
 
 /** A command line to paste into a shell; arguments with special characters are quoted. */
 export function commandLine({ command, args }: Launch, flags: readonly string[]): string {
-  return [command, ...args, ...flags]
-    .map((word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`))
-    .join(' ');
+  return [command, ...args, ...flags].map(shellWord).join(' ');
 }

@@ -1,3 +1,5 @@
+import { shellQuoted } from '../../answer/shell-word.ts';
+
 /** The parts of `user@realm!name`. */
 interface TokenParts {
   readonly user: string;
@@ -15,10 +17,10 @@ function partsOf(tokenId: string): TokenParts {
 export function pveumLines(tokenId: string): readonly string[] {
   const { user, name } = partsOf(tokenId);
   return [
-    `pveum user add ${quoted(user)} --comment 'read-only assistant'`,
-    `pveum acl modify / --users ${quoted(user)} --roles PVEAuditor`,
-    `pveum user token add ${quoted(user)} ${quoted(name)} --privsep 1 --comment 'mcp-proxmox'`,
-    `pveum acl modify / --tokens ${quoted(tokenId)} --roles PVEAuditor`,
+    `pveum user add ${shellQuoted(user)} --comment 'read-only assistant'`,
+    `pveum acl modify / --users ${shellQuoted(user)} --roles PVEAuditor`,
+    `pveum user token add ${shellQuoted(user)} ${shellQuoted(name)} --privsep 1 --comment 'mcp-proxmox'`,
+    `pveum acl modify / --tokens ${shellQuoted(tokenId)} --roles PVEAuditor`,
   ];
 }
 
@@ -32,8 +34,4 @@ export function webSteps(tokenId: string): readonly string[] {
     `3. Datacenter > Permissions > API Tokens > Add: user ${user}, token ID ${name}, Privilege Separation; copy the secret`,
     `4. Datacenter > Permissions > Add > API Token Permission: path /, token ${tokenId}, role PVEAuditor, Propagate`,
   ];
-}
-
-function quoted(word: string): string {
-  return `'${word.replaceAll("'", "'\\''")}'`;
 }

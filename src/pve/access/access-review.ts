@@ -1,3 +1,4 @@
+import { shellQuoted, shellWord } from '../../answer/shell-word.ts';
 import { counted } from '../../answer/units.ts';
 import type { AclRow } from '../../api/rights.ts';
 import { isRelevant, LEVEL_RANK, type Level, levelOf, useWords } from './access-verbs.ts';
@@ -44,15 +45,18 @@ export function accessFindings(facts: AccessFacts, known: KnownObjects): readonl
  */
 function deleteEntry(row: AclRow): string {
   const { type, ugid } = row;
-  if (type === 'user') return `pveum user delete '${ugid}'`;
-  if (type === 'group') return `pveum group add '${ugid}'; pveum group delete '${ugid}'`;
-  const token = ugid.split('!').join("' '");
-  return `pveum user token add '${token}'; pveum acl delete ${entryWords(row)}; pveum user token delete '${token}'`;
+  if (type === 'user') return `pveum user delete ${shellQuoted(ugid)}`;
+  if (type === 'group') return `pveum group add ${shellQuoted(ugid)}; pveum group delete ${shellQuoted(ugid)}`;
+  const token = ugid
+    .split(/!(?=[^!]*$)/)
+    .map(shellQuoted)
+    .join(' ');
+  return `pveum user token add ${token}; pveum acl delete ${entryWords(row)}; pveum user token delete ${token}`;
 }
 
 /** An ACL entry as arguments of `pveum acl`. */
 export function entryWords({ path, type, ugid, role }: AclRow): string {
-  return `${path} --${type}s '${ugid}' --roles ${role}`;
+  return `${path} --${type}s ${shellQuoted(ugid)} --roles ${role}`;
 }
 
 function danglingEntries(facts: AccessFacts, known: KnownObjects): readonly AccessFinding[] {
@@ -143,8 +147,8 @@ function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly Acc
         level === 'can use'
           ? useWords(pathsOf(facts, user, token).flatMap((path) => heldAt(resolution, token.id, path)))
           : LEVEL_WORDS[level ?? 'read-only'];
-      const [, name = ''] = token.id.split('!');
-      const modify = `pveum user token modify ${user.user} '${name}'`;
+      const name = token.id.slice(user.user.length + 1);
+      const modify = `pveum user token modify ${shellWord(user.user)} ${shellQuoted(name)}`;
       if (usable && user.user === ROOT)
         findings.push({
           severity: 'warning',
@@ -152,7 +156,7 @@ function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly Acc
           subject: token.id,
           what: `token of root@pam${token.privsep ? '' : ' with full privileges'}: use a token of a named user, with only the privileges it needs`,
           evidence: token.privsep ? 'privilege-separated' : 'with full privileges',
-          fix: `pveum user token delete ${user.user} '${name}'`,
+          fix: `pveum user token delete ${shellWord(user.user)} ${shellQuoted(name)}`,
         });
       if (usable && !token.privsep && level !== undefined)
         findings.push({
@@ -179,7 +183,7 @@ function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly Acc
           subject: token.id,
           what: 'has expired, but still exists',
           evidence: 'expired',
-          fix: `pveum user token delete ${user.user} '${name}'`,
+          fix: `pveum user token delete ${shellWord(user.user)} ${shellQuoted(name)}`,
         });
       return findings;
     }),
@@ -218,7 +222,7 @@ function userFindings(facts: AccessFacts, resolution: Resolution): readonly Acce
         subject: user.user,
         what: `${blocked.replace('user ', '')}, and has no permissions`,
         evidence: blocked.replace('user ', ''),
-        fix: `pveum user delete ${user.user}`,
+        fix: `pveum user delete ${shellWord(user.user)}`,
       });
     else if (blocked !== undefined) {
       const still = [
@@ -234,7 +238,7 @@ function userFindings(facts: AccessFacts, resolution: Resolution): readonly Acce
         subject: user.user,
         what: `${blocked.replace('user ', '')}, but still has: ${still}`,
         evidence: still,
-        fix: `pveum user delete ${user.user}`,
+        fix: `pveum user delete ${shellWord(user.user)}`,
       });
     }
     if (blocked === undefined) findings.push(...factorFindings(facts, user, level));

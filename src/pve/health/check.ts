@@ -1,3 +1,4 @@
+import { shellWord } from '../../answer/shell-word.ts';
 import { formatBytes, shareOf } from '../../answer/units.ts';
 import { type ThresholdName, thresholdOf } from '../../config/health-thresholds.ts';
 import type { Guest, GuestType } from '../inventory/read-inventory.ts';
@@ -214,7 +215,10 @@ export function commandFor(check: Pick<Check, 'command'>, { on, command = check.
     type: on.type,
     qm: on.type === 'lxc' ? 'pct' : 'qm',
   };
-  return command?.replace(/<(\w+)>/g, (placeholder, key: string) => String(values[key] ?? placeholder));
+  // Quoted words are skipped: they hold names from the cluster, which may look like placeholders.
+  return command?.replace(/(?<!\w)(?:'[^']*'|\\')+|<(\w+)>/g, (match, key = '') =>
+    values[key] === undefined ? match : shellWord(String(values[key])),
+  );
 }
 
 /** `a, b, c and 4 more` */

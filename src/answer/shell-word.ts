@@ -1,0 +1,9 @@
+/** People paste suggested commands into a root shell, and a user name may contain quotes or `$(...)`. */
+export function shellQuoted(word: string): string {
+  return `'${word.replaceAll("'", "'\\''")}'`;
+}
+
+/** Quotes a word only if a shell would interpret it. */
+export function shellWord(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : shellQuoted(word);
+}
