@@ -33,6 +33,8 @@ export interface Rights {
   /** Like `at`, for an object that this token can see. Hardly ever needs another request. */
   atSeen(path: string): Promise<Held>;
   has(privilege: Privilege, path: string): Promise<boolean>;
+  /** Whether the token has the privilege on this path, or on any object below it. */
+  hasWithin(privilege: Privilege, path: string): Promise<boolean>;
   /** Whether a list filtered by the privilege is complete; `complete` only if that is certain. */
   over(question: Question): Promise<Gaps>;
 }
@@ -74,6 +76,11 @@ export function createRights(ask: Get, identity: string, derive: Session['derive
     const above = listed.get(path.slice(0, path.lastIndexOf('/')));
     const inherits = !listed.has(path) && above !== undefined && [...above.values()].every((propagates) => propagates);
     return inherits ? above : at(path);
+  }
+
+  async function hasWithin(privilege: Privilege, path: string): Promise<boolean> {
+    if ((await at(path)).has(privilege)) return true;
+    return [...(await dump())].some(([below, held]) => below.startsWith(`${path}/`) && held.has(privilege));
   }
 
   async function over(question: Question): Promise<Gaps> {
@@ -155,6 +162,7 @@ export function createRights(ask: Get, identity: string, derive: Session['derive
   return {
     at,
     atSeen,
+    hasWithin,
     has: async (privilege, path) => (await at(path)).has(privilege),
     over,
   };

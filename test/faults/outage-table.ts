@@ -147,7 +147,16 @@ export const TABLE: readonly Row[] = [
       ['check_health', { check: ['Q02'] }, /pve3/, /pve2\b.*its vote may be missing/],
     ],
   },
-  { outage: 'pmxcfs-stopped', entries: ['pve1'], culprit: /pve2.*offline/i, lines: [[...OVERVIEW, OFFLINE]] },
+  {
+    outage: 'pmxcfs-stopped',
+    entries: ['pve1'],
+    culprit: /pve2.*offline/i,
+    lines: [
+      [...OVERVIEW, OFFLINE],
+      [...OVERVIEW, /pve2 \(.*7 guests on it/],
+      ['search_inventory', { depends_on: 'node:pve2' }, /8 guests \(state unknown\)/],
+    ],
+  },
   {
     outage: 'pmxcfs-stopped',
     entries: ['pve2', 'pve1'],

@@ -301,12 +301,12 @@ export const dataCases: Cases = {
     ],
   },
   'PVE-B11': {
-    fires: { guests: [guest(100)], backups: backups([backup(100, NOW, { verification: 'failed' })]) },
+    fires: { guests: [guest(100)], backupDetails: [backup(100, NOW, { verification: 'failed' })] },
     on: ['100'],
     near: [
       {
         guests: [guest(100)],
-        backups: backups([backup(100, NOW, { verification: 'ok' }), backup(100, NOW, { size: undefined })]),
+        backupDetails: [backup(100, NOW, { verification: 'ok' }), backup(100, NOW, { size: undefined })],
       },
     ],
   },

@@ -34,6 +34,7 @@ const snapshot = (name: string, time: number | undefined, state?: string): Snaps
 const snapshots = (...list: Snapshot[]) => one({}, { snapshots: { snapshots: list, parentOfCurrent: undefined } });
 const managed = ha({ 'vm:100': 'started', 'ct:200': 'started' });
 const unmanaged = ha({});
+const zfs = (name: string, node: string) => storage(name, { plugin: 'zfspool', shared: false, nodes: [node] });
 const local = storage('local', { plugin: 'dir', shared: false });
 const none = { jobs: [], clockOffset: 0 };
 const networks = (...list: ReturnType<typeof iface>[]): { networks: FactData['networks'] } => ({
@@ -211,7 +212,7 @@ export const guestCases: Cases = {
         detail(guest(103), { scsi0: 'local:103/a.raw,size=1G', scsi1: 'ssd:c,size=1G' }),
       ),
       ha: ha({ 'vm:100': 'started', 'vm:101': 'started', 'vm:102': 'started', 'vm:103': 'started' }),
-      storages: [local, storage('local', { shared: false, nodes: ['n2'] }), storage('ssd', { shared: false })],
+      storages: [zfs('local', 'n1'), zfs('local', 'n2'), zfs('ssd', 'n1')],
       replication: {
         jobs: [
           replication('101-0', { vmid: 101, disabled: true }),
@@ -232,7 +233,7 @@ export const guestCases: Cases = {
       {
         details: one({ scsi0: 'local:100/a.raw,size=1G' }),
         ha: managed,
-        storages: [local, storage('local', { shared: false, nodes: ['n2'] })],
+        storages: [zfs('local', 'n1'), zfs('local', 'n2')],
         replication: { jobs: [replication('100-0')], clockOffset: 0 },
       },
       // A hidden storage may be shared.

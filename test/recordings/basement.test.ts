@@ -4,6 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { catalog } from '../../src/pve/catalog.ts';
+import { tableOf } from '../support/read-answer.ts';
 import { BASEMENT_QUESTIONS } from './basement-questions.ts';
 import { type Asked, compareWithRaw } from './raw-truth.ts';
 import { BASEMENT_AT, BASEMENT_ROLES, type RecordedRole } from './recording-set.ts';
@@ -174,7 +175,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   it('no answer claims that the cluster can lose a node', () => {
     for (const args of BASEMENT_QUESTIONS['check_capacity'] ?? [])
       expect(answer(role, 'check_capacity', args).split('\n')[0]).toContain(
-        args['node'] === 'pve3' ? 'pve3' : 'quorum is lost and no guest can start',
+        args['node'] === 'pve3' ? 'Node pve3 is offline: its load' : 'quorum is lost and no guest can start',
       );
   });
 
@@ -192,12 +193,41 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
     expect(answer(role, 'check_capacity', { node: 'pve3' })).not.toContain('if_node_fails');
   });
 
+  it('a shared storage has the same forecast with and without node=', () => {
+    const forecast = (args: object) =>
+      tableOf(answer(role, 'check_capacity', args), 'storages').find((row) => row['storage'] === 'vault')?.['full_in'];
+    expect([{}, { node: 'pve2' }, { node: 'pve3' }].map(forecast)).toEqual(['79 d', '79 d', '79 d']);
+  });
+
+  it('tasks that began in the same second keep their order', () => {
+    expect(answer(role, 'get_incident_timeline', { since: '24h' })).toMatch(/06:12Z.*qmstop 311.*\n.*qmstart 311/);
+    expect(answer(role, 'list_recent_tasks')).toMatch(/:0001C76D:.*\n.*:0001C750:/);
+  });
+
+  it('an offline node is no gap in a storage that it does not have', () => {
+    expect(answer(role, 'list_storage_content', { storage: 'mirror' })).not.toContain('pve3');
+  });
+
+  it('the health check of an offline node says so first', () => {
+    expect(answer(role, 'check_health', { node: 'pve3' })).toMatch(/^pve3 is offline/);
+  });
+
+  it('permissions on a guest say nothing about propagation', () => {
+    expect(answer(role, 'review_access', { on: '310' })).not.toContain('propagates');
+  });
+
+  it('a paused guest that HA ignores is neither managed nor running', () => {
+    expect(answer(role, 'get_ha_status')).toContain('2 managed resources and 1 ignored');
+    expect(answer(role, 'get_guest_status', { vmid: 340 })).toContain('ha: ignored');
+    expect(answer(role, 'search_inventory', { depends_on: 'node:pve1' })).toContain('9 guests (4 running)');
+  });
+
   it('free space means what the nodes report as available', () => {
     expect(answer(role, 'list_storage', { node: 'pve1' })).toMatch(/\t75\.1 GiB\t/);
   });
 
   it("a pool's administrator isn't called a cluster administrator", () => {
-    expect(answer(role, 'review_access')).not.toMatch(/^warning.*dora@pve.*whole cluster/m);
+    expect(answer(role, 'review_access')).not.toMatch(/^(?:warning|administrators).*dora@pve/m);
   });
 });
 
@@ -228,5 +258,37 @@ describe('as saver, who can see two guests and a storage', () => {
     const timeline = answer('saver', 'get_incident_timeline', { since: '24h' });
     expect(timeline).toContain('Hidden: HA status: needs Sys.Audit on /');
     expect(timeline).not.toContain('Hidden: some');
+  });
+});
+
+describe('what an administrator sees is reported as hidden from an auditor', () => {
+  it.each([
+    ['check_health', { deep: true }, /PVE-B11.*only 1041 B/, /^Hidden: data for check.* B11.*: needs VM\.Backup/m],
+    ['get_guest', { vmid: 401 }, /only 1041 B/, /newest backup found: [^;]*size and verification hidden/],
+    ['get_guest', { vmid: 305 }, /CAN'T START/, /^Hidden: whether its disks exist: needs VM\.Config\.Disk on \/vms\/305/m],
+  ])('%s %j', (tool, args, found, hidden) => {
+    expect(answer('admin', tool, args)).toMatch(found);
+    expect(answer('admin', tool, args)).not.toMatch(hidden);
+    expect(answer('audit', tool, args)).toMatch(hidden);
+  });
+});
+
+describe('a token with privileges on single guests', () => {
+  it('has the agents of these guests checked', () => {
+    expect(answer('saver', 'check_health', { deep: true })).not.toContain('VM.GuestAgent.Audit');
+  });
+
+  it('is told where its own permissions override a suggested grant', () => {
+    expect(answer('saver', 'check_token_access')).toContain('set directly on /storage/vault override');
+    expect(answer('saver', 'check_token_access')).toContain('set directly on /vms/301, /vms/401 override');
+    expect(answer('audit', 'check_token_access')).not.toContain('set directly');
+  });
+
+  it('does not see backups of hidden guests as orphans', () => {
+    expect(
+      tableOf(answer('saver', 'check_backup_coverage'), 'orphans')
+        .map((row) => row['vmid'])
+        .sort(),
+    ).toEqual(['450', '777']);
   });
 });

@@ -1,4 +1,5 @@
 /** The first recorded cluster: every tool is called with three tokens, and each answer is compared with the raw data. */
+import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { HOMELAB_QUESTIONS } from './homelab-questions.ts';
 import { type Asked, compareWithRaw } from './raw-truth.ts';
@@ -45,4 +46,37 @@ it('HA that is not armed fences no node', () => {
   expect(said('get_ha_status').join()).toContain('standby');
   expect(said('get_cluster_overview').join()).toContain('3 guests stop; quorum lost');
   expect([...said('get_cluster_overview'), ...said('search_inventory')].join()).not.toMatch(/HA \w* ?fences/);
+});
+
+function answer(role: RecordedRole, name: string, given: Asked['args']): string {
+  const found = answers.get(role)?.find(({ tool, args }) => tool === name && isDeepStrictEqual(args, given));
+  if (found === undefined) throw new Error(`${name} ${JSON.stringify(given)} is not among the questions`);
+  return found.text;
+}
+
+it('a disk in a directory has no replica, even if its guest has a replication job', () => {
+  expect(answer('full', 'search_inventory', { depends_on: 'node:pve1' })).toMatch(/\t100\t.*HA can't start it elsewhere/);
+  expect(answer('full', 'check_health', { deep: true })).toMatch(/PVE-G18\t.*100 web-01/);
+});
+
+it('HA is not expected to recover a resource in error', () => {
+  expect(answer('full', 'search_inventory', { depends_on: 'node:pve2' })).toMatch(/\t203\t.*its configuration was not read$/m);
+});
+
+it('the timeline has failed tasks that only the cluster log records', () => {
+  expect(answer('full', 'get_incident_timeline', { since: '24h' })).toMatch(/\terror\tlog\t.*:qmstart:110:/);
+});
+
+it('a guest agent is not blamed when its node is unreachable', () => {
+  expect(answer('full', 'check_health', { deep: true })).not.toMatch(/104.*guest agent/);
+});
+
+it("an offline node's guest is not called lost while the backup server can't be read", () => {
+  expect(answer('readonly', 'get_node_status', { node: 'pve3' })).toMatch(/^105\t.*not checked/m);
+  expect(answer('full', 'get_node_status', { node: 'pve3' })).toContain('found on the storages that could be read');
+});
+
+it('a configuration shows its boot disk, and whose notes it has', () => {
+  expect(answer('full', 'get_guest_config', { vmid: 103 })).toContain('bootdisk: virtio0');
+  expect(answer('full', 'get_guest_config', { vmid: 101, snapshot: 'before-upgrade' })).toContain('The snapshot has notes');
 });

@@ -158,7 +158,6 @@ describe('review_access', () => {
     expect(of('carla@pve')).toMatchObject({
       level: 'can make changes',
       through: 'pool prod: group operators on /pool/prod',
-      propagates: 'no',
     });
     expect(of('erik@pve!script')).toMatchObject({ blocked: 'user disabled' });
     expect(of('mcp@pve!auditor')).toMatchObject({ level: 'read-only', can: 'view' });

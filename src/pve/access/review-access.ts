@@ -359,6 +359,7 @@ function holderRow(h: Holder) {
     who: h.principal,
     roles: h.roles.length === 0 ? undefined : h.roles,
     can: h.may.length === 0 ? undefined : h.may,
-    propagates: h.level === 'locked out' ? undefined : h.inherits,
+    // There is nothing below a guest, storage or node.
+    propagates: h.level === 'locked out' || /^\/(?:vms|storage|nodes)\/./.test(h.path) ? undefined : h.inherits,
   };
 }

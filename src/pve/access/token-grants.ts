@@ -1,4 +1,7 @@
+import { isDeepStrictEqual } from 'node:util';
+import { shellQuoted } from '../../answer/shell-word.ts';
 import type { AclRow, Held } from '../../api/rights.ts';
+import { entryWords } from './access-review.ts';
 import { type Principal, rolesInEffect } from './role-in-effect.ts';
 import { type AreaAccess, isAudit, type ReadAccess, type TokenFacts } from './token-areas.ts';
 
@@ -48,6 +51,7 @@ const ROLES: readonly { readonly role: string; readonly privileges: readonly str
 const AUDITOR = 'PVEAuditor';
 /** If this many areas are incomplete, one grant on `/` is offered for all of them. */
 const MANY_AREAS = 3;
+const MAX_PATHS = 4;
 
 /** The grants for everything that the token lacks, core ones first. */
 export function grantsFor(areas: readonly AreaAccess[], facts: TokenFacts): readonly Grant[] {
@@ -116,7 +120,11 @@ function grant(areas: readonly string[], reads: readonly ReadAccess[], kind: Gra
     path,
     privileges: reads.filter((r) => r.read.on === path || isBelow(r.read.on, path)).map((r) => r.read.any[0]),
   }));
-  if (kind === 'core') return { everything: false, areas, opens, needs, kind, ...aclLines(AUDITOR, at, facts) };
+  const overridden = reads.flatMap(({ read }) => overrideNotes(read, facts));
+  if (kind === 'core') {
+    const { lines, notes } = aclLines(AUDITOR, at, facts);
+    return { everything: false, areas, opens, needs, kind, lines, notes: [...notes, ...overridden] };
+  }
   const privileges = new Set<string>(reads.map((r) => r.read.any[0]));
   const wanted = ROLES.find((r) => [...privileges].every((p) => r.privileges.includes(p)));
   if (wanted === undefined) throw new Error(`no role is known for ${[...privileges].join(', ')}`);
@@ -133,8 +141,19 @@ function grant(areas: readonly string[], reads: readonly ReadAccess[], kind: Gra
     needs,
     kind,
     lines: [...make, ...acl.lines],
-    notes: [...(wanted.warning === undefined ? [] : [wanted.warning]), ...acl.notes],
+    notes: [...(wanted.warning === undefined ? [] : [wanted.warning]), ...acl.notes, ...overridden],
   };
+}
+
+/** A role on `/vms` doesn't reach a guest that has permissions of its own. */
+function overrideNotes({ on, any: [privilege] }: ReadAccess['read'], { permissions }: TokenFacts): readonly string[] {
+  if (on === '/') return [];
+  const own = [...permissions].flatMap(([path, held]) =>
+    isBelow(path, on) && !held.has(privilege) && !isDeepStrictEqual(held, permissions.get(on)) ? [path] : [],
+  );
+  if (own.length === 0) return [];
+  const paths = own.length > MAX_PATHS ? `paths below ${on}` : own.sort().join(', ');
+  return [`Any permissions set directly on ${paths} override a role on ${on}: grant the role there, too.`];
 }
 
 function isBelow(path: string, above: string): boolean {
@@ -161,7 +180,7 @@ function aclLines(
   const notes = new Set<string>();
   const add = (principal: Principal, path: string): void => {
     const roles = rolesToName(role, principal, path, facts, notes);
-    lines.push(`pveum acl modify ${path} --${principal.type}s '${principal.id}' --roles ${roles.join(',')}`);
+    lines.push(`pveum acl modify ${path} --${principal.type}s ${shellQuoted(principal.id)} --roles ${roles.join(',')}`);
   };
   for (const { path, privileges } of places) {
     if (privsep !== false) add({ type: 'token', id: facts.identity, groups: [] }, path);
@@ -225,7 +244,7 @@ function closedBelow(area: AreaAccess, facts: TokenFacts): readonly Grant[] {
         opens: r.paths.map((path) => `${r.read.opens} at ${path}`),
         needs: r.paths.map((path) => `${r.read.any[0]} on ${path}`),
         kind: 'core' as const,
-        lines: rows.map((row) => `pveum acl delete ${row.path} --${row.type}s '${row.ugid}' --roles ${row.role}`),
+        lines: rows.map((row) => `pveum acl delete ${entryWords(row)}`),
         notes: ['These entries hide something that the token could otherwise see. That may be intended.'],
       };
     });

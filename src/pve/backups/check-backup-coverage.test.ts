@@ -105,7 +105,11 @@ describe('check_backup_coverage', () => {
     const { blindVmid } = worldOf(h.demo).areas.access.scenario;
     const { text, rows } = await as('blind-one');
     expect(rows.every((r) => r['vmid'] !== String(blindVmid))).toBe(true);
-    expect(tableOf(text, 'orphans').find((r) => r['vmid'] === String(blindVmid))?.['guest']).toBe('(hidden from this token)');
+    expect(
+      tableOf(text, 'orphans')
+        .map((r) => r['vmid'])
+        .sort(),
+    ).toEqual(['9001', '901']);
     expect(text).toContain(`Hidden: guests at /vms/${blindVmid}`);
   });
 
@@ -263,4 +267,16 @@ describe('check_backup_coverage', () => {
     const { structured } = await h.call('check_backup_coverage', { vmid: 100 }, { form: 'structured' });
     expect(structured).toMatchObject({ guests: [{ vmid: 100, state: 'covered', max_age_s: 129_600, excluded: ['scsi1'] }] });
   });
+});
+
+test("a job without a storage is judged by its node's default storage", async () => {
+  const h = await openHarness();
+  const serve = (match: RegExp, data: unknown) =>
+    h.demo.faults.add({ kind: 'changed', match, change: () => ({ body: JSON.stringify({ data }) }) });
+  serve(/\/cluster\/backup$/, [{ id: 'plain', vmid: '113', schedule: '02:00', enabled: 1 }]);
+  serve(/\/vzdump\/defaults$/, { storage: 'nas-backup' });
+  expect((await h.call('list_backup_jobs')).text).toContain('default (nas-backup)');
+  expect((await h.call('check_backup_coverage', { vmid: 113 })).text).toContain('1 stale');
+  expect((await h.call('check_health', { check: ['B09'] })).text).toMatch(/PVE-B09\t.*113/);
+  await h.close();
 });

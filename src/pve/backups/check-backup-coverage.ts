@@ -244,7 +244,9 @@ interface LabelledOrphan extends OrphanGroup {
 async function labelled(call: Call, orphans: readonly OrphanGroup[], guests: Gaps): Promise<readonly LabelledOrphan[]> {
   const numbers = orphans.filter((o) => !o.numberReused).flatMap((o) => o.vmid ?? []);
   const absence = await absenceOf(call, numbers, guests);
-  return orphans.map((o) => ({ ...o, label: o.numberReused ? 'VMID now belongs to another guest' : absence(o.vmid) }));
+  return orphans
+    .map((o): LabelledOrphan => ({ ...o, label: o.numberReused ? 'VMID now belongs to another guest' : absence(o.vmid) }))
+    .filter(({ label }) => label !== '(hidden from this token)');
 }
 
 interface Whole {

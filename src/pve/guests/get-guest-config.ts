@@ -29,7 +29,7 @@ import { readSnapshots } from './read-snapshots.ts';
 
 /** Already in the `config` record, or not worth a line (`digest` is useful only for writing). */
 const SUMMARIZED: ReadonlySet<string> = new Set(
-  'name hostname ostype memory balloon swap cores sockets vcpus cpulimit agent onboot protection template unprivileged lock machine bios cpu boot bootdisk startup digest tags snaptime'.split(
+  'name hostname ostype memory balloon swap cores sockets vcpus cpulimit agent onboot protection template unprivileged lock machine bios cpu boot startup digest tags snaptime'.split(
     ' ',
   ),
 );
@@ -153,7 +153,9 @@ export const getGuestConfig = defineTool({
       gaps: mergeGaps(NO_GAPS, ...[pending, image].filter((gap) => gap !== undefined)),
       notes: [
         ...resolved.notes,
-        ...(config.notes !== undefined && args.notes !== true ? ['The guest has notes; notes=true shows them.'] : []),
+        ...(config.notes !== undefined && args.notes !== true
+          ? [`The ${args.snapshot === undefined ? 'guest' : 'snapshot'} has notes; notes=true shows them.`]
+          : []),
       ],
     };
   },

@@ -177,7 +177,7 @@ describe('list_guests', () => {
     const nameless = "Guests on pve3 can't be found by name now: 130, 131, 230.";
     expect((await h.call('list_guests', { query: 'edge' })).text).toContain(nameless);
     expect((await h.call('get_guest', { name: 'edge-router' })).text).toMatch(
-      /There is no guest named "edge-router" among those this token can see\. Guests on pve3 can't be found by name/,
+      /No guest named "edge-router" was found\. Guests on pve3 can't be found by name/,
     );
   });
 

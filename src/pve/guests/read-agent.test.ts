@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { guestOf } from '../../../test/support/guest-of.ts';
+import { stubCall } from '../../../test/support/stub-call.ts';
 import {
   mayAskAgent,
   parseAgentClock,
@@ -9,6 +10,7 @@ import {
   parseFileSystems,
   parseOsInfo,
   parseTimezone,
+  readAgentHostName,
 } from './read-agent.ts';
 
 test('only running VMs with the agent enabled are asked', () => {
@@ -124,4 +126,9 @@ test('text reported by a guest is truncated', () => {
   expect(words).toHaveLength(14);
   expect(Math.max(...words.map((text) => text.length))).toBeLessThan(120);
   expect(parseAgentInterfaces(list)[0]?.name).toHaveLength(32);
+});
+
+test('a host name reported by a guest is truncated', async () => {
+  const call = stubCall(() => ({ result: { 'host-name': 'x'.repeat(2_000) } }));
+  expect(await readAgentHostName(call, guestOf())).toHaveLength(100);
 });

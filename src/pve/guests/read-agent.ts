@@ -68,7 +68,7 @@ export function mayAskAgent(guest: Guest, enabled: boolean): boolean {
 export async function agentRight(call: Call): Promise<{ readonly privilege: Privilege; readonly held: boolean | undefined }> {
   const nine = atLeast(await call.release(), '9.0');
   const privileges = nine ? (['VM.GuestAgent.Audit', 'VM.GuestAgent.Unrestricted'] as const) : (['VM.Monitor'] as const);
-  const held = await attempt({}, () => Promise.all(privileges.map((p) => call.rights.has(p, '/vms'))));
+  const held = await attempt({}, () => Promise.all(privileges.map((p) => call.rights.hasWithin(p, '/vms'))));
   return { privilege: privileges[0], held: held.data?.includes(true) };
 }
 

@@ -4,7 +4,7 @@ import { byText } from '../../api/lenient.ts';
 import { type ClaimedDevice, claimedDevices } from '../guests/claimed-devices.ts';
 import type { DiskKind, GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
-import type { Inventory } from '../inventory/read-inventory.ts';
+import type { Inventory, StorageRow } from '../inventory/read-inventory.ts';
 import { type StorageDefinition, storageAt } from '../storage/read-storage.ts';
 
 /** Whether other nodes can use a storage's volumes; `unknown` if the token can't see the storage. */
@@ -60,13 +60,15 @@ export function isOnNode(
   return definition.enabled && (definition.nodes.length === 0 || definition.nodes.includes(node));
 }
 
-/** Whether replication copies a volume to any of these nodes. It skips excluded volumes, paths, and nodes without the storage. */
+/** Whether replication copies a volume to any of these nodes. It only copies ZFS volumes, to nodes that have their storage. */
 export function isReplicated(
   disk: GuestDisk,
   targets: readonly string[],
   has: (storage: string, node: string) => boolean,
+  storages: readonly Pick<StorageRow, 'storage' | 'plugin'>[],
 ): boolean {
   const { storage } = disk;
+  if (storages.some((s) => s.storage === storage && s.plugin !== undefined && s.plugin !== 'zfspool')) return false;
   return storage !== undefined && !disk.options.includes('replicate=0') && targets.some((node) => has(storage, node));
 }
 

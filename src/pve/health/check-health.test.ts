@@ -619,7 +619,7 @@ describe('single checks', () => {
     }
     const byId = (findings: Answer['findings']) => findings.map((f) => `${f.id} ${f.severity} ${f.on}: ${f.evidence}`).sort();
     expect(byId(alone.findings)).toEqual(byId(whole.findings));
-    expect(alone.left).toEqual(['PVE-G29', 'PVE-U01', 'PVE-U02']);
+    expect(alone.left).toEqual(['PVE-B11', 'PVE-G29', 'PVE-U01', 'PVE-U02']);
   });
 
   test('check= reads everything the chosen checks need, and runs no others', async () => {
@@ -766,4 +766,12 @@ test('a cursor is enough to continue, and nothing is repeated', async () => {
 
 test('there are more than 100 checks', () => {
   expect(healthChecks.length).toBeGreaterThan(100);
+});
+
+test("IO delay is judged by a node's history, not by the worker that answers", async () => {
+  const h = await openHarness();
+  const data = [{ time: Math.floor(Date.now() / 1000), iowait: 0.6 }];
+  h.demo.faults.add({ kind: 'changed', match: '/nodes/pve1/rrddata', change: () => ({ body: JSON.stringify({ data }) }) });
+  expect((await h.call('check_health', { check: ['N07'] })).text).toMatch(/PVE-N07\t.*pve1.*60%/);
+  await h.close();
 });

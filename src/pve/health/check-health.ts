@@ -124,7 +124,10 @@ export const checkHealth = defineTool({
     const gaps = mergeGaps(base.guests, base.storages, reportGaps(withLiveAges(call, base, facts)), gapsOf(verdict.unchecked));
     const met = brokenIn([...Object.values(facts).flatMap(({ lacks }) => lacks), ...gaps.problems]);
     const isAboutAll = [args.area, args.check, onNode].every((limit) => limit === undefined) && from === 0;
-    const broken = isAboutAll ? outageOf(base.inventory, facts.membership.data?.quorate, met) : met;
+    const named = { ...base.inventory, nodes: base.inventory.nodes.filter((n) => n.node === onNode) };
+    const broken = isAboutAll
+      ? outageOf(base.inventory, facts.membership.data?.quorate, met)
+      : [...outageOf(named, undefined, []), ...met];
     const outages = broken.map(({ what }) => what);
     const answer: Answer<typeof output> = {
       output: namesChecks(args) ? detailed : undefined,

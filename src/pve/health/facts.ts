@@ -4,7 +4,7 @@
  */
 
 import type { Call } from '../../api/call.ts';
-import { complete, NO_GAPS, withGaps } from '../../api/reading.ts';
+import { attempt, complete, NO_GAPS, withGaps } from '../../api/reading.ts';
 import { readBackupJobs } from '../backups/read-jobs.ts';
 import { readRulesOfLevel, readSecurityGroups } from '../firewall/read-rules.ts';
 import { agentRight, mayAskAgent, readAgentState } from '../guests/read-agent.ts';
@@ -23,6 +23,7 @@ import { readDisks, readThinPools, readZfsPools } from '../nodes/read-disks.ts';
 import { readDns, readNodeClock, readNodeStatus, readServices, readSubscription } from '../nodes/read-node-status.ts';
 import { readNodeVersions } from '../nodes/read-node-versions.ts';
 import { readSdn } from '../sdn/read-sdn.ts';
+import { hiddenDetails } from '../storage/read-backups.ts';
 import { readGuestVolumes } from '../storage/read-guest-volumes.ts';
 import { mergeStorages, readStorageDefinitions } from '../storage/read-storage.ts';
 import { readDay } from '../tasks/read-day.ts';
@@ -66,6 +67,8 @@ const tasks = ofOnline(audited('recent tasks', 1, ({ call, base, node }) => read
 const jobs = audited('backup jobs', 1, ({ call, base }) => readBackupJobs(call, base.inventory));
 const definitions = ofCluster('storage configuration', 1, ({ call }) => readStorageDefinitions(call));
 const access = ofCluster('users, tokens, permissions and second factors', 5, readAccessReview);
+/** Per-guest queries to backup servers are limited to the requested guest, or to guests with no backup elsewhere. */
+const backups = ofCluster('backups on storages', 4 + MAX_MISSING, readBackups, { node: 4, deep: true });
 const details = ofGuests('configuration and pending changes of every guest', 1, async (call, { guest }) => {
   const { running, changes } = await readPending(call, guest);
   return { config: parseGuestConfig(running, guest.type), changes };
@@ -227,14 +230,29 @@ export const FACTS = {
   nodeFirewalls: ofNodes('node firewalls', (call, node) => readRulesOfLevel(call, { scope: 'node', node }), 2),
   vnetFirewalls: ofCluster('VNet firewalls', 25, readVnetFirewalls, { deep: true }),
   securityGroups: audited('security groups', 31, ({ call }) => readSecurityGroups(call), { deep: true }),
-  /** Per-guest queries to backup servers are limited to the requested guest, or to guests with no backup elsewhere. */
-  backups: ofCluster('backups on storages', 4 + MAX_MISSING, readBackups, { node: 4, deep: true }),
+  backups,
+  /** The same backups, but only set if the token can see the size and verification state of some. */
+  backupDetails: {
+    from: [backups],
+    async read(scene: Scene) {
+      const { data, lacks } = await scene.once(backups.read);
+      if (data === undefined) return { data, lacks };
+      const all = [...data.backups, ...data.server.backups];
+      const hidden = await attempt({}, () => hiddenDetails(scene.call, all));
+      const missing = lacksOf(hidden.data ?? hidden).map((lack) => ({
+        ...lack,
+        why: "backup sizes and verification can't be read",
+      }));
+      if (missing.length > 0 && all.every(({ source }) => source === 'dry-run')) return { data: undefined, lacks: missing };
+      return { data: all, lacks: [...lacks, ...missing] };
+    },
+  },
   /** Only set if the token can see the disks of every guest. */
   volumes: ofCluster('disks on storages', 4, ({ call, base }) => readGuestVolumes(call, base.inventory), { node: 4, deep: true }),
   details,
   snapshots: ofGuests('snapshots of each guest', 1, async (call, { guest }) => ({ snapshots: await readSnapshots(call, guest) })),
   agents,
-  fileSystems: ofGuests('file systems of running VMs', 1, readInside, { from: [agents], right: agentRight }),
+  fileSystems: ofGuests('file systems of running VMs', 1, readInside, { from: [details, agents], right: agentRight }),
   guestFirewalls,
   /** Only set if one call could read all guests of the cluster, or of the requested node. */
   oneGo: { from: [details], read: readOneGo },

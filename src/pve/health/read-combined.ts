@@ -145,8 +145,9 @@ export async function readUpdateLists(scene: Scene): Promise<Fact<PerNode<readon
 }
 
 /** Only the guest agent knows how full the file systems inside a running VM are. */
-export async function readInside(call: Call, { guest, agent }: GuestDetail): Promise<Partial<GuestDetail>> {
-  if (guest.type !== 'qemu' || guest.status !== 'running') return {};
+export async function readInside(call: Call, { guest, config, agent }: GuestDetail): Promise<Partial<GuestDetail>> {
+  // A configuration that couldn't be read is already reported, and says nothing about the agent.
+  if (guest.type !== 'qemu' || guest.status !== 'running' || config === undefined) return {};
   if (agent !== 'answers') throw new ApiError('not-configured', 'No response from a guest agent');
   return { fileSystems: await readFileSystems(call, guest) };
 }

@@ -25,7 +25,7 @@ export function isFencedWithoutQuorum(node: string, guests: readonly Guest[]): b
 }
 
 /** `17 running`; if no guest's state is known, `state unknown` instead of `0 running`. */
-export function runningText(guests: readonly Pick<Guest, 'status'>[]): string {
+export function runningText(guests: readonly { readonly status?: string | undefined }[]): string {
   const unknown = guests.length > 0 && guests.every(({ status }) => status === 'unknown');
   return unknown ? 'state unknown' : `${guests.filter(({ status }) => status === 'running').length} running`;
 }

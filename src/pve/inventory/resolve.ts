@@ -98,10 +98,10 @@ async function notFound(call: Call, inventory: Inventory, wish: GuestWish): Prom
   }
   const names = inventory.guests.flatMap((g) => g.name ?? []);
   const nameless = namelessNote(inventory);
-  const visible = await guestCoverage(call);
-  const seen = nameless === undefined ? visible : { coverage: 'partial' as const };
-  const { message, hint } = noSuch('guest named', wish.name ?? '', names, seen);
-  return new ApiError('not-found', nameless === undefined ? message : `${message} ${nameless}`, { hint });
+  const error = noSuch('guest named', wish.name ?? '', names, await guestCoverage(call));
+  if (nameless === undefined) return error;
+  const message = `No guest named ${JSON.stringify(wish.name?.slice(0, 60))} was found. ${nameless}`;
+  return new ApiError('not-found', message, { hint: error.hint });
 }
 
 /** While a node reports nothing to the cluster, the API lists its guests without their names. */

@@ -138,7 +138,8 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
     );
   const about = onStorage === undefined;
   // Include other storages on the same file system, because they use up the same free space.
-  const measured = byFileSystem(storages).flatMap((group) => (group.some((s) => wanted.includes(s)) ? group : []));
+  const sharing = byFileSystem(merged).filter((group) => group.some((s) => wanted.includes(s)));
+  const measured = [...new Set([...sharing.flat(), ...wanted])];
   const [histories, free, membership, thin] = await Promise.all([
     readStorageHistories(call, measured, inventory),
     readFreeSpace(call, measured, inventory),

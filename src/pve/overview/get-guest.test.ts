@@ -200,7 +200,9 @@ describe('get_guest', () => {
 
   test('the first line says how many storages were not searched for backups', async () => {
     const { text } = await h.call('get_guest', { vmid: 104 });
-    expect(text.split('\n')[0]).toMatch(/; newest backup found: [\d.]+ d old, on nas-backup \(3 storages not read\);/);
+    expect(text.split('\n')[0]).toMatch(
+      /; newest backup found: [\d.]+ d old, on nas-backup \(3 storages not read\), size and verification hidden;/,
+    );
   });
 
   test("an agent that the token can't query is shown as enabled, not as silent", async () => {
@@ -351,4 +353,11 @@ test('a failed task is listed until a later one of its type succeeds', () => {
   expect(open(['qmstart', 'OK'], ['vzdump', 'job errors'])).toEqual([1]);
   expect(open(['vzdump', 'WARNINGS: 1'], ['vzdump', 'job errors'])).toEqual([0]);
   expect(open(['qmstart', 'OK'], ['qmstart', undefined])).toEqual([1]);
+});
+
+test('a storage that fails to list the disks of a stopped guest is reported', async () => {
+  const h = await openHarness({ role: 'full' });
+  h.demo.faults.add({ kind: 'status-500', match: '/nodes/pve1/storage/local-lvm/content' });
+  expect((await h.call('get_guest', { vmid: 117 })).text).toMatch(/^Problem: pve1\/local-lvm/m);
+  await h.close();
 });

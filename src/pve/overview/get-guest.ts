@@ -163,6 +163,7 @@ export const getGuest = defineTool({
     const migration = moving === undefined ? undefined : judgeMigration(moving.data);
     const { data: dossier } = reading;
     const start = args.sections === undefined ? await readStart(call, target, inventory, dossier) : undefined;
+    const gaps = mergeGaps(reading, moving ?? NO_GAPS, start ?? NO_GAPS);
     const wants = (section: DossierSection): boolean => args.sections?.includes(section) ?? true;
     const more = new More(target.vmid);
     const { config, network, agent, pending } = dossier;
@@ -171,7 +172,7 @@ export const getGuest = defineTool({
       return {
         headline: [headline, ...plainAddresses(network)].join('; '),
         sections: { guest: shortRow(target, dossier) },
-        gaps: reading,
+        gaps,
         notes,
       };
     return {
@@ -206,7 +207,7 @@ export const getGuest = defineTool({
         cloudinit: dossier.cloudInit,
         ...migrationSections(target, migration, more),
       },
-      gaps: mergeGaps(reading, moving ?? NO_GAPS),
+      gaps,
       notes: [
         ...notes,
         ...(network === undefined || args.sections === undefined ? [] : networkNotes(network, target)),
@@ -337,7 +338,9 @@ function backupWords({ backups }: Dossier, nowMs: number): string {
     // The storages that were not read may hold a newer backup.
     const left = backups.notAsked.length + backups.unread;
     const age = formatDuration(Math.max(0, nowMs / 1000 - newest.newest.time));
-    return `newest ${good}backup found: ${age} old, on ${newest.storage}${left === 0 ? '' : ` (${counted(left, 'storage')} not read)`}`;
+    const unread = left === 0 ? '' : ` (${counted(left, 'storage')} not read)`;
+    const hidden = newest.newest.source === 'dry-run' ? ', size and verification hidden' : '';
+    return `newest ${good}backup found: ${age} old, on ${newest.storage}${unread}${hidden}`;
   }
   // The storages that couldn't be read may hold a good backup.
   if (backups.unread > 0 && (good !== '' || backups.storages.every((s) => s.count === 0))) {

@@ -100,7 +100,7 @@ describe('get_node_status', () => {
     expect(text).toMatch(/^Node pve3 is offline: its current state can't be read/);
     const guests = [...worldOf(h.demo).guests.values()].filter((g) => g.node === 'pve3').map((g) => String(g.vmid));
     expect(text).toContain(
-      `; ${guests.length} guests on it, 1 managed by HA; no backup or replica of 230 found elsewhere; 131 may have a replica, but no backup was found`,
+      `; ${guests.length} guests on it, 1 managed by HA; no backup or replica of 230 found on the storages that could be read; 131 may have a replica, but no backup was found`,
     );
     const lost = tableOf(text, 'guests_on_node');
     // Guests without any backup or copy come first.

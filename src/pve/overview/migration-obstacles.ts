@@ -48,8 +48,7 @@ type Add = (effect: Effect, what: string, detail: string) => void;
 function diskFindings(facts: MigrationFacts, config: GuestConfig, add: Add): void {
   const ties = diskTies(config, facts.storages, facts.inventory);
   if (ties.paths.length > 0) add('blocks', 'host paths', diskNames(ties.paths));
-  if (ties.unseen.length > 0)
-    add('unknown', 'storages', `${diskNames(ties.unseen)}: not visible, so it is unknown whether they are shared`);
+  if (ties.unseen.length > 0) add('unknown', 'storages', `${diskNames(ties.unseen)}: storage hidden or not defined`);
   const clones = ties.local.filter((d) => d.cloneOf !== undefined);
   if (clones.length > 0) {
     const bases = [...new Set(clones.map((d) => d.cloneOf))].join(', ');
@@ -151,7 +150,7 @@ function driveFindings({ storages, inventory }: MigrationFacts, config: GuestCon
   const physical = drives.filter((d) => d.storage === undefined && d.volume !== 'none');
   if (physical.length > 0)
     add('blocks', 'host drive', `${physical.map((d) => d.key).join(', ')}: uses the node's own drive or file`);
-  if (unseen.length > 0) add('unknown', 'ISO', `${diskNames(unseen)}: not visible, so it is unknown whether it is shared`);
+  if (unseen.length > 0) add('unknown', 'ISO', `${diskNames(unseen)}: storage hidden or not defined`);
 }
 
 function isLocalFile({ storages, inventory }: MigrationFacts, value: string | undefined): boolean {

@@ -86,7 +86,7 @@ function judgeStorages(facts: MigrationFacts, config: GuestConfig, target: Targe
   const copied = copiedDisks(facts, config);
   const replicated =
     (facts.replication ?? []).some((job) => job.target === node && !job.disabled) &&
-    copied.every((d) => isReplicated(d, [node], (storage) => storageAt(facts, storage, node) === 'yes'));
+    copied.every((d) => isReplicated(d, [node], (storage) => storageAt(facts, storage, node) === 'yes', inventory.storages));
   for (const name of [...new Set(used.flatMap((d) => d.storage ?? []))].sort(byText)) {
     const there = storageAt(facts, name, node);
     const reach = reachOf(name, storages, inventory);

@@ -17,13 +17,16 @@ export function offlineAnswer(
   const unsure = lost.data.filter((one) => isWithoutCopy(one) && !isGone(one));
   // If disks are hidden, a copy may exist on another storage; only replicas are known to be missing.
   const copy = lost.data.some(({ disks }) => disks === undefined) ? 'replica' : 'copy';
+  // Further problems of the offline node would only repeat that it is down.
+  const problems = lost.problems.filter(({ where }) => where.node !== name);
+  const searched = problems.length === 0 ? 'elsewhere' : 'on the storages that could be read';
   return {
     headline: [
       `Node ${name} is ${known?.status ?? 'unknown'}: its current state can't be read`,
       ...(lost.data.length === 0
         ? []
         : [`${counted(lost.data.length, `${visibleWord(seen)}guest`)} on it, ${managed} managed by HA`]),
-      ...(gone.length === 0 ? [] : [`no backup or ${copy} of ${vmidsOf(gone)} found elsewhere`]),
+      ...(gone.length === 0 ? [] : [`no backup or ${copy} of ${vmidsOf(gone)} found ${searched}`]),
       ...(unsure.length === 0 ? [] : [`${vmidsOf(unsure)} may have a replica, but no backup was found`]),
     ].join('; '),
     sections: {
@@ -31,11 +34,7 @@ export function offlineAnswer(
       guests_on_node:
         lost.data.length === 0 ? undefined : lost.data.toSorted((a, b) => Number(isGone(b)) - Number(isGone(a))).map(lostRow),
     },
-    // Further problems of the offline node would only repeat that it is down.
-    gaps: mergeGaps(offlineGaps(inventory, new Set([name])), seen, {
-      ...lost,
-      problems: lost.problems.filter(({ where }) => where.node !== name),
-    }),
+    gaps: mergeGaps(offlineGaps(inventory, new Set([name])), seen, { ...lost, problems }),
     next: [`get_metrics node=${name} timeframe=week shows its metrics until contact was lost`],
   };
 }

@@ -13,7 +13,7 @@ export interface LostGuest {
   readonly guest: Guest;
   /** The newest good backup that can be reached now. */
   readonly backup: Backup | undefined;
-  /** True if a backup server was not asked about this guest: there may be a backup on it, or a newer one. */
+  /** True if a backup server was not read for this guest: there may be a backup on it, or a newer one. */
   readonly unasked: boolean;
   /** Where its disks or copies of them are; undefined if that is hidden. */
   readonly disks: ReturnType<GuestVolumes['of']> | undefined;
@@ -42,7 +42,7 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
   const data = guests.map((guest) => ({
     guest,
     backup: backupsOf(guest)[0],
-    unasked: everywhere.data.byGuest.length > 0 && !server.asked.has(guest.vmid),
+    unasked: everywhere.data.byGuest.length > 0 && (!server.asked.has(guest.vmid) || server.failed.has(guest.vmid)),
     disks: volumes.data?.of(guest.vmid),
     replication: (replication.data?.jobs ?? []).flatMap(({ job }) => (job.vmid === guest.vmid && !job.disabled ? [job] : [])),
   }));

@@ -1,6 +1,6 @@
 import type { Call } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { type Reading, whole, withGaps } from '../../api/reading.ts';
+import { cutGaps, NO_GAPS, type Reading, whole, withGaps } from '../../api/reading.ts';
 import { type ClaimedDevice, claimedDevices } from '../guests/claimed-devices.ts';
 import { scanGuestConfigs } from '../guests/config-scan.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
@@ -48,13 +48,15 @@ export async function readStartFacts(
       guest,
       node: inventory.nodes.find((n) => n.node === guest.node),
       disks,
-      lost,
+      lost: lost.data,
       definitions: definitions.coverage === 'complete' ? definitions.data : undefined,
       storages: mergeStorages(inventory, definitions.data ?? []),
-      taken,
+      taken: taken.data,
       failure: failed === undefined ? undefined : { start: failed.start, why: causes?.data.get(failed.upid) ?? failed.status },
     },
     definitions,
+    lost,
+    taken,
   );
 }
 
@@ -64,7 +66,7 @@ async function readLost(
   guest: Guest,
   inventory: Inventory,
   disks: readonly GuestDisk[],
-): Promise<readonly GuestDisk[]> {
+): Promise<Reading<readonly GuestDisk[]>> {
   const { node, vmid } = guest;
   const seesDisks = await call.rights.has('VM.Config.Disk', `/vms/${vmid}`);
   const answering = new Set(inventory.storages.flatMap((s) => (s.node === node && s.status === 'available' ? [s.storage] : [])));
@@ -84,7 +86,9 @@ async function readLost(
     },
   );
   const there = new Map(out.results.map(({ item: [key], data }) => [key, data]));
-  return asked.filter((d) => there.get(`${d.storage} ${kindOf(d)}`)?.has(volumeName(d.volume)) === false);
+  const lost = asked.filter((d) => there.get(`${d.storage} ${kindOf(d)}`)?.has(volumeName(d.volume)) === false);
+  const hidden = { what: 'whether its disks exist', privilege: 'VM.Config.Disk', path: `/vms/${vmid}` };
+  return withGaps(lost, out.gaps, { ...NO_GAPS, hidden: seesDisks || !disks.some(isNeeded) ? [] : [hidden] });
 }
 
 /**
@@ -96,24 +100,26 @@ async function readTaken(
   guest: Guest,
   inventory: Inventory,
   claims: readonly ClaimedDevice[],
-): Promise<StartFacts['taken']> {
+): Promise<Reading<StartFacts['taken']>> {
   const wanted = claims.filter(isExclusive);
-  if (wanted.length === 0) return [];
+  if (wanted.length === 0) return withGaps([]);
   const rivals = inventory.guests.filter((g) => g.node === guest.node && g.type === 'qemu' && g !== guest && isActive(g));
-  const [pci, mappings, { configs }] = await Promise.all([
+  const [pci, mappings, { configs, gaps }] = await Promise.all([
     whole(async () => withGaps(await readPciDevices(call, guest.node))),
     whole(() => readMappings(call)),
     scanGuestConfigs(call, rivals.slice(0, MAX_RIVALS), { current: true }),
   ]);
   const entries = (mappings.data ?? []).filter((m) => m.node === guest.node);
   const addresses = (claim: ClaimedDevice) => addressesOf(claim, entries, pci.data ?? []);
-  return wanted.flatMap((device) => {
+  const taken = wanted.flatMap((device) => {
     const own = addresses(device);
     const holder = configs.find(({ config }) =>
       claimedDevices(config).some((other) => isExclusive(other) && addresses(other).some((address) => own.includes(address))),
     );
     return holder === undefined ? [] : [{ device, by: holder.guest }];
   });
+  const why = `only ${MAX_RIVALS} of ${rivals.length} running VMs were checked for its PCI devices`;
+  return withGaps(taken, pci, mappings, gaps, cutGaps(rivals.length > MAX_RIVALS, why));
 }
 
 function isExclusive({ key, device }: ClaimedDevice): boolean {

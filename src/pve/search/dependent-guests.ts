@@ -129,7 +129,7 @@ function effectWithoutNetwork({ target }: ImpactFacts, guest: Guest, config: Gue
 }
 
 /** States of a managed guest in which HA doesn't keep it running. */
-const HA_IDLE: ReadonlySet<string> = new Set(['disabled', 'stopped']);
+const HA_IDLE: ReadonlySet<string> = new Set(['disabled', 'stopped', 'error']);
 
 function onNode(facts: ImpactFacts, guest: Guest, config: GuestConfig | undefined): Dependent {
   const why = [
@@ -167,7 +167,7 @@ function effectWithoutNode(
   const ties = diskTies(config, facts.storages, facts.inventory);
   const devices = deviceTies(config).filter((tie) => tie.mapping === undefined);
   const has = (storage: string, node: string): boolean => isOnNode(storage, node, facts.storages, facts.inventory);
-  const tied = [...ties.paths, ...ties.local.filter((disk) => !isReplicated(disk, replicas, has))];
+  const tied = [...ties.paths, ...ties.local.filter((disk) => !isReplicated(disk, replicas, has, facts.inventory.storages))];
   const reasons = [
     ...(tied.length > 0 ? [`disks only on this node: ${diskNames(tied)}`] : []),
     ...(devices.length > 0 ? [`host devices: ${devices.map((d) => d.key).join(', ')}`] : []),
@@ -175,7 +175,8 @@ function effectWithoutNode(
   if (managed && pinned) return `${stops}; HA can't start it elsewhere`;
   if (reasons.length > 0)
     return `${stops}${managed ? "; HA can't start it elsewhere" : ' until the node is back'} (${reasons.join('; ')})`;
-  if (ties.unseen.length > 0) return `${stops}; unknown whether it can start elsewhere (${diskNames(ties.unseen)} not visible)`;
+  if (ties.unseen.length > 0)
+    return `${stops}; unknown whether it can start elsewhere (${diskNames(ties.unseen)}: storage hidden or not defined)`;
   if (guest.template) return 'nothing lost: its disks are shared';
   const loss = ties.local.length > 0 ? ', from its replica: changes since the last run are lost' : '';
   const start = managed ? 'HA can start it on another node' : 'you can start it on another node';

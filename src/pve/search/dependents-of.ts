@@ -5,7 +5,7 @@ import { type Gaps, mergeGaps, NO_GAPS, visibleWord } from '../../api/reading.ts
 import type { PageRequest } from '../../tool/define-tool.ts';
 import { goesOn, leftOf } from '../../tool/guest-by-guest.ts';
 import { readableGuests, scanGuestConfigs } from '../guests/config-scan.ts';
-import { isActive } from '../inventory/guest-state.ts';
+import { isActive, runningText } from '../inventory/guest-state.ts';
 import { keepsQuorum } from '../inventory/read-cluster-status.ts';
 import { isOnline, readInventory } from '../inventory/read-inventory.ts';
 import { dependentGuest } from './dependent-guests.ts';
@@ -113,7 +113,7 @@ function headlineOf(
   unfinished: Paged<object>['unfinished'],
 ): string {
   const guests = dependents.filter((d) => d.kind === 'guest');
-  const running = guests.filter((d) => d.status === 'running').length;
+  const running = runningText(guests.filter((d) => d.status !== 'template'));
   const others = dependents.length - guests.length;
   const scope = `${counted(read, 'guest configuration')} read`;
   const title = `${target.kind} ${target.id}`;
@@ -126,5 +126,5 @@ function headlineOf(
   if (guests.length === 0)
     return `${title}: no ${continued ? 'further ' : ''}guest found that depends on it${objects === '' ? '' : `, but ${objects} ${others === 1 ? 'does' : 'do'}`} (${scope})`;
   const depend = guests.length === 1 && objects === '' ? 'depends' : 'depend';
-  return `${title}: ${counted(guests.length, `${word}guest`)} (${running} running)${objects === '' ? '' : ` and ${objects}`} ${depend} on it (${scope})`;
+  return `${title}: ${counted(guests.length, `${word}guest`)} (${running})${objects === '' ? '' : ` and ${objects}`} ${depend} on it (${scope})`;
 }

@@ -192,7 +192,7 @@ describe('a node', () => {
       'storage not visible',
       {},
       vm({ scsi0: 'secret:a' }),
-      'stops; unknown whether it can start elsewhere (scsi0 on secret not visible)',
+      'stops; unknown whether it can start elsewhere (scsi0 on secret: storage hidden or not defined)',
     ],
     [
       'a directory of the node',

@@ -32,7 +32,7 @@ export interface LiveScan {
   readonly stoppedAfter: number | undefined;
 }
 
-/** Up to this many agents are asked without first checking whether the token can query all agents. */
+/** Up to this many agents are asked without first checking whether the token has the privilege. */
 const FEW = 24;
 /** Guests per chunk: only slightly more than the requests that run at once, so that they finish almost in order. */
 const CHUNK = 16;

@@ -54,7 +54,7 @@ describe('search_inventory depends_on', () => {
     // pve3 is already offline, so the cluster loses quorum if pve2 fails.
     expect(lostOf(rows, '120')).toBe('stops; once quorum is restored, HA can start it on another node');
     expect(lostOf(rows, '122')).toMatch(/^stops until the node is back \(disks only on this node: scsi0 on local-lvm/);
-    expect(lostOf(rows, '220')).toBe("stops; HA can't start it elsewhere (disks only on this node: rootfs on local-lvm)");
+    expect(lostOf(rows, '220')).toBe('stops until the node is back (disks only on this node: rootfs on local-lvm)');
     expect(lostOf(rows, '101-0')).toBe("replication stops, and the replica on this node can't be used");
     expect(lostOf(rows, 'vg-fast')).toBe('nothing on it can be used');
     // pve3 is already offline, so without pve2 only one of three votes is left.
@@ -144,7 +144,7 @@ describe('search_inventory depends_on', () => {
     const scoped = await openHarness({ demo: h.demo, role: 'scoped' });
     const { text, rows } = await ask('node:pve2', scoped);
     expect(text).toMatch(/^node pve2: 3 visible guests \(3 running\) and 2 other objects depend on it/);
-    expect(lostOf(rows, '221')).toContain('whether it can start elsewhere (rootfs on ceph-rbd not visible)');
+    expect(lostOf(rows, '221')).toContain('whether it can start elsewhere (rootfs on ceph-rbd: storage hidden or not defined)');
     expect(text).toContain('Hidden: HA rules and states: needs Sys.Audit on /');
     await scoped.close();
   });

@@ -152,13 +152,14 @@ function emptyNotes(
 
 async function readPlaces(call: Call, args: Filters, inventory: Inventory, storages: readonly Storage[]) {
   const { node: wanted, content } = args;
-  const places = storages.filter(
+  const matching = storages.filter(
     (s) =>
       s.state !== 'disabled' &&
-      s.nodes.some((n) => isOnline(inventory.nodes, n)) &&
       (wanted === undefined || s.nodes.includes(wanted)) &&
       (content === undefined ? !s.content.includes('none') : s.content.includes(content)),
   );
+  const places = matching.filter((s) => s.nodes.some((n) => isOnline(inventory.nodes, n)));
+  const offline = matching.filter((s) => !places.includes(s)).flatMap((s) => s.nodes);
   const dead = places.filter((s) => s.state === 'inactive');
   const alive = places.filter((s) => s.state !== 'inactive');
   const out = await fanOut(call, alive.slice(0, MAX_PLACES), whereOf, async (s) => {
@@ -187,7 +188,7 @@ async function readPlaces(call: Call, args: Filters, inventory: Inventory, stora
           message: "Not active, so its content can't be read.",
         })),
       },
-      wanted === undefined ? offlineGaps(inventory) : NO_GAPS,
+      offlineGaps(inventory, new Set(offline)),
       cutGaps(alive.length > MAX_PLACES, `${alive.length - MAX_PLACES} storages were not read: give storage= or node=`),
     ),
   };

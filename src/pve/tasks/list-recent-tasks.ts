@@ -12,7 +12,16 @@ import { type Inventory, readInventory } from '../inventory/read-inventory.ts';
 import { requireOnlineNode } from '../inventory/resolve.ts';
 import { inARow, type Row } from './in-a-row.ts';
 import { readCauses } from './read-causes.ts';
-import { JOBS_NAME_NO_GUEST, ranSince, readTasks, type Task, type TaskList, type TaskState, taskVmid } from './read-tasks.ts';
+import {
+  JOBS_NAME_NO_GUEST,
+  ranSince,
+  readTasks,
+  startTicks,
+  type Task,
+  type TaskList,
+  type TaskState,
+  taskVmid,
+} from './read-tasks.ts';
 import { isVague } from './task-failure.ts';
 
 /** More than any node keeps, so all tasks are counted; a node searches its whole list anyway. */
@@ -131,7 +140,7 @@ function noneAnswered({ problems, why }: Gaps, { nodes }: Inventory): ApiError {
 }
 
 function sortKey(row: { readonly start?: number | null | undefined; readonly upid?: string | null | undefined }): SortKey {
-  return [-(row.start ?? 0), row.upid ?? ''];
+  return [-(row.start ?? 0), -startTicks(row.upid), row.upid ?? ''];
 }
 
 interface Filters {

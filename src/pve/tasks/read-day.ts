@@ -1,7 +1,16 @@
 import type { Call } from '../../api/call.ts';
 import { attempt, cutGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
-import { LONG_TASK_S, parseTasks, ranSince, reachesBackTo, readTasks, type Task, type TaskState } from './read-tasks.ts';
+import {
+  LONG_TASK_S,
+  newestTaskFirst,
+  parseTasks,
+  ranSince,
+  reachesBackTo,
+  readTasks,
+  type Task,
+  type TaskState,
+} from './read-tasks.ts';
 
 const DAY = 86_400;
 /** Number of tasks per node in the cluster's list. */
@@ -60,15 +69,11 @@ export async function readDay(call: Call, inventory: Inventory, node?: string): 
   ];
   const cut = busy.filter((name) => !whole.some((archive) => archive.name === name && !archive.data.more));
   return withGaps(
-    { running: running.sort(newestFirst), trouble: trouble.sort(newestFirst), cut },
+    { running: running.sort(newestTaskFirst), trouble: trouble.sort(newestTaskFirst), cut },
     audited,
     ...archives,
     cutGaps(cut.length > 0, `only the newest tasks of ${cut.join(', ')} were read`),
   );
-}
-
-function newestFirst(a: Task, b: Task): number {
-  return (b.start ?? 0) - (a.start ?? 0);
 }
 
 /** Nodes whose part of the cluster's list does not reach back far enough. */

@@ -52,6 +52,15 @@ export function taskState(type: string, status: string | undefined, ended: boole
   return status === 'unexpected status' ? 'unknown' : 'failed';
 }
 
+/** When a task began, in clock ticks since its node booted. It orders tasks that began in the same second. */
+export function startTicks(upid: string | null | undefined): number {
+  return Number.parseInt(upid?.split(':')[3] ?? '', 16) || 0;
+}
+
+export function newestTaskFirst(a: Task, b: Task): number {
+  return (b.start ?? 0) - (a.start ?? 0) || startTicks(b.upid) - startTicks(a.upid) || byText(a.upid, b.upid);
+}
+
 /** The parts of a UPID; undefined if it isn't one. */
 export function parseUpid(upid: string): { node: string; start: number; type: string; id: string; user: string } | undefined {
   const match = /^UPID:([^:]+):[0-9A-Fa-f]{8}:[0-9A-Fa-f]{8,9}:([0-9A-Fa-f]{8}):([^:]+):([^:]*):([^:]+):$/.exec(upid);
@@ -169,7 +178,7 @@ export async function readTasks(call: Call, inventory: Inventory, query: TaskQue
         (horizon === undefined || (t.start ?? 0) >= horizon) &&
         ranSince(t, query.since ?? 0),
     )
-    .sort((a, b) => (b.start ?? 0) - (a.start ?? 0) || byText(a.upid, b.upid));
+    .sort(newestTaskFirst);
   return {
     data: { tasks, answered: out.results.length, more: horizon !== undefined },
     ...mergeGaps(out.gaps, offlineGaps(inventory, asked), coverage),

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { int, table, text, time } from '../../answer/spec.ts';
+import { extra, int, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, isoTime } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { mergeGaps, visibleWord } from '../../api/reading.ts';
@@ -8,7 +8,7 @@ import { node, since, until, vmid } from '../../tool/params.ts';
 import { parseTimeParam } from '../../tool/time-param.ts';
 import { offlineGaps, readInventory } from '../inventory/read-inventory.ts';
 import { requireNode, resolveGuest } from '../inventory/resolve.ts';
-import { JOBS_NAME_NO_GUEST } from '../tasks/read-tasks.ts';
+import { JOBS_NAME_NO_GUEST, startTicks } from '../tasks/read-tasks.ts';
 import { readTimelineSources, type TimelineSources } from './read-sources.ts';
 import {
   bootEvents,
@@ -51,6 +51,7 @@ export const getIncidentTimeline = defineTool({
       node: text(),
       vmid: int(),
       what: text(),
+      upid: extra(text()),
     }),
   },
   async run(args, call, { asked }) {
@@ -70,7 +71,7 @@ export const getIncidentTimeline = defineTool({
     const all = mergeEvents(
       { from, to },
       taskEvents(data.tasks ?? [], { from, to }),
-      logEvents(data.log ?? []),
+      logEvents(data.log ?? [], data.tasks ?? []),
       bootEvents(nodes, guests, inventory.readAt),
       data.ha === undefined ? [] : haEvents(data.ha, inventory.nodes, call.now() / 1000),
       replicationEvents(data.replication ?? []),
@@ -84,7 +85,9 @@ export const getIncidentTimeline = defineTool({
     }));
     return {
       headline: headline(all, from, to, visibleWord(gaps), gaps.problems.length > 0),
-      sections: { events: { rows, key: (row) => [row.time ?? 0, rankOf(row.source), row.node ?? '', row.what ?? ''] } },
+      sections: {
+        events: { rows, key: (row) => [row.time ?? 0, rankOf(row.source), row.node ?? '', startTicks(row.upid), row.what ?? ''] },
+      },
       gaps: mergeGaps(gaps, offlineGaps(inventory, guest === undefined ? undefined : new Set([guest.node]))),
       notes: notesOf(data, guest?.vmid),
     };

@@ -51,6 +51,7 @@ describe('logEvents', () => {
         'junk',
         { time: NOW },
       ]),
+      [],
     );
     expect(events.map((e) => [e.time - NOW, e.grade, e.what])).toEqual([
       [-5_000, 'warning', 'pvedaemon (root@pam): authentication failure'],

@@ -6,7 +6,7 @@ import type { Guest, Node } from '../inventory/read-inventory.ts';
 import type { ClusterLogEntry } from '../logs/read-node-log.ts';
 import { holesOf } from '../metrics/metrics-digest.ts';
 import type { Point } from '../metrics/read-metrics.ts';
-import { type Task, type TaskState, taskVmid } from '../tasks/read-tasks.ts';
+import { startTicks, type Task, type TaskState, taskVmid } from '../tasks/read-tasks.ts';
 
 export const GRADES = ['error', 'warning', 'info'] as const;
 export type Grade = (typeof GRADES)[number];
@@ -22,6 +22,7 @@ export interface TimelineEvent {
   readonly node: string | undefined;
   readonly vmid: number | undefined;
   readonly what: string;
+  readonly upid?: string;
 }
 
 /** Seconds since the epoch, both inclusive. */
@@ -36,7 +37,14 @@ export function mergeEvents(span: Span, ...lists: readonly (readonly TimelineEve
   return lists
     .flat()
     .filter((e) => e.time >= span.from && e.time <= span.to)
-    .sort((a, b) => a.time - b.time || rank(a) - rank(b) || byText(a.node, b.node) || byText(a.what, b.what));
+    .sort(
+      (a, b) =>
+        a.time - b.time ||
+        rank(a) - rank(b) ||
+        byText(a.node, b.node) ||
+        startTicks(a.upid) - startTicks(b.upid) ||
+        byText(a.what, b.what),
+    );
 }
 
 /** One event per task: at its end time if it went wrong or began before the span, otherwise at its start time. */
@@ -47,7 +55,7 @@ export function taskEvents(tasks: readonly Task[], span: Span): readonly Timelin
     const grade = TASK_GRADES[t.state];
     const atEnd = end !== undefined && (grade !== 'info' || start < span.from);
     const what = `${t.type}${t.id === undefined ? '' : ` ${t.id}`}${t.user === undefined ? '' : ` by ${t.user}`}${endingOf(t, atEnd)}`;
-    return [{ time: atEnd ? end : start, source: 'task', grade, node: t.node, vmid: taskVmid(t), what }];
+    return [{ time: atEnd ? end : start, source: 'task', grade, node: t.node, vmid: taskVmid(t), what, upid: t.upid }];
   });
 }
 
@@ -75,10 +83,15 @@ function endingOf(task: Task, atEnd: boolean): string {
 /** Identical messages that are at most this many seconds apart are one event. */
 const REPEAT_S = 600;
 
-/** Entries of the cluster log, without those that only say that a task began or ended. */
-export function logEvents(entries: readonly ClusterLogEntry[]): readonly TimelineEvent[] {
+/** Entries of the cluster log, without those about tasks, except for failures that are missing from `tasks`. */
+export function logEvents(entries: readonly ClusterLogEntry[], tasks: readonly Task[]): readonly TimelineEvent[] {
+  const known = new Set(tasks.map(({ upid }) => upid));
+  const isNews = ({ message, priority }: ClusterLogEntry): boolean => {
+    const upid = /\bUPID:\S+/.exec(message)?.[0];
+    return upid === undefined || (gradeOf(priority) === 'error' && !known.has(upid));
+  };
   const told = entries
-    .filter((e) => e.time !== undefined && !/\bUPID:/.test(e.message))
+    .filter((e) => e.time !== undefined && isNews(e))
     .map((e) => ({ ...e, time: e.time ?? 0 }))
     .sort((a, b) => a.time - b.time);
   const events: { time: number; last: number; count: number; entry: (typeof told)[number] }[] = [];

@@ -1,3 +1,4 @@
+import { shellWord } from '../../../answer/shell-word.ts';
 import { counted, formatDuration } from '../../../answer/units.ts';
 import { backupJudge, backupsByGuest, type GuestCoverage, orphansOf } from '../../backups/coverage.ts';
 import { jobCoverage, jobSelects } from '../../backups/job-coverage.ts';
@@ -199,9 +200,9 @@ export const backupChecks: readonly Check[] = [
     what: 'Backup failed verification or is far too small',
     why: "it can't be restored",
     command: 'ssh <node> vzdump <vmid> --storage STORAGE',
-    needs: ['guests', 'backups'],
-    judge: ({ guests, backups }) => {
-      const all = backupsByGuest(backups.backups);
+    needs: ['guests', 'backupDetails'],
+    judge: ({ guests, backupDetails }) => {
+      const all = backupsByGuest(backupDetails);
       return guests.flatMap((g) => {
         const flaws = flawsOf(newestFirst(all(g)));
         return flaws.length === 0 ? [] : [{ on: onGuest(g), evidence: flaws.join('; ') }];
@@ -256,7 +257,8 @@ export const backupChecks: readonly Check[] = [
           on: { ...on, node: last.node, vmids: lost.length === 0 ? on.vmids : lost },
           severity: count < IN_A_ROW ? ('warning' as const) : ('critical' as const),
           evidence: [`${often}, on ${last.node}`, lostGuests(guests, isWhole, known ?? [])].filter(Boolean).join('; '),
-          command: `ssh ${last.node} pvenode task log ${last.upid}`,
+          // Quoted twice, because ssh hands the command to a second shell.
+          command: `ssh ${last.node} pvenode task log ${shellWord(shellWord(last.upid))}`,
         };
       }),
   }),

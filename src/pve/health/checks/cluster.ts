@@ -36,7 +36,7 @@ export const clusterChecks: readonly Check[] = [
       nodes
         .filter((n) => n.status !== 'online')
         .map((n) => {
-          const here = (guests ?? []).filter((g) => g.node === n.node).map(labelOf);
+          const here = (guests ?? []).filter((g) => g.node === n.node && !g.template).map(labelOf);
           const lost = ha === undefined ? undefined : lastSign(n.node, ha.status, by);
           const parts = [
             n.status === 'offline' ? undefined : n.status,

@@ -130,7 +130,7 @@ export const guestConfigChecks: readonly Check[] = [
           storages.some((s) => s.storage === storage && s.nodes.includes(node));
         const local = config.disks
           .filter((d) => isNeeded(d) && (d.storage === undefined || isLocal(d.storage, storages)))
-          .filter((d) => !isReplicated(d, targets, has))
+          .filter((d) => !isReplicated(d, targets, has, storages))
           .map((d) => d.key);
         return local.length === 0 ? undefined : some(local);
       }).map((finding) => ({
