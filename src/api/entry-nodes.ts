@@ -3,20 +3,20 @@ import { type EndpointPath, isRelayed } from './endpoints.ts';
 import { ApiError } from './errors.ts';
 import type { RawAnswer, Sender } from './get.ts';
 import { rawOf, rowsOf, textOf } from './lenient.ts';
-import { isMost, sightIn } from './sight.ts';
+import { isMajority, sightIn } from './sight.ts';
 import type { Targets } from './targets.ts';
 import { TransportError, tooLate } from './transport-error.ts';
 import { LATE, within } from './within.ts';
 
 /** After this many milliseconds without an answer, the entry node and the node behind it are checked. */
-const DOUBT_MS = 3_000;
+const CHECK_AFTER_MS = 3_000;
 /** Time limit of such a check; a node needs 3 s to refuse a token. */
 const STATE_MS = 4_000;
 /** How long the result of a check is reused for other requests, in milliseconds. */
 const KNOWN_MS = 2_000;
 
 /** A request that can be sent to any entry node. */
-export interface Question {
+export interface ApiRequest {
   readonly path: EndpointPath;
   /** Path with its parameters, and query, below `/api2/json`. */
   readonly pathAndQuery: string;
@@ -40,10 +40,10 @@ export interface Result {
 /** The nodes at the configured URLs. Each can answer for the whole cluster, and relays requests for other nodes to them. */
 export interface EntryNodes {
   /** Asks the entry nodes in turn until one isn't to blame for the outcome. */
-  ask(question: Question): Promise<Result>;
+  ask(request: ApiRequest): Promise<Result>;
 }
 
-type Came = RawAnswer | TransportError;
+type SendResult = RawAnswer | TransportError;
 
 const NOBODY = -1;
 
@@ -55,36 +55,36 @@ interface Turn extends Result {
 interface Failure {
   readonly index: number;
   readonly host: string;
-  readonly came: Came;
+  readonly came: SendResult;
 }
 
 export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: number): EntryNodes {
   /** Running and recent checks of nodes. */
   const states = new Map<string, Promise<State>>();
   const names = new Map<number, string>();
-  const [doubtMs, stateMs] = [Math.min(DOUBT_MS, timeoutMs * 0.3), Math.min(STATE_MS, timeoutMs * 0.4)];
+  const [checkAfterMs, stateMs] = [Math.min(CHECK_AFTER_MS, timeoutMs * 0.3), Math.min(STATE_MS, timeoutMs * 0.4)];
 
-  function send(index: number, { pathAndQuery, authorization, signal }: Question, ms = timeoutMs) {
+  function send(index: number, { pathAndQuery, authorization, signal }: ApiRequest, ms = timeoutMs) {
     const url = `${targets.url(index)}/api2/json${pathAndQuery}`;
     return settled(sender.get(url, authorization, { signal, timeoutMs: ms }));
   }
 
   /** The API closes idle connections without notice. A GET that hits such a connection is sent once more, on a new one. */
-  async function sendAgain(index: number, question: Question): Promise<Came> {
-    const first = await send(index, question);
+  async function sendAgain(index: number, request: ApiRequest): Promise<SendResult> {
+    const first = await send(index, request);
     if (!(first instanceof TransportError) || first.phase !== 'lost') return first;
-    const again = await send(index, question);
+    const again = await send(index, request);
     return again instanceof TransportError && again.phase === 'lost'
       ? new TransportError('lost', `${again.message}, twice`)
       : again;
   }
 
   /** Checks a node with a request that any working node answers at once. Several callers share one check. */
-  function stateAt(index: number, pathAndQuery: string, question: Question): Promise<State> {
-    const key = `${index} ${pathAndQuery} ${question.authorization}`;
+  function stateAt(index: number, pathAndQuery: string, request: ApiRequest): Promise<State> {
+    const key = `${index} ${pathAndQuery} ${request.authorization}`;
     const underWay = states.get(key);
     if (underWay !== undefined) return underWay;
-    const state = send(index, { ...question, pathAndQuery, signal: new AbortController().signal }, stateMs)
+    const state = send(index, { ...request, pathAndQuery, signal: new AbortController().signal }, stateMs)
       .then(
         (came) =>
           came instanceof TransportError
@@ -106,18 +106,22 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
    * Asks one entry node. If no answer comes soon, checks the nodes involved, and stops waiting for a silent one, unless it is the
    * last entry node.
    */
-  async function outcomeAt(index: number, question: Question, isLast: boolean): Promise<Outcome & { readonly came: Came }> {
-    const other = relayedTo(question);
+  async function outcomeAt(
+    index: number,
+    request: ApiRequest,
+    isLast: boolean,
+  ): Promise<Outcome & { readonly came: SendResult }> {
+    const other = relayedTo(request);
     const stop = new AbortController();
-    const answer = sendAgain(index, { ...question, signal: AbortSignal.any([question.signal, stop.signal]) });
-    const soon = await within(doubtMs, answer);
+    const answer = sendAgain(index, { ...request, signal: AbortSignal.any([request.signal, stop.signal]) });
+    const soon = await within(checkAfterMs, answer);
     if (soon !== LATE) {
       const isRefused = other !== undefined && !(soon instanceof TransportError) && soon.status === 401;
-      return { came: soon, entry: isRefused ? await stateAt(index, '/version', question) : undefined };
+      return { came: soon, entry: isRefused ? await stateAt(index, '/version', request) : undefined };
     }
     const asked = Promise.all([
-      stateAt(index, '/version', question),
-      other === undefined ? undefined : stateAt(index, `/nodes/${other}/subscription`, question),
+      stateAt(index, '/version', request),
+      other === undefined ? undefined : stateAt(index, `/nodes/${other}/subscription`, request),
     ]);
     const first = await Promise.race([answer, asked]);
     if (!Array.isArray(first)) {
@@ -128,35 +132,35 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
     const [entry, node] = first;
     if (entry === 'silent' ? isLast : node !== 'silent') return { came: await answer, entry, node };
     stop.abort();
-    return { came: tooLate('timeout', doubtMs + stateMs), entry, node };
+    return { came: tooLate('timeout', checkAfterMs + stateMs), entry, node };
   }
 
   /** Adds the cause of a 595 (the proxy could not connect): pvedaemon may be down on a node that still answers other requests. */
-  async function answered(raw: RawAnswer, index: number, question: Question): Promise<Answered> {
+  async function answered(raw: RawAnswer, index: number, request: ApiRequest): Promise<Answered> {
     const { host } = new URL(targets.url(index));
     if (raw.status !== 595) return { ...raw, host };
-    const node = relayedTo(question);
-    if (node === undefined) return { ...raw, host, withoutDaemon: (await nameOf(index, question)) ?? host };
-    const state = await stateAt(index, `/nodes/${node}/subscription`, question);
+    const node = relayedTo(request);
+    if (node === undefined) return { ...raw, host, withoutDaemon: (await nameOf(index, request)) ?? host };
+    const state = await stateAt(index, `/nodes/${node}/subscription`, request);
     return { ...raw, host, withoutDaemon: state === 'accepts' ? node : undefined };
   }
 
-  async function nameOf(index: number, question: Question): Promise<string | undefined> {
+  async function nameOf(index: number, request: ApiRequest): Promise<string | undefined> {
     if (!names.has(index)) {
       const signal = new AbortController().signal;
-      const came = await send(index, { ...question, pathAndQuery: '/cluster/ha/status/current', signal }, stateMs);
+      const came = await send(index, { ...request, pathAndQuery: '/cluster/ha/status/current', signal }, stateMs);
       const name = came instanceof TransportError ? undefined : ownName(came.body);
       if (name !== undefined) names.set(index, name);
     }
     return names.get(index);
   }
 
-  async function askInTurn(question: Question, order: readonly number[]): Promise<Turn> {
-    const relayed = isRelayed(question.path);
+  async function askInTurn(request: ApiRequest, order: readonly number[]): Promise<Turn> {
+    const relayed = isRelayed(request.path);
     const failures: Failure[] = [];
     for (const index of order) {
       const { host } = new URL(targets.url(index));
-      const outcome = await outcomeAt(index, question, index === order.at(-1));
+      const outcome = await outcomeAt(index, request, index === order.at(-1));
       const { came } = outcome;
       const blamed = blame(relayed, outcome);
       if (blamed === 'entry') {
@@ -166,20 +170,20 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
       // Another entry node worked, so back off from those that failed.
       for (const worse of failures) targets.failed(worse.index);
       targets.worked(index);
-      return { index, blame: blamed, answer: came instanceof TransportError ? came : await answered(came, index, question) };
+      return { index, blame: blamed, answer: came instanceof TransportError ? came : await answered(came, index, request) };
     }
     // Prefers the message of an entry node that answered; otherwise the error says what happened with each.
     for (const { came, index } of failures)
-      if (!(came instanceof TransportError)) return { index, blame: 'entry', answer: await answered(came, index, question) };
-    return { index: NOBODY, blame: 'entry', answer: noneOfUse(failures) };
+      if (!(came instanceof TransportError)) return { index, blame: 'entry', answer: await answered(came, index, request) };
+    return { index: NOBODY, blame: 'entry', answer: allFailedError(failures) };
   }
 
   /** An entry node that is cut off from most of the cluster still answers, so prefer the one that sees more nodes. */
-  async function askWhoSeesMore(question: Question, first: Turn): Promise<Turn> {
+  async function askWhoSeesMore(request: ApiRequest, first: Turn): Promise<Turn> {
     const sight = sightOf(first);
     const others = targets.order().filter((index) => index !== first.index && !targets.isResting(index));
-    if (sight === undefined || isMost(sight) || others.length === 0) return first;
-    const second = await askInTurn(question, others);
+    if (sight === undefined || isMajority(sight) || others.length === 0) return first;
+    const second = await askInTurn(request, others);
     const isBetter = (sightOf(second) ?? 0) > sight;
     // Back off from the entry nodes that were not chosen, to avoid sending every request twice.
     const asked = second.index === NOBODY ? others : [second.index];
@@ -188,9 +192,9 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
   }
 
   return {
-    async ask(question) {
-      const first = await askInTurn(question, targets.order());
-      return question.path === '/cluster/resources' ? askWhoSeesMore(question, first) : first;
+    async ask(request) {
+      const first = await askInTurn(request, targets.order());
+      return request.path === '/cluster/resources' ? askWhoSeesMore(request, first) : first;
     },
   };
 }
@@ -211,12 +215,12 @@ function ownName(body: string): string | undefined {
 }
 
 /** The node that the entry node relays the request to; undefined if it answers itself. */
-function relayedTo({ path, pathAndQuery }: Question): string | undefined {
+function relayedTo({ path, pathAndQuery }: ApiRequest): string | undefined {
   return isRelayed(path) ? /^\/nodes\/([^/?]+)/.exec(pathAndQuery)?.[1] : undefined;
 }
 
 /** Returns a transport error instead of throwing it. A cancelled request still throws. */
-function settled(answer: Promise<RawAnswer>): Promise<Came> {
+function settled(answer: Promise<RawAnswer>): Promise<SendResult> {
   return answer.catch((thrown: unknown) => {
     if (thrown instanceof TransportError) return thrown;
     throw thrown;
@@ -224,7 +228,7 @@ function settled(answer: Promise<RawAnswer>): Promise<Came> {
 }
 
 /** The error if no entry node answered. */
-function noneOfUse(failures: readonly Failure[]): ApiError {
+function allFailedError(failures: readonly Failure[]): ApiError {
   const silent = failures.flatMap(({ host, came }) => (came instanceof TransportError ? [{ host, error: came }] : []));
   const each = `(${silent.map(({ host, error }) => `${host}: ${error.message}`).join('; ')})`;
   const phases = new Set(silent.map(({ error }) => error.phase));

@@ -1,7 +1,7 @@
 import type { ClusterSettings } from '../config/settings.ts';
 import { type Breaker, createBreaker, type Dependencies, dependencies, SILENCE_MS, silentNodeIn } from './breaker.ts';
 import { type Broken, cutOffNode } from './broken.ts';
-import { type Answered, createEntryNodes, type EntryNodes, type Question } from './entry-nodes.ts';
+import { type Answered, type ApiRequest, createEntryNodes, type EntryNodes } from './entry-nodes.ts';
 import { ApiError } from './errors.ts';
 import { createSender, type OpenSender, type Sender } from './get.ts';
 import { createLimits, type Limits } from './limits.ts';
@@ -18,7 +18,7 @@ const SLOW_MS = 1_500;
 /** How long a call waits for something that didn't answer a moment ago, in milliseconds. */
 const PROBE_MS = 1_000;
 
-export interface WireRequest extends Question {
+export interface WireRequest extends ApiRequest {
   readonly params: Readonly<Record<string, string | number>>;
   /** The caller who sent this token; undefined once the API has accepted it, and for the server's own tokens. */
   readonly stranger?: string | undefined;

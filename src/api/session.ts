@@ -12,7 +12,7 @@ import { boolOf, numberOf, rawOf, rowsOf, textOf } from './lenient.ts';
 import type { Link } from './link.ts';
 import { atLeast, parseRelease, type Release } from './release.ts';
 import { fillPath } from './segments.ts';
-import { isMost, sightIn } from './sight.ts';
+import { isMajority, sightIn } from './sight.ts';
 
 /**
  * How long responses are cached, in milliseconds. Responses from other endpoints are shared only while the request is in flight.
@@ -201,7 +201,7 @@ export function createSession(
 
   /** Throws without quorum, because the request would only wait for a lock. If the quorum is unknown, the request is sent. */
   async function requireQuorum(caller: Caller): Promise<void> {
-    if (isMost(sight.share) && link.now() - sight.at < SIGHT_MS) return;
+    if (isMajority(sight.share) && link.now() - sight.at < SIGHT_MS) return;
     const status = await get('/cluster/status', {}, {}, caller).catch((thrown: unknown) => {
       if (toApiError(thrown).kind === 'cancelled') throw thrown;
       return undefined;

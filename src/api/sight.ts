@@ -9,6 +9,6 @@ export function sightIn(resources: string): number {
 }
 
 /** A part of the cluster that sees half of the nodes or fewer may have no quorum. */
-export function isMost(sight: number): boolean {
+export function isMajority(sight: number): boolean {
   return sight > 0.5;
 }

@@ -42,7 +42,7 @@ export async function runDemo(flags: DemoFlags): Promise<ExitCode> {
     const client = await connect(script, demo, folder);
     try {
       const failed = await walk(client, demo, flags);
-      process.stdout.write(goOnText(paintFor(process.stdout, process.env)));
+      process.stdout.write(nextStepsText(paintFor(process.stdout, process.env)));
       if (failed > 0) tell(`${failed} of ${QUESTIONS.length} answers failed`);
       return failed === 0 ? EXIT.ok : EXIT.failed;
     } finally {
@@ -157,7 +157,7 @@ function textOf(result: CallToolResult): string {
 }
 
 /** The next steps shown after the demo: how to connect your own client to the demo cluster, then to a real one. */
-function goOnText(paint: Paint): string {
+function nextStepsText(paint: Paint): string {
   const launch = ownLaunch();
   return [
     '',

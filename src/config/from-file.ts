@@ -28,7 +28,7 @@ export interface FileSettings {
 }
 
 /** The context needed to read a cluster's entry. */
-interface Surroundings {
+interface ClusterContext {
   readonly sources: Sources;
   /** The file's folder, against which relative paths are resolved. */
   readonly folder: string;
@@ -64,7 +64,7 @@ export function readConfigFile(
   const whole = fileSchema.safeParse(json.value);
   if (!whole.success) noteSchemaIssues(variable, json.value, whole.error.issues, problems);
 
-  const surroundings: Surroundings = { sources, folder: dirname(file.path), timeoutMs, problems };
+  const surroundings: ClusterContext = { sources, folder: dirname(file.path), timeoutMs, problems };
   const clusters = new Map<string, ClusterSettings>();
   const secretVariables = new Set<string>();
   let inline = false;
@@ -123,7 +123,7 @@ function checkThresholds(thresholds: Readonly<Record<string, number>>, problems:
 function readCluster(
   name: string,
   entry: ClusterEntry,
-  { sources, folder, timeoutMs, problems }: Surroundings,
+  { sources, folder, timeoutMs, problems }: ClusterContext,
 ): ClusterSettings | undefined {
   const at = (key: keyof ClusterEntry) => jsonPath(['clusters', name, key]);
   const urls = readUrls(entry.urls, at('urls'), problems);
@@ -168,7 +168,7 @@ function readUrls(written: readonly string[], path: string, problems: Problems):
 function readSecret(
   entry: ClusterEntry,
   at: (key: keyof ClusterEntry) => string,
-  { sources, folder, problems }: Surroundings,
+  { sources, folder, problems }: ClusterContext,
 ): Secret | undefined {
   const places = (['tokenSecret', 'tokenSecretFile', 'tokenSecretEnv'] as const).filter((key) => entry[key] !== undefined);
   if (places.length !== 1) {

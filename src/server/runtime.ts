@@ -23,9 +23,9 @@ const MAX_FOREIGN = 500;
 /** How long such a session is kept after its last use. */
 const FOREIGN_IDLE_MS = 5 * 60_000;
 /** Tokens that the API hasn't accepted yet have their own limit, so that trying many can't displace accepted ones. */
-const MAX_STRANGERS = 100;
+const MAX_UNVERIFIED_SESSIONS = 100;
 /** Maximum number of cached characters for callers' own tokens. A large cluster has several megabytes per token. */
-const FOREIGN_KEPT = 64 * 1024 * 1024;
+const MAX_CALLER_CACHE_CHARS = 64 * 1024 * 1024;
 
 /**
  * @param now epoch milliseconds; tests and generated docs use their own clock
@@ -37,14 +37,14 @@ export function createRuntime(settings: Settings, now: () => number = Date.now, 
   // A session and its secret are forgotten after a while without use; a running call keeps its session to the end.
   const lifetime = { ttl: FOREIGN_IDLE_MS, updateAgeOnGet: true, ttlAutopurge: true, perf: { now } };
   const foreign = new LRUCache<string, Session>({ max: MAX_FOREIGN, ...lifetime });
-  const strangers = new LRUCache<string, Session>({ max: MAX_STRANGERS, ...lifetime });
+  const strangers = new LRUCache<string, Session>({ max: MAX_UNVERIFIED_SESSIONS, ...lifetime });
 
   /** Clears cached answers if there are too many, in the least recently used sessions first. */
   function trim(): void {
     let kept = 0;
     for (const session of foreign.values()) {
       kept += session.kept();
-      if (kept > FOREIGN_KEPT) session.forget();
+      if (kept > MAX_CALLER_CACHE_CHARS) session.forget();
     }
   }
 

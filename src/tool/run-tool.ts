@@ -41,7 +41,7 @@ export interface Question {
 }
 
 /** What `respond` needs besides the tool call itself. */
-export interface Surroundings extends Pick<RunOptions, 'form' | 'maxChars' | 'whole'> {
+export interface AnswerContext extends Pick<RunOptions, 'form' | 'maxChars' | 'whole'> {
   /** Counts the requests and hidden secrets while the answer is being read. */
   readonly stats: CallStats;
   /** Removes everything that must not appear in the answer. */
@@ -72,7 +72,7 @@ export function runTool(tool: Tool, raw: unknown, session: Session, options: Run
 }
 
 /** Handles a tool call: validates, reads, renders and scrubs. Never throws; failures are returned as error results. */
-export async function respond(around: Surroundings, ask: () => Question): Promise<ToolOutcome> {
+export async function respond(around: AnswerContext, ask: () => Question): Promise<ToolOutcome> {
   const { stats, form, maxChars, scrub } = around;
   try {
     const { output, prepared, scope, read } = ask();

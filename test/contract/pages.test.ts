@@ -12,7 +12,7 @@ const NOW = Date.parse('2026-12-01T12:00:00Z');
 let harness: Harness;
 let examples: Examples;
 beforeAll(async () => {
-  harness = await openHarness({ now: NOW, standingClock: true, clock: () => NOW });
+  harness = await openHarness({ now: NOW, frozenClock: true, clock: () => NOW });
   examples = examplesFor(worldOf(harness.demo));
 });
 afterAll(() => harness.close());

@@ -38,7 +38,7 @@ const AS: Readonly<Record<string, DemoRole>> = { get_node_log: 'logs' };
 
 let auditor: Harness;
 beforeAll(async () => {
-  auditor = await openHarness({ now: NOW, standingClock: true, clock: () => NOW });
+  auditor = await openHarness({ now: NOW, frozenClock: true, clock: () => NOW });
 });
 afterAll(() => auditor.close());
 

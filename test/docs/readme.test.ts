@@ -18,7 +18,7 @@ const CAPTURE = [
 
 let auditor: Harness;
 beforeAll(async () => {
-  auditor = await openHarness({ now: NOW, standingClock: true, clock: () => NOW });
+  auditor = await openHarness({ now: NOW, frozenClock: true, clock: () => NOW });
 });
 afterAll(() => auditor.close());
 

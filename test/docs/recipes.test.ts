@@ -14,7 +14,7 @@ let auditor: Harness;
 let failed: string;
 
 beforeAll(async () => {
-  auditor = await openHarness({ now: NOW, standingClock: true, clock: () => NOW });
+  auditor = await openHarness({ now: NOW, frozenClock: true, clock: () => NOW });
   failed = auditor.demo.world.tasks.get('pve1')?.find((t) => t.type === 'vzdump' && t.status === 'job errors')?.upid ?? '';
 });
 afterAll(() => auditor.close());

@@ -97,7 +97,7 @@ function readWith(check: Check): string {
   const facts: readonly FactName[] = check.needs;
   const words = [
     ...(facts.some(isDeep) ? ['`deep`'] : []),
-    ...(facts.includes('oneGo') || facts.includes('everyFirewall') ? ['all guests'] : []),
+    ...(facts.includes('fullScan') || facts.includes('everyFirewall') ? ['all guests'] : []),
     ...(facts.includes('everyNode') ? ['all nodes'] : []),
   ];
   return words.join(', ');

@@ -251,7 +251,10 @@ export const guestCases: Cases = {
     ],
   },
   'PVE-G20': {
-    fires: { details: details(detail(guest(100), { net0: NET }), detail(guest(101), { net0: NET.toLowerCase() })), oneGo: true },
+    fires: {
+      details: details(detail(guest(100), { net0: NET }), detail(guest(101), { net0: NET.toLowerCase() })),
+      fullScan: true,
+    },
     on: ['BC:24:11:00:00:01'],
     near: [
       {
@@ -259,7 +262,7 @@ export const guestCases: Cases = {
           detail(guest(100), { net0: NET }),
           detail(guest(101), { net0: 'virtio=BC:24:11:00:00:02,bridge=vmbr0' }),
         ),
-        oneGo: true,
+        fullScan: true,
       },
     ],
   },

@@ -1,7 +1,7 @@
 /** Every health check with hand-made facts: it must report real problems and stay silent on near misses. */
 import { describe, expect, test } from 'vitest';
 import { HEALTH_THRESHOLDS } from '../../src/config/health-thresholds.ts';
-import { canConcernGuest, isOfWhole } from '../../src/pve/health/asked-checks.ts';
+import { canConcernGuest, isClusterWide } from '../../src/pve/health/asked-checks.ts';
 import { healthChecks } from '../../src/pve/health/catalog.ts';
 import { AREAS, type Check, judging } from '../../src/pve/health/check.ts';
 import { factsOf, type Given, NOW } from '../support/health-facts.ts';
@@ -38,7 +38,7 @@ describe.each(healthChecks.map((check) => [check.id, check] as const))('%s', (id
   test(`${check.what}: fires`, () => {
     const findings = judge(check, found.fires) ?? [];
     // A call for one node or guest skips checks of the whole cluster, so their findings must not be about a node or guest.
-    if (isOfWhole(check)) expect(findings.flatMap((f) => f.on.node ?? f.on.nodes ?? f.on.vmid ?? [])).toEqual([]);
+    if (isClusterWide(check)) expect(findings.flatMap((f) => f.on.node ?? f.on.nodes ?? f.on.vmid ?? [])).toEqual([]);
     // A call for one guest runs only the checks that can report guests.
     expect(findings.some(({ on }) => on.vmid !== undefined || (on.vmids ?? []).length > 0)).toBe(canConcernGuest(check));
     const on = findings.map((f) =>

@@ -10,7 +10,7 @@ interface Proof {
   readonly gives: number | readonly object[];
 }
 
-const cluster = await createLocalCluster({ standingClock: true });
+const cluster = await createLocalCluster({ frozenClock: true });
 
 async function rowsAt(path: string): Promise<readonly object[]> {
   const { id, secret } = cluster.token('logs');

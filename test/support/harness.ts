@@ -22,7 +22,7 @@ export interface HarnessOptions extends DemoOptions {
 
 const NOON = Date.UTC(2026, 10, 30, 12);
 /** Freezes both clocks. Tests about "today" or "the last 24 h" need it, because the demo's backups run at night. */
-export const AT_NOON: HarnessOptions = { now: NOON, standingClock: true, clock: () => NOON };
+export const AT_NOON: HarnessOptions = { now: NOON, frozenClock: true, clock: () => NOON };
 
 export interface Harness {
   readonly demo: DemoCluster | LocalCluster;

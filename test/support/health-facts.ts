@@ -47,7 +47,7 @@ export function scopeOf(nodes: readonly string[], part: Partial<Scope> = {}): Sc
     node: undefined,
     deep: false,
     thorough: false,
-    advice: { oneGo: 'ask', everyFirewall: 'ask' },
+    advice: { fullScan: 'ask', everyFirewall: 'ask' },
     ...part,
   };
 }

@@ -5,7 +5,7 @@ import { createSender, type RawAnswer, type Sender } from '../../src/api/get.ts'
 import { inProcess } from './in-process.ts';
 
 /** The in-process cluster must answer as it does over HTTPS, because the tool tests use it. */
-const AT = { now: Date.UTC(2026, 10, 30, 12), standingClock: true, authDelayMs: 0 };
+const AT = { now: Date.UTC(2026, 10, 30, 12), frozenClock: true, authDelayMs: 0 };
 const served = await startDemoCluster(AT);
 const local = await createLocalCluster(AT);
 const tls = { verify: true, caPem: served.ca, fingerprints: [] };

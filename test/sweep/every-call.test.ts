@@ -25,7 +25,7 @@ import { readingOnce, spyOn } from '../support/spy-session.ts';
 import { READS_FILE } from '../support/tool-reads.ts';
 import { wrongAnswer } from './answers.ts';
 import { columnsOf, EMPTY_IN_DEMO, filledIn } from './columns.ts';
-import { rowsIn, toldAsNone } from './hidden.ts';
+import { hiddenReportedAsNone, rowsIn } from './hidden.ts';
 import { wrongRequest } from './requests.ts';
 import { leaks, miscounted } from './secrets.ts';
 import { type Seen, Structured } from './seen.ts';
@@ -170,7 +170,7 @@ describe.each(LESS)("T5 T13 T29 as %s: answers say what the token can't see", (r
   it.each(coveredTools)('%s', async (name, tool) => {
     const compare = async ({ args, outcome }: Seen): Promise<string[]> => {
       if (name === ABOUT_ITSELF) return [];
-      return toldAsNone(outcome, await askAsFull(name, pageOf(tool, args)));
+      return hiddenReportedAsNone(outcome, await askAsFull(name, pageOf(tool, args)));
     };
     expect(await faultsOf(tool, { release: '9.2.11', role, form: 'structured', calls: few }, compare)).toEqual([]);
   });

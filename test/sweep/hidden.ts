@@ -16,7 +16,7 @@ export function rowsIn({ structured }: ToolOutcome): number {
 }
 
 /** @param all the answer for a token that sees everything */
-export function toldAsNone(less: ToolOutcome, all: ToolOutcome): string[] {
+export function hiddenReportedAsNone(less: ToolOutcome, all: ToolOutcome): string[] {
   if (less.isError) {
     const says = less.errorKind !== 'forbidden' || /Needs: \S+[^\n]* on \/|root@pam/.test(less.text);
     return says ? [] : ['does not say what is missing'];

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 const REQUESTS_PER_CONNECTION = 100;
 
 /** Counts the requests on each connection. */
-export interface ConnectionBook {
+export interface RequestCounter {
   /** False once the connection is marked for closing: any further requests that the client has pipelined are ignored. */
   open(socket: Socket): boolean;
   /** Counts a request; true if its answer is the connection's last. */
@@ -14,7 +14,7 @@ export interface ConnectionBook {
 }
 
 /** Creates the counter. A connection is marked for closing after `limit` requests. */
-export function createConnectionBook(limit = REQUESTS_PER_CONNECTION): ConnectionBook {
+export function createConnectionBook(limit = REQUESTS_PER_CONNECTION): RequestCounter {
   const counts = new WeakMap<Socket, number>();
   return {
     open: (socket) => (counts.get(socket) ?? 0) < limit,

@@ -20,7 +20,7 @@ export interface ResponderOptions {
   /** Called if a handler fails because of a bug; by default, the error is printed to stderr. */
   readonly onCrash?: (error: unknown, path: string) => void;
   /** Freezes the clock at the data set's `now`, so that responses don't depend on the time of the request. */
-  readonly standingClock?: boolean | undefined;
+  readonly frozenClock?: boolean | undefined;
 }
 
 /** A reply and its delay, or the fault that affects the connection instead. */
@@ -47,7 +47,7 @@ const METHODS: ReadonlySet<string> = new Set(['GET', 'POST', 'PUT', 'DELETE']);
 export function createResponder(options: ResponderOptions): Responder {
   const { world, release, latencyMs = 0, authDelayMs = REAL_AUTH_DELAY_MS } = options;
   const started = Date.now();
-  const now = options.standingClock === true ? () => world.now : () => world.now + (Date.now() - started);
+  const now = options.frozenClock === true ? () => world.now : () => world.now + (Date.now() - started);
   const onCrash = options.onCrash ?? ((error, path) => console.error(`embedded cluster, ${path}:`, error));
   const faults = createFaultBoard(now);
   const stateOf = (node: string) => options.stateOf(node, faults.outages());

@@ -51,7 +51,7 @@ async function load(options: DemoOptions): Promise<{ data: DemoData; parts: Resp
       facts: await loadFacts(release),
       ...(options.latencyMs === undefined ? {} : { latencyMs: options.latencyMs }),
       ...(options.authDelayMs === undefined ? {} : { authDelayMs: options.authDelayMs }),
-      standingClock: options.standingClock,
+      frozenClock: options.frozenClock,
     },
   };
 }

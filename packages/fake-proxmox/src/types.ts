@@ -84,7 +84,7 @@ export interface DemoOptions {
   /** The moment that the data set describes, in epoch milliseconds; default: now. */
   readonly now?: number;
   /** Freezes the clock at `now`, for reproducible responses. By default it starts at `now` and keeps running. */
-  readonly standingClock?: boolean;
+  readonly frozenClock?: boolean;
   /** Delay added to every answer. */
   readonly latencyMs?: number;
   /** Delay of a failed authentication; default 3000, like the real API. The real API's other waits are scaled with it. */

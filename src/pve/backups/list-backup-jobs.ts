@@ -6,8 +6,8 @@ import { defineTool } from '../../tool/define-tool.ts';
 import { type Guest, guestCoverage, type Inventory, readInventory } from '../inventory/read-inventory.ts';
 import { RESERVED, readFreeSpace } from '../storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, type StorageDefinition } from '../storage/read-storage.ts';
+import { failureRecipients } from '../tasks/failure-recipients.ts';
 import { type Notifications, readNotifications } from '../tasks/read-notifications.ts';
-import { toldOfFailure } from '../tasks/told-of-failure.ts';
 import { jobCoverage, jobSelects } from './job-coverage.ts';
 import { type BackupJob, readBackupJobs, selectionText, targetsOf } from './read-jobs.ts';
 
@@ -55,7 +55,7 @@ export const listBackupJobs = defineTool({
           rows: jobs.map((job) => ({
             ...toRow(job, inventory.guests),
             retention: retentionOf(job, definitions.data ?? []),
-            notified_on_failure: toldBy(job, notifications.data),
+            notified_on_failure: recipientsOf(job, notifications.data),
           })),
           key: (row) => [row.id ?? ''],
         },
@@ -100,11 +100,11 @@ function retentionOf(job: BackupJob, definitions: readonly StorageDefinition[]):
 }
 
 /** Who is notified of a failed run. The mode `auto` sends mail if the job has an address, otherwise notifications apply. */
-function toldBy(job: BackupJob, notifications: Notifications | undefined): string | undefined {
+function recipientsOf(job: BackupJob, notifications: Notifications | undefined): string | undefined {
   if (!job.enabled) return undefined;
   const byMail = job.notifies === 'legacy-sendmail' || (job.notifies === 'auto' && job.mailto !== undefined);
   if (byMail) return job.mailto === undefined ? 'nobody: no mail address is set' : `mail to ${job.mailto}`;
-  return notifications && toldOfFailure({ ...job, type: 'vzdump' }, notifications);
+  return notifications && failureRecipients({ ...job, type: 'vzdump' }, notifications);
 }
 
 /** Storages at least this full are checked for remaining writable space. */

@@ -39,7 +39,7 @@ export interface GuestBackups {
   readonly flaws: readonly string[];
 }
 
-export interface BackupWish {
+export interface GuestBackupQuery {
   /** Maximum number of storages to ask. */
   readonly limit: number;
   /** Whether to read the other nodes' local storages, and to check whether individual storages are hidden. */
@@ -59,10 +59,10 @@ export async function readGuestBackups(
   call: Call,
   guest: Guest,
   inventory: Inventory,
-  wish: BackupWish,
+  query: GuestBackupQuery,
 ): Promise<Reading<GuestBackups>> {
-  const { places, unreachable } = backupPlaces(inventory, guest.node, wish.thorough);
-  const asked = places.slice(0, Math.max(0, wish.limit));
+  const { places, unreachable } = backupPlaces(inventory, guest.node, query.thorough);
+  const asked = places.slice(0, Math.max(0, query.limit));
   const [out, known] = await Promise.all([
     fanOut(
       call,
@@ -70,7 +70,7 @@ export async function readGuestBackups(
       ({ node, storage }) => ({ node, storage }),
       (place) => readPlace(call, guest, place),
     ),
-    wish.thorough ? storageCoverage(call) : undefined,
+    query.thorough ? storageCoverage(call) : undefined,
   ]);
   // A storage that could not be read would appear to have no backups.
   const read = out.results.filter(({ data }) => data.data.length > 0 || data.problems.length === 0);
@@ -83,7 +83,7 @@ export async function readGuestBackups(
   const notAsked = places.slice(asked.length).map(labelOf);
   const missing = unreachable.length > 0 || notAsked.length > 0;
   // If no backup was found, the local storages of other nodes may still hold some, unless they were read, too.
-  const unsure = !wish.thorough && storages.every((s) => s.count === 0);
+  const unsure = !query.thorough && storages.every((s) => s.count === 0);
   const left: Gaps = {
     problems: unreachable,
     coverage: missing ? 'partial' : unsure ? 'unknown' : 'complete',

@@ -140,7 +140,7 @@ interface Located {
   readonly notes: readonly string[];
 }
 
-interface Wish {
+interface FirewallQuery {
   readonly scope?: 'cluster' | 'node' | 'guest' | 'vnet' | undefined;
   readonly node?: string | undefined;
   readonly vmid?: number | undefined;
@@ -149,7 +149,7 @@ interface Wish {
   readonly vnet?: string | undefined;
 }
 
-async function locate(args: Wish, call: Call): Promise<Located> {
+async function locate(args: FirewallQuery, call: Call): Promise<Located> {
   const scope =
     args.scope ??
     (args.vmid !== undefined || args.name !== undefined
@@ -184,7 +184,7 @@ async function locate(args: Wish, call: Call): Promise<Located> {
 }
 
 /** A note on arguments that the scope ignores. Without it, the answer could be mistaken for that of the named object. */
-function unused(scope: string, args: Wish, names: readonly (keyof Wish)[]): readonly string[] {
+function unused(scope: string, args: FirewallQuery, names: readonly (keyof FirewallQuery)[]): readonly string[] {
   const given = names.filter((name) => args[name] !== undefined);
   return given.length === 0 ? [] : [`scope=${scope}: ${given.join(' and ')} ${given.length === 1 ? 'was' : 'were'} not used.`];
 }

@@ -66,7 +66,7 @@ export const getGuestStatus = defineTool({
           ...notes,
           ...(hasOldFigures(target) ? ['These are the last figures known to the cluster, up to 5 minutes old.'] : []),
         ],
-        next: [whatIsLeft(target), `get_metrics vmid=${target.vmid} timeframe=week`],
+        next: [offlineNodeHint(target), `get_metrics vmid=${target.vmid} timeframe=week`],
       };
     }
     const where = { node: target.node, vmid: target.vmid };
@@ -100,7 +100,7 @@ export const getGuestStatus = defineTool({
 });
 
 /** The next step to suggest while a guest's node is down. */
-export function whatIsLeft({ node }: Guest): string {
+export function offlineNodeHint({ node }: Guest): string {
   return `get_node_status node=${node} shows which of its guests have a backup or copy elsewhere`;
 }
 

@@ -31,11 +31,11 @@ const NOT_OF_GUESTS = new Set('B03 B05 B08 B12 H04 H05 H11 T01 T02 F02 F05 F08 F
 
 /** Whether a check can find something about a single guest. */
 export function canConcernGuest(check: Pick<Check, 'id' | 'area'>): boolean {
-  return GUEST_AREAS.has(check.area) && !isOfWhole(check) && !NOT_OF_GUESTS.has(check.id);
+  return GUEST_AREAS.has(check.area) && !isClusterWide(check) && !NOT_OF_GUESTS.has(check.id);
 }
 
 /** Whether a check can only find something about the whole cluster. */
-export function isOfWhole({ id, area }: Pick<Check, 'id' | 'area'>): boolean {
+export function isClusterWide({ id, area }: Pick<Check, 'id' | 'area'>): boolean {
   return WHOLE_AREAS.has(area) || WHOLE.has(id);
 }
 
@@ -44,7 +44,7 @@ export function askedChecks(args: Asked): readonly Check[] {
   const { node, vmid } = args;
   const chosen = chosenChecks(args);
   if (node === undefined && vmid === undefined) return chosen;
-  const narrow = chosen.filter((c) => !isOfWhole(c));
+  const narrow = chosen.filter((c) => !isClusterWide(c));
   if (narrow.length > 0) return narrow;
   throw new ApiError('bad-argument', `${idList(chosen)}: about the whole cluster, not one node or guest.`, {
     hint: 'Leave out node and vmid.',
@@ -78,12 +78,12 @@ export function namesChecks({ check }: Asked): boolean {
 }
 
 /** Whether the caller requested specific checks or areas. If so, their data is read regardless of the request budget. */
-export function namesWhat(args: Asked): boolean {
+export function namesChecksOrAreas(args: Asked): boolean {
   return namesChecks(args) || (args.area !== undefined && args.area.length > 0);
 }
 
 /** Checks that compare all guests or make a statement about all of them, grouped by what they read of each guest. */
-const BY_CONFIG = healthChecks.filter((c) => c.needs.includes('oneGo'));
+const BY_CONFIG = healthChecks.filter((c) => c.needs.includes('fullScan'));
 const BY_RULES = healthChecks.filter((c) => c.needs.includes('everyFirewall') || c.also.includes('everyFirewall'));
 
 function compares(check: Check): boolean {
@@ -119,7 +119,7 @@ export function compareAdvice(checks: readonly Check[], node: string | undefined
   const alone = (group: readonly Check[]): string | undefined =>
     checks.every((c) => group.includes(c)) ? undefined : `ask for ${howToCompare(group.filter((c) => checks.includes(c)))}`;
   return {
-    oneGo:
+    fullScan:
       alone(BY_CONFIG) ??
       (node === undefined
         ? 'the cluster is too large for one call; node= compares the guests of one node'

@@ -7,7 +7,7 @@ import { cursorOf, tableOf } from '../../../test/support/read-answer.ts';
 import { spyOn } from '../../../test/support/spy-session.ts';
 import type { ClusterSettings, HealthSettings } from '../../config/settings.ts';
 import { runTool, type ToolOutcome } from '../../tool/run-tool.ts';
-import { isOfWhole } from './asked-checks.ts';
+import { isClusterWide } from './asked-checks.ts';
 import { healthChecks } from './catalog.ts';
 import { checkHealth } from './check-health.ts';
 
@@ -664,7 +664,7 @@ test.each([
 ])('with $args offline, checks that need it are not counted as run', async ({ args, state }) => {
   const answer = await ask(auditor, { ...args, deep: true });
   const left = answer.incomplete_checks.filter((row) => row.run === 'no').map((row) => row.checks);
-  const asked = healthChecks.filter((c) => state.test(c.id) && c.id !== 'PVE-G06' && !isOfWhole(c));
+  const asked = healthChecks.filter((c) => state.test(c.id) && c.id !== 'PVE-G06' && !isClusterWide(c));
   expect(asked.length).toBeGreaterThan(20);
   expect(asked.filter((c) => !isIn(left.join(', '), c.id)).map((c) => c.id)).toEqual([]);
   expect(answer.summary).toMatch(/of them partly \((?:\d+ )?because pve3 can't be read\)/);

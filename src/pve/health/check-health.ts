@@ -19,7 +19,7 @@ import {
   howToCompare,
   isOfGuests,
   namesChecks,
-  namesWhat,
+  namesChecksOrAreas,
 } from './asked-checks.ts';
 import { healthChecks } from './catalog.ts';
 import { AREAS, type Check, judging, SEVERITIES, type Severity, some } from './check.ts';
@@ -107,7 +107,7 @@ export const checkHealth = defineTool({
       after: from,
       upTo,
       deep,
-      thorough: deep || namesWhat(args),
+      thorough: deep || namesChecksOrAreas(args),
       advice: compareAdvice(checks, args.node),
     });
     const { health } = call.session;
@@ -156,7 +156,7 @@ export const checkHealth = defineTool({
         },
         incomplete_checks: goesOn ? undefined : uncheckedRows(verdict.unchecked, checks),
         not_judged: verdict.unchecked
-          .filter(({ spared, whole }) => spared === undefined || whole)
+          .filter(({ skipped, whole }) => skipped === undefined || whole)
           .flatMap(({ checks, nodes, whole }) => checks.map((check) => ({ check: check.id, nodes: whole ? [] : nodes }))),
         ignored:
           args.ignored === true
@@ -266,7 +266,7 @@ interface Said {
 
 function notesOf(call: Call, { verdict, deep, asked, guests, from, only }: Said): readonly string[] {
   const notes: string[] = [];
-  const left = verdict.unchecked.filter((u) => u.spared === 'area' || u.spared === 'deep');
+  const left = verdict.unchecked.filter((u) => u.skipped === 'area' || u.skipped === 'deep');
   const comparing = comparingIds(asked);
   // If no guest can be read, for example because its node is down, a deep check would not help.
   if (!deep && left.length > 0 && guests > 0) {

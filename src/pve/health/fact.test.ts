@@ -33,6 +33,6 @@ describe('lacksOf', () => {
       coverage: 'partial',
       hidden: [],
     });
-    expect(lack).toMatchObject({ spared: 'asked' });
+    expect(lack).toMatchObject({ skipped: 'asked' });
   });
 });

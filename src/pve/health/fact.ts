@@ -22,7 +22,7 @@ export interface Lack {
    * Set if the fact was skipped on purpose: it is read only by a deep check (`deep`) or a check of its area (`area`), or it doesn't
    * apply to this call, release or cluster (`asked`).
    */
-  readonly spared?: 'deep' | 'area' | 'asked' | undefined;
+  readonly skipped?: 'deep' | 'area' | 'asked' | undefined;
 }
 
 export interface Fact<T> {
@@ -61,16 +61,16 @@ export interface Scope {
   /** Only guests with a vmid up to and including this one. */
   readonly upTo?: number | undefined;
   /** Advice to show if time runs out before all guests are read, for the two facts that need every guest. */
-  readonly advice: { readonly oneGo: string; readonly everyFirewall: string };
+  readonly advice: { readonly fullScan: string; readonly everyFirewall: string };
 }
 
 /** Everything that the reader of a fact gets. */
-export interface Scene extends Scope {
+export interface ReadContext extends Scope {
   readonly call: Call;
   /** All facts to read. */
   readonly wanted: readonly FactEntry<unknown>[];
   /** Runs a reader only once, and shares its result among all facts that need it. */
-  once<T>(read: (scene: Scene) => Promise<T>): Promise<T>;
+  once<T>(read: (context: ReadContext) => Promise<T>): Promise<T>;
 }
 
 export interface FactEntry<T> {
@@ -87,7 +87,7 @@ export interface FactEntry<T> {
   readonly from?: readonly FactEntry<unknown>[] | undefined;
   /** The nodes to ask, if not every online one. */
   readonly nodes?: ((scope: Scope) => readonly string[]) | undefined;
-  read(scene: Scene): Promise<Fact<T>>;
+  read(context: ReadContext): Promise<Fact<T>>;
 }
 
 /** A fact with everything it is made of. */
@@ -101,15 +101,15 @@ type Rest = Pick<FactEntry<unknown>, 'node' | 'deep' | 'from'>;
 export function ofCluster<T>(
   what: string,
   requests: number,
-  read: (scene: Scene) => Promise<Reading<T | undefined>>,
+  read: (context: ReadContext) => Promise<Reading<T | undefined>>,
   rest: Rest = {},
 ): FactEntry<T> {
   return {
     what,
     cluster: requests,
     ...rest,
-    read: async (scene) => {
-      const { data, ...gaps } = await whole(() => read(scene));
+    read: async (context) => {
+      const { data, ...gaps } = await whole(() => read(context));
       return { data, lacks: lacksOf(gaps) };
     },
   };
@@ -120,12 +120,12 @@ const CLUSTER_AUDIT = 'Sys.Audit on /';
 export function audited<T>(...definition: Parameters<typeof ofCluster<T>>): FactEntry<T> {
   const entry = ofCluster(...definition);
   const refused = { data: undefined, lacks: [{ why: `needs ${CLUSTER_AUDIT}`, needs: CLUSTER_AUDIT }] };
-  return { ...entry, audited: true, read: async (scene) => (scene.base.seesCluster ? entry.read(scene) : refused) };
+  return { ...entry, audited: true, read: async (context) => (context.base.seesCluster ? entry.read(context) : refused) };
 }
 
 /** A fact about each online node. */
 export function ofNodes<T>(what: string, read: (call: Call, node: string) => Promise<T>, requests = 1): FactEntry<PerNode<T>> {
-  return { what, node: requests, read: (scene) => askNodes(scene, askedNodes(scene), (node) => read(scene.call, node)) };
+  return { what, node: requests, read: (context) => askNodes(context, askedNodes(context), (node) => read(context.call, node)) };
 }
 
 /** Online nodes that the call is about. */
@@ -134,15 +134,15 @@ export function askedNodes({ base, node }: Scope): readonly string[] {
 }
 
 export async function askNodes<T>(
-  scene: Scene,
+  context: ReadContext,
   nodes: readonly string[],
   read: (node: string) => Promise<T>,
 ): Promise<Fact<PerNode<T>>> {
-  const out = await fanOut(scene.call, nodes, (node) => ({ node }), read);
+  const out = await fanOut(context.call, nodes, (node) => ({ node }), read);
   return seen({
     data: new Map(out.results.map((r) => [r.item, r.data])),
     lacks: [
-      ...offlineLacks(scene),
+      ...offlineLacks(context),
       ...out.gaps.problems.map(lackOf),
       ...(out.left.length === 0 ? [] : [{ why: 'not read in time', nodes: out.left }]),
     ],
@@ -177,7 +177,7 @@ function lackOf(problem: Problem): Lack {
   const { storage } = problem.where;
   if (problem.needs !== undefined) return { why: `needs ${problem.needs}`, needs: problem.needs, nodes };
   // If the release doesn't have a feature or the cluster doesn't use it, nothing is missing.
-  if (isNotHere(problem)) return { why: 'not available in this release or cluster', nodes, spared: 'asked' };
+  if (isNotHere(problem)) return { why: 'not available in this release or cluster', nodes, skipped: 'asked' };
   const words = problem.message.replace(/\.$/, '');
   return { why: storage === undefined ? words : `${storage}: ${words}`, nodes, kind: problem.kind, broken: problem.broken };
 }

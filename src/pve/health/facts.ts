@@ -40,7 +40,7 @@ import {
   offlineLacks,
   ofNodes,
   type PerNode,
-  type Scene,
+  type ReadContext,
   type Scope,
   seen,
 } from './fact.ts';
@@ -56,7 +56,7 @@ import {
   readUpdateLists,
   readVnetFirewalls,
 } from './read-combined.ts';
-import { ofGuests, readEveryFirewall, readOneGo, statesOf } from './read-guests.ts';
+import { ofGuests, readEveryFirewall, readFullScan, statesOf } from './read-guests.ts';
 
 /** Maximum number of storages whose growth is read. */
 export const MAX_FILLING = 2;
@@ -108,32 +108,32 @@ export const FACTS = {
   /** Only set if the token is known to see every guest: then a guest that isn't listed doesn't exist. */
   allGuests: wholeOf(guests),
   zones: {
-    read: async ({ call, base }: Scene) => {
+    read: async ({ call, base }: ReadContext) => {
       // The cluster silently leaves out zones that the token can't see.
       const needs = (await call.rights.has('SDN.Audit', '/sdn')) ? undefined : 'SDN.Audit on /sdn';
       return seen({ data: base.inventory.networks, lacks: needs === undefined ? [] : [{ why: `needs ${needs}`, needs }] });
     },
   },
-  release: { read: async ({ call }: Scene) => ({ data: await call.release(), lacks: [] }) },
+  release: { read: async ({ call }: ReadContext) => ({ data: await call.release(), lacks: [] }) },
   /** Only set if all nodes are asked, not just one. */
   everyNode: known<true>(({ inventory }, { node }) =>
     node === undefined || inventory.nodes.length === 1
       ? { data: true, lacks: [] }
       : {
           data: undefined,
-          lacks: [{ why: 'these checks compare nodes: leave out node and vmid', spared: 'asked' }],
+          lacks: [{ why: 'these checks compare nodes: leave out node and vmid', skipped: 'asked' }],
         },
   ),
   membership,
   quorum: audited(
     'votes and links',
     2,
-    async (scene) => {
-      const { data, lacks } = await scene.once(membership.read);
+    async (context) => {
+      const { data, lacks } = await context.once(membership.read);
       if (data === undefined) return { data: undefined, ...NO_GAPS, coverage: 'partial', why: lacks[0]?.why };
       // A standalone node has no votes to count: that is known, and there is nothing to check.
       if (!data.clustered) return complete({ nodes: [], qdevice: undefined, votes: undefined });
-      return readQuorum(scene.call, data);
+      return readQuorum(context.call, data);
     },
     { from: [membership] },
   ),
@@ -143,9 +143,9 @@ export const FACTS = {
   /** Adds the disabled storages, which only the definitions list, to those in the inventory. */
   storages: ofOnline({
     from: [definitions],
-    async read(scene: Scene) {
-      const { data, lacks } = await scene.once(definitions.read);
-      return { data: mergeStorages(scene.base.inventory, data ?? []), lacks };
+    async read(context: ReadContext) {
+      const { data, lacks } = await context.once(definitions.read);
+      return { data: mergeStorages(context.base.inventory, data ?? []), lacks };
     },
   }),
   definitions,
@@ -183,7 +183,7 @@ export const FACTS = {
     node: 2,
     nodes: (scope: Scope) => askedNodes(scope).slice(0, FEW_NODES),
     from: [tasks, jobs],
-    read: async (scene: Scene) => readRuns(scene, await scene.once(tasks.read), await scene.once(jobs.read)),
+    read: async (context: ReadContext) => readRuns(context, await context.once(tasks.read), await context.once(jobs.read)),
   },
   notifications: ofCluster('notification targets and matchers', 2, ({ call }) => readNotifications(call, false)),
   clocks: ofNodes('clocks', readNodeClock),
@@ -208,9 +208,9 @@ export const FACTS = {
   fillings: {
     what: 'when the fullest storages will be full',
     cluster: 2 * MAX_FILLING,
-    read: async (scene: Scene) => {
-      const full = nearlyFull(mergeStorages(scene.base.inventory, []), MAX_FILLING);
-      const { data, ...gaps } = await readFillings(scene.call, full, scene.base.inventory);
+    read: async (context: ReadContext) => {
+      const full = nearlyFull(mergeStorages(context.base.inventory, []), MAX_FILLING);
+      const { data, ...gaps } = await readFillings(context.call, full, context.base.inventory);
       return { data, lacks: lacksOf(gaps) };
     },
   },
@@ -218,7 +218,7 @@ export const FACTS = {
   /** Only set if the token can list users. */
   users: madeOf(access, ({ facts }) => facts.users),
   pools: {
-    async read({ call, base }: Scene) {
+    async read({ call, base }: ReadContext) {
       const gaps = await call.rights.over({ privilege: 'Pool.Audit', under: '/pool', what: 'pools' });
       return { data: base.inventory.pools, lacks: lacksOf(gaps) };
     },
@@ -234,11 +234,11 @@ export const FACTS = {
   /** The same backups, but only set if the token can see the size and verification state of some. */
   backupDetails: {
     from: [backups],
-    async read(scene: Scene) {
-      const { data, lacks } = await scene.once(backups.read);
+    async read(context: ReadContext) {
+      const { data, lacks } = await context.once(backups.read);
       if (data === undefined) return { data, lacks };
       const all = [...data.backups, ...data.server.backups];
-      const hidden = await attempt({}, () => hiddenDetails(scene.call, all));
+      const hidden = await attempt({}, () => hiddenDetails(context.call, all));
       const missing = lacksOf(hidden.data ?? hidden).map((lack) => ({
         ...lack,
         why: "backup sizes and verification can't be read",
@@ -255,13 +255,13 @@ export const FACTS = {
   fileSystems: ofGuests('file systems of running VMs', 1, readInside, { from: [details, agents], right: agentRight }),
   guestFirewalls,
   /** Only set if one call could read all guests of the cluster, or of the requested node. */
-  oneGo: { from: [details], read: readOneGo },
+  fullScan: { from: [details], read: readFullScan },
   /** Only set if the firewall of every guest on an online node could be read; lists the guests on offline nodes. */
-  everyFirewall: { from: [guestFirewalls], read: (scene: Scene) => readEveryFirewall(scene, guestFirewalls) },
+  everyFirewall: { from: [guestFirewalls], read: (context: ReadContext) => readEveryFirewall(context, guestFirewalls) },
 } as const satisfies Readonly<Record<string, FactEntry<unknown>>>;
 
 export type FactName = keyof typeof FACTS;
-type DataOf<E> = E extends { read(scene: Scene): Promise<Fact<infer T>> } ? T : never;
+type DataOf<E> = E extends { read(context: ReadContext): Promise<Fact<infer T>> } ? T : never;
 /** The data of every fact, by name, as its reader returns it. */
 export type FactData = { readonly [K in FactName]: DataOf<(typeof FACTS)[K]> };
 export type HealthFacts = { readonly [K in FactName]: Fact<FactData[K]> };
@@ -276,17 +276,17 @@ export function entryOf(name: FactName): FactEntry<unknown> {
 
 /** A fact made from `HealthBase`, which is always read first. */
 function known<T>(tell: (base: Scope['base'], scope: Scope) => Fact<T>): FactEntry<T> {
-  return { read: async (scene) => seen(tell(scene.base, scene)) };
+  return { read: async (context) => seen(tell(context.base, context)) };
 }
 
 /** Marks a fact as missing for offline nodes, which report nothing to the cluster. */
 function ofOnline<T>(entry: FactEntry<T>): FactEntry<T> {
   return {
     ...entry,
-    async read(scene) {
-      const offline = offlineLacks(scene);
-      if (askedNodes(scene).length === 0) return { data: undefined, lacks: offline };
-      const { data, lacks } = await entry.read(scene);
+    async read(context) {
+      const offline = offlineLacks(context);
+      if (askedNodes(context).length === 0) return { data: undefined, lacks: offline };
+      const { data, lacks } = await entry.read(context);
       return { data, lacks: [...lacks, ...offline] };
     },
   };
@@ -295,8 +295,8 @@ function ofOnline<T>(entry: FactEntry<T>): FactEntry<T> {
 function madeOf<S, T>(source: FactEntry<S>, make: (data: S) => T | undefined): FactEntry<T> {
   return {
     from: [source],
-    async read(scene) {
-      const { data, lacks } = await scene.once(source.read);
+    async read(context) {
+      const { data, lacks } = await context.once(source.read);
       return { data: data === undefined ? undefined : make(data), lacks };
     },
   };
@@ -306,8 +306,8 @@ function madeOf<S, T>(source: FactEntry<S>, make: (data: S) => T | undefined): F
 function wholeOf<T>(source: FactEntry<T>): FactEntry<T> {
   return {
     from: [source],
-    async read(scene) {
-      const { data, lacks } = await scene.once(source.read);
+    async read(context) {
+      const { data, lacks } = await context.once(source.read);
       return { data: lacks.length === 0 ? data : undefined, lacks };
     },
   };
@@ -328,14 +328,14 @@ function ofPools<T>(what: string, plugin: string, read: (call: Call, node: strin
     what,
     node: 1,
     nodes,
-    async read(scene) {
-      const asked = nodes(scene);
-      const left = askedNodes(scene).filter((n) => !asked.includes(n));
+    async read(context) {
+      const asked = nodes(context);
+      const left = askedNodes(context).filter((n) => !asked.includes(n));
       const why = `no storage there uses ${what}, so they were not read`;
-      const spared = left.length === 0 ? [] : [{ why, nodes: left, spared: 'asked' as const }];
-      if (asked.length === 0 && left.length > 0) return { data: new Map(), lacks: [...offlineLacks(scene), ...spared] };
-      const { data, lacks } = await askNodes(scene, asked, (node) => read(scene.call, node));
-      return { data, lacks: [...lacks, ...spared] };
+      const skipped = left.length === 0 ? [] : [{ why, nodes: left, skipped: 'asked' as const }];
+      if (asked.length === 0 && left.length > 0) return { data: new Map(), lacks: [...offlineLacks(context), ...skipped] };
+      const { data, lacks } = await askNodes(context, asked, (node) => read(context.call, node));
+      return { data, lacks: [...lacks, ...skipped] };
     },
   };
 }

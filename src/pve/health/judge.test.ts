@@ -178,11 +178,11 @@ describe('checks that were not run', () => {
   });
 
   test('data left out on purpose is marked as such, and listed once', () => {
-    const left = { data: undefined, lacks: [{ why: '', spared: 'deep' as const }] };
+    const left = { data: undefined, lacks: [{ why: '', skipped: 'deep' as const }] };
     const facts = { ...given({}), guestFirewalls: left, securityGroups: left, everyFirewall: left };
     const { unchecked } = judge(['PVE-F10'], facts);
-    expect(new Set(unchecked.map((u) => u.spared))).toEqual(new Set(['deep', undefined]));
-    expect(unchecked.filter((u) => u.spared === 'deep')).toHaveLength(1);
+    expect(new Set(unchecked.map((u) => u.skipped))).toEqual(new Set(['deep', undefined]));
+    expect(unchecked.filter((u) => u.skipped === 'deep')).toHaveLength(1);
     expect(unchecked.every((u) => u.whole)).toBe(true);
   });
 
@@ -192,10 +192,10 @@ describe('checks that were not run', () => {
     const facts = { ...given({ nodes: [node('n1'), node('n2')] }), versions: { data: versions, lacks: [] } };
     const { made, total, unchecked } = judge(['PVE-V01', 'PVE-V03'], {
       ...facts,
-      everyNode: { data: undefined, lacks: [{ why, spared: 'asked' }] },
+      everyNode: { data: undefined, lacks: [{ why, skipped: 'asked' }] },
     });
     expect([made, total]).toEqual([1, 2]);
-    expect(unchecked).toMatchObject([{ whole: true, why, spared: 'asked', checks: [{ id: 'PVE-V01' }] }]);
+    expect(unchecked).toMatchObject([{ whole: true, why, skipped: 'asked', checks: [{ id: 'PVE-V01' }] }]);
   });
 
   test('missing data that only adds detail is not reported', () => {

@@ -47,7 +47,7 @@ export interface Unchecked {
   readonly needs: readonly string[];
   /** How the read failed, if it did. */
   readonly kind: ErrorKind | undefined;
-  readonly spared: Lack['spared'];
+  readonly skipped: Lack['skipped'];
   /** True if the reason is a node that is not online. */
   readonly isDown: boolean;
 }
@@ -216,12 +216,12 @@ function uncheckedOf(checks: readonly Check[], facts: HealthFacts, nodes: readon
   >();
   const down = new Map(nodes.flatMap((n) => (n.status === 'online' ? [] : [[n.node, n.status] as const])));
   const add = (check: Check, lack: Lack, whole: boolean): void => {
-    const { nodes, needs, spared } = lack;
+    const { nodes, needs, skipped } = lack;
     const one = nodes?.length === 1 ? nodes[0] : undefined;
     // All errors from a node that is down have the same cause, so they are combined.
     const state = one === undefined || needs !== undefined ? undefined : down.get(one);
     const why = state !== undefined ? `<node> is ${state}` : one === undefined ? lack.why : lack.why.replaceAll(one, '<node>');
-    const key = JSON.stringify([why, one === undefined ? nodes : undefined, whole, spared]);
+    const key = JSON.stringify([why, one === undefined ? nodes : undefined, whole, skipped]);
     const kind = state === undefined ? lack.kind : undefined;
     const group = groups.get(key) ?? {
       lack: { ...lack, why, kind },
@@ -246,7 +246,7 @@ function uncheckedOf(checks: readonly Check[], facts: HealthFacts, nodes: readon
         add(check, lack, missing.length > 0);
     }
   }
-  return [...groups.values()].map(({ lack: { why, kind, spared }, whole, isDown, ...sets }) => {
+  return [...groups.values()].map(({ lack: { why, kind, skipped }, whole, isDown, ...sets }) => {
     const nodes = [...sets.nodes].sort();
     const [node, another] = nodes;
     return {
@@ -256,7 +256,7 @@ function uncheckedOf(checks: readonly Check[], facts: HealthFacts, nodes: readon
       why: node !== undefined && another === undefined ? why.replaceAll('<node>', node) : why,
       needs: [...sets.needs].sort(),
       kind,
-      spared,
+      skipped,
       isDown,
     };
   });

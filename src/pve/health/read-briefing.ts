@@ -41,7 +41,7 @@ export async function readBriefing(call: Call): Promise<Briefing> {
   const { base, facts, day, gaps } = await readAlways(call);
   const isCalm = () => facts.membership.data?.quorate !== false && call.remaining() > started / 2;
   const left = () => Math.max(0, MOST - call.stats.requests);
-  const unread = await spend(wishesOf(call, base, facts, day), () => (isCalm() ? left() : 0));
+  const unread = await spend(optionalReads(call, base, facts, day), () => (isCalm() ? left() : 0));
   // The remaining requests go to the nodes themselves, because their figures in the inventory may be old.
   const looked = left() > 0 ? await askNodes(call, base.inventory, left()) : withGaps(base.inventory);
   return {
@@ -93,7 +93,7 @@ async function audited<T>(call: Call, what: string, read: () => Promise<Reading<
 }
 
 function scopeOf(base: HealthBase): Scope {
-  return { base, node: undefined, deep: false, thorough: false, advice: { oneGo: '', everyFirewall: '' } };
+  return { base, node: undefined, deep: false, thorough: false, advice: { fullScan: '', everyFirewall: '' } };
 }
 
 function factOf<T>(gaps: Gaps, data: T | undefined): Fact<T> {
@@ -101,7 +101,7 @@ function factOf<T>(gaps: Gaps, data: T | undefined): Fact<T> {
 }
 
 /** Something to read if there are requests left for it. */
-interface Wish {
+interface OptionalRead {
   /** Named in the notes if it isn't read; undefined if that isn't worth mentioning. */
   readonly what: string | undefined;
   readonly cost: number;
@@ -109,23 +109,28 @@ interface Wish {
 }
 
 /** Optional reads, most important first. Each adds its result to `facts`. */
-function wishesOf(call: Call, base: HealthBase, facts: MutableFacts, day: Reading<DayOfTasks | undefined>): readonly Wish[] {
+function optionalReads(
+  call: Call,
+  base: HealthBase,
+  facts: MutableFacts,
+  day: Reading<DayOfTasks | undefined>,
+): readonly OptionalRead[] {
   const scope = scopeOf(base);
-  const wish = <K extends FactName>(name: K, cost = factCost(entryOf(name), scope)): Wish => ({
+  const optional = <K extends FactName>(name: K, cost = factCost(entryOf(name), scope)): OptionalRead => ({
     what: entryOf(name).what,
     cost,
     read: async () => {
       facts[name] = (await readHealthFacts(call, new Set([name]), scope)).facts[name];
     },
   });
-  const runs: Wish = {
+  const runs: OptionalRead = {
     what: 'why backup jobs fail',
     cost: 2 * nodesWithRuns(scope, day.data).length,
     read: async () => {
       facts.failedRuns = await readRuns({ ...scope, call }, factOf(day, day.data), facts.jobs);
     },
   };
-  const ceph: Wish = {
+  const ceph: OptionalRead = {
     what: 'Ceph',
     cost: 1,
     read: async () => {
@@ -137,13 +142,13 @@ function wishesOf(call: Call, base: HealthBase, facts: MutableFacts, day: Readin
   const hasCeph = base.inventory.storages.some(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
   return [
     runs,
-    wish('disks'),
-    wish('fillings', fillingCost(nearlyFull(facts.storages.data ?? [], MAX_FILLING))),
+    optional('disks'),
+    optional('fillings', fillingCost(nearlyFull(facts.storages.data ?? [], MAX_FILLING))),
     ...(hasCeph ? [ceph] : []),
     // A pool that has lost a disk matters more than the release.
-    wish('zfsPools'),
-    wish('release', 1),
-    ...OF_NODES.map((name) => wish(name)),
+    optional('zfsPools'),
+    optional('release', 1),
+    ...OF_NODES.map((name) => optional(name)),
   ];
 }
 
@@ -152,17 +157,17 @@ function wishesOf(call: Call, base: HealthBase, facts: MutableFacts, day: Readin
  *
  * @returns what was not read
  */
-async function spend(wishes: readonly Wish[], room: () => number): Promise<readonly Wish[]> {
+async function spend(reads: readonly OptionalRead[], room: () => number): Promise<readonly OptionalRead[]> {
   let left = room();
-  const chosen = wishes.filter(({ cost }) => {
+  const chosen = reads.filter(({ cost }) => {
     if (cost > left) return false;
     left -= cost;
     return true;
   });
-  if (chosen.length === 0) return wishes;
-  await Promise.all(chosen.map((wish) => wish.read()));
+  if (chosen.length === 0) return reads;
+  await Promise.all(chosen.map((optional) => optional.read()));
   return spend(
-    wishes.filter((wish) => !chosen.includes(wish)),
+    reads.filter((optional) => !chosen.includes(optional)),
     room,
   );
 }

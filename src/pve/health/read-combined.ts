@@ -24,7 +24,7 @@ import { readUpdates, type Update } from '../maintenance/read-updates.ts';
 import { type NodeNetwork, readNodeNetwork } from '../nodes/read-node-network.ts';
 import { readSdn } from '../sdn/read-sdn.ts';
 import type { DayOfTasks } from '../tasks/read-day.ts';
-import { askedNodes, askNodes, type Fact, type Lack, lacksOf, type PerNode, type Scene, type Scope } from './fact.ts';
+import { askedNodes, askNodes, type Fact, type Lack, lacksOf, type PerNode, type ReadContext, type Scope } from './fact.ts';
 import type { GuestDetail } from './read-guests.ts';
 
 /** In larger clusters, backup runs are read from at most this many nodes with failed backups, unless the check is thorough. */
@@ -45,10 +45,10 @@ export interface CephFacts {
 }
 
 /** Whether Ceph is in use and, if it is, its state, flags and versions. */
-export async function readCeph(scene: Scene): Promise<Reading<CephFacts | 'absent' | undefined>> {
-  const { call } = scene;
-  const { inventory, storages } = scene.base;
-  const nodes = askedNodes(scene);
+export async function readCeph(context: ReadContext): Promise<Reading<CephFacts | 'absent' | undefined>> {
+  const { call } = context;
+  const { inventory, storages } = context.base;
+  const nodes = askedNodes(context);
   // Without a Ceph storage, only the entry node is worth asking; but a storage may be hidden.
   const hidden = storages.coverage !== 'complete';
   const used = hidden || inventory.storages.some((s) => s.plugin === 'rbd' || s.plugin === 'cephfs');
@@ -66,7 +66,7 @@ export async function readCeph(scene: Scene): Promise<Reading<CephFacts | 'absen
 }
 
 /** VNets have a firewall from 8.3 on. Those that are not created yet, or about to be deleted, are skipped. */
-export async function readVnetFirewalls({ call }: Scene): Promise<Reading<PerNode<RulesOfLevel> | undefined>> {
+export async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<PerNode<RulesOfLevel> | undefined>> {
   if (!atLeast(await call.release(), '8.3')) return complete(new Map());
   const { data, ...gaps } = await readSdn(call, new Set(['vnets']));
   if (data.vnets === undefined) return { data: data.installed ? undefined : new Map(), ...gaps };
@@ -95,7 +95,7 @@ export async function readBackups({
   call,
   base,
   vmid,
-}: Scene): Promise<Reading<BackupsEverywhere & { readonly server: ServerBackups }>> {
+}: ReadContext): Promise<Reading<BackupsEverywhere & { readonly server: ServerBackups }>> {
   const { data, ...gaps } = await readBackupsEverywhere(call, base.inventory);
   const found = new Set(data.backups.map((b) => b.vmid));
   const asked = base.inventory.guests.filter((g) => !g.template && (vmid === undefined ? !found.has(g.vmid) : g.vmid === vmid));
@@ -110,17 +110,17 @@ export interface AccessReview {
   readonly findings: readonly AccessFinding[];
 }
 
-export async function readAccessReview({ call, base }: Scene): Promise<Reading<AccessReview | undefined>> {
+export async function readAccessReview({ call, base }: ReadContext): Promise<Reading<AccessReview | undefined>> {
   const [{ data, ...gaps }, known] = await Promise.all([readAccess(call), knownObjects(call, base.inventory)]);
   const facts = factsOf(data, call.now());
   return { data: facts === undefined ? undefined : { facts, findings: accessFindings(facts, known.data) }, ...gaps };
 }
 
 /** The API hides bridges without an error, so what may be hidden on each node is reported as well. */
-export async function readNetworks(scene: Scene): Promise<Fact<PerNode<NodeNetwork>>> {
+export async function readNetworks(context: ReadContext): Promise<Fact<PerNode<NodeNetwork>>> {
   const hidden: Gaps[] = [];
-  const { data, lacks } = await askNodes(scene, askedNodes(scene), async (node) => {
-    const { data, ...gaps } = await readNodeNetwork(scene.call, node);
+  const { data, lacks } = await askNodes(context, askedNodes(context), async (node) => {
+    const { data, ...gaps } = await readNodeNetwork(context.call, node);
     hidden.push(gaps);
     return data;
   });
@@ -128,13 +128,13 @@ export async function readNetworks(scene: Scene): Promise<Fact<PerNode<NodeNetwo
 }
 
 /** Reading updates needs a privilege that auditors lack, so nodes are asked only if the token has it. */
-export async function readUpdateLists(scene: Scene): Promise<Fact<PerNode<readonly Update[]>>> {
-  const { call } = scene;
-  const nodes = askedNodes(scene);
+export async function readUpdateLists(context: ReadContext): Promise<Fact<PerNode<readonly Update[]>>> {
+  const { call } = context;
+  const nodes = askedNodes(context);
   const held = await attempt({}, () => Promise.all(nodes.map((n) => call.rights.has('Sys.Modify', `/nodes/${n}`))));
   const refused = nodes.filter((_, i) => held.data?.[i] === false);
   const asked = nodes.filter((n) => !refused.includes(n));
-  const { data, lacks } = await askNodes(scene, asked, (node) => readUpdates(call, node));
+  const { data, lacks } = await askNodes(context, asked, (node) => readUpdates(call, node));
   const rights = refused.map((n) => ({
     why: `needs Sys.Modify on /nodes/${n}`,
     nodes: [n],
@@ -165,19 +165,19 @@ export function nodesWithRuns(scope: Scope, day: DayOfTasks | undefined): readon
 
 /** Backup jobs whose last run failed. */
 export async function readRuns(
-  scene: Scope & Pick<Scene, 'call'>,
+  context: Scope & Pick<ReadContext, 'call'>,
   day: Fact<DayOfTasks>,
   jobs: Fact<readonly BackupJob[]>,
 ): Promise<Fact<readonly FailedRuns[]>> {
-  const { call, base, thorough } = scene;
+  const { call, base, thorough } = context;
   const { data } = jobs;
   const lacks = [...day.lacks, ...jobs.lacks];
   if (day.data === undefined || data === undefined) return { data: undefined, lacks };
-  const nodes = nodesWithRuns(scene, day.data);
+  const nodes = nodesWithRuns(context, day.data);
   const runs = await Promise.all(
     nodes.map((node) => whole(() => readFailedRuns(call, base.inventory, data, node, thorough ? MAX_LOGS : 1), { node })),
   );
-  const others: Lack = { why: '', spared: 'area' };
+  const others: Lack = { why: '', skipped: 'area' };
   return {
     data: runs.flatMap((run) => run.data ?? []),
     lacks: [...lacks, ...lacksOf(mergeGaps(...runs)), ...(thorough ? [] : [others])],

@@ -2,7 +2,7 @@
 import type { Call } from '../../api/call.ts';
 import { attempt } from '../../api/reading.ts';
 import { guestCoverage, type Inventory, readInventory, storageCoverage, withAges } from '../inventory/read-inventory.ts';
-import { askedNodes, type Fact, type FactEntry, type HealthBase, type Scene, type Scope, withSources } from './fact.ts';
+import { askedNodes, type Fact, type FactEntry, type HealthBase, type ReadContext, type Scope, withSources } from './fact.ts';
 import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from './facts.ts';
 import { type GuestScan, scanGuests } from './read-guests.ts';
 
@@ -71,29 +71,29 @@ export async function readHealthFacts(
 ): Promise<{ readonly facts: HealthFacts; readonly scan: GuestScan | undefined }> {
   const plan = planFacts(needed, scope);
   const started = new Map<unknown, Promise<unknown>>();
-  const scene: Scene = {
+  const context: ReadContext = {
     ...scope,
     call,
     wanted: plan.map((name) => entryOf(name)),
-    once<T>(read: (scene: Scene) => Promise<T>): Promise<T> {
-      const found = started.get(read) ?? read(scene);
+    once<T>(read: (context: ReadContext) => Promise<T>): Promise<T> {
+      const found = started.get(read) ?? read(context);
       started.set(read, found);
       // Each key maps to its own result.
       return found as Promise<T>;
     },
   };
   const facts = new Map<string, Fact<unknown>>(
-    FACT_NAMES.map((name) => [name, { data: undefined, lacks: [{ why: '', spared: isDeep(name) ? 'deep' : 'area' }] }]),
+    FACT_NAMES.map((name) => [name, { data: undefined, lacks: [{ why: '', skipped: isDeep(name) ? 'deep' : 'area' }] }]),
   );
   // Guests come last and use the remaining time.
   for (const guests of [false, true]) {
     const names = plan.filter((name) => isOfGuests(name) === guests);
-    await Promise.all(names.map(async (name) => facts.set(name, await scene.once(entryOf(name).read))));
+    await Promise.all(names.map(async (name) => facts.set(name, await context.once(entryOf(name).read))));
   }
   return {
     // The cast is safe: every fact name has an entry, and any data in it comes from that fact's reader.
     facts: Object.fromEntries(facts) as HealthFacts,
-    scan: plan.some(isOfGuests) ? await scene.once(scanGuests) : undefined,
+    scan: plan.some(isOfGuests) ? await context.once(scanGuests) : undefined,
   };
 }
 

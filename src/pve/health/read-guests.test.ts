@@ -42,29 +42,29 @@ describe('comparing guests', () => {
     };
     return (await read(answer, facts, scope)).facts;
   };
-  const COMPARED = ['oneGo', 'everyFirewall'] as const;
+  const COMPARED = ['fullScan', 'everyFirewall'] as const;
 
   test('all guests are read in one call', async () => {
     const facts = await look({}, ...COMPARED);
-    expect([facts.oneGo.data, facts.everyFirewall.data]).toEqual([true, { unreachable: [] }]);
+    expect([facts.fullScan.data, facts.everyFirewall.data]).toEqual([true, { unreachable: [] }]);
   });
 
   test.each([{ after: 100 }, { upTo: 101 }])('if only some guests were read (%j), says how to get the rest', async (scope) => {
     const facts = await look(scope, ...COMPARED);
-    for (const { data, lacks } of [facts.oneGo, facts.everyFirewall])
+    for (const { data, lacks } of [facts.fullScan, facts.everyFirewall])
       expect([data, lacks]).toEqual([undefined, [{ why: 'only 2 of 3 guests could be read in one call: ask' }]]);
   });
 
   test('guests of one node are compared, but not checked for unused security groups', async () => {
     const facts = await look({ node: home }, ...COMPARED);
-    expect(facts.oneGo.data).toBe(true);
-    expect(facts.everyFirewall).toMatchObject({ data: undefined, lacks: [{ spared: 'asked' }] });
+    expect(facts.fullScan.data).toBe(true);
+    expect(facts.everyFirewall).toMatchObject({ data: undefined, lacks: [{ skipped: 'asked' }] });
   });
 
   test('a single guest is not compared', async () => {
     const facts = await look({ vmid: 100 }, ...COMPARED);
-    for (const fact of [facts.oneGo, facts.everyFirewall])
-      expect(fact).toMatchObject({ data: undefined, lacks: [{ spared: 'asked' }] });
+    for (const fact of [facts.fullScan, facts.everyFirewall])
+      expect(fact).toMatchObject({ data: undefined, lacks: [{ skipped: 'asked' }] });
   });
 
   test('only the facts asked for are read', async () => {
@@ -93,6 +93,6 @@ test('disk use inside VMs is read if their agent responds, and reported as missi
     ['silent', undefined],
     [undefined, undefined],
   ]);
-  expect(facts.fileSystems.lacks).toEqual([{ why: 'guests 101 and 102: No response from a guest agent', spared: 'asked' }]);
+  expect(facts.fileSystems.lacks).toEqual([{ why: 'guests 101 and 102: No response from a guest agent', skipped: 'asked' }]);
   expect(facts.agents.lacks).toEqual([]);
 });

@@ -15,7 +15,7 @@ import {
   type Lack,
   lacksOf,
   offlineLacks,
-  type Scene,
+  type ReadContext,
   type Scope,
   seen,
   withSources,
@@ -58,8 +58,8 @@ export function ofGuests(
     from,
     right,
     look,
-    async read(scene) {
-      const { barred, details, problemsOf } = await scene.once(scanGuests);
+    async read(context) {
+      const { barred, details, problemsOf } = await context.once(scanGuests);
       const lack = barred.get(fact);
       if (lack !== undefined) return { data: undefined, lacks: [lack] };
       const problems = problemsOf(fact);
@@ -67,7 +67,7 @@ export function ofGuests(
       return seen({
         // If no guest could be read, the whole fact is missing, not just a part of it.
         data: [...details.keys()].every((vmid) => silent.has(vmid)) ? new Map() : details,
-        lacks: [...problemLacks(problems), ...darkLacks(scene), ...lacksOf(scene.base.guests)],
+        lacks: [...problemLacks(problems), ...offlineGuestLacks(context), ...lacksOf(context.base.guests)],
       });
     },
   };
@@ -102,11 +102,11 @@ function isAbout(guest: Guest, { node, vmid }: Pick<Scope, 'node' | 'vmid'>): bo
 }
 
 /** Reads the wanted parts of guests, several guests at a time. A part that can't be read is missing for that guest only. */
-export async function scanGuests(scene: Scene): Promise<GuestScan> {
-  const { call, after = 0, upTo = Number.POSITIVE_INFINITY } = scene;
+export async function scanGuests(context: ReadContext): Promise<GuestScan> {
+  const { call, after = 0, upTo = Number.POSITIVE_INFINITY } = context;
   const barred = new Map<GuestFact, Lack>();
   const parts = new Map<GuestFact, Problem[]>();
-  for (const sources of scene.wanted.map((fact) => withSources(fact).filter(isGuestFact))) {
+  for (const sources of context.wanted.map((fact) => withSources(fact).filter(isGuestFact))) {
     for (const fact of sources) {
       const right = await fact.right?.(call);
       const needs = `${right?.privilege} on /vms`;
@@ -114,7 +114,7 @@ export async function scanGuests(scene: Scene): Promise<GuestScan> {
     }
     if (!sources.some((fact) => barred.has(fact))) for (const fact of sources) parts.set(fact, []);
   }
-  const asked = guestsToScan(scene);
+  const asked = guestsToScan(context);
   const wanted = asked.filter((g) => g.vmid > after && g.vmid <= upTo);
   const { results, gaps, stoppedAfter } = await readByGuest(call, wanted, (guest) => readDetail(call, guest, parts), {
     chunk: CHUNK,
@@ -160,11 +160,11 @@ async function readDetail(call: Call, guest: Guest, parts: ReadonlyMap<GuestFact
 }
 
 /** Guests can only be compared if all readable guests of the cluster, or of the requested node, were read. */
-export async function readOneGo(scene: Scene): Promise<Fact<true>> {
-  if (scene.vmid !== undefined)
-    return lacking({ why: 'only one guest was read; leave out vmid to compare guests', spared: 'asked' });
-  const { cut } = await scene.once(scanGuests);
-  return cut === undefined ? { data: true, lacks: [] } : lacking({ why: `${cut}: ${scene.advice.oneGo}` });
+export async function readFullScan(context: ReadContext): Promise<Fact<true>> {
+  if (context.vmid !== undefined)
+    return lacking({ why: 'only one guest was read; leave out vmid to compare guests', skipped: 'asked' });
+  const { cut } = await context.once(scanGuests);
+  return cut === undefined ? { data: true, lacks: [] } : lacking({ why: `${cut}: ${context.advice.fullScan}` });
 }
 
 /**
@@ -174,13 +174,13 @@ export async function readOneGo(scene: Scene): Promise<Fact<true>> {
  * @param rules the fact that contains the guests' rules
  */
 export async function readEveryFirewall(
-  scene: Scene,
+  context: ReadContext,
   rules: GuestFact,
 ): Promise<Fact<{ readonly unreachable: readonly number[] }>> {
-  const { node, vmid, base, advice } = scene;
+  const { node, vmid, base, advice } = context;
   if (node !== undefined || vmid !== undefined)
-    return lacking({ why: 'needs the rules of all guests; leave out node and vmid', spared: 'asked' });
-  const { cut, problemsOf } = await scene.once(scanGuests);
+    return lacking({ why: 'needs the rules of all guests; leave out node and vmid', skipped: 'asked' });
+  const { cut, problemsOf } = await context.once(scanGuests);
   if (cut !== undefined) return lacking({ why: `${cut}: ${advice.everyFirewall}` });
   // `kind` is left out, because the fact with the rules already reports it.
   const unread = problemLacks(problemsOf(rules)).map(({ why, needs }) => ({
@@ -201,7 +201,7 @@ function lacking(...lacks: readonly Lack[]): Fact<never> {
 }
 
 /** One gap for each offline node that has guests the call is about. */
-function darkLacks(scope: Scope): readonly Lack[] {
+function offlineGuestLacks(scope: Scope): readonly Lack[] {
   const homes = new Set(scope.base.inventory.guests.filter((g) => isAbout(g, scope)).map((g) => g.node));
   return offlineLacks(scope, homes);
 }
@@ -211,7 +211,7 @@ export function statesOf(scope: Scope): Fact<readonly Guest[]> {
   const { inventory, guests } = scope.base;
   return {
     data: readableGuests(inventory).filter((g) => isAbout(g, scope)),
-    lacks: [...darkLacks(scope), ...lacksOf(guests)],
+    lacks: [...offlineGuestLacks(scope), ...lacksOf(guests)],
   };
 }
 
@@ -231,7 +231,7 @@ function problemLacks(problems: readonly Problem[]): readonly Lack[] {
     const rest = third === undefined ? second : `${others.length} more`;
     const who = first === undefined ? '' : rest === undefined ? `guest ${first}: ` : `guests ${first} and ${rest}: `;
     const what = problem.needs === undefined ? problem.message.replace(/\.$/, '') : `needs ${problem.needs}`;
-    if (isNotHere(problem)) return { why: `${who}${what}`, spared: 'asked' };
+    if (isNotHere(problem)) return { why: `${who}${what}`, skipped: 'asked' };
     return { why: `${who}${what}`, needs: problem.needs, kind: problem.needs === undefined ? problem.kind : undefined };
   });
 }

@@ -11,7 +11,7 @@ export function gapsOf(unchecked: readonly Unchecked[]): Gaps {
   const byNeed = new Map<string, Set<Check>>();
   for (const u of unchecked) {
     for (const need of u.needs) byNeed.set(need, new Set([...(byNeed.get(need) ?? []), ...u.checks]));
-    if (u.needs.length === 0 && u.kind !== undefined && u.spared === undefined)
+    if (u.needs.length === 0 && u.kind !== undefined && u.skipped === undefined)
       problems.push(
         ...(u.nodes.length === 0 ? [undefined] : u.nodes).map((n) => ({
           where: n === undefined ? {} : { node: n },
@@ -29,7 +29,7 @@ export function gapsOf(unchecked: readonly Unchecked[]): Gaps {
         path: match[2] ?? '',
       });
   }
-  return { ...NO_GAPS, problems, hidden, coverage: unchecked.some((u) => u.spared === undefined) ? 'partial' : 'complete' };
+  return { ...NO_GAPS, problems, hidden, coverage: unchecked.some((u) => u.skipped === undefined) ? 'partial' : 'complete' };
 }
 
 /**
@@ -38,18 +38,18 @@ export function gapsOf(unchecked: readonly Unchecked[]): Gaps {
  */
 export function uncheckedRows(unchecked: readonly Unchecked[], checks: readonly Check[]) {
   const rows = unchecked
-    .filter((u) => (u.spared === undefined || u.spared === 'asked') && (u.whole || !isToldElsewhere(u)))
+    .filter((u) => (u.skipped === undefined || u.skipped === 'asked') && (u.whole || !isReportedElsewhere(u)))
     .map((u) => ({
       checks: idRanges(u.checks, healthChecks),
       nodes: u.nodes.length === 0 ? undefined : u.nodes,
       run: u.whole ? 'no' : 'partly',
       why: u.why,
     }));
-  const left = new Set(unchecked.filter((u) => u.spared === 'area' || u.spared === 'deep').flatMap((u) => u.checks));
+  const left = new Set(unchecked.filter((u) => u.skipped === 'area' || u.skipped === 'deep').flatMap((u) => u.checks));
   if (left.size > 0) {
     const those = checks.filter((c) => left.has(c));
     const areas = [...new Set(those.map((c) => c.area))].join(', ');
-    const why = unchecked.some((u) => u.spared === 'area')
+    const why = unchecked.some((u) => u.skipped === 'area')
       ? 'area= runs more checks of one area; deep=true runs all checks, including those for each guest'
       : 'deep=true also looks inside every guest';
     rows.push({ checks: areas, nodes: undefined, run: 'partly', why });
@@ -57,6 +57,6 @@ export function uncheckedRows(unchecked: readonly Unchecked[], checks: readonly 
   return rows.length === 0 ? undefined : rows;
 }
 
-export function isToldElsewhere({ needs, kind, isDown }: Unchecked): boolean {
+export function isReportedElsewhere({ needs, kind, isDown }: Unchecked): boolean {
   return isDown || needs.length > 0 || kind !== undefined;
 }

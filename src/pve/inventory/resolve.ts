@@ -15,7 +15,7 @@ import {
 } from './read-inventory.ts';
 
 /** How a caller names a guest. */
-export interface GuestWish {
+export interface GuestQuery {
   readonly vmid?: number | undefined;
   readonly name?: string | undefined;
   readonly node?: string | undefined;
@@ -36,71 +36,71 @@ export interface ResolvedGuest {
  * Source: GET /cluster/resources; the guest's node, if it reports nothing to the cluster; GET /cluster/nextid only for a vmid
  * that isn't listed.
  */
-export async function resolveGuest(call: Call, wish: GuestWish): Promise<ResolvedGuest> {
-  if (wish.node !== undefined) checkSegment('node', wish.node);
-  if (wish.vmid === undefined && wish.name === undefined) {
+export async function resolveGuest(call: Call, query: GuestQuery): Promise<ResolvedGuest> {
+  if (query.node !== undefined) checkSegment('node', query.node);
+  if (query.vmid === undefined && query.name === undefined) {
     throw new ApiError('bad-argument', 'Which guest? Give vmid or name.', { hint: 'list_guests shows both.' });
   }
   const inventory = await readInventory(call);
   const found = inventory.guests.filter(
     (g) =>
-      (wish.vmid === undefined || g.vmid === wish.vmid) &&
-      (wish.name === undefined || g.name === wish.name || (wish.vmid !== undefined && isNameless(inventory, g))),
+      (query.vmid === undefined || g.vmid === query.vmid) &&
+      (query.name === undefined || g.name === query.name || (query.vmid !== undefined && isNameless(inventory, g))),
   );
   const [guest] = found;
-  if (guest === undefined) throw await notFound(call, inventory, wish);
+  if (guest === undefined) throw await notFound(call, inventory, query);
   if (found.length > 1) {
     const named = found.map((g) => `${g.vmid} (${g.type} on ${g.node})`).join(', ');
-    throw new ApiError('bad-argument', `${found.length} guests are named ${JSON.stringify(wish.name)}: ${named}.`, {
+    throw new ApiError('bad-argument', `${found.length} guests are named ${JSON.stringify(query.name)}: ${named}.`, {
       hint: 'Give the vmid.',
     });
   }
   const isUnreported = guest.status === 'unknown' && isOnline(inventory.nodes, guest.node);
   const asked = isUnreported ? await attempt({}, () => askForGuest(call, guest)) : undefined;
-  return { guest: asked?.data ?? guest, inventory, notes: differences(guest, inventory, wish) };
+  return { guest: asked?.data ?? guest, inventory, notes: differences(guest, inventory, query) };
 }
 
-function differences(guest: Guest, inventory: Inventory, wish: GuestWish): string[] {
+function differences(guest: Guest, inventory: Inventory, query: GuestQuery): string[] {
   const notes: string[] = [];
-  if (wish.node !== undefined && wish.node !== guest.node) {
-    const known = inventory.nodes.some((n) => n.node === wish.node);
-    notes.push(`Guest ${guest.vmid} is on node ${guest.node}, not on ${wish.node}${known ? '' : ' (no such node)'}.`);
+  if (query.node !== undefined && query.node !== guest.node) {
+    const known = inventory.nodes.some((n) => n.node === query.node);
+    notes.push(`Guest ${guest.vmid} is on node ${guest.node}, not on ${query.node}${known ? '' : ' (no such node)'}.`);
   }
-  if (wish.guest_type !== undefined && wish.guest_type !== guest.type)
-    notes.push(`Guest ${guest.vmid} is of type ${guest.type}, not ${wish.guest_type}.`);
+  if (query.guest_type !== undefined && query.guest_type !== guest.type)
+    notes.push(`Guest ${guest.vmid} is of type ${guest.type}, not ${query.guest_type}.`);
   return notes;
 }
 
-async function notFound(call: Call, inventory: Inventory, wish: GuestWish): Promise<ApiError> {
-  if (wish.vmid !== undefined) {
-    const named = inventory.guests.find((g) => g.vmid === wish.vmid);
+async function notFound(call: Call, inventory: Inventory, query: GuestQuery): Promise<ApiError> {
+  if (query.vmid !== undefined) {
+    const named = inventory.guests.find((g) => g.vmid === query.vmid);
     if (named !== undefined) {
       return new ApiError(
         'bad-argument',
-        `Guest ${wish.vmid} is named ${JSON.stringify(named.name ?? '')}, not ${JSON.stringify(wish.name)}.`,
+        `Guest ${query.vmid} is named ${JSON.stringify(named.name ?? '')}, not ${JSON.stringify(query.name)}.`,
         { hint: 'Give only one of vmid and name.' },
       );
     }
-    const exists = await existsUnseen(call, wish.vmid);
+    const exists = await existsUnseen(call, query.vmid);
     if (exists === undefined) {
-      return new ApiError('upstream', `No guest ${wish.vmid} is visible. It can't be checked now whether it exists.`, {
+      return new ApiError('upstream', `No guest ${query.vmid} is visible. It can't be checked now whether it exists.`, {
         hint: 'list_guests shows all that this token can see.',
       });
     }
     if (exists) {
-      return new ApiError('forbidden', `Guest ${wish.vmid} exists, but this token can't see it.`, {
-        needs: `VM.Audit on /vms/${wish.vmid}`,
+      return new ApiError('forbidden', `Guest ${query.vmid} exists, but this token can't see it.`, {
+        needs: `VM.Audit on /vms/${query.vmid}`,
       });
     }
-    return new ApiError('not-found', `There is no guest ${wish.vmid} in this cluster.`, {
+    return new ApiError('not-found', `There is no guest ${query.vmid} in this cluster.`, {
       hint: 'list_guests shows all that this token can see.',
     });
   }
   const names = inventory.guests.flatMap((g) => g.name ?? []);
   const nameless = namelessNote(inventory);
-  const error = noSuch('guest named', wish.name ?? '', names, await guestCoverage(call));
+  const error = noSuch('guest named', query.name ?? '', names, await guestCoverage(call));
   if (nameless === undefined) return error;
-  const message = `No guest named ${JSON.stringify(wish.name?.slice(0, 60))} was found. ${nameless}`;
+  const message = `No guest named ${JSON.stringify(query.name?.slice(0, 60))} was found. ${nameless}`;
   return new ApiError('not-found', message, { hint: error.hint });
 }
 

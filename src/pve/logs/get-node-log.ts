@@ -11,7 +11,7 @@ import { readInventory } from '../inventory/read-inventory.ts';
 import { requireNode, requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';
 import {
   type LogPart,
-  type LogWish,
+  type LogQuery,
   MAX_SEARCHED,
   readCephLog,
   readClusterLog,
@@ -51,15 +51,15 @@ export const getNodeLog = defineTool({
     if (source === 'ceph' && (args.since !== undefined || args.until !== undefined))
       throw new ApiError('bad-argument', "The Ceph log can't be filtered by time.", { hint: 'Use grep= and lines=.' });
     const wanted = args.lines ?? DEFAULT_LINES;
-    const wish = {
+    const query = {
       // A search reads more lines than it shows.
       lines: args.grep === undefined ? wanted : MAX_SEARCHED,
       since: args.since === undefined ? undefined : parseTimeParam('since', args.since, asked),
       until: args.until === undefined ? undefined : parseTimeParam('until', args.until, asked),
     };
-    if (wish.since !== undefined && wish.until !== undefined && wish.since >= wish.until)
+    if (query.since !== undefined && query.until !== undefined && query.since >= query.until)
       throw new ApiError('bad-argument', 'since must be before until.');
-    const { part, gaps } = await read(call, source, args, wish);
+    const { part, gaps } = await read(call, source, args, query);
     const found = args.grep === undefined ? part.lines : matching(part.lines, args.grep);
     const shown = found.slice(0, wanted);
     return {
@@ -90,26 +90,26 @@ async function read(
   call: Call,
   source: Source,
   place: { readonly node?: string | undefined; readonly vmid?: number | undefined },
-  wish: Omit<LogWish, 'node'>,
+  query: Omit<LogQuery, 'node'>,
 ): Promise<{ part: LogPart; gaps: Gaps }> {
   const wantedNode = place.node;
-  if (place.vmid !== undefined) return { part: await readOfGuest(call, { ...place, vmid: place.vmid }, wish), gaps: NO_GAPS };
+  if (place.vmid !== undefined) return { part: await readOfGuest(call, { ...place, vmid: place.vmid }, query), gaps: NO_GAPS };
   if (source === 'cluster') {
     if (wantedNode !== undefined) requireNode(await readInventory(call), wantedNode);
-    return readClusterLog(call, { ...wish, node: wantedNode });
+    return readClusterLog(call, { ...query, node: wantedNode });
   }
   if (wantedNode === undefined)
     throw new ApiError('bad-argument', `The ${source} of which node?`, { hint: 'Give node; list_nodes shows them.' });
   const name = requireOnlineNode(await readInventory(call), wantedNode);
   await requireSyslog(call, name);
   const readers = { journal: readJournal, syslog: readSyslog, firewall: readFirewallLog, ceph: readCephLog };
-  return { part: await readers[source](call, { ...wish, node: name }), gaps: NO_GAPS };
+  return { part: await readers[source](call, { ...query, node: name }), gaps: NO_GAPS };
 }
 
 async function readOfGuest(
   call: Call,
   place: { readonly node?: string | undefined; readonly vmid: number },
-  wish: Omit<LogWish, 'node'>,
+  query: Omit<LogQuery, 'node'>,
 ): Promise<LogPart> {
   const { guest, inventory } = await resolveGuest(call, place);
   const node = requireOnlineNode(inventory, guest.node);
@@ -119,7 +119,7 @@ async function readOfGuest(
       needs: `VM.Console on /vms/${guest.vmid}`,
       hint: `get_node_log node=${node} source=firewall includes these lines and needs only Sys.Syslog. VM.Console also opens the guest's console.`,
     });
-  return readGuestFirewallLog(call, guest, { ...wish, node });
+  return readGuestFirewallLog(call, guest, { ...query, node });
 }
 
 /** Reports the missing privilege without asking the node. If the privileges can't be read, the API decides. */

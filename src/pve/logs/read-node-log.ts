@@ -13,7 +13,7 @@ const MAX_LINE = 500;
 const DEFAULT_SPAN_S = 86_400;
 
 /** What to read from a log. Times are seconds since the epoch. */
-export interface LogWish {
+export interface LogQuery {
   readonly node: string;
   /** Maximum number of lines, newest first. */
   readonly lines: number;
@@ -36,16 +36,16 @@ export interface LogPart {
  *
  * Source: GET /nodes/{node}/journal (Sys.Syslog on the node).
  */
-export async function readJournal(call: Call, wish: LogWish): Promise<LogPart> {
-  const { node, since, until } = wish;
+export async function readJournal(call: Call, query: LogQuery): Promise<LogPart> {
+  const { node, since, until } = query;
   const span = since !== undefined || until !== undefined;
-  const from = spanStart(call, wish);
-  const got = await call.get('/nodes/{node}/journal', { node }, span ? { since: from, until } : { lastentries: wish.lines });
+  const from = spanStart(call, query);
+  const got = await call.get('/nodes/{node}/journal', { node }, span ? { since: from, until } : { lastentries: query.lines });
   const all = parseJournal(got.data);
   return {
-    lines: all.slice(-wish.lines).reverse().map(cleanLine),
+    lines: all.slice(-query.lines).reverse().map(cleanLine),
     // Fewer lines than requested means that there are no others.
-    total: span || all.length < wish.lines ? all.length : undefined,
+    total: span || all.length < query.lines ? all.length : undefined,
     since: span ? from : undefined,
     notes: [],
   };
@@ -63,20 +63,20 @@ export function parseJournal(data: unknown): readonly string[] {
  *
  * Source: GET /nodes/{node}/syslog (Sys.Syslog on the node; at most two requests), /nodes/{node}/time.
  */
-export async function readSyslog(call: Call, wish: LogWish): Promise<LogPart> {
-  const { node, until } = wish;
-  const since = spanStart(call, wish);
+export async function readSyslog(call: Call, query: LogQuery): Promise<LogPart> {
+  const { node, until } = query;
+  const since = spanStart(call, query);
   const clock = await attempt({ node }, async () => rawOf((await call.get('/nodes/{node}/time', { node })).data));
   const time = numberOf(clock.data?.['time']);
   const local = numberOf(clock.data?.['localtime']);
   const offset = time === undefined || local === undefined ? undefined : local - time;
-  const query = {
+  const period = {
     since: localText(since + (offset ?? 0)),
     until: until === undefined ? undefined : localText(until + (offset ?? 0)),
   };
   const part = await readTail(
-    (start, limit) => call.get('/nodes/{node}/syslog', { node }, { ...query, start, limit }),
-    wish.lines,
+    (start, limit) => call.get('/nodes/{node}/syslog', { node }, { ...period, start, limit }),
+    query.lines,
   );
   return {
     ...part,
@@ -90,7 +90,7 @@ export async function readSyslog(call: Call, wish: LogWish): Promise<LogPart> {
  *
  * Source: GET /nodes/{node}/ceph/log (Sys.Syslog on the node; at most two requests).
  */
-export async function readCephLog(call: Call, { node, lines }: LogWish): Promise<LogPart> {
+export async function readCephLog(call: Call, { node, lines }: LogQuery): Promise<LogPart> {
   const part = await readTail((start, limit) => call.get('/nodes/{node}/ceph/log', { node }, { start, limit }), lines);
   return { ...part, since: undefined, notes: [] };
 }
@@ -103,7 +103,7 @@ export async function readCephLog(call: Call, { node, lines }: LogWish): Promise
 export async function readGuestFirewallLog(
   call: Call,
   { vmid, type }: Pick<Guest, 'vmid' | 'type'>,
-  { node, lines, since, until }: LogWish,
+  { node, lines, since, until }: LogQuery,
 ): Promise<LogPart> {
   const where = { node, vmid };
   const part = await readTail(
@@ -118,11 +118,11 @@ export async function readGuestFirewallLog(
  *
  * Source: GET /nodes/{node}/firewall/log (Sys.Syslog on the node; at most two requests).
  */
-export async function readFirewallLog(call: Call, wish: LogWish): Promise<LogPart> {
-  const { node, since, until } = wish;
+export async function readFirewallLog(call: Call, query: LogQuery): Promise<LogPart> {
+  const { node, since, until } = query;
   const part = await readTail(
     (start, limit) => call.get('/nodes/{node}/firewall/log', { node }, { since, until, start, limit }),
-    wish.lines,
+    query.lines,
   );
   return { ...part, since, notes: [] };
 }
@@ -147,7 +147,7 @@ export function parseLogPage(data: unknown): readonly string[] {
   return lines.length === 1 && only !== undefined && /^(?:no content$|unable to open file - )/.test(only) ? [] : lines;
 }
 
-function spanStart(call: Call, { since, until }: LogWish): number {
+function spanStart(call: Call, { since, until }: LogQuery): number {
   return since ?? Math.floor((until ?? call.now() / 1000) - DEFAULT_SPAN_S);
 }
 
@@ -158,7 +158,7 @@ function localText(shiftedSeconds: number): string {
 
 const PRIORITIES = ['emerg', 'alert', 'crit', 'err', 'warning', 'notice', 'info', 'debug'] as const;
 
-export interface ClusterLogWish extends Omit<LogWish, 'node'> {
+export interface ClusterLogQuery extends Omit<LogQuery, 'node'> {
   /** Entries of this node only. */
   readonly node: string | undefined;
 }
@@ -168,23 +168,26 @@ export interface ClusterLogWish extends Omit<LogWish, 'node'> {
  *
  * Source: GET /cluster/log (one's own entries; all with Sys.Syslog on /).
  */
-export async function readClusterLog(call: Call, wish: ClusterLogWish): Promise<{ readonly part: LogPart; readonly gaps: Gaps }> {
-  const filtered = wish.node !== undefined || wish.since !== undefined || wish.until !== undefined;
-  const max = filtered ? MAX_SEARCHED : wish.lines;
+export async function readClusterLog(
+  call: Call,
+  query: ClusterLogQuery,
+): Promise<{ readonly part: LogPart; readonly gaps: Gaps }> {
+  const filtered = query.node !== undefined || query.since !== undefined || query.until !== undefined;
+  const max = filtered ? MAX_SEARCHED : query.lines;
   const [got, gaps] = await Promise.all([call.get('/cluster/log', {}, { max }), clusterLogCoverage(call)]);
   const lines = parseClusterLog(got.data)
     .filter(
       (entry) =>
-        (wish.node === undefined || entry.node === wish.node) &&
-        (wish.since === undefined || (entry.time ?? 0) >= wish.since) &&
-        (wish.until === undefined || (entry.time ?? 0) <= wish.until),
+        (query.node === undefined || entry.node === query.node) &&
+        (query.since === undefined || (entry.time ?? 0) >= query.since) &&
+        (query.until === undefined || (entry.time ?? 0) <= query.until),
     )
     .map((entry) => entry.line);
   return {
     part: {
-      lines: lines.slice(0, wish.lines),
+      lines: lines.slice(0, query.lines),
       total: filtered || lines.length < max ? lines.length : undefined,
-      since: wish.since,
+      since: query.since,
       notes: [],
     },
     gaps,

@@ -6,7 +6,7 @@ import { type Forecast, type StorageForecast, soonest } from './forecast.ts';
 import type { ThinPoolUse } from './read-capacity.ts';
 
 /** A node, and what its loss would mean. */
-export interface Fate extends NodeCapacity {
+export interface NodeOutlook extends NodeCapacity {
   readonly down: Failover | undefined;
   /** Whether the other nodes keep quorum without this one; undefined if unknown, or without a cluster. */
   readonly keeps: boolean | undefined;
@@ -27,7 +27,7 @@ function placeName(s: Storage): string {
 
 /** Judges a node's failure by memory and votes only. Disks and devices that tie a guest to its node are not checked. */
 export function headlineOf(
-  nodes: readonly Fate[],
+  nodes: readonly NodeOutlook[],
   onNode: string | undefined,
   forecasts: readonly StorageForecast[],
   visible: string,
@@ -46,7 +46,7 @@ export function headlineOf(
   return `${scope}: ${words.join('; ')}`;
 }
 
-function lossWords(online: readonly Fate[], onNode: string | undefined, visible: string): string[] {
+function lossWords(online: readonly NodeOutlook[], onNode: string | undefined, visible: string): string[] {
   const of = (verdict: Failover['verdict']) => online.filter((n) => n.down?.verdict === verdict).map((n) => n.node);
   const [bad, tight] = [of('does-not-fit'), of('fits-by-use')];
   const whose = `the ${visible}guests of ${onNode ?? 'any one node'}`;
@@ -92,7 +92,11 @@ export function storageHeadline(forecasts: readonly StorageForecast[]): string {
   return words.join('; ');
 }
 
-export function overviewNotes(nodes: readonly Fate[], forecasts: readonly StorageForecast[], guests: Gaps): readonly string[] {
+export function overviewNotes(
+  nodes: readonly NodeOutlook[],
+  forecasts: readonly StorageForecast[],
+  guests: Gaps,
+): readonly string[] {
   const notes: string[] = [];
   if (nodes.some((n) => n.down !== undefined)) {
     notes.push(

@@ -22,7 +22,7 @@ import { byFileSystem } from '../storage/file-systems.ts';
 import { readFreeSpace } from '../storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, storagesOf } from '../storage/read-storage.ts';
 import { type Failover, failovers, type NodeCapacity, nodeCapacities } from './capacity.ts';
-import { type Fate, headlineOf, overviewNotes, storageHeadline, tightPools } from './capacity-words.ts';
+import { headlineOf, type NodeOutlook, overviewNotes, storageHeadline, tightPools } from './capacity-words.ts';
 import { forecastStorages, type StorageForecast } from './forecast.ts';
 import { readGuestHistories, readStorageHistories, readThinPoolUse, type ThinPoolUse } from './read-capacity.ts';
 import { sizingOf } from './right-sizing.ts';
@@ -153,19 +153,19 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
   const down = new Map(failovers(inventory.nodes, inventory.guests, guests.coverage === 'complete').map((f) => [f.node, f]));
   const nodes = all.filter((n) => onNode === undefined || n.node === onNode);
   const quorum = membership?.data.quorum;
-  const fates = nodes.map((n): Fate => {
+  const outlooks = nodes.map((n): NodeOutlook => {
     const keeps = quorum === undefined || n.status !== 'online' ? undefined : keepsQuorum(quorum, n.node);
     return { ...n, down: down.get(n.node), keeps, blind: guests.coverage !== 'complete' && n.active === 0 };
   });
   const running = inventory.guests.filter((g) => isActive(g) && (onNode === undefined || g.node === onNode)).length;
   return {
     headline: [
-      about ? headlineOf(fates, onNode, forecasts, visibleWord(guests)) : storageHeadline(forecasts),
+      about ? headlineOf(outlooks, onNode, forecasts, visibleWord(guests)) : storageHeadline(forecasts),
       ...tightPools(thin.data),
     ].join('; '),
     sections: {
-      cluster: about && onNode === undefined ? clusterRecord(fates) : undefined,
-      nodes: about ? fates.map(nodeRow) : undefined,
+      cluster: about && onNode === undefined ? clusterRecord(outlooks) : undefined,
+      nodes: about ? outlooks.map(nodeRow) : undefined,
       storages: { rows: forecasts.filter((f) => f.storage.total !== undefined).map(storageRow), key: soonestFirst },
       thin_pools: thin.data.length === 0 ? undefined : thin.data.map(thinRow),
     },
@@ -179,7 +179,7 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
       thin,
       inactive(wanted),
     ),
-    notes: overviewNotes(about ? fates : [], forecasts, guests),
+    notes: overviewNotes(about ? outlooks : [], forecasts, guests),
     next:
       about && running > 0
         ? [`check_capacity deep=true finds oversized and undersized guests (${counted(running, 'request')})`]
@@ -200,7 +200,7 @@ function inactive(storages: readonly Storage[]): Gaps {
   };
 }
 
-function clusterRecord(nodes: readonly Fate[]) {
+function clusterRecord(nodes: readonly NodeOutlook[]) {
   const online = nodes.filter((n) => n.status === 'online' && n.memory !== undefined);
   if (online.length === 0) return undefined;
   const total = (pick: (n: NodeCapacity) => number | undefined): number => online.reduce((sum, n) => sum + (pick(n) ?? 0), 0);
@@ -228,7 +228,7 @@ function clusterRecord(nodes: readonly Fate[]) {
   };
 }
 
-function nodeRow(n: Fate): RowOf<typeof nodeColumns> {
+function nodeRow(n: NodeOutlook): RowOf<typeof nodeColumns> {
   const { down } = n;
   const isCounted = n.status === 'online' && !n.blind;
   return {

@@ -3,11 +3,11 @@ import { ApiError } from '../../api/errors.ts';
 import { checkSegment } from '../../api/segments.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { type Inventory, isOnline, readInventory, storageCoverage } from '../inventory/read-inventory.ts';
-import { type GuestWish, requireNode, requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';
+import { type GuestQuery, requireNode, requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';
 import type { MetricsTarget } from './read-metrics.ts';
 
 /** How a caller names the thing to measure. */
-export interface MetricsWish extends GuestWish {
+export interface MetricsQuery extends GuestQuery {
   readonly storage?: string | undefined;
 }
 
@@ -25,15 +25,15 @@ export interface ResolvedTarget {
  *
  * Source: GET /cluster/resources.
  */
-export async function resolveMetricsTarget(call: Call, wish: MetricsWish): Promise<ResolvedTarget> {
-  const guestWanted = wish.vmid !== undefined || wish.name !== undefined;
-  if (guestWanted && wish.storage !== undefined) {
+export async function resolveMetricsTarget(call: Call, query: MetricsQuery): Promise<ResolvedTarget> {
+  const guestWanted = query.vmid !== undefined || query.name !== undefined;
+  if (guestWanted && query.storage !== undefined) {
     throw new ApiError('bad-argument', 'Give one of guest, storage and node, not several.', {
       hint: 'Call it once for each.',
     });
   }
   if (guestWanted) {
-    const { guest, inventory, notes } = await resolveGuest(call, wish);
+    const { guest, inventory, notes } = await resolveGuest(call, query);
     const { node, vmid, type, name } = guest;
     return {
       target: { kind: 'guest', node, vmid, type },
@@ -42,14 +42,14 @@ export async function resolveMetricsTarget(call: Call, wish: MetricsWish): Promi
       notes,
     };
   }
-  if (wish.storage !== undefined) return storageTarget(call, await readInventory(call), wish.storage, wish.node);
-  if (wish.node === undefined) {
+  if (query.storage !== undefined) return storageTarget(call, await readInventory(call), query.storage, query.node);
+  if (query.node === undefined) {
     throw new ApiError('bad-argument', 'Metrics of what? Give node, vmid, name or storage.', {
       hint: 'list_nodes, list_guests and list_storage show them.',
     });
   }
   const inventory = await readInventory(call);
-  const node = requireNode(inventory, wish.node);
+  const node = requireNode(inventory, query.node);
   return { target: { kind: 'node', node }, words: `node ${node}`, nodeOnline: isOnline(inventory.nodes, node), notes: [] };
 }
 

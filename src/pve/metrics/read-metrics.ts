@@ -100,11 +100,11 @@ export async function readMetrics(call: Call, target: MetricsTarget, timeframe: 
   }
   const { vmid, type } = target;
   const got = await call.get(`/nodes/{node}/${type}/{vmid}/rrddata`, { node, vmid }, query);
-  return parsePoints(got.data).map(withoutNoDisk);
+  return parsePoints(got.data).map(withoutZeroDiskUsage);
 }
 
 /** Stopped containers and all virtual machines are recorded with a disk usage of 0, which means unknown. */
-function withoutNoDisk(point: Point): Point {
+function withoutZeroDiskUsage(point: Point): Point {
   if (point.values.get('disk') !== 0) return point;
   return { ...point, values: new Map([...point.values].filter(([name]) => name !== 'disk')) };
 }

@@ -9,7 +9,7 @@ import { guest } from '../../tool/params.ts';
 import type { StorageBackups } from '../backups/read-guest-backups.ts';
 import { nicRow } from '../guests/get-guest-config.ts';
 import { addressWords } from '../guests/get-guest-network.ts';
-import { isOffline, whatIsLeft } from '../guests/get-guest-status.ts';
+import { isOffline, offlineNodeHint } from '../guests/get-guest-status.ts';
 import { cpuNotes, guestTitle } from '../guests/guest-words.ts';
 import { snapshotWords } from '../guests/list-snapshots.ts';
 import { fullness } from '../guests/read-agent.ts';
@@ -220,7 +220,7 @@ export const getGuest = defineTool({
         ...(args.sections?.includes('tasks') === true ? [JOBS_NAME_NO_GUEST] : []),
         ...more.notes(),
       ],
-      next: isOffline(inventory, target.node) ? [whatIsLeft(target)] : [],
+      next: isOffline(inventory, target.node) ? [offlineNodeHint(target)] : [],
     };
   },
 });

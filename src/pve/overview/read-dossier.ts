@@ -199,7 +199,7 @@ async function readOfflineDossier(
   return { data: { ...NOTHING, backups: read.data }, ...mergeGaps(offline, read) };
 }
 
-interface MachineWish {
+interface MachineOptions {
   readonly network: boolean;
   readonly agent: boolean;
   readonly everything: boolean;
@@ -209,17 +209,17 @@ interface MachineWish {
  * Sends the agent a single command first: if it doesn't respond, that costs one timeout instead of one per command. Addresses from
  * the configuration are still shown.
  */
-async function askMachine(call: Call, guest: Guest, config: GuestConfig | undefined, wish: MachineWish) {
+async function askMachine(call: Call, guest: Guest, config: GuestConfig | undefined, query: MachineOptions) {
   const where = { node: guest.node, vmid: guest.vmid };
   const enabled = agentEnabled(config?.values.get('agent'));
   if (!mayAskAgent(guest, enabled)) {
-    const live = wish.network ? await readLiveOfMachine(call, guest, config) : undefined;
+    const live = query.network ? await readLiveOfMachine(call, guest, config) : undefined;
     // Without the configuration, it is unknown whether there is an agent.
-    const agent = wish.agent && config !== undefined ? report(enabled ? 'enabled' : 'disabled') : undefined;
+    const agent = query.agent && config !== undefined ? report(enabled ? 'enabled' : 'disabled') : undefined;
     return { agent, live: undefined, gaps: live ?? NO_GAPS };
   }
-  if (!wish.agent) {
-    const live = wish.network ? await readLiveOfMachine(call, guest, config) : undefined;
+  if (!query.agent) {
+    const live = query.network ? await readLiveOfMachine(call, guest, config) : undefined;
     return { agent: undefined, live: live?.data, gaps: live ?? NO_GAPS };
   }
   const os = await attempt(where, () => readOsInfo(call, guest));
@@ -229,13 +229,13 @@ async function askMachine(call: Call, guest: Guest, config: GuestConfig | undefi
     return { agent: report(silent ? 'not responding' : 'enabled'), live: undefined, gaps: os };
   }
   const [live, fileSystems, hostName, users, timezone, clock, cpus] = await Promise.all([
-    wish.network ? readLiveOfMachine(call, guest, config) : undefined,
+    query.network ? readLiveOfMachine(call, guest, config) : undefined,
     attempt(where, () => readFileSystems(call, guest)),
-    wish.everything ? attempt(where, () => readAgentHostName(call, guest)) : undefined,
-    wish.everything ? attempt(where, () => readAgentUsers(call, guest)) : undefined,
-    wish.everything ? attempt(where, () => readAgentTimezone(call, guest)) : undefined,
-    wish.everything ? attempt(where, () => readAgentClock(call, guest)) : undefined,
-    wish.everything ? attempt(where, () => readAgentCpus(call, guest)) : undefined,
+    query.everything ? attempt(where, () => readAgentHostName(call, guest)) : undefined,
+    query.everything ? attempt(where, () => readAgentUsers(call, guest)) : undefined,
+    query.everything ? attempt(where, () => readAgentTimezone(call, guest)) : undefined,
+    query.everything ? attempt(where, () => readAgentClock(call, guest)) : undefined,
+    query.everything ? attempt(where, () => readAgentCpus(call, guest)) : undefined,
   ]);
   const gaps: readonly (Gaps | undefined)[] = [os, live, fileSystems, hostName, users, timezone, clock, cpus];
   return {

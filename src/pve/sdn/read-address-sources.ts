@@ -59,13 +59,13 @@ export interface AddressSources {
 export async function readAddressSources(
   call: Call,
   inventory: Inventory,
-  wish: { readonly addresses: boolean; readonly vnets: boolean },
+  query: { readonly addresses: boolean; readonly vnets: boolean },
 ): Promise<Reading<AddressSources>> {
   const [ipam, membership, networks, vnets] = await Promise.all([
-    wish.addresses ? readIpam(call) : nothing<Ipam>({ entries: [], foreign: [] }),
-    wish.addresses ? readMembership(call) : nothing<readonly NodeAddress[]>([]),
+    query.addresses ? readIpam(call) : nothing<Ipam>({ entries: [], foreign: [] }),
+    query.addresses ? readMembership(call) : nothing<readonly NodeAddress[]>([]),
     readNetworks(call, inventory),
-    wish.vnets ? readVlansOfVnets(call) : nothing<readonly VlanOfVnet[]>([]),
+    query.vnets ? readVlansOfVnets(call) : nothing<readonly VlanOfVnet[]>([]),
   ]);
   return {
     data: {

@@ -30,7 +30,7 @@ import {
   parseAddressQuery,
 } from './address-book.ts';
 import { type Finding, foundGuest, parseSearch, type Search, searchConfig, searchInventory } from './inventory-search.ts';
-import { askable, type LiveAnswer, type LiveScan, type LiveWish, scanLive } from './live-scan.ts';
+import { askable, type LiveAnswer, type LiveQuery, type LiveScan, scanLive } from './live-scan.ts';
 
 /**
  * Where a row was found, and its position in the answer: 0 for sources without a request per guest, 1 for configurations, 2 for
@@ -51,7 +51,7 @@ interface Plan {
   /** Whether to read guest configurations: for addresses, which the inventory doesn't have, and on request. */
   readonly configs: boolean;
   /** What to ask running guests; undefined if they aren't asked. */
-  readonly live: LiveWish | undefined;
+  readonly live: LiveQuery | undefined;
 }
 
 const HOST_NAME = /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
@@ -59,7 +59,7 @@ const HOST_NAME = /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
 function planOf(text: string, deep: boolean): Plan {
   const search = parseSearch(text);
   const address = parseAddressQuery(text);
-  const live: LiveWish = {
+  const live: LiveQuery = {
     interfaces: address?.kind === 'ip' || address?.kind === 'mac',
     hostNames: address === undefined && !search.inConfigs && HOST_NAME.test(search.text),
   };

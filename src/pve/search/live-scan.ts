@@ -8,7 +8,7 @@ import { type LiveInterfaces, parseLxcInterfaces } from '../guests/read-guest-ne
 import type { Guest } from '../inventory/read-inventory.ts';
 
 /** What to ask the guests. */
-export interface LiveWish {
+export interface LiveQuery {
   readonly interfaces: boolean;
   readonly hostNames: boolean;
 }
@@ -38,8 +38,8 @@ const FEW = 24;
 const CHUNK = 16;
 
 /** The running guests that can answer. Containers can only be asked for their interfaces, not for their host names. */
-export function askable(guests: readonly Guest[], wish: LiveWish): readonly Guest[] {
-  return guests.filter((g) => g.status === 'running' && (g.type === 'qemu' || wish.interfaces));
+export function askable(guests: readonly Guest[], query: LiveQuery): readonly Guest[] {
+  return guests.filter((g) => g.status === 'running' && (g.type === 'qemu' || query.interfaces));
 }
 
 /**
@@ -56,7 +56,7 @@ export async function scanLive(
   call: Call,
   guests: readonly Guest[],
   configs: ReadonlyMap<number, GuestConfig | undefined>,
-  wish: LiveWish,
+  query: LiveQuery,
 ): Promise<LiveScan> {
   const release = await call.release();
   const few = guests.filter((g) => g.type === 'qemu').length <= FEW;
@@ -64,7 +64,7 @@ export async function scanLive(
   const refused = right?.held === false;
   const containers = atLeast(release, '8.1');
   const asked = guests.filter((g) => (g.type === 'qemu' ? !refused : containers));
-  const scan = await readByGuest(call, asked, (guest) => ask(call, guest, configs, wish), { chunk: CHUNK });
+  const scan = await readByGuest(call, asked, (guest) => ask(call, guest, configs, query), { chunk: CHUNK });
   const agents: Gaps = refused
     ? {
         problems: [],
@@ -87,7 +87,7 @@ async function ask(
   call: Call,
   guest: Guest,
   configs: ReadonlyMap<number, GuestConfig | undefined>,
-  wish: LiveWish,
+  query: LiveQuery,
 ): Promise<LiveAnswer> {
   const where = { node: guest.node, vmid: guest.vmid };
   const readConfig = () => readGuestConfig(call, guest, { current: true });
@@ -103,8 +103,8 @@ async function ask(
   const none = { guest, config, live: undefined, hostName: undefined };
   // The configuration says whether there is an agent; a VM without one isn't asked.
   if (!mayAskAgent(guest, agentEnabled(config?.values.get('agent')))) return { ...none, asked: false };
-  const interfaces = wish.interfaces ? await readAgentInterfaces(call, guest) : undefined;
-  const hostName = wish.hostNames ? await readAgentHostName(call, guest) : undefined;
+  const interfaces = query.interfaces ? await readAgentInterfaces(call, guest) : undefined;
+  const hostName = query.hostNames ? await readAgentHostName(call, guest) : undefined;
   return {
     ...none,
     live: interfaces === undefined ? undefined : { source: 'agent', interfaces },

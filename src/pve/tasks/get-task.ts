@@ -129,7 +129,7 @@ async function statusOf(call: Call, node: string, upid: string): Promise<TaskSta
   }
 }
 
-interface LogWish {
+interface LogQuery {
   readonly upid: string;
   readonly log?: 'tail' | 'head' | 'none' | undefined;
   readonly grep?: string | undefined;
@@ -138,7 +138,7 @@ interface LogWish {
 async function part(
   call: Call,
   node: string,
-  args: LogWish,
+  args: LogQuery,
   lines: number,
   whole: Reading<TaskLog | undefined> | undefined,
 ): Promise<Reading<TaskLog | undefined> | undefined> {

@@ -15,7 +15,7 @@ const SLACK_S = 300;
 /** Maximum number of nodes whose measurements are read. */
 const MAX_METRICS = 12;
 
-export interface TimelineWish {
+export interface TimelineQuery {
   /** Seconds since the epoch. */
   readonly from: number;
   readonly to: number;
@@ -44,14 +44,14 @@ export interface TimelineSources {
 export async function readTimelineSources(
   call: Call,
   inventory: Inventory,
-  wish: TimelineWish,
+  query: TimelineQuery,
 ): Promise<Reading<TimelineSources>> {
-  const { from, to, guest } = wish;
+  const { from, to, guest } = query;
   const [tasks, log, ha, replication, metrics, coverage] = await Promise.all([
     // The guest may have been on another node then, so its current node doesn't limit the search.
     whole(() =>
       readTasks(call, inventory, {
-        node: wish.node,
+        node: query.node,
         vmid: guest?.vmid,
         since: from,
         until: to,
@@ -60,8 +60,8 @@ export async function readTimelineSources(
     ),
     guest === undefined ? readLog(call) : undefined,
     guest === undefined || guest.haState !== undefined ? attempt({}, () => readHaStatus(call)) : undefined,
-    whole(() => readReplication(call, inventory, wish.node ?? guest?.node)),
-    readAllMetrics(call, inventory, wish),
+    whole(() => readReplication(call, inventory, query.node ?? guest?.node)),
+    readAllMetrics(call, inventory, query),
     guestCoverage(call),
   ]);
   const jobs = replication.data?.jobs.filter((r) => guest === undefined || r.job.vmid === guest.vmid);
@@ -107,15 +107,15 @@ export function timeframeFor(from: number, now: number): Timeframe {
 async function readAllMetrics(
   call: Call,
   inventory: Inventory,
-  wish: TimelineWish,
+  query: TimelineQuery,
 ): Promise<Reading<TimelineSources['metrics']>> {
-  const { guest } = wish;
-  const nodes = inventory.nodes.filter((n) => wish.node === undefined || n.node === wish.node).map((n) => n.node);
+  const { guest } = query;
+  const nodes = inventory.nodes.filter((n) => query.node === undefined || n.node === query.node).map((n) => n.node);
   const targets: readonly MetricsTarget[] =
     guest === undefined
       ? nodes.slice(0, MAX_METRICS).map((node) => ({ kind: 'node', node }))
       : [{ kind: 'guest', node: guest.node, vmid: guest.vmid, type: guest.type }];
-  const timeframe = timeframeFor(wish.from, call.now() / 1000);
+  const timeframe = timeframeFor(query.from, call.now() / 1000);
   const out = await fanOut(
     call,
     targets,
@@ -130,7 +130,7 @@ async function readAllMetrics(
     node: item.node,
     vmid: item.kind === 'guest' ? item.vmid : undefined,
     // Points before the span are kept, because they show what changed at its start.
-    points: points.filter((p) => p.time <= wish.to),
+    points: points.filter((p) => p.time <= query.to),
   }));
   return { data, ...mergeGaps(out.gaps, more) };
 }

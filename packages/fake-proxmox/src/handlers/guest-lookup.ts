@@ -21,12 +21,12 @@ export function shownName(guest: DemoGuest): string {
 }
 
 /** After this many seconds without new figures, the old ones are hidden and the status becomes `unknown`. */
-const FIGURES_LAST = 300;
+const FIGURES_TTL = 300;
 
 /** When the figures of a node, its guests and storages were reported (epoch seconds); undefined if none are shown. */
 export function figuresTime(node: DemoNode, now: number): number | undefined {
   const time = Math.min(now, node.figuresUntil ?? now);
-  return node.unheard === true || now - time > FIGURES_LAST ? undefined : time;
+  return node.unheard === true || now - time > FIGURES_TTL ? undefined : time;
 }
 
 /** When a guest's figures were reported (epoch seconds); undefined if none are shown. */

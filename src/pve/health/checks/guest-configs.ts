@@ -169,7 +169,7 @@ export const guestConfigChecks: readonly Check[] = [
     what: 'Duplicate MAC address',
     why: 'if both guests are on one network, both lose connections',
     command: 'qm set VMID --netN MODEL,bridge=BRIDGE,OPTIONS (without a MAC address, it gets a new one)',
-    needs: ['details', 'oneGo'],
+    needs: ['details', 'fullScan'],
     also: ['everyNode'],
     judge: ({ details }) => {
       const owners = new Map<string, Map<number, string>>();

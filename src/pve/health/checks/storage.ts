@@ -130,7 +130,7 @@ export const storageChecks: readonly Check[] = [
     what: 'Thin pool overcommitted',
     why: 'its disks can grow beyond the space available, and snapshots need even more',
     command: 'ssh <node> lvs -o lv_name,lv_size,data_percent <name>',
-    needs: ['details', 'oneGo', 'thinPools', 'definitions'],
+    needs: ['details', 'fullScan', 'thinPools', 'definitions'],
     thresholds: ['thin-overcommit'],
     judge: ({ details, thinPools, definitions }, by) => {
       const thin = definitions.filter((d) => d.plugin === 'lvmthin' && d.vgname !== undefined && d.thinpool !== undefined);

@@ -9,7 +9,7 @@ export interface FailingJob {
 }
 
 /** Who is notified: `mail-relay; chat only mon..fri 06:00-20:00; pager is disabled`. */
-export function toldOfFailure(job: FailingJob, { targets, matchers }: Notifications): string {
+export function failureRecipients(job: FailingJob, { targets, matchers }: Notifications): string {
   const isOff = (name: string): boolean => targets.some((target) => target.name === name && !target.enabled);
   const answers = matchers.filter(({ enabled }) => enabled).map((matcher) => ({ matcher, sends: sendsFor(matcher, job) }));
   const always = new Set(

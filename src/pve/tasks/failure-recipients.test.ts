@@ -1,11 +1,14 @@
 import { expect, test } from 'vitest';
+import { failureRecipients } from './failure-recipients.ts';
 import { parseMatchers, parseTargets } from './read-notifications.ts';
-import { toldOfFailure } from './told-of-failure.ts';
 
 const targets = parseTargets([{ name: 'mail' }, { name: 'chat' }, { name: 'old', disable: 1 }], new Map());
 const job = { id: 'nightly', type: 'vzdump', schedule: '02:00' };
 const told = (...matchers: readonly object[]) =>
-  toldOfFailure(job, { targets, matchers: parseMatchers(matchers.map((m, i) => ({ name: `m${i}`, target: ['chat'], ...m }))) });
+  failureRecipients(job, {
+    targets,
+    matchers: parseMatchers(matchers.map((m, i) => ({ name: `m${i}`, target: ['chat'], ...m }))),
+  });
 
 test.each<[string, object, string]>([
   ['without conditions', {}, 'chat'],
