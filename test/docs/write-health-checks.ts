@@ -16,7 +16,7 @@ export function healthChecksPage(checks: readonly Check[]): string {
     "cause trouble if it stays, `info` is good to know. The tables show the highest severity that a check can report. If a check can't be run,",
     'the answer lists it as not checked, with the reason; it never counts as passed.',
     '',
-    '## Accepting findings, changing limits',
+    '## Accepting findings, changing thresholds',
     '',
     'List accepted findings and changed limits in a configuration file, which also names the cluster. For example',
     '`~/.config/mcp-proxmox.json`:',

@@ -29,7 +29,7 @@ export const listSnapshots = defineTool({
   title: 'Snapshots',
   toolset: 'guests',
   description:
-    'Snapshots of all VMs and containers, oldest first, so that those you forgot to delete stand out, and those stuck half-way. For one guest, they are shown as a tree.',
+    'Snapshots of all VMs and containers, oldest first, so that those you forgot to delete stand out. Stuck ones are flagged. For one guest, they are shown as a tree.',
   searchHint: 'snapshot old forgotten rollback checkpoint vm',
   params: guest,
   severalGuests: true,

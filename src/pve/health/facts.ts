@@ -331,7 +331,7 @@ function ofPools<T>(what: string, plugin: string, read: (call: Call, node: strin
     async read(context) {
       const asked = nodes(context);
       const left = askedNodes(context).filter((n) => !asked.includes(n));
-      const why = `no storage there uses ${what}, so they were not read`;
+      const why = `${what} not read: no storage there uses them`;
       const skipped = left.length === 0 ? [] : [{ why, nodes: left, skipped: 'asked' as const }];
       if (asked.length === 0 && left.length > 0) return { data: new Map(), lacks: [...offlineLacks(context), ...skipped] };
       const { data, lacks } = await askNodes(context, asked, (node) => read(context.call, node));

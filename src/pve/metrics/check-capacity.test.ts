@@ -128,7 +128,7 @@ describe('check_capacity', () => {
     const { text } = await as('auditor', { deep: true });
     const asked = h.demo.requests.slice(from).filter((r) => r.path.endsWith('/rrddata'));
     expect(asked).toHaveLength(cost);
-    expect(text).toContain(` of ${cost} active guests look too large or too small`);
+    expect(text).toContain(` of ${cost} active guests look oversized or undersized`);
     const rows = tableOf(text);
     expect(rows.find((r) => r['vmid'] === '115')?.['advice']).toContain('1 of its 8 cores would be enough');
     expect(rows.every((r) => r['advice'] !== '')).toBe(true);

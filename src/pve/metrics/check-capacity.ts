@@ -109,7 +109,7 @@ export const checkCapacity = defineTool({
       provisioned: bytes('total size of its volumes, which take up space only as they fill'),
       overcommit: number('provisioned, compared with its size'),
     }),
-    sizing: table(sizingColumns, 'guests that are too large or too small, from a week of measurements'),
+    sizing: table(sizingColumns, 'guests that are oversized or undersized, from a week of measurements'),
   },
   async run(args, call, page) {
     const inventory = await readInventory(call);
@@ -307,7 +307,7 @@ async function rightSizing(call: Call, inventory: Inventory, onNode: string | un
   const found =
     looked.length === young && rest.length > 0
       ? `None of ${rest.length} ${active} could be judged`
-      : `${wrong.length} of ${looked.length} ${active} look too large or too small${young === 0 ? '' : `; ${young} have too little history`}`;
+      : `${wrong.length} of ${looked.length} ${active} look oversized or undersized${young === 0 ? '' : `; ${young} have too little history`}`;
   return {
     headline: `${scan.stoppedAfter !== undefined || continued ? 'On this page: ' : ''}${found}`,
     sections: {

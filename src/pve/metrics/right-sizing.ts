@@ -29,7 +29,7 @@ const LEAST_CORES = 4;
 const HEADROOM = 1.5;
 
 /**
- * Whether a guest is too large or too small, by its own measurements: the 95th percentile counts as typical use, the 99th as
+ * Whether a guest is oversized or undersized, by its own measurements: the 95th percentile counts as typical use, the 99th as
  * maximum (to ignore brief spikes). A guest is too large if half of what it has would be enough, including headroom.
  */
 export function sizingOf(guest: SizedGuest, points: readonly Point[]): Sizing {

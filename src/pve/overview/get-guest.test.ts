@@ -254,7 +254,7 @@ describe('get_guest', () => {
     const { text } = await h.call('get_guest', { vmid: 200 });
     expect(text.match(/^Hidden: .* on \/vms\/200/gm)?.length).toBe(1);
     expect(tableOf(text, 'addresses').length).toBe(2);
-    expect(recordOf(text, 'firewall')['state']).toContain('interfaces unknown');
+    expect(recordOf(text, 'firewall')['state']).toContain('per-interface setting unknown');
     expect(text).not.toContain('## disks');
   });
 

@@ -294,7 +294,7 @@ function hostNameHits(vmid: number, hostName: string | undefined, search: Search
 function headlineOf(plan: Plan, word: string, count: number, scan: ConfigScan | undefined, asked: LiveScan | undefined): string {
   const read = [
     scan === undefined ? undefined : `${counted(scan.configs.length, 'guest configuration')} read`,
-    asked === undefined ? undefined : `${counted(asked.answers.filter((a) => a.asked).length, 'running guest')} asked`,
+    asked === undefined ? undefined : `${counted(asked.answers.filter((a) => a.asked).length, 'running guest')} queried`,
   ].filter((part) => part !== undefined);
   return `${counted(count, word)} for ${JSON.stringify(plan.text)}${read.length === 0 ? '' : ` (${read.join(', ')})`}`;
 }

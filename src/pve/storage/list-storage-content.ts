@@ -185,7 +185,7 @@ async function readPlaces(call: Call, args: Filters, inventory: Inventory, stora
         problems: dead.map((s) => ({
           where: whereOf(s),
           kind: 'unreachable',
-          message: "Not active, so its content can't be read.",
+          message: "Not active, so the content can't be read.",
         })),
       },
       offlineGaps(inventory, new Set(offline)),

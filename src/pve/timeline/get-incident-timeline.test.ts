@@ -63,7 +63,7 @@ describe('get_incident_timeline', () => {
   test('for one guest, notes give its current HA state and say that the cluster log is left out', async () => {
     const { text } = await auditor.call('get_incident_timeline', { vmid: 220 }, WIDE);
     expect(text).toMatch(/^Note: HA keeps no history. Right now: ct:220 error\.$/m);
-    expect(text).toMatch(/^Note: .*The cluster log is only included without vmid=/m);
+    expect(text).toMatch(/^Note: .*Omit vmid= to include the cluster log/m);
     expect((await auditor.call('get_incident_timeline', { vmid: 113 }, WIDE)).text).not.toContain('ct:220');
   });
 

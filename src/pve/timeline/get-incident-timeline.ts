@@ -120,6 +120,6 @@ function notesOf(data: TimelineSources, vmid: number | undefined): readonly stri
       ? [
           'Only the latest start of each node and guest, and the latest run of each replication, are known. get_node_log has the journal (needs Sys.Syslog).',
         ]
-      : [JOBS_NAME_NO_GUEST, 'The cluster log is only included without vmid=.']),
+      : [JOBS_NAME_NO_GUEST, 'Omit vmid= to include the cluster log.']),
   ];
 }

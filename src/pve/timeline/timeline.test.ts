@@ -21,7 +21,7 @@ describe('taskEvents', () => {
     );
     expect(events.map((e) => [e.time - NOW, e.grade, e.vmid, e.what])).toEqual([
       [-600, 'error', 100, 'vzdump 100 by root@pam failed after 10 min: no space'],
-      [-900, 'info', 101, 'qmstart 101 by root@pam started and succeeded after 5 s'],
+      [-900, 'info', 101, 'qmstart 101 by root@pam started, and succeeded 5 s later'],
       [-60, 'info', undefined, 'qmmove by root@pam succeeded after 2 h'],
       [-30, 'info', undefined, 'qmclone by root@pam started and is still running'],
       [-40, 'warning', undefined, 'x by root@pam ended with an unknown result (unexpected status)'],

@@ -77,7 +77,7 @@ function endingOf(task: Task, atEnd: boolean): string {
   if (task.state === 'unknown') return ` ended with an unknown result (${status ?? 'no status'})`;
   if (task.state === 'running') return ' started and is still running';
   if (task.state === 'closed') return ` closed${after}`;
-  return atEnd ? ` succeeded${after}` : ` started and succeeded${after}`;
+  return atEnd ? ` succeeded${after}` : ` started, and succeeded${took === undefined ? '' : ` ${took} later`}`;
 }
 
 /** Identical messages that are at most this many seconds apart are one event. */

@@ -92,7 +92,7 @@ export const guestConfigChecks: readonly Check[] = [
     id: 'PVE-G16',
     area: 'guests',
     severity: 'warning',
-    what: 'HA guest tied to hardware of its node',
+    what: 'HA guest tied to local hardware',
     why: "HA can't start it on another node",
     command: 'ha-manager remove <vmid> (or use a mapping that exists on every node)',
     needs: ['details', 'ha'],
