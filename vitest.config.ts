@@ -31,7 +31,7 @@ export default defineConfig({
     testTimeout: 30_000,
     hookTimeout: 30_000,
     pool: 'forks',
-    // One more than the smallest machine has cores: some tests wait for time-outs.
+    // The smallest machine's core count plus one, because some tests just wait for time-outs.
     maxWorkers: 3,
   },
 });

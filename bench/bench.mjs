@@ -1,6 +1,6 @@
 /**
- * Prints a table that compares the time of each answer with the time of the bare requests that it needs (20 ms are added to each),
- * and our start-up with that of a minimal SDK server. Read the ratios, not the milliseconds.
+ * Prints a table that compares each tool call's duration with that of its raw API requests (with 20 ms of latency per request), and
+ * our start-up time with that of a minimal SDK server. Read the ratios, not the milliseconds.
  *
  * npm run bench [-- --runs 9]
  */

@@ -18,7 +18,7 @@ export function embedView(): Plugin {
         platform: 'browser',
         external: /^node:/,
         write: false,
-        // The view and the tools share the formatting code, whose files also contain parts that only Node.js can run.
+        // The view shares formatting modules with the tools; tree-shaking must remove their Node.js-only parts.
         treeshake: { moduleSideEffects: false },
         output: { format: 'iife', minify: true },
       });

@@ -14,20 +14,20 @@ export interface Answer<O extends OutputSpec = OutputSpec> {
   readonly broken?: readonly Broken[] | undefined;
   /** Facts that the reader needs to understand the data, one sentence each. */
   readonly notes?: readonly string[] | undefined;
-  /** Declaration of the sections, if it differs from the tool's: an answer about several guests has other columns. */
+  /** Overrides the tool's output declaration. For example, an answer about several guests has different columns. */
   readonly output?: OutputSpec | undefined;
   /** Useful next calls, such as `get_guest vmid=100`. */
   readonly next?: readonly string[] | undefined;
 }
 
 export interface RenderOptions {
-  /** `text`: compact text. `structured`: typed data, and the same as JSON in `text`. */
+  /** `text`: compact text. `structured`: typed data, also serialised as JSON in the result's `text`. */
   readonly form: 'text' | 'structured';
   /** Maximum number of characters of `text`. */
   readonly maxChars: number;
   /** Current time in milliseconds since the epoch; ages are relative to it. */
   readonly now: number;
-  /** How many secret values were hidden in what was read. */
+  /** Number of secret values redacted from the API responses. */
   readonly redacted: number;
   /** Columns of the paged table to show; all if absent or empty. */
   readonly fields?: readonly string[] | undefined;
@@ -35,7 +35,7 @@ export interface RenderOptions {
   readonly limit?: number | undefined;
   /** Where to continue, from a cursor. */
   readonly after?: SortKey | undefined;
-  /** Rows of the paged table that earlier pages showed, from a cursor. */
+  /** Number of rows of the paged table shown on earlier pages, taken from the cursor. */
   readonly before?: number | undefined;
   /** Creates the cursor that continues after the row with this key, when `before` rows have been shown. */
   readonly cursorFor: (after: SortKey, before: number) => string;

@@ -33,7 +33,7 @@ describe('fitted', () => {
     more: () => 5,
     ...other,
   });
-  /** Composes a text as long as the shown parts together with a frame around them. */
+  /** Builds dummy text whose length is that of the shown parts plus the surrounding `frame`. */
   const compose = (parts: readonly Part[], frame: (shown: readonly number[]) => number) => (shown: readonly number[]) => {
     const sizes = parts.map((each, index) => {
       const count = shown[index] ?? 0;

@@ -2,16 +2,16 @@
 
 /** A part of an answer that can be truncated after any of its units (rows, lines, entries). Sizes are in characters. */
 export interface Part {
-  /** Share of the room, relative to other parts, if not everything fits. */
+  /** This part's relative share of the available space if not everything fits. */
   readonly weight: number;
-  /** The text around the units: a title, brackets. */
+  /** Size of the text around the units, such as a title or brackets. */
   readonly around: number;
-  /** The sizes of the first units, as many as could ever fit. */
+  /** Size of each unit, up to the last one that could possibly fit. */
   readonly sizes: readonly number[];
   readonly units: number;
   /** Number of units that are always shown. */
   readonly least: number;
-  /** The size of the note that says that only `shown` units are included; largest if `shown` is 0. */
+  /** Size of the truncation notice when only `shown` units are included; largest when `shown` is 0. */
   more(shown: number): number;
 }
 
@@ -37,11 +37,11 @@ export function buildUpTo<T, U>(
 const MAX_ATTEMPTS = 12;
 
 /**
- * The fullest draft within `maxChars`. The text around the parts, such as the cursor, depends on how much of them is shown. So a
- * draft that turns out too long is composed again with less room.
+ * Returns the most complete draft that fits in `maxChars`. The surrounding text, such as the cursor, depends on how many units are
+ * shown, so a draft that turns out too long is rebuilt with a smaller budget.
  *
- * @param compose creates a draft that shows this many units of each part
- * @returns a draft that is still too long if even the required text doesn't fit
+ * @param compose creates a draft that shows the given number of units of each part
+ * @returns the draft, which can exceed `maxChars` if even the required text doesn't fit
  */
 export function fitted<T extends { readonly text: string }>(
   parts: readonly Part[],
@@ -59,7 +59,7 @@ export function fitted<T extends { readonly text: string }>(
   }
 }
 
-/** How many units of each part to show, if all parts share this room. */
+/** How many units of each part to show so that all parts fit in `room` characters. */
 function unitsWithin(room: number, parts: readonly Part[]): readonly number[] {
   const claims = parts.map((part) => {
     const full = sizeOf(part, part.sizes.length);
@@ -89,16 +89,16 @@ function sizeOf(part: Part, shown: number): number {
 interface Claim {
   /** Always granted: the part's title, its required units, and the truncation notice. */
   readonly min: number;
-  /** For the whole part. */
+  /** Size of the untruncated part. */
   readonly full: number;
   readonly weight: number;
 }
 
 /**
- * Divides the room: a part that needs little gets all it needs, and the others share the rest by weight, so that no part is
- * squeezed out by a huge one.
+ * Divides `room` characters among the parts. Small parts get all they need, and the others share the rest by weight, so that a huge
+ * part can't squeeze out another.
  *
- * @returns characters for each claim, in order; never below its `min`, even if the room is too small
+ * @returns the characters granted to each claim, in order; never less than its `min`, even if `room` is too small
  */
 export function shareOut(room: number, claims: readonly Claim[]): number[] {
   const grants = claims.map((claim) => claim.min);

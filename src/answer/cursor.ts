@@ -1,8 +1,8 @@
 /**
- * Cursors say where a list continues. The HTTP server keeps no state, so a cursor holds everything: the call's arguments, which
- * need not be repeated unless they are long, and the last row's sort key. Unlike an offset, the key neither repeats nor skips rows
- * when others appear or vanish. The cursor also says when the first page was requested, so that `since=2d` means the same on every
- * page. Its signature proves that this server created it for the same cluster and token, so tools can trust it.
+ * Pagination cursors. The HTTP server is stateless, so a cursor holds the call's arguments (unless they are long, in which case the
+ * caller must repeat them) and the last row's sort key. Unlike an offset, a key doesn't repeat or skip rows when the list changes.
+ * A cursor also records when the first page was requested, so that `since=2d` means the same on every page. Its signature proves
+ * that this server created it for the same cluster and token, so tools can trust it.
  */
 import { createHash, createHmac } from 'node:crypto';
 import { z } from 'zod';
@@ -38,7 +38,7 @@ export interface CursorScope {
 /** Arguments that may change from page to page. */
 const FREE_ARGS: ReadonlySet<string> = new Set(['cursor', 'limit', 'fields']);
 
-/** JSON with sorted keys: equal for equal values, in whatever order they were written. */
+/** JSON with sorted keys, so that equal values serialise identically. */
 function canonical(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`;
   if (typeof value === 'object' && value !== null) {
@@ -61,7 +61,7 @@ function sealOf(content: string, { identity }: Pick<CursorScope, 'identity'>): s
 
 const Content = z.tuple([z.string(), z.string(), z.number(), z.number(), z.array(z.union([z.string(), z.number()]))]);
 
-/** The cursor that continues after a row. Long keys are folded, so that it stays short. */
+/** Encodes a cursor that resumes after a row. Long keys are shortened with `foldKey` to keep the cursor small. */
 export function encodeCursor(cursor: CursorScope & Position): string {
   const { tool, args, after, before, asked } = cursor;
   const content: z.infer<typeof Content> = [tool, boundArgs(args), asked, before, [...foldKey(after)]];
@@ -92,7 +92,7 @@ function refuse(why: string): ApiError {
 }
 
 /**
- * Where to continue.
+ * Decodes a cursor into the position to resume from.
  *
  * @throws ApiError `bad-argument` for anything but a cursor created for this call
  */

@@ -8,12 +8,12 @@ export function shorten(text: string, max: number): string {
   return `${last >= 0xd800 && last <= 0xdbff ? kept.slice(0, -1) : kept}…`;
 }
 
-/** A share of the budget, within limits. */
+/** A fraction of `maxChars`, clamped between `least` and `most`. */
 export function portion(maxChars: number, share: number, least: number, most: number): number {
   return Math.min(Math.max(Math.floor(maxChars * share), least), most);
 }
 
-/** Builds a row with ever shorter cells until it is short enough. `caps` are the cells' maximum lengths, longest first. */
+/** Rebuilds a row with progressively shorter cells until it fits in `rowMax`. `caps` are the cell limits to try, largest first. */
 export function firstFitting(caps: readonly number[], rowMax: number, build: (cap: number) => string): string {
   let line = '';
   for (const cap of caps) {

@@ -109,7 +109,7 @@ function placeName(where: Where, withCluster: boolean): string {
   return name === '' ? cluster : `${name} (${cluster})`;
 }
 
-/** As many names as fit into `max` characters, but at least one, and the number of the others. */
+/** Lists as many names as fit in `max` characters (at least one), followed by "and N more" for the rest. */
 function someOf(names: readonly string[], max: number): string {
   let shown = '';
   for (const [index, name] of names.entries()) {
@@ -124,7 +124,7 @@ function someOf(names: readonly string[], max: number): string {
 
 const unstopped = (words: string) => words.replace(/[.\s]+$/, '');
 
-/** Whether places need their cluster's name. Problems have a cluster only in answers about several clusters. */
+/** Whether locations must include the cluster name. Problems name a cluster only in multi-cluster answers. */
 export function manyClusters(problems: readonly Problem[]): boolean {
   return problems.some((problem) => problem.where.cluster !== undefined);
 }
@@ -156,7 +156,7 @@ export function countKinds(groups: readonly ProblemGroup[]): string {
 }
 
 /**
- * Why the coverage is not complete, as one clause. Undefined if it is complete, or if the problems and hidden things already
+ * A clause that explains why coverage is incomplete. Undefined if it is complete, or if `gaps.problems` or `gaps.hidden` already
  * explain what is missing.
  */
 export function coverageWhy(gaps: Gaps): string | undefined {

@@ -47,7 +47,7 @@ function readSome(all: readonly Row[], after: SortKey | undefined, most: number,
       ...(last === undefined || rest.length <= most ? {} : { unfinished: { after: keyOf(last), why: 'time' } }),
     };
   }
-  // Stops between two nodes: no row has this key, which is shorter than the rows' own.
+  // Stop between two nodes. The resume key is just the next node's name, so it sorts before all of that node's rows.
   const nodes = [...new Set(rest.map((row) => row.node))];
   const rows = rest.filter((row) => nodes.indexOf(row.node) < most);
   const next = nodes[most];

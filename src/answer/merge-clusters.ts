@@ -19,7 +19,7 @@ export interface Place {
   readonly limit?: number | undefined;
 }
 
-/** Rows per cluster if there is no limit: more than an answer has room for. */
+/** Default row limit per cluster; more than any answer can fit. */
 const MOST_ROWS = 500;
 
 type Row = Readonly<Record<string, Cell>>;
@@ -128,7 +128,7 @@ function mergeSection(spec: SectionSpec, own: readonly Own<unknown>[], place: Pl
   }
 }
 
-/** Doesn't check the cells: the compiler did that where the answer was created. */
+/** Doesn't check the cells, which were already type-checked where the answer was created. */
 export function isRow(value: unknown): value is Row {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
@@ -155,7 +155,7 @@ function mergePaged(own: readonly Own<Paged<Row>>[], place: Place): Paged<Row> {
   return own.some(({ data }) => data.unfinished !== undefined) ? mergeUnfinished(own) : mergePages(own, place);
 }
 
-/** Takes no more rows of each cluster than the page could show, because copying all rows of large clusters would be slow. */
+/** Takes at most a page of rows from each cluster, because copying all rows of large clusters would be slow. */
 function mergePages(own: readonly Own<Paged<Row>>[], { after, limit = MOST_ROWS }: Place): Paged<Row> {
   const keys = new Map<Row, SortKey>();
   const beyond = { before: 0, behind: 0 };
@@ -184,7 +184,7 @@ function mergeUnfinished(own: readonly Own<Paged<Row>>[]): Paged<Row> {
   };
 }
 
-/** The merged key at which a cluster's reader stopped: that of the last row read, or one between two rows. */
+/** The merged key at which a cluster's reader stopped: either the last row's key, or a key that falls between two rows. */
 function endOf(cluster: string, { rows, key, unfinished }: Paged<Row>): { after: SortKey; why: string } | undefined {
   if (unfinished === undefined) return undefined;
   const end = foldKey(unfinished.after);
@@ -193,20 +193,20 @@ function endOf(cluster: string, { rows, key, unfinished }: Paged<Row>): { after:
 }
 
 /**
- * Converts a merged key to the key after which this cluster's reader resumes; undefined means from the start. The result is never
- * too late. It may be slightly early, which is harmless because the renderer skips rows that were already shown.
+ * Converts a merged key to the key after which this cluster's reader resumes; undefined means from the start. The reader never
+ * misses a row. It may reread a few, which is harmless because the renderer skips rows that were already shown.
  */
 export function resumeAt(after: SortKey | undefined, cluster: string): SortKey | undefined {
   if (after === undefined) return undefined;
   const last = after.at(-1);
-  // Rows with equal keys in one cluster have a number after the key.
+  // Duplicate keys within a cluster end with a sequence number.
   const at = typeof last === 'number' ? after.length - 2 : after.length - 1;
   const part = after[at];
   if (typeof part !== 'string' || !part.startsWith('@')) return after;
   const own = after.slice(0, at);
   const order = byText(clusterPart(cluster), part);
   if (order === 0) return orNone([...own, ...after.slice(at + 1)]);
-  // If this cluster comes later, its row with an equal key hasn't been shown yet.
+  // If this cluster sorts after the cursor's cluster, its row with the same key hasn't been shown yet.
   return orNone(order < 0 ? own : justBefore(own));
 }
 
@@ -225,7 +225,7 @@ function justBefore(key: SortKey): SortKey {
     const before = last - Math.max(Number.MIN_VALUE, Math.abs(last) * Number.EPSILON);
     return Number.isFinite(before) ? [...rest, before] : rest;
   }
-  // Folding preserves the sort order of only a long string's prefix, so stay within that prefix.
+  // `foldKey` keeps only the prefix of a long string in sort order, so stay within that prefix.
   const start = (last ?? '').slice(0, /^[\x20-\x7e]*$/.test(last ?? '') ? 40 : 14);
   const code = start.charCodeAt(start.length - 1);
   return start === '' || code === 0 ? rest : [...rest, `${start.slice(0, -1)}${String.fromCharCode(code - 1)}\uffff`];

@@ -19,7 +19,7 @@ function overGuests(output: OutputSpec): OutputSpec {
   return { guests: table({ guest: text() }), ...Object.fromEntries(own) };
 }
 
-/** A record becomes a table with a row per guest, so it gets another name. */
+/** A record becomes a table with one row per guest, so its section is renamed. */
 function nameOver(name: string, { form }: SectionSpec): string {
   return form === 'record' ? `${name}_by_guest` : name;
 }

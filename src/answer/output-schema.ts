@@ -9,8 +9,8 @@ const UNITS: Partial<Record<Kind, string>> = {
 };
 
 /**
- * Numbers are plain numbers, whole or not: sizes can exceed `int`, and an odd value from upstream must not turn a good answer
- * into a validation error. For the same reason times are strings without a pattern.
+ * Numbers aren't restricted to integers: sizes can exceed the range of `int`, and an unexpected value from the API must not turn a
+ * good answer into a validation error. For the same reason, times are strings without a pattern.
  */
 function cellSchema(kind: Kind): z.ZodType {
   if (kind === 'text' || kind === 'time') return z.string();
@@ -46,8 +46,8 @@ function sectionSchema(section: SectionSpec): z.ZodType {
 }
 
 /**
- * The schema of `structured` in the result of `renderAnswer`. Objects stay open: a stricter schema would only let a harmless
- * addition break a client.
+ * The schema of `structured` in the result of `renderAnswer`. Objects allow additional properties, so that adding a field doesn't
+ * break clients.
  */
 export function outputSchema(output: OutputSpec): z.ZodObject {
   const where = z.looseObject({

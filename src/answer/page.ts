@@ -16,7 +16,7 @@ export interface Page<R> {
   readonly available: number;
   /** Number of rows before the cursor. */
   readonly before: number;
-  /** Number of all known rows. */
+  /** Total number of known rows. */
   readonly of: number;
   /** Set if the rows after the key `after` were not read. */
   readonly unfinished?: { readonly after: SortKey; readonly why: string } | undefined;
@@ -28,12 +28,12 @@ function sorted<R>(rows: readonly R[], key: (row: R) => SortKey): PageRow<R>[] {
     .sort((a, b) => compareFolded(a.key, b.key) || byText(JSON.stringify(a.row), JSON.stringify(b.row)));
 }
 
-/** Rows in the order of their keys, for an `ordered` table: useful if many answers are made from the same rows. */
+/** Sorts rows by key for an `ordered` table. Useful when many answers are built from the same rows. */
 export function inOrder<R>(rows: readonly R[], key: (row: R) => SortKey): readonly R[] {
   return sorted(rows, key).map(({ row }) => row);
 }
 
-/** Gives every row a key of its own: equal keys are numbered, so that a page can end between them. */
+/** Makes keys unique by numbering duplicates, so that a page can end between rows with the same key. */
 function numbered<R>(rows: readonly PageRow<R>[]): PageRow<R>[] {
   let last: SortKey | undefined;
   let equal = 0;
@@ -58,8 +58,7 @@ export function pageOf<R>(
   const { after } = options;
   if (paged.ordered === true && paged.unfinished === undefined) return pageOfOrdered(paged, options);
   const end = paged.unfinished === undefined ? undefined : foldKey(paged.unfinished.after);
-  // Rows after the point where the reader stopped come on a later page; otherwise the cursor would skip the unread rows among
-  // them.
+  // Defer rows that sort after the point where the reader stopped. Showing them now would move the cursor past unread rows.
   const all = numbered(sorted(paged.rows, (row) => paged.key(row))).filter(
     ({ key }) => end === undefined || compareFolded(key, end) <= 0,
   );
@@ -76,7 +75,7 @@ export function pageOf<R>(
   };
 }
 
-/** `pageOf` for an `ordered` table: looks only at the rows that are shown, and at a few others to find them. */
+/** `pageOf` for an `ordered` table: finds the page by binary search instead of processing every row. */
 function pageOfOrdered<R>(
   paged: Paged<R>,
   { after, limit }: { readonly after?: SortKey | undefined; readonly limit?: number | undefined },
@@ -85,7 +84,7 @@ function pageOfOrdered<R>(
   const most = Math.max(1, limit ?? rows.length);
   const keyOf = (row: R): SortKey => foldKey(paged.key(row));
   const first = after === undefined ? 0 : firstWhere(rows, (row) => compareFolded(keyOf(row), after) > 0);
-  // Rows with equal keys are numbered from the first of them, and the cursor may point between them.
+  // The cursor may point into a run of equal keys, so go back to the start of the run to number them consistently.
   const last = rows[first - 1];
   const from = last === undefined ? first : firstWhere(rows, (row) => compareFolded(keyOf(row), keyOf(last)) >= 0);
   const looked = numbered(rows.slice(from, first + most).map((row) => ({ row, key: keyOf(row) })));

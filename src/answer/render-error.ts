@@ -3,7 +3,7 @@ import { type ErrorKind, toApiError } from '../api/errors.ts';
 import { oneLine } from '../redact/plain-text.ts';
 import { shorten } from './cut.ts';
 
-/** The next step, unless the error has a better one. */
+/** The default next step for each kind of error, used unless the error has its own. */
 const NEXT: Readonly<Record<ErrorKind, string | undefined>> = {
   unauthenticated: 'Check the token id and its secret in the configuration; the token may be expired or deleted.',
   forbidden: 'Use check_token_access to see what this token lacks and the command that grants it.',

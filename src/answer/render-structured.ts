@@ -1,4 +1,4 @@
-/** The structured form: typed data with the unit in each key, and the same as JSON text. */
+/** The structured form: typed data with the unit in each key, also serialised as JSON text. */
 
 import type { Where } from '../api/reading.ts';
 import { cleanText, oneLine } from '../redact/plain-text.ts';
@@ -15,7 +15,7 @@ import { cutWords, unfinishedWords } from './words.ts';
 
 /** Length limits for the strings in a row, longest first. The first one that makes the row short enough is used. */
 const TEXT_CAPS = [1000, 300, 100, 40, 16, 6] as const;
-/** Maximum number of places listed for one problem, and of paths for one hidden thing. */
+/** Maximum number of locations listed per problem, and of paths per `hidden` entry. */
 const MAX_PLACES = 10;
 
 export type Value = string | number | boolean | readonly string[];
@@ -42,7 +42,7 @@ function numeric(kind: Kind, value: number): number | string | undefined {
   }
 }
 
-/** The first items of a list, each with at most `cap` characters, and the number of others. */
+/** Truncates a list, and each item to `cap` characters. Omitted items are counted in a final `+N more`. */
 function listValue(items: readonly string[], cap: number): string[] {
   const most = Math.max(3, Math.floor(cap / 10));
   const shown = items.slice(0, most).map((item) => oneLine(item, cap));
@@ -75,7 +75,7 @@ export function rowPairs(columns: readonly NamedColumn[], row: Row, cap: number)
   });
 }
 
-/** A row with cells as long as its limit allows. */
+/** Converts a row to an object, truncating its cells as needed to fit in `rowMax`. */
 function rowObject(columns: readonly NamedColumn[], row: Row, rowMax: number): Record<string, Value> {
   let object: Record<string, Value> = {};
   for (const cap of TEXT_CAPS) {
@@ -103,7 +103,7 @@ function block(
   value: (shown: number) => unknown,
   { units = sizes.length, least = 0 }: { readonly units?: number; readonly least?: number } = {},
 ): Block {
-  // `around` is the size of `"key":[],`, and `more` that of the key's entry in `shown`, if it is truncated.
+  // `around` is the size of `"key":[],`. `more` is the size of the entry added to `shown` if the block is truncated.
   return { key, weight, around: key.length + 6, sizes, units, least, more: () => key.length + 30, value };
 }
 
@@ -148,7 +148,7 @@ function sectionBlock(section: Section, total: number, rowMax: number): Block {
         .trimEnd()
         .split('\n')
         .map((line) => shorten(line, rowMax));
-      // `jsonSize` counts a line's two quotes, which are as long as the `\n` that ends it in JSON.
+      // `jsonSize` includes two quotes per line, which accounts for the two characters of the escaped `\n` between lines.
       return block(key, 3, lines.map(jsonSize), (count) => lines.slice(0, count).join('\n'));
     }
   }
@@ -200,8 +200,8 @@ function shownEntry(progress: Progress): Frame {
 }
 
 /**
- * Renders the structured form. Its JSON text has at most `options.maxChars` characters. Below 300 it may be longer, because JSON
- * can't be truncated at an arbitrary point.
+ * Renders the structured form. Its JSON text has at most `options.maxChars` characters. A limit below 300 may be exceeded, because
+ * JSON can't be truncated at an arbitrary point.
  */
 export function renderStructured(sections: readonly Section[], answer: Remarks, options: RenderOptions): Rendered {
   const { maxChars } = options;

@@ -54,7 +54,7 @@ interface Block extends Part {
 interface ListParts {
   readonly weight: number;
   readonly head?: readonly string[];
-  /** May end early, with as many lines as the budget can hold. */
+  /** May omit trailing lines that could never fit in the budget. */
   readonly lines: readonly string[];
   /** Number of lines before truncation. */
   readonly units?: number;

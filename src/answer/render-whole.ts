@@ -11,7 +11,7 @@ import { isoTime } from './units.ts';
 
 const MAX_TEXT = 1_000;
 
-/** Each column under its key, with null if a row has no value. Empty columns are left out. */
+/** Maps each column's key to an array of its values, with null where a row has none. Empty columns are left out. */
 function columnsOf(columns: readonly NamedColumn[], rows: readonly Row[]): Record<string, readonly (Value | null)[]> {
   return Object.fromEntries(
     columns.flatMap(([name, { kind }]) => {

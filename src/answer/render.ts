@@ -5,8 +5,8 @@ import { resolveSections } from './sections.ts';
 import type { OutputSpec } from './spec.ts';
 
 /**
- * Renders an answer within its budget. A longer one is truncated at the end of a row or line and says so; the cursor leads to the
- * rest of a paged table.
+ * Renders an answer within its budget. An answer that is too long is truncated at a row or line boundary, with a notice. A paged
+ * table gets a cursor for the remaining rows.
  *
  * @throws ApiError `bad-argument` for an unknown field
  */

@@ -16,7 +16,7 @@ export interface TableSection {
   /** True if the columns were requested by name; then those without a value are shown, too. */
   readonly asked: boolean;
   readonly rows: readonly Row[];
-  /** Set for the table that a cursor continues; `rows` then has only the rows of this page. */
+  /** Set only for the paged table; `rows` then holds just the current page. */
   readonly page?: Page<Row>;
 }
 export interface RecordSection {
@@ -102,7 +102,7 @@ export function resolveSections<O extends OutputSpec>(output: O, answer: Answer<
     const data = given.get(name);
     if (data === undefined || data === null) continue;
     if (spec.form === 'table') {
-      // A cursor can continue only one table, so any further one is shown as a plain table, in its own order.
+      // Only one table per answer can be paged; any others are sorted and shown as plain tables.
       const plain = paged && isPaged(data) ? pageOf(data, {}).rows.map(({ row }) => row) : data;
       const section = tableSection(name, spec.columns, plain, options);
       if (section.columns.length === 0) continue;
@@ -124,7 +124,7 @@ export function resolveSections<O extends OutputSpec>(output: O, answer: Answer<
   return sections;
 }
 
-/** The page of the table that a cursor continues. */
+/** Finds the answer's paged table, if any. */
 export function pagedTable(sections: readonly Section[]): { readonly name: string; readonly page: Page<Row> } | undefined {
   for (const section of sections) {
     if (section.form === 'table' && section.page !== undefined) return { name: section.name, page: section.page };

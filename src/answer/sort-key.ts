@@ -1,9 +1,9 @@
 /**
  * The total order of rows, which cursors rely on.
  *
- * A cursor is small, so it holds *folded* keys: long strings keep their start and get a hash of the whole, and keys with many
- * parts keep the first ones and get a hash of the rest. Sorting uses folded keys too, so a cursor continues exactly the order
- * that was shown.
+ * To stay small, a cursor holds *folded* keys: a long string becomes its prefix plus a hash of the whole string, and a key with
+ * many parts becomes its first parts plus a hash of the rest. Sorting uses folded keys too, so a cursor resumes in exactly the
+ * order in which rows were shown.
  */
 import { createHash } from 'node:crypto';
 import { byText } from '../api/lenient.ts';
@@ -11,7 +11,7 @@ import type { SortKey } from './spec.ts';
 
 /** Strings of up to this many bytes of JSON are kept whole, which is enough for volume ids and UPIDs. */
 const PART_BYTES = 88;
-/** How much is kept of a longer string, in bytes of JSON; the rest is for the hash. */
+/** Length of the prefix kept from a longer string, in bytes of JSON. The rest of `PART_BYTES` holds the hash. */
 const KEPT_BYTES = 71;
 /** Maximum number of parts of a folded key. */
 export const MAX_PARTS = 7;
@@ -55,7 +55,7 @@ export function foldKey(key: SortKey): SortKey {
   return [...key.slice(0, MAX_PARTS - 1).map(foldPart), rest];
 }
 
-/** Order of folded keys: element by element, numbers before strings, a key before longer ones that begin with it. */
+/** Compares folded keys element by element. Numbers sort before strings, and a prefix sorts before the longer key. */
 export function compareFolded(a: SortKey, b: SortKey): number {
   for (let i = 0; i < Math.min(a.length, b.length); i += 1) {
     const left = a[i] ?? 0;

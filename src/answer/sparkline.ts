@@ -1,4 +1,4 @@
-/** Series of measurements in few characters. A gap is a missing measurement, never a zero. */
+/** Compact representations of time series. A gap is a missing measurement, never a zero. */
 
 const BLOCKS = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'] as const;
 const GAP = '·';
@@ -37,7 +37,7 @@ export function sparkline(values: Series, width: number, range: { readonly min?:
     .join('');
 }
 
-/** The summary of a series, in the unit of its values. Without a known value, it has only the counts. */
+/** The summary of a series, in the unit of its values. If all values are missing, only the counts are set. */
 export interface Digest {
   /** Number of known values. */
   readonly count: number;
@@ -50,7 +50,7 @@ export interface Digest {
   readonly max?: number;
   readonly first?: number;
   readonly last?: number;
-  /** Slope of the best straight line (least squares), per step of the series; needs two known values. */
+  /** Slope of the least-squares fit, per step of the series; needs two known values. */
   readonly trend?: number;
 }
 

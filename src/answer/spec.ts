@@ -18,7 +18,7 @@ export type Kind =
 
 export interface Column<K extends Kind = Kind> {
   readonly kind: K;
-  /** For the output schema, if the name doesn't explain it. */
+  /** Description for the output schema, if the column's name isn't self-explanatory. */
   readonly about?: string;
   /** Hidden unless `fields` names it; answers for the view always include it. */
   readonly extra?: true;
@@ -60,7 +60,7 @@ export const rate = column('rate');
 export const bool = column('bool');
 export const list = column('list');
 
-/** A column that most readers don't need. */
+/** Marks a column as hidden by default. */
 export function extra<K extends Kind>(shown: Column<K>): Column<K> {
   return { ...shown, extra: true };
 }
@@ -71,13 +71,13 @@ export interface TableSpec<C extends Columns = Columns> {
   readonly columns: C;
   readonly about?: string;
 }
-/** One thing with fixed fields. */
+/** A single object with fixed fields. */
 export interface RecordSpec<C extends Columns = Columns> {
   readonly form: 'record';
   readonly columns: C;
   readonly about?: string;
 }
-/** One thing whose keys only the API knows (a guest's configuration). */
+/** A single object whose keys aren't known in advance, such as a guest's configuration. */
 export interface EntriesSpec {
   readonly form: 'entries';
   readonly about?: string;
@@ -106,7 +106,7 @@ export function prose(about?: string): ProseSpec {
 /** A row's position in a total order, ascending. Negate a number for descending order, and end with something unique. */
 export type SortKey = readonly (string | number)[];
 
-/** Rows with their total order, which a cursor can continue. An answer has at most one such table. */
+/** A table whose rows have a total order, so that a cursor can page through them. An answer has at most one. */
 export interface Paged<R> {
   readonly rows: readonly R[];
   /** Declared as a method, so that TypeScript also accepts tables with a narrower row type. */
@@ -118,7 +118,7 @@ export interface Paged<R> {
    * same number of parts.
    */
   readonly ordered?: boolean | undefined;
-  /** Set if `rows` are only those around the page: the number of rows before and after them. */
+  /** Set if `rows` is only a window around the page: the number of rows before and after that window. */
   readonly beyond?: { readonly before: number; readonly behind: number } | undefined;
 }
 

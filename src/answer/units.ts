@@ -9,7 +9,7 @@ function short(value: number): string {
 
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB', 'ZiB', 'YiB'] as const;
 
-/** Bytes in binary units: `12.3 GiB`. Sizes beyond 2^53 are as exact as a double. */
+/** Bytes in binary units: `12.3 GiB`. Sizes above 2^53 are limited to double precision. */
 export function formatBytes(bytes: number): string {
   let value = Math.abs(bytes);
   let unit = 0;
@@ -28,7 +28,7 @@ export function formatRate(bytesPerSecond: number): string {
   return `${formatBytes(bytesPerSecond)}/s`;
 }
 
-/** A fraction (1 is all) as a percentage: `12.3%`. A value above zero never reads as 0%: `<0.1%`. */
+/** Formats a fraction as a percentage: 0.123 → `12.3%`. Tiny positive values show as `<0.1%`, never as 0%. */
 export function formatPercent(fraction: number): string {
   if (fraction > 0 && fraction < 0.0005) return '<0.1%';
   return `${short(fraction * 100 || 0)}%`;
@@ -64,7 +64,7 @@ export function formatDuration(seconds: number): string {
   return shown;
 }
 
-/** Last second of the year 9999. A later time is an error upstream. */
+/** Last second of the year 9999. Later timestamps are treated as invalid. */
 const LAST_SECOND = 253_402_300_799;
 
 /** ISO 8601 in UTC with seconds; undefined if it isn't a time (0 is how the API says "unknown"). */
@@ -86,7 +86,7 @@ export function formatTime(epochSeconds: number, nowMs: number): string | undefi
   return iso === undefined ? undefined : `${iso.slice(0, 16)}Z, ${formatAge(epochSeconds, nowMs)}`;
 }
 
-/** A plain number with useful decimals: `0.12`, `3.25`, `1234.5`. */
+/** Formats a plain number, with fewer decimals for larger values: `0.12`, `3.25`, `1234.5`. */
 export function formatNumber(value: number): string {
   if (Number.isInteger(value)) return String(value || 0);
   const size = Math.abs(value);
@@ -104,7 +104,7 @@ export function formatBool(value: boolean): string {
  */
 export function formatList(items: readonly string[], max: number): string {
   if (items.length === 0) return '-';
-  // Each item takes at least one character, so no more than `max` can be shown, and the rest of a huge list isn't cleaned.
+  // Each item takes at least one character, so at most `max` items can be shown. Skip sanitising the rest.
   const cleaned = items.slice(0, max).map((item) => oneLine(item, max));
   const separator = cleaned.some((item) => item.includes(',')) ? '; ' : ', ';
   const whole = cleaned.join(separator);
@@ -151,8 +151,8 @@ export function textItems(items: readonly unknown[]): string[] {
 }
 
 /**
- * A cell as one line of text, or undefined if it is absent. A value of another kind is shown as it is, not hidden. Without a kind
- * (keys that only the API knows), the value's own type decides.
+ * Formats a cell as one line of text; undefined if the value is absent. If `kind` is missing or doesn't match the value, the value
+ * is formatted according to its runtime type.
  */
 export function formatCell(kind: Kind | undefined, value: unknown, options: CellOptions): string | undefined {
   if (isAbsent(value)) return undefined;

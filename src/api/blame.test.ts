@@ -11,7 +11,7 @@ const answered = (status: number, reason = '', states: Omit<Outcome, 'came'> = {
   ...states,
 });
 
-/** The outcome of a request, and who is to blame if the entry node answers it itself or relays it to another node. */
+/** Each row: a request's outcome, who is to blame if the entry node handled the request, and who if it was relayed. */
 test.each<[string, Outcome, own: string, relayed: string]>([
   ['no connection', failed('connect'), 'entry', 'entry'],
   ['a certificate that is not trusted', failed('tls'), 'entry', 'entry'],

@@ -1,7 +1,7 @@
 import type { RawAnswer } from './get.ts';
 import { TransportError } from './transport-error.ts';
 
-/** What a check of a node found: whether it answers, and accepts the token. */
+/** The result of checking a node: whether it responds, and whether it accepts the token. */
 export type State = 'accepts' | 'refuses the token' | 'silent';
 
 /** The outcome of a request to an entry node. */
@@ -22,11 +22,11 @@ export interface Outcome {
  */
 export type Blame = 'entry' | 'node' | 'part' | 'nobody';
 
-/** The API's error while a node's cluster file system is down; the node then knows neither tokens nor guests. */
+/** The API's error while a node's cluster file system is down, which leaves it unable to look up tokens or guests. */
 const NO_FILE_SYSTEM = /ipcc_send_rec/;
 
 /**
- * Applies the rules that the test beside this file shows as a table.
+ * Decides who is to blame for an outcome. See blame.test.ts for a table of the rules.
  *
  * @param relayed whether the entry node relays the request to another node
  */

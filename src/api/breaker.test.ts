@@ -12,7 +12,7 @@ beforeEach(() => {
 const NODE = dependencies('/nodes/{node}/status', { node: 'pve1' });
 const storage = (name: string) => dependencies('/nodes/{node}/storage/{storage}/content', { node: 'pve1', storage: name });
 
-/** The message with which the breaker blocks a request; undefined if it lets it through. */
+/** The breaker's error message for a blocked request; undefined if the request is allowed. */
 function refusal(on: Dependencies): string | undefined {
   try {
     breaker.check(on);

@@ -11,33 +11,33 @@ export const SILENCE_MS = 8_000;
 
 /** What a request depends on besides the entry node, from general to specific. */
 export interface Dependencies {
-  /** Undefined if the entry node answers itself. */
+  /** Undefined if the entry node handles the request itself. */
   readonly node: string | undefined;
   /** Parts of a node that fail together because they wait for the same thing: its storages, its disks. */
   readonly group: string | undefined;
-  /** What the request is about: a storage, a guest or its agent, Ceph, or an endpoint. It may be silent while its node works. */
+  /** The request's target: a storage, a guest or its agent, Ceph, or an endpoint. It can hang even if its node is healthy. */
   readonly part: string;
 }
 
 /** A circuit breaker: remembers what didn't respond, so that further requests to it fail fast. */
 export interface Breaker {
   /**
-   * Throws if something that the request depends on is silent. After {@link SILENCE_MS}, one request is let through as a probe.
+   * Throws if a dependency of the request is marked unresponsive. After {@link SILENCE_MS}, one request is let through as a probe.
    *
-   * @returns name of the silent part that this request probes, if any
+   * @returns name of the unresponsive dependency that this request probes, if any
    */
   check(on: Dependencies): string | undefined;
-  /** Something didn't answer; `entry` means all entry nodes. */
+  /** Marks a dependency as unresponsive; `entry` means all entry nodes. */
   trip(on: Dependencies, silent: Exclude<Blame, 'nobody'>): void;
-  /** Everything that the request depends on answered. */
+  /** Records that all of the request's dependencies responded. */
   reset(on: Dependencies): void;
-  /** The probe proved nothing, so the next request may probe instead. */
+  /** Call after an inconclusive probe, so that the next request can probe instead. */
   giveBack(on: Dependencies): void;
 }
 
 const CLUSTER = 'the cluster';
 
-/** Describes a silent node; undefined if `name` is only a part of the node, or the whole cluster. */
+/** Describes an unresponsive node; undefined if `name` refers to a component of the node or to the whole cluster. */
 export function silentNodeIn(name: string, on: Dependencies): Broken | undefined {
   return name === on.node ? silentNode(name.replace(/^node /, '')) : undefined;
 }
@@ -74,7 +74,7 @@ interface Silence {
 
 /**
  * Each request to a hanging storage or disk blocks one of the node's few workers. After this many failures in a row, all storages
- * (or disks) of the node count as silent.
+ * (or disks) of the node are treated as unresponsive.
  */
 const IN_A_ROW = 2;
 

@@ -1,6 +1,6 @@
-/** Something broken that affects more than one read; answers start with it. */
+/** An outage that affects more than one read. It is reported at the top of the answer. */
 export interface Broken {
-  /** The node that can't be read because of it. */
+  /** The node that the outage makes unreadable. */
   readonly node?: string | undefined;
   /** A clause, such as `pve2 does not answer`. */
   readonly what: string;
@@ -16,7 +16,7 @@ export function silentNode(node: string): Broken {
   };
 }
 
-/** @param node its name, or its address if that is all that is known */
+/** @param node the node's name, or its address if the name is unknown */
 export function daemonDown(node: string): Broken {
   return {
     what: `pvedaemon on ${node} does not answer`,

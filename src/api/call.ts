@@ -9,7 +9,7 @@ import type { Caller, Got, Session } from './session.ts';
 
 /** Time limit of one tool call, in milliseconds. */
 export const CALL_BUDGET_MS = 20_000;
-/** Time reserved at the end of the budget for building the answer, at most a tenth of it. */
+/** Time reserved for building the answer, capped at a tenth of the budget. */
 const RESERVE_MS = 1_500;
 
 /** Failures without a usable answer from the cluster. */
@@ -52,10 +52,10 @@ export interface CallOptions {
 export function createCall(session: Session, options: CallOptions = {}): Call {
   const started = session.now();
   const budget = options.budgetMs ?? CALL_BUDGET_MS;
-  // `remaining()` and the deadline of requests use the same moment, so that no read outlives its call.
+  // `remaining()` and all requests share this deadline, so that no read outlives its call.
   const readUntil = started + budget - Math.min(RESERVE_MS, budget / 10);
   const signal = options.signal ?? new AbortController().signal;
-  // Every running read listens for the end of the call. Dozens at once are normal, not a leak.
+  // Every in-flight read adds an abort listener. Dozens at once are normal, not a leak.
   setMaxListeners(0, signal);
   const stats: CallStats = { requests: 0, redacted: 0 };
   const counted = new Set<Got>();

@@ -41,8 +41,8 @@ export interface EndpointSpec {
   /** Locks the cluster file system: without quorum, the request blocks one of the node's few workers for 10 s, then fails. */
   readonly locks?: true;
   /**
-   * The privilege without which the API silently omits rows or figures or, if the text ends in `otherwise refused`, refuses the
-   * request.
+   * The privilege needed for a complete response. Without it, the API silently omits rows or figures, or refuses the request if
+   * this string ends in `otherwise refused`.
    */
   readonly rows?: string;
 }
@@ -507,7 +507,7 @@ export function isEndpoint(path: string): path is EndpointPath {
 }
 
 /**
- * Whether the node in the path answers, not the entry node itself. Some data, such as the metric histories of nodes and guests,
+ * Whether the entry node forwards the request to the node in the path. Some data, such as the metric histories of nodes and guests,
  * is replicated, so the entry node has it even if the other node is down.
  */
 export function isRelayed(path: EndpointPath): boolean {

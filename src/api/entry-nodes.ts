@@ -8,7 +8,7 @@ import type { Targets } from './targets.ts';
 import { TransportError, tooLate } from './transport-error.ts';
 import { LATE, within } from './within.ts';
 
-/** After this many milliseconds without an answer, the entry node and the node behind it are checked. */
+/** After this many milliseconds without an answer, the entry node and the node it relays to are checked. */
 const CHECK_AFTER_MS = 3_000;
 /** Time limit of such a check; a node needs 3 s to refuse a token. */
 const STATE_MS = 4_000;
@@ -18,7 +18,7 @@ const KNOWN_MS = 2_000;
 /** A request that can be sent to any entry node. */
 export interface ApiRequest {
   readonly path: EndpointPath;
-  /** Path with its parameters, and query, below `/api2/json`. */
+  /** Path (parameters filled in) and query string, relative to `/api2/json`. */
   readonly pathAndQuery: string;
   readonly authorization: string;
   readonly signal: AbortSignal;
@@ -33,13 +33,13 @@ export interface Answered extends RawAnswer {
 
 export interface Result {
   readonly blame: Blame;
-  /** The cluster's answer, or the error if something behind the entry node is silent or no entry node can be used. */
+  /** The cluster's response, or an error if a node or service behind the entry node hangs or no entry node is usable. */
   readonly answer: Answered | TransportError | ApiError;
 }
 
 /** The nodes at the configured URLs. Each can answer for the whole cluster, and relays requests for other nodes to them. */
 export interface EntryNodes {
-  /** Asks the entry nodes in turn until one isn't to blame for the outcome. */
+  /** Tries the entry nodes in turn, moving on to the next only if the entry node itself caused the failure. */
   ask(request: ApiRequest): Promise<Result>;
 }
 
@@ -47,7 +47,7 @@ type SendResult = RawAnswer | TransportError;
 
 const NOBODY = -1;
 
-/** The outcome of asking entry nodes in turn, and which of them it comes from. */
+/** The result of trying entry nodes in turn, with the index of the node that produced it. */
 interface Turn extends Result {
   readonly index: number;
 }
@@ -103,8 +103,8 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
   }
 
   /**
-   * Asks one entry node. If no answer comes soon, checks the nodes involved, and stops waiting for a silent one, unless it is the
-   * last entry node.
+   * Sends the request to one entry node. If the response is slow, checks the nodes involved and gives up if one is unresponsive.
+   * If that is the last entry node, keeps waiting instead.
    */
   async function outcomeAt(
     index: number,
@@ -125,7 +125,7 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
     ]);
     const first = await Promise.race([answer, asked]);
     if (!Array.isArray(first)) {
-      // The entry node gave up waiting, either for the whole node or only for a part of it.
+      // The entry node timed out: either the whole target node hangs, or only one of its services.
       const gaveUp = !(first instanceof TransportError) && first.status > 595;
       return { came: first, node: gaveUp ? (await asked)[1] : undefined };
     }
@@ -214,7 +214,7 @@ function ownName(body: string): string | undefined {
   }
 }
 
-/** The node that the entry node relays the request to; undefined if it answers itself. */
+/** The node that the entry node relays the request to; undefined if the entry node handles the request itself. */
 function relayedTo({ path, pathAndQuery }: ApiRequest): string | undefined {
   return isRelayed(path) ? /^\/nodes\/([^/?]+)/.exec(pathAndQuery)?.[1] : undefined;
 }

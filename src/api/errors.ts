@@ -1,7 +1,7 @@
 import type { Broken } from './broken.ts';
 import { reportFault } from './faults.ts';
 
-/** Every kind of failure, by its name in answers. */
+/** The kinds of failure, as they are named in tool answers. */
 export type ErrorKind =
   | 'unauthenticated'
   | 'forbidden'

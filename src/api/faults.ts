@@ -4,7 +4,7 @@ import { scrubFreeText } from '../redact/scrub-text.ts';
 const MAX_REPORTS = 100;
 const reported = new Set<string>();
 
-/** Reports a bug in this program to the administrator, on stderr, with its stack and without secrets; each one once. */
+/** Logs a bug in this program to stderr, with its stack trace and with secrets redacted. Duplicates are skipped. */
 export function reportFault(thrown: unknown): void {
   const told = thrown instanceof Error ? (thrown.stack ?? `${thrown.name}: ${thrown.message}`) : `thrown: ${String(thrown)}`;
   if (reported.has(told) || reported.size >= MAX_REPORTS) return;

@@ -43,7 +43,7 @@ export interface Wanted extends RequestOptions {
 }
 
 export interface Connections {
-  /** Where a request to this URL gets its connection. */
+  /** The agent that provides connections for this URL. */
   agentFor(url: string): PlainAgent;
   close(): void;
 }

@@ -25,8 +25,8 @@ export function rowsOf(value: unknown): readonly Raw[] {
 const MAX_COMPARED = 2_000;
 
 /**
- * The objects in an answer that must be a list, each once; anything else in it is left out. Use it for a whole answer: `rowsOf`
- * would turn a broken one into "there is none".
+ * The distinct objects in a response that must be a list; other elements are dropped. Use this for a whole response, because
+ * `rowsOf` would make a malformed one look like an empty list.
  *
  * @param what contents of the list, for the error: `storages of the node`
  * @throws ApiError `malformed-answer` if the value isn't a list
@@ -77,7 +77,7 @@ export function timeOf(value: unknown): number | undefined {
   return parsed === undefined || parsed <= 0 ? undefined : parsed;
 }
 
-/** Tags, separated by `;` or in old configurations by commas or spaces. Sorted, each once. */
+/** Tags, separated by `;` or in old configurations by commas or spaces. Sorted, without duplicates. */
 export function tagsOf(value: unknown): readonly string[] {
   const text = textOf(value);
   if (text === undefined) return [];

@@ -4,7 +4,7 @@ import pLimit, { type LimitFunction } from 'p-limit';
 /** A node's API has few, single-threaded workers: more requests at once only queue there and slow down its other users. */
 const PER_NODE = 3;
 const PER_CLUSTER = 8;
-/** Simultaneous requests to a node that hasn't answered yet. It may be silent, and several such nodes must not take all slots. */
+/** Maximum concurrent requests to a node that hasn't responded yet, so that a few dead nodes can't take all slots. */
 const UNHEARD = 2;
 /**
  * Simultaneous requests with tokens that the API hasn't accepted yet. They can't take all slots of the entry node, so one is always
@@ -24,7 +24,7 @@ export interface Limits {
   stranger<T>(caller: string, work: () => Promise<T>): Promise<T>;
   /** The node answered, so it gets its full number of slots. */
   warm(node: string | undefined): void;
-  /** The node was silent: one request at a time until it answers, so that it blocks one slot, not all. */
+  /** The node didn't respond: allow one request at a time until it does, so that it blocks only one slot. */
   cold(node: string | undefined): void;
 }
 

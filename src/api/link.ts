@@ -11,7 +11,7 @@ import { LATE, within } from './within.ts';
 
 /** Time limit for connecting, in milliseconds: short if another entry node can be tried, otherwise enough for a distant one. */
 const CONNECT_MS = { several: 4_000, only: 12_000 };
-/** A part of the cluster counts as silent if a call ended after waiting at least this many milliseconds for it. */
+/** A component counts as unresponsive if a call ended after waiting at least this many milliseconds for it. */
 const FAIR_WAIT_MS = 8_000;
 /** Only failures slower than this are remembered; faster ones cost little. In milliseconds. */
 const SLOW_MS = 1_500;
@@ -28,7 +28,7 @@ export interface WireRequest extends ApiRequest {
 
 /**
  * The connection to one cluster: its entry nodes, sockets, limits, and circuit breaker. Shared by all identities on this cluster;
- * holds nothing that only some of them can see.
+ * holds no data that depends on privileges.
  */
 export interface Link {
   readonly settings: ClusterSettings;
@@ -77,7 +77,7 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
     const started = performance.now();
     const waited = (): number => performance.now() - started;
     const { blame, answer } = await entryNodes.ask(request).catch((thrown: unknown) => {
-      // The call ended first. If it waited long enough for the nodes to be checked, only this part is silent.
+      // The call ended before the response. If it lasted long enough for the node checks, blame only this component.
       breaker.giveBack(on);
       if (waited() >= fairWaitMs) breaker.trip(on, 'part');
       throw thrown;
@@ -88,7 +88,7 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
       limits.warm(on.node);
     } else {
       breaker.giveBack(on);
-      // If the cluster answered another request meanwhile, the entry nodes work, and only this part is silent.
+      // If the cluster answered another request meanwhile, the entry nodes work, and only this component hangs.
       if (waited() >= slowMs) breaker.trip(on, blame === 'entry' && heard >= started ? 'part' : blame);
       if (blame !== 'entry') limits.cold(on.node);
     }

@@ -56,7 +56,7 @@ export interface Reading<T> extends Gaps {
 
 export const NO_GAPS: Gaps = { problems: [], coverage: 'complete', hidden: [] };
 
-/** A reading that certainly contains everything. */
+/** A reading that is known to be complete. */
 export function complete<T>(data: T): Reading<T> {
   return { data, ...NO_GAPS };
 }
@@ -73,7 +73,7 @@ export function clausesOf(why: string | undefined): readonly string[] {
   return why?.split('; ') ?? [];
 }
 
-/** Combines gaps: the worst coverage, and every problem, hidden thing and reason once. */
+/** Merges gaps: keeps the worst coverage, and removes duplicate problems, hidden items and reasons. */
 export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
   let coverage: Coverage = 'complete';
   const clauses = new Set<string>();
@@ -112,7 +112,7 @@ function placeText({ cluster, node, storage, vmid }: Where): string | undefined 
   return parts.length === 0 ? undefined : parts.join(', ');
 }
 
-/** Gaps for one failure. Errors that concern the whole call (cancelled, wrong argument, refused token) are thrown again. */
+/** Gaps for one failure. Errors that concern the whole call (cancelled, wrong argument, refused token) are rethrown. */
 export function gapFrom(thrown: unknown, where: Where): Gaps {
   const error = toApiError(thrown, placeText(where));
   if (error.kind === 'cancelled' || error.kind === 'bad-argument' || error.kind === 'unauthenticated') throw error;
@@ -156,7 +156,7 @@ export function cutGaps(cut: boolean, why: string): Gaps {
 }
 
 /**
- * The error for an answer that would otherwise be empty.
+ * Turns a problem into an error, for when there is no data to return.
  *
  * @param what what could not be read: `HA status`
  */

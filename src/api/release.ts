@@ -2,7 +2,7 @@
 export interface Release {
   readonly major: number;
   readonly minor: number;
-  /** The whole text, such as `9.2.11`. */
+  /** The full version string, such as `9.2.11`. */
   readonly text: string;
 }
 

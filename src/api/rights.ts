@@ -44,7 +44,7 @@ type Get = <P extends EndpointPath>(path: P, params: PathParams<P>, query?: Quer
 /** If more entries than this would have to be checked one by one, the answer is "unknown". */
 const MAX_EXACT_PATHS = 6;
 
-/** @param derive parses an answer; the session caches the result, because a large cluster has thousands of paths */
+/** @param derive parses a response; the session caches the result, because a large cluster has thousands of paths */
 export function createRights(ask: Get, identity: string, derive: Session['derive'] = (from, make) => make(from)): Rights {
   /** A call uses the same rights from its first read to its last. */
   const asked = new Map<string, Promise<Got>>();
@@ -68,8 +68,8 @@ export function createRights(ask: Get, identity: string, derive: Session['derive
   }
 
   /**
-   * `/access/permissions` leaves out paths without an entry of their own, which inherit, and paths without any privilege, whose
-   * objects the token can't see anyway.
+   * `/access/permissions` omits two kinds of path: those that only inherit their privileges, and those with no privileges at all.
+   * The token can see this object, so an omitted path must be of the first kind.
    */
   async function atSeen(path: string): Promise<Held> {
     const listed = await dump();
@@ -84,7 +84,7 @@ export function createRights(ask: Get, identity: string, derive: Session['derive
   }
 
   async function over(question: Question): Promise<Gaps> {
-    // Requested together with the privileges, because nearly every answer needs all three.
+    // Fetch roles and ACL in parallel with the privileges, because nearly every answer needs all three.
     const lists = together([get('/access/roles', {}), get('/access/acl', {})]);
     // A failure of these lists matters only if they are needed.
     const ended = lists.catch(() => undefined);
@@ -216,13 +216,13 @@ function isBelow(path: string, above: string): boolean {
 }
 
 /**
- * Whether an entry without the privilege can remove it from objects under a path.
+ * Whether an ACL entry whose role lacks the privilege can revoke that privilege for objects below `under`.
  *
  * @param inherited the privilege comes from `under` itself, so entries above it don't matter
  */
 function mayClose({ path, role, propagate }: AclRow, under: string, inherited: boolean): boolean {
   if (isBelow(path, under)) return true;
-  // Roles on a pool are added to those on its members; NoAccess on it (or on all pools) hides them.
+  // A pool's roles are added to those of its members, but NoAccess on the pool (or on all pools) hides the members.
   if ((under === '/vms' || under === '/storage') && (path === '/pool' || isBelow(path, '/pool'))) return role === 'NoAccess';
   return !inherited && propagate && path !== '/' && (path === under || isBelow(under, path));
 }

@@ -66,7 +66,7 @@ describe('callers that share an answer', () => {
     expect(server.asked).toEqual([]);
   });
 
-  // A read that continues after its call's answer would take slots from the next call.
+  // A read that outlives its call would take slots from the next call.
   test.each([200, 2_000, 20_000])('a call of %i ms without time left to read sends nothing more', async (budgetMs) => {
     let clock = 1_000_000;
     const { server, session } = await sessionAt(
@@ -123,7 +123,7 @@ describe('query keys of newer releases', () => {
       const known = atLeast(parseRelease(version) ?? NEWEST_KNOWN, since);
       expect(await outcome(session.get(path, {}, query, caller)), version).toBe(known ? 'ok' : 'unsupported-by-this-release');
       expect(server.asked.filter((asked) => asked.includes('?'))).toHaveLength(known ? 1 : 0);
-      // Without the key, the request is sent whatever the release.
+      // Without the parameter, the request is sent on every release.
       expect(await outcome(session.get(path, {}, { [key]: undefined }, caller))).toBe('ok');
     }
   });

@@ -47,7 +47,7 @@ const REFUSED_MS = 8_000;
 /** An answer of the API, parsed and without secrets. Shared between readers, so never change it. */
 export interface Got {
   readonly data: unknown;
-  /** Number of all matches, if the endpoint pages. */
+  /** Total number of matches, if the endpoint is paginated. */
   readonly total: number | undefined;
   /** Pending network changes, which the API returns beside the data. */
   readonly changes: string | undefined;
@@ -119,7 +119,7 @@ export function sessionKey(cluster: string, tokenId: string, secret: string): st
 
 const NO_HEALTH: HealthSettings = { ignore: [], thresholds: {} };
 
-/** @param broughtBy the caller whose own token it is; until the API accepts it, its requests wait in a separate queue */
+/** @param broughtBy the caller who supplied the token; until the API accepts the token, its requests wait in a separate queue */
 export function createSession(
   link: Link,
   tokenId: string,
@@ -129,7 +129,7 @@ export function createSession(
 ): Session {
   const authorization = `PVEAPIToken=${tokenId}=${secret}`;
   const flights = new Map<string, Flight>();
-  // Answers are removed when they expire, not when next used: hundreds of idle identities must not each keep an inventory.
+  // Evict entries as soon as they expire, not on next use, so that hundreds of idle identities don't each keep an inventory.
   const cache = new LRUCache<string, Got>({
     max: 2_000,
     maxSize: CACHE_BYTES,
@@ -148,7 +148,7 @@ export function createSession(
   let known: Release | undefined;
   let refused: { readonly error: ApiError; readonly until: number } | undefined;
   let stranger = broughtBy;
-  /** How much of the cluster was visible to the node that answered the last list of resources. */
+  /** The fraction of nodes that were online in the last `/cluster/resources` response. */
   let sight = { share: 0, at: 0 };
 
   async function get(path: EndpointPath, params: Params, query: Query, caller: Caller): Promise<Got> {
@@ -194,7 +194,7 @@ export function createSession(
       });
     const flight: Flight = { answer, abort, waiting: 0 };
     flights.set(pathAndQuery, flight);
-    // Each waiting caller handles a rejection itself. This handles it if no caller is left.
+    // Waiting callers handle rejections themselves. This prevents an unhandled rejection if none is left.
     answer.catch(() => undefined);
     return flight;
   }
@@ -248,11 +248,11 @@ export function createSession(
       derived.set(from, made);
     }
     if (!made.has(make)) made.set(make, make(from));
-    // Each function maps to its own result.
+    // The cast is safe: the value stored under `make` is the one that `make` returned.
     return made.get(make) as T;
   }
 
-  /** The cluster's release, read again every few minutes because clusters are upgraded. If that fails, the last known one. */
+  /** The cluster's release, re-read every few minutes to pick up upgrades. Falls back to the last known release on failure. */
   async function sessionRelease(caller: Caller): Promise<Release | undefined> {
     try {
       return releaseOf((await get('/version', {}, {}, caller)).data) ?? known;
@@ -321,7 +321,8 @@ function releaseOf(data: unknown): Release | undefined {
 }
 
 /**
- * Parts of a request that only some releases know. Dropping a filter for an old release would change the meaning of the answer.
+ * The parts of a request (endpoint, parameters) that need a minimum release. An unsupported filter can't simply be dropped, because
+ * that would change the meaning of the response.
  */
 function gatesOf(path: EndpointPath, query: Query): readonly { readonly what: string; readonly since: string }[] {
   const spec = endpointSpec(path);
@@ -355,7 +356,7 @@ function mayHold(spec: QuerySpec | undefined, text: string): boolean {
   return typeof type !== 'object' || type.includes(text);
 }
 
-/** Half of a surrogate pair, which JSON can contain, can't be encoded. */
+/** Replaces lone surrogates, which are valid in JSON but can't be URL-encoded. */
 function wellFormed(text: string): string {
   return text.replace(/\p{Surrogate}/gu, '\ufffd');
 }

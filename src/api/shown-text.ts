@@ -2,7 +2,7 @@ import { cleanText, oneLine, repairMojibake } from '../redact/plain-text.ts';
 import { scrubFreeText } from '../redact/scrub-text.ts';
 import { byText, isRaw, type Raw, rawOf, textOf } from './lenient.ts';
 
-/** A short text from the API, such as a name, ready to be shown; undefined if there is none. */
+/** Sanitises a short string from the API, such as a name, for display; undefined if there is none. */
 export function cleaned(value: unknown): string | undefined {
   const found = textOf(value);
   if (found === undefined) return undefined;
@@ -35,7 +35,7 @@ export function commentOf(value: unknown): string | undefined {
 /** Settings that hold long text written by people. */
 const PROSE: ReadonlySet<string> = new Set(['description', 'consent-text']);
 
-/** The settings of an answer as one line each, sorted by name, without long texts and the digest. */
+/** The settings in a response, one line each, sorted by name. Omits free-text fields and the digest. */
 export function flatSettings(data: unknown): ReadonlyMap<string, string> {
   const row = rawOf(data);
   const values = new Map<string, string>();

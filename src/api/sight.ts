@@ -1,6 +1,6 @@
 /**
- * The share of the cluster's nodes that are online in a node's list of resources; 1 if it lists no nodes. Counted in the text,
- * because parsing thousands of guests would take longer.
+ * The fraction of nodes that are online in a `/cluster/resources` response; 1 if it lists no nodes. Searches the raw JSON, because
+ * parsing thousands of guests would take longer.
  */
 export function sightIn(resources: string): number {
   const count = (member: string): number => resources.split(member).length - 1;

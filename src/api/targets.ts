@@ -4,7 +4,7 @@ const MAX_REST_MS = 240_000;
 
 /** The base URLs of one cluster, and which of them to ask now. */
 export interface Targets {
-  /** Indices to try, best first. All of them, so that a request fails only if every entry node did. */
+  /** Indices to try, best first. Includes every URL, so that a request fails only if all entry nodes fail. */
   order(): readonly number[];
   /** True if this URL failed recently and is still in its back-off period. */
   isResting(index: number): boolean;

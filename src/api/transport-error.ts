@@ -8,7 +8,7 @@ import { ApiError } from './errors.ts';
  */
 export type Phase = 'connect' | 'tls' | 'lost' | 'timeout';
 
-/** A failure below HTTP: there was no complete answer. The message follows the server's name: `pve1: connection refused`. */
+/** A failure below HTTP: there was no complete answer. The message is shown after the server's name: `pve1: connection refused`. */
 export class TransportError extends Error {
   override readonly name = 'TransportError';
   readonly phase: Phase;

@@ -126,7 +126,7 @@ function failureOf({ kind, message, hint }: ApiError): Failure {
   return { kind, message, hint };
 }
 
-/** The most useful failure if no entry node works: a refused token says more than a dead node. */
+/** The most useful failure if no entry node works: a rejected token is more informative than a dead node. */
 function worstFailure(targets: readonly TargetReport[]): Failure {
   const failures = targets.flatMap((t) => t.failure ?? []);
   const found = ['unauthenticated', 'tls'].map((kind) => failures.find((f) => f.kind === kind)).find((f) => f !== undefined);

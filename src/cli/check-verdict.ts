@@ -14,7 +14,7 @@ export interface Verdict {
  * - the token's privileges could not be read
  * - the token can't see all that PVEAuditor shows
  * - the token can change something, and no tool needs that privilege
- * - a write wasn't proved to be denied
+ * - a write probe was allowed or inconclusive
  */
 export function verdictOf(report: ClusterReport): Verdict {
   if (report.failure !== undefined) return { exit: EXIT.unreachable, reasons: [report.failure.message] };
@@ -39,7 +39,7 @@ export function verdictOf(report: ClusterReport): Verdict {
   return { exit: reasons.length === 0 ? EXIT.ok : EXIT.failed, reasons };
 }
 
-/** The worst of several: unreachable before failed before ok. */
+/** The worst of several exit codes: `unreachable`, then `failed`, then `ok`. */
 export function worstExit(codes: readonly ExitCode[]): ExitCode {
   if (codes.includes(EXIT.unreachable)) return EXIT.unreachable;
   return codes.find((code) => code !== EXIT.ok) ?? EXIT.ok;

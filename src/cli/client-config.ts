@@ -6,7 +6,7 @@ export interface Launch {
   readonly args: readonly string[];
 }
 
-/** The entry of one server in the JSON file of most clients. */
+/** A server entry in the JSON format that most clients use. */
 export function clientEntry(name: string, { command, args }: Launch, flags: readonly string[]): string {
   return JSON.stringify({ mcpServers: { [name]: { command, args: [...args, ...flags] } } }, undefined, 2);
 }

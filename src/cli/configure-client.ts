@@ -13,7 +13,7 @@ export interface ClientConfigFlags {
   readonly name?: string | undefined;
   readonly demo?: boolean | undefined;
   readonly settings?: string | undefined;
-  /** Another name for `settings`. */
+  /** Alias for `settings`. */
   readonly envFile?: string | undefined;
   readonly secret?: SecretBy | undefined;
   readonly url?: string | undefined;
@@ -36,8 +36,8 @@ function tell(line: string): void {
 }
 
 /**
- * How a client starts this program: by its path. If it used a package name, anyone who publishes a package of that name could run
- * code with access to the token.
+ * The command that a client uses to start this program. It uses the file path: with a package name, anyone who published a package
+ * of that name could run code with access to the token.
  */
 export function ownLaunch(): Launch {
   const script = process.argv[1];

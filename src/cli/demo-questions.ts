@@ -5,7 +5,7 @@ export interface ToolCall {
 
 /** A way to answer a question: one call, or one that takes its argument from another call's answer. */
 export interface Way extends ToolCall {
-  /** The other call, made first. What `pick` finds in its answer becomes the argument `as`. */
+  /** A call to make first. The text that `pick` matches in its answer is passed as the argument named by `as`. */
   readonly after?: ToolCall & { readonly pick: RegExp; readonly as: string };
 }
 

@@ -2,7 +2,7 @@ import { alignColumns, clip } from './terminal.ts';
 
 const MAX_CELL = 32;
 
-/** Lines that say what an answer lacks. They are shown however long the answer is. */
+/** Lines that report what is missing from an answer. They are shown even if the answer is truncated. */
 const REMARK = /^(?:Problem|Hidden|Coverage|Redacted)\b/;
 
 /** Aligns consecutive tab-separated rows in columns. */

@@ -7,7 +7,7 @@ export const EXIT = {
   usage: 2,
   /** The cluster can't be reached, or refused the token. */
   unreachable: 3,
-  /** The report is written, and something in it is critical. */
+  /** The report was written and contains a critical finding. */
   critical: 4,
 } as const;
 

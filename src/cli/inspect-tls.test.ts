@@ -75,7 +75,7 @@ describe('inspectTls', () => {
       let said = '';
       let connections = 0;
       const server = createTlsServer({ key, cert, minVersion: version, maxVersion: version }, (socket) => {
-        // A server that speaks first gets no answer either.
+        // The client must send nothing, even if the server sends data first.
         socket
           .on('error', () => undefined)
           .on('data', (chunk: Buffer) => {

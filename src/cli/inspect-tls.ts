@@ -9,7 +9,7 @@ export interface Leaf {
   readonly fingerprint: string;
   readonly subject: string;
   readonly issuer: string;
-  /** Names and addresses in it, such as `DNS:pve1` and `IP:192.0.2.1`. */
+  /** The certificate's subject alternative names, such as `DNS:pve1` and `IP:192.0.2.1`. */
   readonly names: readonly string[];
   /** Epoch seconds. */
   readonly validUntil: number | undefined;
@@ -53,7 +53,7 @@ export async function inspectTls(url: string, tls: TlsSettings, timeoutMs = TIME
       servername,
       ...(tls.caPem === undefined ? {} : { ca: tls.caPem }),
     });
-    // A hard limit: a server that sends a byte now and then is never idle.
+    // Use a hard deadline: a server that trickles bytes would never trigger an idle timeout.
     const timer = setTimeout(() => {
       failed(`no TLS handshake within ${timeoutMs / 1000} s`);
       socket.destroy();

@@ -49,7 +49,7 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
   }
 }
 
-/** The earlier report. It may be missing: a timer passes the same file name on its first run, too. */
+/** Reads the previous report. A missing file isn't an error: a scheduled job passes `--previous` on its first run, too. */
 async function readPrevious(path: string): Promise<Remembered | undefined> {
   const html = await readFile(path, 'utf8').catch((thrown: NodeJS.ErrnoException) => {
     if (thrown.code === 'ENOENT') return undefined;

@@ -20,7 +20,7 @@ export async function runHttp(settings: Settings, flags: HttpFlags, tell: (line:
   const signal = await new Promise<string>((resolve) => {
     const signals = ['SIGTERM', 'SIGINT'] as const;
     const stop = (name: NodeJS.Signals): void => {
-      // Without these listeners, a second SIGTERM or SIGINT ends the process at once.
+      // Remove the listeners, so that a second SIGTERM or SIGINT ends the process at once.
       for (const each of signals) process.off(each, stop);
       resolve(name);
     };

@@ -33,7 +33,7 @@ function tell(line: string): void {
   process.stderr.write(`mcp-proxmox: ${line}\n`);
 }
 
-/** Serves until the client leaves, or over HTTP until it is stopped. Doesn't start if the settings are wrong. */
+/** Serves until the client disconnects or, over HTTP, until the process is stopped. Doesn't start if the settings are invalid. */
 export async function serve(argv: readonly string[]): Promise<ExitCode> {
   const flags = parseFlags(argv);
   if (typeof flags === 'string') {

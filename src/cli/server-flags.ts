@@ -1,4 +1,4 @@
-/** The flags of `serve`, in the form of `parseArgs`. A file of its own, so that shell completion doesn't load the server. */
+/** The flags of `serve`, as `parseArgs` options. Kept in a separate file so that shell completion doesn't load the server. */
 export const SERVE_FLAGS = {
   demo: { type: 'boolean' },
   fault: { type: 'string' },

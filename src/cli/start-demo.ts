@@ -2,7 +2,7 @@ import type { DemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { ConfigError, ConfigErrors } from '../config/config-error.ts';
 
 /**
- * Starts the demo cluster. In an outage it has two entry nodes, because that is when the second one matters.
+ * Starts the demo cluster. With a simulated outage, it gets a second entry node to fail over to.
  *
  * @param fault name of an outage
  * @param tell receives a line that says what is wrong

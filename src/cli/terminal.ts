@@ -9,7 +9,7 @@ export interface Paint {
   readonly warn: (text: string) => string;
 }
 
-/** The part of a stream that matters here, such as `process.stdout`. */
+/** The properties of an output stream, such as `process.stdout`, that this module uses. */
 export interface Screen {
   readonly isTTY?: boolean | undefined;
   readonly columns?: number | undefined;

@@ -15,7 +15,7 @@ export interface ClusterFlags {
 }
 
 /**
- * Opens the settings with only one cluster: the one that `--cluster` names, or the only one configured.
+ * Loads the settings and selects one cluster: the one that `--cluster` names, or the only one configured.
  *
  * @throws ConfigErrors
  */

@@ -28,7 +28,7 @@ describe('a base URL in normal form', () => {
     ['http://[::1]:80', 'http://[::1]:80'],
   ])('%s becomes %s', (given, normal) => {
     expect(parseBaseUrl(given)).toEqual({ value: normal });
-    // The normal form is read back unchanged.
+    // Parsing a normalised URL leaves it unchanged.
     expect(parseBaseUrl(normal)).toEqual({ value: normal });
   });
 });

@@ -24,9 +24,9 @@ export function parseBaseUrls(list: string): Parsed<readonly string[]> {
 }
 
 /**
- * One base URL in its normal form: scheme, host, port and path prefix, without trailing slash and without `/api2/json`. Port 8006
- * is added if the URL has neither a port nor a path prefix; write `:443` for a proxy at the root of a host. Error messages never
- * include any part of the URL: it may contain a password.
+ * Normalises a base URL to scheme, host, port and path prefix, without trailing slash and without `/api2/json`. Port 8006 is added
+ * if the URL has neither a port nor a path prefix; write `:443` for a proxy at the root of a host. Error messages never include any
+ * part of the URL: it may contain a password.
  */
 export function parseBaseUrl(text: string): Parsed<string> {
   const fault = (what: string, accepts = ACCEPTS): Parsed<string> => ({ fault: { what, accepts } });

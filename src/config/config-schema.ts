@@ -38,7 +38,7 @@ export const clusterSchema = z
     oneOf: [{ required: ['tokenSecretFile'] }, { required: ['tokenSecretEnv'] }, { required: ['tokenSecret'] }],
   });
 
-/** A cluster entry of the right form, its values not yet checked. */
+/** A cluster entry that matches the schema; its values haven't been validated yet. */
 export type ClusterEntry = z.infer<typeof clusterSchema>;
 
 /** A rule that ignores the findings of one check, for one object or everywhere. */

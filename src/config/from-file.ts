@@ -32,7 +32,7 @@ interface ClusterContext {
   readonly sources: Sources;
   /** The file's folder, against which relative paths are resolved. */
   readonly folder: string;
-  /** Time-out of clusters without their own, in milliseconds. */
+  /** Timeout for clusters that don't set their own, in milliseconds. */
   readonly timeoutMs: number | undefined;
   readonly problems: Problems;
 }

@@ -62,7 +62,7 @@ function environmentClusters(
   timeoutMs: number | undefined,
   problems: Problems,
 ): ReadonlyMap<string, ClusterSettings> {
-  // If a configuration file was named but couldn't be read (already reported), the environment must not replace it.
+  // If a configuration file was named but couldn't be read (already reported), don't fall back to the environment.
   const cluster =
     configured || sources.refused.has('PROXMOX_CONFIG') ? undefined : clusterFromEnvironment(sources, timeoutMs, problems);
   return new Map(cluster === undefined ? [] : [[cluster.name, cluster]]);

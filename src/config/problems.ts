@@ -32,7 +32,7 @@ export class Problems {
   /** @throws ConfigErrors if there are any problems */
   throwIfAny(): void {
     if (this.#found.length === 0) return;
-    // Only `what` can hold text that the person typed; `accepts` is our own.
+    // Only `what` can contain user input; `accepts` is our own wording.
     const errors = this.#found.map(
       ({ variable, fault }) => new ConfigError(variable, { ...fault, what: this.#scrub(fault.what) }),
     );

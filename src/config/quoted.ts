@@ -12,7 +12,7 @@ export function quoted(value: string): string {
   return SHOWABLE.test(value) && !HEX_RUN.test(value) ? `"${value}"` : 'the value';
 }
 
-/** The last safeguard of every configuration message: anything with the form of a token secret becomes `[redacted]`. */
+/** A final safeguard for configuration messages: replaces anything that looks like a token secret with `[redacted]`. */
 export function withoutUuids(text: string): string {
   return text.replace(UUID, '[redacted]');
 }

@@ -39,7 +39,7 @@ function readUpTo(most: number, descriptor: number): string {
   throw Object.assign(new Error('file is too large'), { code: 'EFBIG' });
 }
 
-/** `~/` means the home directory, because clients start servers without a shell. Other relative paths start at `base`. */
+/** Expands `~/`, because clients start servers without a shell. Other relative paths are resolved against `base`. */
 export function resolvePath(path: string, base: string): string {
   if (/^~[/\\]/.test(path)) return join(homedir(), path.slice(2));
   return isAbsolute(path) ? path : resolve(base, path);

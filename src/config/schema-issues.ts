@@ -91,7 +91,7 @@ function wrongValue(value: unknown, options: readonly string[]): string {
 
 function lastName(path: readonly PropertyKey[]): string {
   const names = path.filter((part) => typeof part === 'string');
-  // `ACCEPTS` has no entry for the name of a single cluster or threshold, so the entry of the object around it is used.
+  // `ACCEPTS` has no entries for individual clusters or thresholds, so use the parent object's entry.
   if (names.length === 2 && names[0] === 'clusters') return 'clusters';
   if (names[1] === 'thresholds') return 'thresholds';
   return names.at(-1) ?? '';

@@ -32,7 +32,7 @@ const CANARY = /c0ffee|5ec2e7|4abc-?8def/i;
 
 test.each(VARIABLES)('a secret pasted into %s is in no message', async (name) => {
   for (const paste of PASTES) {
-    // An unknown output form makes every case fail, even where the pasted secret alone would be accepted.
+    // An unknown output format makes every case fail, even where the pasted secret alone would be accepted.
     const env = { ...RIGHT, PROXMOX_OUTPUT: 'xml', [name]: paste };
     expect(everything(await failure({ env })), paste).not.toMatch(CANARY);
     const { PROXMOX_TOKEN_SECRET: _, ...rest } = env;

@@ -16,7 +16,7 @@ import {
 /** The sources of the settings, with every variable already looked up. */
 export interface Sources {
   readonly given: ReadonlyMap<VariableName, Given>;
-  /** Variables that are misspelt or have an unusable value, so not in `given`; each is already recorded as a problem. */
+  /** Variables left out of `given` because they are misspelt or have an unusable value. Each is already recorded as a problem. */
   readonly refused: ReadonlySet<VariableName>;
   /** Variables from the environment that are ignored because a settings file gives the connection. */
   readonly ignored: ReadonlySet<string>;
@@ -111,7 +111,7 @@ function isSet(value: string | undefined): boolean {
   return value !== undefined && value.trim() !== '';
 }
 
-/** Finds placeholders and quotation marks that the program that set the variable should have replaced or removed. */
+/** Detects unexpanded placeholders and stray quotation marks left by the program that set the variable. */
 function unusable(text: string): string | undefined {
   if (/\$\{[^}]*\}/.test(text)) return 'holds a placeholder that was not replaced';
   if (/^["'`]|["'`]$/.test(text)) return 'has quotation marks around the value';

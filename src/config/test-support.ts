@@ -40,7 +40,7 @@ export async function failure(options: LoadOptions): Promise<ConfigErrors> {
   throw new Error('the configuration loaded, but must not');
 }
 
-/** A CA, a server certificate that it signed, and a self-signed one; created anew, so that none expires. */
+/** A CA, a server certificate that it signed, and a self-signed one; generated on each run, so that they never expire. */
 export async function makeCertificates(): Promise<{ ca: string; leaf: string; selfSigned: string; key: string }> {
   const ca = await generate([{ name: 'commonName', value: 'Test CA' }], {
     keyType: 'ec',

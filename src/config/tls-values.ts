@@ -34,7 +34,7 @@ export function parseCaPem(text: string): Parsed<string> {
 }
 
 function readCertificate(pem: string): X509Certificate | undefined {
-  // Loaded only if there is a certificate to read: most starts have none, and loading takes longer than reading all settings.
+  // Loaded lazily: most setups have no CA file, and loading this module takes longer than reading all the settings.
   const { X509Certificate } = process.getBuiltinModule('node:crypto');
   try {
     return new X509Certificate(pem);
@@ -44,7 +44,7 @@ function readCertificate(pem: string): X509Certificate | undefined {
   }
 }
 
-/** SHA-256 fingerprints in any usual form, as upper-case hex pairs with colons, each once. */
+/** Normalises SHA-256 fingerprints in any common format to upper-case hex pairs with colons, and removes duplicates. */
 export function parseFingerprints(entries: readonly string[]): Parsed<readonly string[]> {
   const pins = new Set<string>();
   const fault = (what: string): Parsed<readonly string[]> => ({ fault: { what, accepts: PIN_ACCEPTS } });

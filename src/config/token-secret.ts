@@ -5,7 +5,7 @@ import type { Sources } from './sources.ts';
 import { parseTokenSecret } from './token.ts';
 import type { Given } from './variables.ts';
 
-/** A token secret from its own setting. From here on it is kept out of every message. */
+/** Parses a token secret and registers it for redaction in all configuration messages. */
 export function takeSecret(name: string, text: string, problems: Problems): Secret | undefined {
   problems.hide(text);
   const value = problems.take(name, parseTokenSecret(text.trim()));

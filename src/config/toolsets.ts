@@ -39,7 +39,7 @@ export function isToolsetName(word: string): word is ToolsetName {
 }
 
 /**
- * The toolsets that a list of words names, each once and in catalogue order. An unknown word or an empty list is an error: a typo
+ * Resolves toolset and group names to distinct toolsets, in catalogue order. An unknown word or an empty list is an error: a typo
  * must never silently switch tools on or off.
  */
 export function selectToolsets(words: readonly string[]): Parsed<readonly ToolsetName[]> {

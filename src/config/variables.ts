@@ -62,7 +62,7 @@ function nearest(upper: string): VariableName | undefined {
   return VARIABLES.find((name) => name === PREFIX + word);
 }
 
-/** Names that other programs and guides use for the same thing, for a hint if ours is missing. */
+/** Names that other programs and guides use for our variables. Used for a hint when our variable isn't set. */
 export const FOREIGN_NAMES: ReadonlyMap<VariableName, readonly string[]> = new Map<VariableName, readonly string[]>([
   ['PROXMOX_URL', ['PROXMOX_HOST', 'PROXMOX_BASE_URL', 'PROXMOX_API_URL', 'PROXMOX_ENDPOINT', 'PROXMOX_VE_ENDPOINT', 'PVE_URL']],
   [

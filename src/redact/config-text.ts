@@ -15,7 +15,7 @@ import { isWorkingDirectory } from './working-directory.ts';
  * is `option value`, in FRR `password` is in the middle of a line, and in ceph.conf a bare `key` is a secret.
  */
 
-/** Where a line's content begins, after a diff sign, indentation and comment sign. */
+/** Where a line's content begins, after any diff marker, indentation and `#`. */
 const LINE_LEAD = /^[+-]?[ \t]*#?[ \t]*/;
 
 const STANZA_SECRET =
@@ -52,7 +52,7 @@ export function scrubConfigText(text: string): Scrubbed {
 /** `bob:password` below `chpasswd:`, with or without `list:`; not settings such as `expire: false`. */
 const LISTED = /^([ \t]*(?:-[ \t]+)?(?:list:[ \t]*)?["']?(?!(?:list|expire|users|name|type)["']?:)[^\s:"']{1,64}:[ \t]*)(\S.*)$/g;
 
-/** Hides the users' passwords in the block `chpasswd:`. */
+/** Hides the users' passwords in the `chpasswd:` block. */
 function scrubChpasswd(text: string): Scrubbed {
   let block = -1;
   return scrubLines(text, (line) => {

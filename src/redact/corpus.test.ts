@@ -6,12 +6,12 @@ import { redactAnswer } from './redact-answer.ts';
  * Counts the secrets in free text that are hidden, and the ordinary words that are hidden by mistake. The files hold notes and log
  * lines, separated by empty lines, with made-up secrets marked `⟪x⟫`.
  *
- * Patterns are tuned to `tuned.txt`. `held-out.txt` represents notes that nobody has seen: add to it, but never change a pattern
+ * Patterns are tuned to `tuned.txt`. `held-out.txt` represents unseen input: add to it, but never change a pattern
  * because of one of its lines.
  */
 function measure(file: string): {
   readonly figures: string;
-  /** Texts in which more or less than the marked words is hidden. */
+  /** Number of entries whose redactions don't exactly match the marked secrets. */
   readonly inexact: number;
   readonly faults: readonly string[];
 } {

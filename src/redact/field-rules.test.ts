@@ -4,7 +4,7 @@ import { redactAnswer } from './redact-answer.ts';
 const HIDDEN = '[redacted]';
 const base64 = (text: string) => Buffer.from(text, 'utf8').toString('base64');
 
-/** A value inside this many lists. */
+/** Wraps a value in `levels` nested lists. */
 const nested = (levels: number, inside: unknown): unknown => Array.from({ length: levels }).reduce((value) => [value], inside);
 const KEY = 'ssh-ed25519 AAAAC3NzaC1lZDI1NTE5 bob@h';
 

@@ -82,10 +82,7 @@ function hideAssignment(assignment: string, hide: Hide): string {
   return VARIABLE_NAME.test(name) ? `${name}=${REDACTED}` : REDACTED;
 }
 
-/**
- * Environment of a container, `K=V` separated by NUL (or a literal `%00`): shows each name with the marker as its value,
- * separated by spaces.
- */
+/** A container's environment (`K=V` pairs separated by NUL or a literal `%00`): shown as space-separated `K=[redacted]` pairs. */
 export const environment: FieldRule = perString((text, hide) =>
   text
     .split(/\0|%00|\\u0000|\\0/i)

@@ -27,11 +27,11 @@ const SENTENCE_WORDS = words(
 const MESSAGE =
   /^(?:property is (?:missing|not)|type check\b|value (?:must|may|does|is|can|'[^']*' )|invalid \w|unable to|authentication (?:failed|failure|required|error)|could not|failed to)/i;
 
-/** Dashes, the line below a table's heading, dots, templates. */
+/** Dashes, table header separators, ellipses and template variables. */
 const PLACEHOLDER =
   /^(?::?-+:?|\.{2,}|…|\[redacted\]|<[\w .-]{1,24}>|\*{3,}|•{3,}|x{3,}|\{\{[^{}]{0,80}\}\}|\$\{?[A-Z_][A-Z0-9_]*\}?|%\w+%)[.,;:!?)\]"'`]*$/i;
 
-/** No single word that merely describes a secret is this long. */
+/** A word longer than this is never treated as a mere description of a secret. */
 const MAX_LENGTH = 256;
 
 /**
@@ -51,7 +51,7 @@ export function isHarmless(value: string, rest: string = value): boolean {
 const ORDINARY =
   /^(?:[\d.,:/-]+[a-z%°]{0,4}|v?\d+(?:\.\d+)+\S*|\p{L}+[-_/.]?\d+|(?:[\p{L}\d_-]+[.@])+[\p{L}\d-]+|~?\.{0,2}\/\S*|-\S*|\S*:\/\/\S*|[0-9a-f]{2}(?::[0-9a-f]{2}){3,})$/iu;
 
-/** Whether a word is unlikely to be part of a sentence: `kx82ja`, `Winter#2023`; not `pve1`, `2024-05-01`, `DL380`. */
+/** Whether a word looks like a password rather than prose: `kx82ja`, `Winter#2023`; not `pve1`, `2024-05-01`, `DL380`. */
 export function looksMadeUp(word: string): boolean {
   const bare = word.replace(/^["'`*([«„“]+|["'`*)\].,;:»”“]+$/g, '');
   if (bare.length < 5 || ORDINARY.test(bare)) return false;

@@ -17,7 +17,7 @@ export function scrubLines(text: string, scrub: (line: string) => Scrubbed): Scr
   return { text: lines.map((line) => line.text).join('\n'), redacted: lines.reduce((sum, line) => sum + line.redacted, 0) };
 }
 
-/** A piece of a text. */
+/** A range within a string. */
 export interface Span {
   readonly start: number;
   readonly end: number;
@@ -26,7 +26,7 @@ export interface Span {
 /** How far to look ahead from a value, in characters. The limit also keeps a scan linear on a huge text without line breaks. */
 const MAX_REACH = 4096;
 
-/** The rest of the line from a position on. */
+/** The text from position `at` to the end of its line. */
 export function lineFrom(text: string, at: number): string {
   return text.slice(at, at + MAX_REACH).replace(/\n.*/s, '');
 }
@@ -36,7 +36,7 @@ export function lineBefore(text: string, at: number): string {
   return text.slice(Math.max(0, at - 80), at).replace(/.*\n/s, '');
 }
 
-/** Replaces pieces of a text, given in order. */
+/** Redacts the given spans, which must be in order. */
 export function hideSpans(text: string, spans: readonly Span[]): Scrubbed {
   let out = '';
   let position = 0;
@@ -61,7 +61,7 @@ export function hideMatches(text: string, pattern: RegExp): Scrubbed {
 /** A possible secret, with the text around it in its line. */
 export interface Candidate {
   readonly value: string;
-  /** The text from the value on. */
+  /** The rest of the line, starting at the value. */
   readonly rest: string;
   /** The part of the match before the value. */
   readonly before: string;

@@ -5,7 +5,7 @@ import { REDACTED, type Scrubbed } from './marker.ts';
 import { isWorkingDirectory } from './working-directory.ts';
 
 /**
- * Hides values that a text names as secret: `password: x`, `"api_key":"x"`, `DB_PASSWORD=x`, `**Token:** x`. A scanner instead of
+ * Hides values that are labelled as secrets: `password: x`, `"api_key":"x"`, `DB_PASSWORD=x`, `**Token:** x`. A scanner instead of
  * one big pattern, because the end of a value depends on how it is written.
  */
 
@@ -87,7 +87,7 @@ function valueSpan(text: string, name: string, nameAt: number, valueAt: number):
   const lineEnd = start + line.length;
   const restOfLine = line.trim();
   const separator = text.slice(nameAt + name.length, valueAt);
-  // The heading of a table: the rows below were already checked.
+  // This is a table header; the rows below it were already checked.
   if (separator.endsWith('|') && (restOfLine === '' || /^\s*\|?[ :]*--/.test(text.slice(lineEnd, lineEnd + 80))))
     return undefined;
 
@@ -115,14 +115,14 @@ function valueSpan(text: string, name: string, nameAt: number, valueAt: number):
   const value = text.slice(start, VALUE_END.exec(text)?.index);
   if (isHarmlessFor(name, value, restOfLine)) return undefined;
   const isWholeLine = (/[:：]/.test(separator) && STARTS_LINE.test(lineBefore(text, nameAt))) || /phrase/i.test(name);
-  // A closing bracket at the end belongs to one that was opened before the value.
+  // A trailing bracket closes one that was opened before the value, so it isn't part of the secret.
   const secret = isWholeLine ? line.replace(/\s*(?:<(?:\/|br)| \|).*/, '').trimEnd() : value.replace(CLOSING, '');
   return { start, end: start + secret.length };
 }
 
 /**
- * Hides the values that a text calls secret. Text about a secret stays: states (`token: expired`), validation messages
- * (`password: property is missing`), placeholders, token ids, UPIDs, paths of key files.
+ * Hides values that are labelled as secrets. Keeps text that only refers to a secret: states (`token: expired`), validation
+ * messages (`password: property is missing`), placeholders, token ids, UPIDs, paths of key files.
  */
 export function scrubNamedValues(text: string): Scrubbed {
   const spans: Span[] = [];

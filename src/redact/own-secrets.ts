@@ -32,7 +32,10 @@ function hexPattern(character: string): string {
   return `(?:${[...forms].map((hex) => hex.replace(/../g, '(?:\\\\x|0x)?$&[ :-]?')).join('|')})`;
 }
 
-/** Base64 and base64url of the text wherever it begins in the encoded bytes, without the characters shared with neighbours. */
+/**
+ * Patterns for the text in base64 and base64url at all three byte alignments, omitting the edge characters that also depend on
+ * neighbouring bytes.
+ */
 function base64Patterns(text: string): string[] {
   const bytes = Buffer.from(text, 'utf8');
   return [0, 1, 2].map((offset) => {
@@ -54,9 +57,9 @@ export interface OwnSecretPatterns {
 }
 
 /**
- * Builds the search for our own secrets: plain in any case, percent-encoded, escaped, hex, base64 at all three alignments, UUIDs
- * with or without dashes. Leaves out secrets under 4 characters, and hex and base64 forms of those under 8. Undefined if no
- * secret is left.
+ * Builds the search for our own secrets: plain (case-insensitive), percent-encoded, escaped, hex, base64 at all three
+ * alignments, UUIDs with or without dashes. Leaves out secrets under 4 characters, and hex and base64 forms of those under 8.
+ * Undefined if no secret is left.
  *
  * Matches whole secrets only. Answers repeat the caller's words, so matching parts would let a caller guess a secret piece by
  * piece.
@@ -64,7 +67,7 @@ export interface OwnSecretPatterns {
 export function ownSecretPatterns(secrets: readonly string[]): OwnSecretPatterns | undefined {
   const caseless: string[] = [];
   const exact: string[] = [];
-  // Longest first, so that a secret inside another one doesn't leave the rest behind.
+  // Longest first, so that a secret that contains a shorter one is redacted in full.
   const wanted = [...new Set(secrets)].filter((s) => s.length >= MIN_PLAIN_LENGTH).sort((a, b) => b.length - a.length);
   for (const secret of wanted) {
     const isUuid = UUID.test(secret);

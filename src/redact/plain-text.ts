@@ -61,8 +61,8 @@ function randomTag(): string {
 }
 
 /**
- * Puts long free text (notes, logs) between two lines with a random tag, so that a reader sees where it ends whatever it
- * contains. Cleans the text, and changes anything in it that looks like such a line.
+ * Wraps long free text (notes, logs) in delimiter lines with a random tag, so that the content can't fake the end of the block.
+ * Also cleans the text and neutralises anything that looks like a delimiter.
  * @param tag for tests only
  */
 export function fenceText(text: string, tag: string = randomTag()): string {

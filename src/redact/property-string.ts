@@ -34,7 +34,7 @@ export function redactPropertyString(
     if (isWorkingDirectory(text, nameAt)) continue;
     out += text.slice(position, nameAt + name.length + 1) + REDACTED;
     position = match.index + whole.length;
-    // A comma or quote inside the secret: text after it that is neither `name=` nor a known flag is part of it.
+    // The secret may contain a comma or quote, so also hide what follows, up to the next `name=` or known flag.
     for (;;) {
       const more = /^(?:["'][^,;&\s\0]*|[,;&]([^,;&\s\0=]+))(?=[,;&\s\0]|$)/.exec(text.slice(position, position + 1024));
       if (more === null || MOUNT_FLAGS.test(more[1] ?? '')) break;

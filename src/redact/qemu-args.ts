@@ -1,8 +1,8 @@
 import { REDACTED } from './marker.ts';
 
 /**
- * Option names of QEMU's command line. Of a guest's `args` only these are shown: an unknown word could be the value of the option
- * before it.
+ * QEMU's command-line option names. Only these are shown from a guest's `args`, because an unknown word could be the value of
+ * the preceding option.
  */
 const QEMU_OPTIONS = new Set(
   (

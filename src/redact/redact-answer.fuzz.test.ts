@@ -99,7 +99,7 @@ it('lets no secret through, however it is nested and encoded', () => {
     expect(redacted, context).toBeGreaterThan(0);
     expect(after, context).not.toContain(JSON.stringify(secret).slice(1, -1));
     expect(after, context).not.toContain(encodeURIComponent(secret));
-    // Base64 has three forms of the same text, depending on where it begins.
+    // The same text has three base64 encodings, depending on its byte offset.
     for (const offset of [0, 1, 2]) {
       const whole = base64('x'.repeat(offset) + secret);
       expect(after, context).not.toContain(whole.slice(4, 16));

@@ -10,7 +10,7 @@ import { isSecretName } from './secret-names.ts';
 import { closesPrivateKey, opensPrivateKey, scrubUnmistakable } from './unmistakable.ts';
 import { scrubUrls } from './url-secrets.ts';
 
-/** An answer of the API: `data` and the fields beside it (`total`, `changes`, `message`, `errors`). */
+/** An API answer: `data` and its sibling fields (`total`, `changes`, `message`, `errors`). */
 export type ApiAnswer = { data: unknown } & Record<string, unknown>;
 
 export interface RedactedAnswer {
@@ -118,7 +118,7 @@ const SCRUBBERS: Record<TextKind, (text: string) => Scrubbed> = {
   secret: (text) => (text === '' || text === REDACTED ? { text, redacted: 0 } : { text: REDACTED, redacted: 1 }),
 };
 
-/** The last literal segment of a path template: the answer's name in `where`. */
+/** The last literal segment of a path template, used to label the answer in `where`. */
 function placeOf(template: string): string {
   const segments = template.split('/').filter((segment) => segment !== '' && !segment.startsWith('{'));
   return segments.at(-1) ?? 'answer';
@@ -145,7 +145,7 @@ function mapped<T extends JsonObject>(object: T, change: (value: unknown, field:
     if (value === object[field]) continue;
     out ??= { ...object };
     if (value === DROPPED) delete out[field];
-    // Not an assignment: a field called `__proto__` must stay a field.
+    // Plain assignment would treat a field called `__proto__` as the prototype.
     else Object.defineProperty(out, field, { value, enumerable: true, configurable: true, writable: true });
   }
   return out ?? object;
@@ -247,8 +247,8 @@ class Redaction {
   }
 
   /**
-   * The setting in a row `{key: NAME, value: ...}`, if its name decides how to treat the value. `place` is its name in `where`, or
-   * undefined if the endpoint treats the name itself as a secret (`key` of a DNS plugin).
+   * For a `{key: NAME, value: ...}` row, returns the setting's name if that name determines how to treat the value. `place` is
+   * the label to use in `where`, or undefined if the endpoint treats the name itself as a secret (`key` of a DNS plugin).
    */
   #settingOf(row: JsonObject): { name: string; place: string | undefined } | undefined {
     let hasValue = false;
@@ -331,7 +331,7 @@ class Redaction {
   #walkData(data: unknown): unknown {
     const kind = this.#rules.text ?? 'free';
     if (typeof data === 'string') return this.#scrub(data, kind);
-    // A list of strings is a log (the journal) or a text in pieces; rows are read by their fields.
+    // A list of strings is a log (the journal) or text split into chunks; a list of objects is redacted field by field.
     const isLines = Array.isArray(data) && data.some((item) => typeof item === 'string');
     return this.walk(data, isLines || this.#rules.text !== undefined ? kind : 'value', 0);
   }

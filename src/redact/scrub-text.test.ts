@@ -232,7 +232,7 @@ describe('scrubFreeText hides', () => {
 /** `⟪x⟫` marks text that must be hidden. */
 describe("scrubFreeText hides secrets in administrators' notes", () => {
   it.each([
-    // Tables: the column ends with the table
+    // Tables: a password column doesn't carry over to the next table
     '| User | Password |\n|:-----|-----:|\n| bob | ⟪x1⟫ |\n| eve | `⟪x2⟫` |\n\n| 4 | 5 |',
     'Password | User\n--- | ---\n⟪x1⟫ | bob\nand that is all',
     'user,password,host\nbob,⟪x1⟫,db1\neve,,db2\nneither, nor',

@@ -21,9 +21,9 @@ export interface Scrubber {
 const MAX_DEPTH = 100;
 
 /**
- * Creates the scrubber for every text that leaves the program. It finds the given secrets in many encodings (plain in any case,
- * percent, JSON and HTML escapes, hex, base64 and base64url at all alignments, UUIDs without dashes), and forms that can only be
- * secrets. It doesn't guess, so our own words never match.
+ * Creates the scrubber for every text that leaves the program. It finds the given secrets in many encodings (case-insensitive
+ * plain text, percent, JSON and HTML escapes, hex, base64 and base64url at all alignments, UUIDs without dashes), and formats
+ * that can only be secrets. It uses no heuristics, so our own wording never matches.
  *
  * @param secrets the process's own secrets (token secrets, bearer tokens); those under 4 characters are ignored
  */
@@ -83,7 +83,7 @@ export function createScrubber(secrets: readonly string[]): Scrubber {
   return { text, value };
 }
 
-/** Credentials in a form that their vendor made recognisable. Only for upstream text: ours may contain `sk-` and the like. */
+/** Credentials in a recognisable vendor format. Only for upstream text: ours may contain `sk-` and the like. */
 const VENDOR_IDS = new RegExp(
   [
     '\\b(?:AKIA|ASIA|AROA|AIDA|AGPA|ANPA|ANVA|ABIA|ACCA)[A-Z0-9]{16}\\b', // AWS
@@ -122,7 +122,7 @@ const AUTHORIZATION =
 const BEARER = /\b(Bearer )(?!(?:tokens?|auth\w*|scheme|realm|error|header)\b)([^\s"'`,;<>()]{6,})/g;
 const BASIC = /\b(Basic )([A-Za-z0-9+/_-]{8,}={0,2})(?![A-Za-z0-9])/g;
 
-/** Replaces credentials in a vendor's form (AWS, GitHub, Slack, JSON web tokens, ...). For upstream text only. */
+/** Replaces credentials in vendor-specific formats (AWS, GitHub, Slack, JSON web tokens, ...). For upstream text only. */
 export function scrubVendorIds(text: string): Scrubbed {
   return scrubInTurn(text, [(all) => hideMatches(all, VENDOR_IDS), (all) => hideMatches(all, SUBSCRIPTION_KEY)]);
 }
@@ -135,7 +135,7 @@ function scrubAuthorization(text: string): Scrubbed {
   ]);
 }
 
-/** Control characters as system logs write them: `#010` is a line break, `#027` begins a colour. */
+/** Control characters as system logs write them: `#010` is a line break, `#027` starts a colour code. */
 const LOGGED_CONTROL = /#(0[012]\d|03[01]|127)/g;
 
 /**

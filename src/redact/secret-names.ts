@@ -9,7 +9,7 @@ const words = (text: string): ReadonlySet<string> => new Set(text.split(' '));
 /** Suffixes of compound names: `cipassword`, `truenas_adminpassword`, `clientsecret`, `apitoken`. */
 const SECRET_ENDING = /(?:passwords?|passwd|passphrase|passwort|kennwort|secrets?|token|credentials?|apikeys?|pass)$/;
 
-/** Words that end like a secret but aren't one. */
+/** Harmless words that happen to end in one of the secret suffixes. */
 const HARMLESS_ENDINGS = words('bypass compass encompass trespass overpass underpass');
 
 /** Other words that mean a secret on their own. */
@@ -51,7 +51,7 @@ const MAX_NAME_LENGTH = 120;
 
 /**
  * Whether a field of this name holds a secret. Descriptions of a secret (`tokenid`, `token-expire`, `password_file`) don't, and
- * neither do public halves (`public-key`, `master-pubkey`, `fingerprint`).
+ * neither do public keys (`public-key`, `master-pubkey`, `fingerprint`).
  */
 export function isSecretName(name: string): boolean {
   if (name.length > MAX_NAME_LENGTH) return false;

@@ -11,7 +11,7 @@ const TABLES: readonly string[] = [
   'name\tpassword\nbob\t⟪x1⟫\n\neve\tx2',
   'NAME   PASSWORD\nbob    ⟪x1⟫',
   '<table><tr><th>Name</th><th>Password</th></tr><tr><td>bob</td><td>⟪x1⟫</td></tr></table>',
-  // No tables
+  // Not tables
   'password\nx1',
   'name,password',
   'Is it 5, password?\nbob,x1',

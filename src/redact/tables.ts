@@ -40,7 +40,7 @@ function cellsOf(text: string, row: Span, separator: RegExp): readonly Span[] {
   });
 }
 
-/** The password columns below this row, if it is a heading that names any. */
+/** If this row is a table header with password columns, returns those columns. */
 function columnsBelow(text: string, row: Span, next: Span): Columns | undefined {
   const below = text.slice(next.start, next.end);
   for (const separator of SEPARATORS) {

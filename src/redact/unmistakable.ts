@@ -42,7 +42,7 @@ function scrubPem(text: string): Scrubbed {
 const CRYPT_HASH = /\$(?:1|5|6|7|2[abxy]?|y|gy|apr1|argon2(?:id|i|d)|scrypt)\$[^\s,"'`<>|]{4,}/g;
 const TICKET = /P(?:VE|BS|MG)[A-Z]{0,8}:(?:[^:\s]{1,128}@[^:\s]{1,64}:)?[0-9A-F]{8}::[\w+/=%-]{8,}/g;
 /**
- * Needs a token id and a secret that contains a digit, so that the example `PVEAPIToken=USER@REALM!ID=SECRET` in a hint stays.
+ * Requires a token id and a secret with a digit, so that the example `PVEAPIToken=USER@REALM!ID=SECRET` in hints isn't redacted.
  */
 const API_TOKEN = /(P(?:VE|BS|MG)APIToken[= ])[^\s'"<>,;!]{1,128}![\w.-]{1,128}[=:](?=[^\s'"<>,;]{0,200}\d)[^\s'"<>,;]{8,}/g;
 const TOKEN_UUID = /(![A-Za-z][\w.-]{0,127}(?:=|%3D))[0-9a-f]{8}-?(?:[0-9a-f]{4}-?){3}[0-9a-f]{12}/gi;

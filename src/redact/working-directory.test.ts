@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { redactAnswer } from './redact-answer.ts';
 
-/** A text as it is shown in a journal, in a log, as a setting and in a configuration file. */
+/** The text after redaction as a journal line, a syslog line, a setting and a configuration file. */
 function readings(text: string): readonly unknown[] {
   const shown = (template: string, data: unknown): unknown => redactAnswer(template, { data }).value.data;
   return [

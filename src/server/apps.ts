@@ -1,4 +1,4 @@
-/** The view in a chat (MCP Apps), only for clients that declare support for it. */
+/** Embeds the view in a chat (MCP Apps), for clients that declare support for it. */
 import type { CallToolResult, ReadResourceResult, Server, Tool } from '@modelcontextprotocol/server';
 import { SHOWN_TOOLS, VIEW_URI } from '../view/tools.ts';
 

@@ -1,4 +1,4 @@
-/** One JSON line per call: who asked what of which cluster, what it cost and how it ended. Never a secret, never an answer. */
+/** One JSON line per call: caller, tool, arguments, cluster, cost and outcome. Secrets and answers are never logged. */
 import { createWriteStream } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { shorten } from '../answer/cut.ts';
@@ -46,7 +46,7 @@ const MAX_ALL = 100;
 /**
  * The line for a call, without a line break.
  *
- * @param known hides the configured secrets; those in the call itself are hidden here
+ * @param known redacts the configured secrets; this function also redacts those sent with the call
  */
 export function auditLine(call: CallRecord, known: Scrubber): string {
   const { outcome, caller } = call;
@@ -100,7 +100,7 @@ function plain(value: unknown, clean: (text: string) => string, left: { entries:
  * Opens the log.
  *
  * @param path a file to append to (created with mode 600); `-` for standard error
- * @param settings their secrets never appear in the log
+ * @param settings provides the secrets to redact from the log
  * @param tell receives the first write error
  * @throws ConfigErrors if the file can't be opened: the server must not start without its log
  */

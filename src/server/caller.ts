@@ -18,7 +18,7 @@ export interface Caller {
   readonly clusters?: ReadonlySet<string> | undefined;
   /** The toolsets it can use; all enabled ones if absent. */
   readonly toolsets?: ReadonlySet<ToolsetName> | undefined;
-  /** Its own tokens by cluster. If there is one, the server's tokens are never used for this caller. */
+  /** The caller's own Proxmox tokens, by cluster. If it has any, the server's tokens are never used for this caller. */
   readonly tokens?: ReadonlyMap<string, ProxmoxToken> | undefined;
   /** True if it must send its own token for every cluster that it queries. */
   readonly ownTokensOnly?: boolean | undefined;

@@ -27,7 +27,7 @@ export interface DispatchOptions extends RunOptions {
 /** A call's result, and the clusters that it queried. */
 export interface Dispatched extends ToolOutcome {
   readonly clusters: readonly string[];
-  /** Ids of the tokens that it used. */
+  /** Ids of the tokens that the call used. */
   readonly identities: readonly string[];
 }
 
@@ -99,7 +99,7 @@ function targetOf(tool: Tool, raw: unknown, runtime: Runtime, configured: number
   const { cluster, ...args }: Record<string, unknown> = typeof raw === 'object' && raw !== null ? { ...raw } : {};
   if (cluster !== undefined && cluster !== null && typeof cluster !== 'string')
     throw new ApiError('bad-argument', 'cluster: give one name.');
-  // A cursor replaces the arguments of the first page, including its cluster.
+  // A cursor stands in for the first page's arguments, including `cluster`.
   const begun = cluster === undefined && typeof args['cursor'] === 'string' ? homeOf(args['cursor'], tool, runtime) : undefined;
   const wanted = begun ?? cluster?.trim().toLowerCase();
   const wide = isClusterWide(tool);

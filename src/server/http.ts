@@ -27,7 +27,7 @@ export interface HttpServer {
   /** `http://127.0.0.1:8765/mcp` */
   readonly url: string;
   readonly metricsUrl: string | undefined;
-  /** Accepts nothing new, lets running calls finish within a limit, then closes everything. */
+  /** Stops accepting requests, gives running calls a limited time to finish, then closes everything. */
   close(): Promise<void>;
 }
 
@@ -90,7 +90,7 @@ export async function serveHttp({ settings, options, tell, pollMs, drainMs = DRA
     else if (path !== '/mcp') plain(request, response, 404, 'not found\n');
     else {
       endpoint.handle(request, response).catch((thrown: unknown) => {
-        // Usually a client that left in the middle of its own request.
+        // Usually the client disconnected mid-request.
         if (!response.headersSent && !response.destroyed) plain(request, response, 500, 'internal error\n');
         if (!request.destroyed) tell(`http: ${thrown instanceof Error ? thrown.message : String(thrown)}`);
       });

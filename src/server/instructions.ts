@@ -1,5 +1,5 @@
 /**
- * What every conversation starts with: at most 800 characters. Some clients show only the first 250. Some also search this text
+ * Sent at the start of every conversation; at most 800 characters. Some clients show only the first 250. Some also search this text
  * as part of every tool, so a word that is used here no longer helps to find the right tool.
  */
 export const INSTRUCTIONS = `Proxmox VE, read-only. Most useful: get_cluster_overview, check_health, search_inventory, list_guests, get_guest, check_backup_coverage, list_storage, list_recent_tasks, get_metrics, explain_firewall_path.

@@ -7,7 +7,7 @@ const BUCKETS = [0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 20] as const;
 export interface Metrics {
   /** Counts a finished tool call. */
   call(call: CallRecord): void;
-  /** Counts an answer of the MCP endpoint. */
+  /** Counts a response from the MCP endpoint. */
   answered(status: number): void;
   /** Counts a request refused before it reached MCP: `host`, `origin`, `unauthenticated`, `rate`, ... */
   refused(reason: string): void;
@@ -36,7 +36,7 @@ export function createMetrics(): Metrics {
 
   return {
     call(call) {
-      // The name of an unknown tool is any text that the client sent, so it doesn't become a label.
+      // An unknown tool's name is arbitrary client input, so it isn't used as a label.
       const tool = call.outcome === undefined ? 'unknown' : call.tool;
       const outcome = outcomeOf(call.outcome);
       add(calls, `{tool=${quote(tool)},outcome=${quote(outcome)}}`);

@@ -20,7 +20,7 @@ const MAX_VALUES = 100;
 
 export interface ContextParts {
   readonly caller: Caller;
-  /** A resource is a tool's answer, and a listing names guests, so both are logged like tool calls. */
+  /** Resources contain tool output and listings reveal guest names, so both are logged like tool calls. */
   readonly audit: Audit | undefined;
   /** Whether the client shows views. */
   readonly views: () => boolean;
@@ -31,7 +31,7 @@ export interface ContextParts {
  * first request for one of them.
  */
 export function registerContext(server: Server, runtime: () => Promise<Runtime>, { caller, audit, views }: ContextParts): void {
-  /** Logs a listing under the name of its method. */
+  /** Writes a listing to the audit log, with the MCP method in place of a tool name. */
   function listed(session: Session, method: string, args: unknown, started: number, asked: Asked, answer: unknown): void {
     const outcome = {
       ...asked,

@@ -74,7 +74,7 @@ function families(runtime: Runtime): readonly { readonly family: ResourceFamily;
 /** Request statistics for a listing or completion, and the kind of error if the cluster couldn't be queried. */
 export type Asked = Pick<ToolOutcome, 'stats' | 'errorKind'>;
 
-/** The cluster, its nodes and its first guests. If the cluster can't be reached, only static resources are listed. */
+/** Lists the cluster, its nodes and up to MAX_LISTED guests. If the cluster is unreachable, lists only static resources. */
 export async function listResources(
   runtime: Runtime,
   session: Session,

@@ -34,7 +34,7 @@ const MAX_CALLER_CACHE_CHARS = 64 * 1024 * 1024;
 export function createRuntime(settings: Settings, now: () => number = Date.now, open?: OpenSender): Runtime {
   const links = new Map<string, Link>();
   const own = new Map<string, Session>();
-  // A session and its secret are forgotten after a while without use; a running call keeps its session to the end.
+  // An idle session expires along with its secret; a running call keeps its session until it finishes.
   const lifetime = { ttl: FOREIGN_IDLE_MS, updateAgeOnGet: true, ttlAutopurge: true, perf: { now } };
   const foreign = new LRUCache<string, Session>({ max: MAX_FOREIGN, ...lifetime });
   const strangers = new LRUCache<string, Session>({ max: MAX_UNVERIFIED_SESSIONS, ...lifetime });

@@ -46,7 +46,7 @@ function readyTools({ clusters, toolsets, output }: Settings): ListedTool[] {
 function warmUp([, runtime]: readonly [unknown, Runtime]): void {
   // Scrubbing a string of this length compiles the redaction patterns, which is the slowest part of the first call.
   runtime.session().scrubber.text(' '.repeat(2_000));
-  // Saves compiled code for the next start. On exit would be too late, because clients kill their servers. Needs Node 22; the
-  // types are those of Node 20.
+  // Saves compiled code for the next start. This can't wait until exit, because clients kill their servers.
+  // The function needs Node 22 and is missing from the Node 20 types, hence the cast.
   (module as { flushCompileCache?(): void }).flushCompileCache?.();
 }

@@ -16,7 +16,7 @@ export interface PageRequest {
   /** Sort key of the last row that was shown; rows up to it need not be read again. */
   readonly after: SortKey | undefined;
   readonly limit: number | undefined;
-  /** Columns requested by name. Data for optional columns is read only if they are requested. */
+  /** Columns requested by name. Data for optional columns is read only if they are listed here. */
   readonly fields: readonly string[] | undefined;
   /** When the first page was requested, in whole seconds since the epoch; relative times refer to it. */
   readonly asked: number;
@@ -30,16 +30,15 @@ export interface ToolDefinition<S extends z.ZodRawShape, O extends OutputSpec> {
   readonly title: string;
   readonly toolset: ToolsetName;
   /**
-   * What it answers, in the words people ask with; then its options as `name=`. Keep it short, because every conversation pays
-   * for it.
+   * What the tool answers, in users' own words, then its options as `name=`. Keep it short: it costs tokens in every conversation.
    */
   readonly description: string;
-  /** Further words that people search with. Some clients' search uses them; the model doesn't see them. */
+  /** Extra keywords for clients that have a tool search; the model doesn't see them. */
   readonly searchHint: string;
   readonly params: S;
   /** `vmid` may name several guests: the tool runs for each, and their answers are combined. */
   readonly severalGuests?: boolean;
-  /** True if one of its tables can be continued; adds `limit`, `cursor` and `fields`. */
+  /** True if one of the tool's tables is paginated; adds `limit`, `cursor` and `fields`. */
   readonly paged?: boolean;
   readonly output: O;
   run(args: z.output<z.ZodObject<S>>, call: Call, page: PageRequest): Promise<Answer<O>>;
@@ -144,7 +143,7 @@ function finished<O extends OutputSpec>(answer: Answer<O>): Answer<O> {
   return outageFirst({ ...answer, gaps: nameRefused(answer.gaps) });
 }
 
-/** Puts what is broken in the cluster at the start of the headline, and what to do about it at the start of the next steps. */
+/** Prepends cluster outages to the headline, and the advice for them to the next steps. */
 function outageFirst<O extends OutputSpec>(answer: Answer<O>): Answer<O> {
   const all = answer.broken ?? brokenIn(answer.gaps.problems);
   if (all.length === 0) return answer;

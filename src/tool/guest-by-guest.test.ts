@@ -20,7 +20,7 @@ test.each<[string, SortKey | undefined, number | string, number[] | undefined]>(
 });
 
 describe('reading guest by guest', () => {
-  /** A call whose time runs out at this guest: neither it nor a later one is read. */
+  /** A call that runs out of time at `vmid`, so that guest and all later ones go unread. */
   const endingAt = (vmid: number): { call: Call; read: (guest: { vmid: number }) => Promise<number> } => {
     let left = 5_000;
     return {

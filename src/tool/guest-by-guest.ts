@@ -25,7 +25,7 @@ export interface GuestScan<G, T> {
 /** If less time than this is left, no new chunk is started. */
 const WORTHWHILE_MS = 750;
 
-/** The guests of a stage after the cursor; undefined if the cursor is in a later stage. */
+/** The guests still to be read in this stage; undefined if the cursor is already in a later stage. */
 export function leftOf<G extends Guest>(
   guests: readonly G[],
   after: SortKey | undefined,
@@ -37,7 +37,7 @@ export function leftOf<G extends Guest>(
   return order < 0 ? guests : guests.filter((g) => g.vmid > Number(vmid));
 }
 
-/** Where the table continues if a stage has guests left. */
+/** Where the next page resumes, if this stage still has unread guests. */
 export function goesOn(stage: number | string, stoppedAfter: number | undefined, why: string): Paged<object>['unfinished'] {
   return stoppedAfter === undefined ? undefined : { after: [stage, stoppedAfter], why };
 }

@@ -6,7 +6,7 @@ import { closest } from '../config/suggest.ts';
 const MOST = 20;
 
 /**
- * The error for a name or filter value that matches nothing: it suggests a similar one, or lists some. An answer without rows
+ * The error for a name or filter value that matches nothing: suggests a similar name or lists known ones. An answer without rows
  * would read as if the thing existed and were empty.
  *
  * @param what the kind of thing, such as `pool` or `snapshot of guest 101 named`

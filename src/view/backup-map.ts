@@ -3,7 +3,7 @@ import { type Place, part, partOf, route } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 import { byName, thousands } from './words.ts';
 
-/** Up to this many guests are drawn as cells with their numbers. With more, each node is a block of squares. */
+/** Up to this many guests are drawn as cells labelled with their vmids. With more, each node is drawn as a block of squares. */
 const LABELLED = 60;
 const ACROSS = 13;
 const STEP = 5;
@@ -29,12 +29,12 @@ export function backupHeading(answer: Answer): string {
   const guests = rows(answer, 'guests');
   if (guests.length === 0) return `Guests: ${noneOf(answer)}`;
   const fresh = guests.filter((row) => text(row, 'today') === 'fresh').length;
-  // Some backup servers must be asked guest by guest, so with thousands of guests the answer covers only the first ones.
+  // Some backup servers must be queried per guest, so with thousands of guests the answer covers only the first ones.
   const asked = answer['cursor'] === undefined ? '' : ' that were asked about';
   return `${thousands(fresh)} of ${thousands(guests.length)} guests${asked} have a fresh backup`;
 }
 
-/** @param all every guest; those that weren't asked about are drawn as "can't be seen" */
+/** @param all every guest; those whose backups weren't queried are drawn as "can't be seen" */
 export function backupsPart(place: Place, reply: Reply, all: Reply): Child {
   return partOf(place, 'Backups', reply, (answer) => {
     const asked = rows(answer, 'guests');
@@ -45,7 +45,7 @@ export function backupsPart(place: Place, reply: Reply, all: Reply): Child {
   });
 }
 
-/** A bar that shows how many guests have backups of each kind. */
+/** A bar that shows how many guests are in each backup state. */
 function shares(guests: readonly Row[]): Element {
   const heights = { f: 12, p: 12, s: 6, x: 2, u: 12 } as const;
   let x = 0;

@@ -5,7 +5,7 @@ import { table, used } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 import { thousands } from './words.ts';
 
-/** At most this many rows are shown. A search or the list of one node finds the others. */
+/** Maximum number of rows shown. The rest can be found by searching or by listing a single node. */
 const MOST = 300;
 
 export function findQuestions(query: string): Readonly<Record<string, Question>> {

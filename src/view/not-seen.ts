@@ -51,7 +51,7 @@ function summary(unseen: readonly Unseen[], answers: readonly Answer[]): string 
   return [named(parts, 4), left > 0 && `${left} of ${total} checks`].filter(Boolean).join(', ');
 }
 
-/** The top of every view: where and when it was read, its conclusion, and what could not be seen. */
+/** The header of every view: the source and time of the data, the conclusion, and what could not be seen. */
 export function headerOf(
   place: Place,
   replies: Replies,

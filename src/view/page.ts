@@ -56,7 +56,7 @@ export function cardPage(): string {
 
 /** The page in a browser, which gets its answers from the program that serves it. */
 export function livePage(configured: string): string {
-  // A cluster from the environment has no name of its own.
+  // A cluster configured through environment variables has no name of its own.
   const cluster = configured === ENVIRONMENT_CLUSTER ? '' : configured;
   const links = [
     ['', 'Overview'],

@@ -8,7 +8,7 @@ export interface Place {
   readonly cluster: string;
   /** True for a card in a chat, where the sections start collapsed. */
   readonly card: boolean;
-  /** True if links work. In the report they don't, because no program answers them. */
+  /** True if links work; false in the static report, which has no server behind it. */
   readonly live: boolean;
 }
 
@@ -53,13 +53,13 @@ export function link(place: Place, route: string, ...children: readonly Child[])
   return place.live ? h('a', { href: `#${route}` }, ...children) : children;
 }
 
-/** A guest's number and name, with a link to its view. */
+/** A guest's vmid and name, linked to its view. */
 export function guestLink(place: Place, row: Row): Child {
   const vmid = number(row, 'vmid');
   return link(place, `guest/${vmid}`, h('small', vmid), ' ', text(row, 'name') ?? h('small', 'name not known'));
 }
 
-/** A bar for how much is used; hatched if that isn't known. */
+/** A usage bar; hatched if the usage is unknown. */
 export function bar(percent: number | undefined, state = ''): Element {
   if (percent === undefined) return h('i.bar.u', { role: 'img', 'aria-label': 'not known' });
   return h(
@@ -69,7 +69,7 @@ export function bar(percent: number | undefined, state = ''): Element {
   );
 }
 
-/** Where and when something was read. Always shown, because a card stays in a chat's history. */
+/** The cluster's name and when the data was read. Always shown, because a card stays in the chat history. */
 export function readAt(place: Place, replies: Replies, ...before: readonly Child[]): Element {
   const times = answersIn(replies).flatMap((answer) => time(answer, 'as_of') ?? []);
   return h('p.m', [before, [place.cluster, times.length > 0 && dateTime(Math.min(...times))].filter(Boolean).join(' · ')]);

@@ -3,7 +3,7 @@ import { bar } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 import { thousands } from './words.ts';
 
-/** A column: its heading, what a row shows there, and classes such as `n` for numbers. */
+/** A column: its heading, a function that renders its cells, and CSS classes such as `n` for numbers. */
 export type Column = readonly [heading: Child, cell: (row: Row) => Child, kind?: string];
 
 /** A plain table; the first column names the row. Rows beyond `most` are collapsed. */
@@ -35,7 +35,7 @@ export function percent(value: number | undefined): string {
   return value === undefined ? '?' : `${Math.round(value)}%`;
 }
 
-/** Two columns that show how much is used: a bar (hatched if unknown) and a figure. Both are empty for something that is off. */
+/** Two usage columns: a bar (hatched if unknown) and a percentage. Both are empty in rows where `on` returns false. */
 export function used(
   heading: string,
   key: string,

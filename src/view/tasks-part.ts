@@ -60,7 +60,7 @@ export function tasksPart(place: Place, reply: Reply): Child {
 function line(row: Row, now: number): Element {
   const times = number(row, 'times') ?? 1;
   const guest = text(row, 'guest') ?? text(row, 'id');
-  // A command to copy must contain nothing that a shell interprets, and part of a task's id is a user's name.
+  // The UPID goes into a command that users copy. It contains a user name, so check it for shell metacharacters.
   const upid = /^[\w:@.-]+$/.exec(text(row, 'upid') ?? '')?.[0];
   const days = failedDays(row, now);
   return h(

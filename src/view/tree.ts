@@ -1,12 +1,12 @@
 /**
- * What views draw: plain objects, from which a browser builds nodes and a report gets HTML. Text in them is never read as markup.
+ * Views produce plain objects, which become DOM nodes in a browser and HTML in a report. Their text is never parsed as markup.
  */
 
 type Attribute = string | number | boolean | undefined;
 
 export type Attributes = Readonly<Record<string, Attribute>>;
 
-/** For drawings that only repeat the words beside them: screen readers skip them. */
+/** Hides decorative graphics from screen readers. */
 export const HIDDEN = { 'aria-hidden': 'true' };
 
 export interface Element {

@@ -1,5 +1,5 @@
 /**
- * Field fault T13: errors contain no secret. The demo cluster has a planted secret wherever the API returns one;
+ * T13 (test/field-faults.md): errors contain no secret. The demo cluster has a planted secret wherever the API returns one;
  * `test/sweep` searches the answers of all tools for them.
  */
 

@@ -1,6 +1,6 @@
 /**
- * Field fault T13: no secret leaves the built program, neither in what it sends to the client (answers, errors, progress) nor in
- * standard error, whatever goes wrong.
+ * T13 (test/field-faults.md): no secret leaves the built program, neither in what it sends to the client (answers, errors,
+ * progress) nor in standard error, whatever goes wrong.
  */
 
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';

@@ -3,7 +3,7 @@ import { runCli } from '../support/run-cli.ts';
 
 describe('mcp-proxmox demo', () => {
   it('asks six real questions within seconds and ends with the client configuration', async () => {
-    // A real cluster's setting must not interfere.
+    // Settings for a real cluster must not affect the demo.
     const { code, stdout, stderr, ms } = await runCli(['demo'], { PROXMOX_URL: 'https://192.0.2.1:8006' });
     expect(stderr).not.toMatch(/error/i);
     expect(code).toBe(0);

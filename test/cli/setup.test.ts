@@ -34,7 +34,7 @@ function start(): TerminalSession {
   return session;
 }
 
-/** Answers the first question with the cluster's address. */
+/** Answers the first prompt with the cluster's address. */
 async function giveUrl(t: TerminalSession, url = demo.url): Promise<void> {
   await t.expect('Where is the cluster?');
   t.type(url + ENTER);

@@ -1,6 +1,6 @@
 /**
- * Field fault T19: standard output carries only the protocol, whatever comes in; the process ends with its client; the server
- * doesn't start with wrong settings.
+ * T19 (test/field-faults.md): standard output carries only the protocol, whatever comes in; the process ends with its client;
+ * the server doesn't start with wrong settings.
  */
 
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';

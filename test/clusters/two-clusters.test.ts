@@ -238,7 +238,7 @@ describe('all clusters', () => {
     for (const { name, inputSchema } of listTools(runtime)) {
       if ((inputSchema.required ?? []).length > 0) continue;
       const { text, isError } = await ask(name);
-      // A call that fails for one cluster (such as reading a log without a node) must also fail for all clusters.
+      // A call that fails for one cluster (such as reading a log without a node) must also fail with cluster=all.
       expect(isError, `${name}: ${text}`).toBe((await ask(name, { cluster: 'alpha' })).isError);
       if (isError) continue;
       expect(text, name).toMatch(/^2 clusters/);

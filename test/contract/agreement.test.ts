@@ -1,5 +1,5 @@
 /**
- * Several tools are asked about the same random cluster, with tokens that see more or less of it. No two may disagree about what
+ * Several tools are asked about the same random cluster, with tokens that differ in privileges. The tools must agree on what
  * is running, free, failed or backed up.
  */
 import type { DemoRole } from 'fake-proxmox/types.ts';
@@ -168,8 +168,7 @@ describe.each<[seed: number, role: DemoRole]>([
     const asked = { check: ['B01', 'B09', 'B10'], severity: 'info', fields: ['id', 'names'] };
     const findings = rows(await ask('check_health', asked), 'findings');
     const found = (id: string) => [findings.find((f) => f['id'] === id)?.['names'] ?? []].flat().map(String);
-    // If backup servers must be asked guest by guest, the health check asks only about a few: it may report only a subset of the
-    // guests.
+    // If backup servers must be queried per guest, the health check queries only a few, so it may report a subset of the guests.
     const whole = role === 'full';
     for (const [id, state] of [
       ['PVE-B09', 'stale'],

@@ -1,7 +1,7 @@
 /**
- * Field faults T1, T29: compares the allow-list with the schema facts of every supported release: each endpoint exists from the
- * given release on, with the given query keys and the privilege that the API requires. Endpoints that must never be requested
- * (GETs with side effects, secrets, outbound requests) are not on it.
+ * T1, T29 (test/field-faults.md): compares the allow-list with the schema facts of every supported release: each endpoint
+ * exists from the given release on, with the given query keys and the privilege that the API requires. Endpoints that must
+ * never be requested (GETs with side effects, secrets, outbound requests) are not on it.
  */
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';

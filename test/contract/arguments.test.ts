@@ -1,6 +1,6 @@
 /**
- * A missing or wrong argument is answered in plain words that say what to write. Common synonyms for names and values are
- * understood.
+ * A missing or invalid argument gets a plain error message that says what to write. Common synonyms for names and values are
+ * accepted.
  */
 import { describe, expect, it } from 'vitest';
 import { type ApiError, toApiError } from '../../src/api/errors.ts';

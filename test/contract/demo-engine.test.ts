@@ -11,8 +11,8 @@ import { z } from 'zod';
 import { loadRecordings, RECORDED_AT, RECORDED_ROLES, type Recording, silentNodes } from '../recordings/recording-set.ts';
 
 /**
- * The demo cluster's engine, with the users, roles, ACL and pools of the recorded cluster, refuses what the real API refused,
- * with the same words. Decisions of handlers (does the object exist, whose task is it) are left out.
+ * Given the users, roles, ACL and pools of the recorded cluster, the demo engine rejects the same requests as the real API,
+ * with the same messages. Checks inside endpoint handlers (whether the object exists, who owns a task) aren't covered.
  */
 
 const IDENTITIES: Record<(typeof RECORDED_ROLES)[number], string> = {
@@ -116,7 +116,7 @@ describe.each(RECORDED_ROLES)('as %s', (role) => {
       const reply = ask(role, recording);
       if (wasHandled(reply) || recording.path === '/') continue;
       refused += 1;
-      // The recorded cluster's silent nodes refused connections; the demo cluster has no route to them.
+      // The recorded cluster's unreachable nodes refused connections; the demo cluster has no route to them.
       const reason = reply.status === 595 ? 'Connection refused' : reply.reason;
       const same =
         reply.status === recording.status &&

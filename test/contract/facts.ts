@@ -44,7 +44,7 @@ export function endpointsOf(release: DemoRelease): ReadonlyMap<string, EndpointF
   return facts;
 }
 
-/** One reason for a 400 from the API: the parameter and its mistake. */
+/** One reason for a 400 from the API: the parameter and what is wrong with it. */
 export interface ParameterProblem {
   readonly param: string;
   readonly problem: string;
@@ -101,7 +101,7 @@ export interface MatchedTemplate {
   readonly params: Readonly<Record<string, string>>;
 }
 
-/** Last path parameters whose values may contain slashes: the API treats them as the rest of the path. */
+/** Trailing path parameters whose values may contain slashes: the API treats them as the rest of the path. */
 const RESTFUL_TAILS = new Set(['volume', 'cidr']);
 
 /**

@@ -10,7 +10,7 @@ import { type Harness, openHarness } from '../support/harness.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
-/** Any text may be searched for, and a deleted guest's number may still be in tasks and on storages. */
+/** Any text may be searched for, and a deleted guest's vmid may still be in tasks and on storages. */
 const FREE: ReadonlySet<string> = new Set([
   ...['search_inventory', 'list_guests', 'list_hardware'].map((tool) => `${tool} query`),
   ...['get_task', 'get_node_log'].map((tool) => `${tool} grep`),

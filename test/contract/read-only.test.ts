@@ -1,7 +1,7 @@
 /**
- * Field fault T18: the server sends only GET requests. Checks the source: only one file opens connections to a cluster, only the
- * HTTP transport names other methods, and the server can't reach `write-probe.ts`. At run time, closing a test harness fails if its
- * cluster received anything else.
+ * T18 (test/field-faults.md): the server sends only GET requests. Checks the source: only one file opens connections to a
+ * cluster, only the HTTP transport names other methods, and the server can't reach `write-probe.ts`. At run time, closing a
+ * test harness fails if its cluster received anything else.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
@@ -129,7 +129,7 @@ describe('T18 only GET can be sent', () => {
         (sourceOf.get(file) ?? '').replace(/\.exec\(/g, ''),
       ),
     );
-    // The audit log is written where the administrator wants it.
+    // The audit log is the exception: it writes to a file that the administrator chooses.
     expect(wrong.map(named).filter((name) => name !== 'server/audit-log.ts')).toEqual([]);
   });
 

@@ -1,6 +1,6 @@
 /**
- * Field fault T26: the number of requests must not grow with the number of guests. With ten times the guests on the same nodes, a
- * call may send only a few more requests, unless it needs details of each guest.
+ * T26 (test/field-faults.md): the number of requests must not grow with the number of guests. With ten times the guests on the
+ * same nodes, a call may send only a few more requests, unless it needs details of each guest.
  */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { typical } from '../support/combinations.ts';

@@ -12,7 +12,7 @@ import type { Tool } from '../../src/tool/define-tool.ts';
 const page = readFileSync(new URL('../../docs/coverage.md', import.meta.url), 'utf8');
 const toolsByName = new Map(catalog.map((tool) => [tool.name, tool]));
 
-/** Rows of all tables, each with its heading. */
+/** The rows of all tables, each with its section's heading. */
 const rows = page.split(/^## /m).flatMap((part) => {
   const [heading = '', ...lines] = part.split('\n');
   return lines.filter((line) => /^\| (?!---|read \||question \|)/.test(line)).map((line) => ({ heading, line }));

@@ -4,8 +4,8 @@ import manifest from '../../package.json' with { type: 'json' };
 import { filesOfTree } from '../support/tree.ts';
 
 /**
- * Nobody owns this project's names on a registry yet, and someone who registers one could run code next to a file with a token.
- * While package.json says `private`, no file may fetch a package or image under these names, or link to an address with one.
+ * This project's names aren't registered on any registry yet, so a squatter's package could run with access to a user's token.
+ * While package.json says `private`, no file may fetch a package or image under these names, or link to a URL containing one.
  */
 const OURS = '(?:mcp|fake)-proxmox';
 const FETCHED = new RegExp(

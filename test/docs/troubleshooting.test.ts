@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { ErrorKind } from '../../src/api/errors.ts';
 import { filesOfTree } from '../support/tree.ts';
 
-/** The compiler reports a kind that is missing here, and one that no longer exists. */
+/** Compilation fails if an error kind is missing here or no longer exists. */
 const KINDS: Readonly<Record<ErrorKind, true>> = {
   unauthenticated: true,
   forbidden: true,

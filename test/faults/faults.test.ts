@@ -1,6 +1,6 @@
 /**
- * Field faults T2, T14, T20: a failure affects only its own part of an answer. With faults on each kind of dependency, every tool
- * answers in time, says what is missing, and still shows everything that doesn't depend on the fault.
+ * T2, T14, T20 (test/field-faults.md): a failure affects only its own part of an answer. With faults on each kind of
+ * dependency, every tool answers in time, says what is missing, and still shows everything that doesn't depend on the fault.
  */
 
 import { createLocalCluster, type DemoCluster, type LocalCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
@@ -19,7 +19,7 @@ import { readsOf } from '../support/tool-reads.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
-/** Time limit of one request. With less, a working node would seem silent whenever this process is busy. */
+/** Time limit of one request. With a shorter one, a healthy node would time out whenever this process is busy. */
 const TIMEOUT_MS = 1_000;
 /** Time limit of a call, with a margin for a busy machine. */
 const BUDGET_MS = 21_000;
@@ -98,7 +98,7 @@ function tells({ outcome }: Attempt): boolean {
   return coverage !== 'complete' || problems.length > 0;
 }
 
-/** Mistakes that no answer may have, with or without a fault. */
+/** Checks what every answer must get right, with or without an injected fault, and returns the violations. */
 function wrongWith(one: Attempt): string[] {
   const { outcome, tookMs } = one;
   const said = `${named(one)}: ${outcome.text.slice(0, 300)}`;

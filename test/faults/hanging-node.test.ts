@@ -1,6 +1,6 @@
 /**
- * Field fault T2: a node that accepts connections but never answers, with the real time-out and budget of a call. Every
- * cluster-wide call is answered in time with what the other nodes report, and the next call doesn't wait for the silent node again,
+ * T2 (test/field-faults.md): a node that accepts connections but never answers, with the real time-out and budget of a call. Every
+ * cluster-wide call is answered in time with what the other nodes report, and the next call doesn't wait for that node again,
  * whether it asks for the node itself, its storages or its guests.
  */
 
@@ -34,7 +34,7 @@ const asked: { harness: Harness; first: ToolOutcome; tookMs: number }[] = [];
 beforeAll(async () => {
   const demo = await createLocalCluster();
   demo.faults.add('node-hangs');
-  // All at once, each with its own session, so that none benefits from what another learned about the silent node.
+  // All at once, each with its own session, so that none benefits from what another learned about the hanging node.
   await Promise.all(
     QUESTIONS.map(async ([tool, args], index) => {
       const harness = await openHarness({ demo, role: 'full' });

@@ -25,7 +25,7 @@ beforeAll(async () => {
 });
 afterAll(() => h.close());
 
-/** The session with one list missing; records which lists were read. */
+/** Wraps the session so that the list at `gone` comes back as null, and records which lists were read. */
 function without(session: Session, gone: string | undefined, lists: Set<string>): Session {
   return {
     ...session,

@@ -41,7 +41,7 @@ function valueAt(value: unknown, place: Place): unknown {
   return place.reduce<unknown>((inner, key) => Reflect.get(Object(inner), key), value);
 }
 
-/** The same answer with another value in one place. */
+/** Returns the response body with the value at `place` replaced. */
 function changed(body: string, place: Place, value: unknown): string {
   const answer: unknown = JSON.parse(body);
   const key = place.at(-1);

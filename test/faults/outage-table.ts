@@ -235,7 +235,7 @@ export const TABLE: readonly Row[] = [
   { outage: 'certificate-renewed', entries: ['pve1', 'pve2'], lines: [[...GUESTS, ALL_GUESTS]] },
 ];
 
-/** The lines of an answer that say what it lacks. */
+/** The lines of an answer that report missing data. */
 export function lacksIn(text: string): readonly string[] {
   return text
     .split('\n')

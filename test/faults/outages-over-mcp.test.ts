@@ -34,7 +34,7 @@ interface Opened {
 }
 
 interface Server extends Opened {
-  /** What its answers lack even without an outage. */
+  /** The data that this server reports as missing even without an outage. */
   readonly usual: Lacks;
 }
 
@@ -116,7 +116,7 @@ test.each(ROWS)('$outage over $transport, asked at $entries', async ({ transport
   await untilRight(server, performance.now());
 });
 
-/** Asks until nothing is missing any more, for at most HEALED_MS. */
+/** Polls until the answers are back to normal, for at most HEALED_MS. */
 async function untilRight(server: Server, healed: number): Promise<void> {
   for (;;) {
     const isLate = performance.now() - healed >= HEALED_MS;

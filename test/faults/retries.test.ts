@@ -45,7 +45,7 @@ async function counted(
     for (const args of typical(examplesOf(tool, examples))) {
       harness.session.forget();
       if (remembered) {
-        // A new harness, because the old one remembers silent nodes and would not send the next tool's request.
+        // A new harness, because the old one remembers unresponsive nodes and would not send the next tool's request.
         await harness.close();
         harness = await openHarness({ demo, ...options });
       }
@@ -138,7 +138,7 @@ describe('T3 a node name in the wrong case', () => {
     const harness = await openHarness({ demo });
     const wrong: string[] = [];
     for (const [name, tool] of coveredTools) {
-      // Together with a vmid, a wrong node is not an error: a note corrects it.
+      // If a vmid is given too, a wrong node only causes a note, not an error.
       const example = examplesOf(tool, examples).find((args) => args['node'] === 'pve1' && args['vmid'] === undefined);
       if (example === undefined) continue;
       const from = demo.requests.length;

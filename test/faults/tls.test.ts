@@ -1,7 +1,7 @@
 /**
- * Field faults T15, T16, T20, T23: which servers are trusted. A pin matches only the leaf certificate. With a wrong certificate,
- * not one byte of a request (nor the token in it) is sent. Switching verification off for one cluster changes nothing for others
- * or the process. No message suggests switching it off.
+ * T15, T16, T20, T23 (test/field-faults.md): which servers are trusted. A pin matches only the leaf certificate. With a wrong
+ * certificate, not one byte of a request (nor the token in it) is sent. Switching verification off for one cluster changes
+ * nothing for others or the process. No message suggests switching it off.
  */
 
 import { X509Certificate } from 'node:crypto';

@@ -1,5 +1,5 @@
 /**
- * Field faults T9, T10: rows as real clusters send them, through every tool that shows the inventory. Pools have no node,
+ * T9, T10 (test/field-faults.md): rows as real clusters send them, through every tool that shows the inventory. Pools have no node,
  * unreachable storages have no figures, CPUs may be fractions, and 0 is a value, not "unknown".
  */
 import { describe, expect, it } from 'vitest';

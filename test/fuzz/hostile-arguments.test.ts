@@ -1,6 +1,6 @@
 /**
- * Field fault T4: hostile arguments for every tool. Whatever a model (or a text that it read) writes into an argument, the result
- * is an answer or a short error, and no request goes to an unintended path.
+ * T4 (test/field-faults.md): hostile arguments for every tool. Whatever a model (or a text that it read) writes into an
+ * argument, the result is an answer or a short error, and no request goes to an unintended path.
  */
 
 import type { LoggedRequest } from 'fake-proxmox/types.ts';

@@ -1,7 +1,7 @@
 /**
- * Field faults T25, T27: the list of tools that clients get. A golden file holds names, titles, descriptions and schemas, so that
- * every change is visible and intended (`UPDATE_GOLDEN=1 npx vitest run test/golden` writes it). The list has a limit, because
- * every conversation pays for it.
+ * T25, T27 (test/field-faults.md): the list of tools that clients get. A golden file holds names, titles, descriptions and
+ * schemas, so that every change is visible and intended (`UPDATE_GOLDEN=1 npx vitest run test/golden` writes it). The list's
+ * size is capped, because it costs tokens in every conversation.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';

@@ -3,9 +3,9 @@ import type { Given } from '../support/health-facts.ts';
 /** Facts that make a check report a finding, and similar ones that must not. */
 export interface Case {
   readonly fires: Given;
-  /** The objects of the findings, sorted by name; with `:severity` if it isn't the check's own. */
+  /** The objects that the findings are about, sorted by name; with a `:severity` suffix if it differs from the check's default. */
   readonly on: readonly string[];
-  /** None of these may report anything. */
+  /** Near misses: none of these may produce a finding. */
   readonly near: readonly Given[];
 }
 

@@ -92,7 +92,7 @@ export const clusterCases: Cases = {
   'PVE-Q02': {
     fires: { nodes: [node('n1'), node('n2', { status: 'offline' })] },
     on: ['n2'],
-    // n3 sends no figures, but still has its vote.
+    // n3 reports no usage data, but still has its vote.
     near: [{ nodes: [node('n1'), node('n3', { reports: false })] }],
   },
   'PVE-Q03': {

@@ -202,7 +202,7 @@ export const guestCases: Cases = {
     ],
   },
   'PVE-G18': {
-    // One guest for each reason: no replication job, a disabled job, a disk that its own option excludes, and a disk whose
+    // One guest for each reason: no replication job, a disabled job, a disk with `replicate=0`, and a disk whose
     // storage is missing.
     fires: {
       details: details(

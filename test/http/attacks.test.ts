@@ -45,7 +45,7 @@ function bytes(headers: readonly string[], body = ping, length = Buffer.byteLeng
   return `POST /mcp HTTP/1.1\r\n${[...headers, accept, `Content-Length: ${length}`].join('\r\n')}\r\n\r\n${body}`;
 }
 
-/** Status of the first answer to these bytes. */
+/** Sends a raw request and returns the status code of the first response. */
 async function statusOf(text: string): Promise<number> {
   const socket = await open();
   const answer = new Promise<string>((resolve) => socket.once('data', (chunk) => resolve(chunk.toString('latin1'))));

@@ -26,7 +26,7 @@ describe('both protocol eras', () => {
     ['2026-07-28', { pin: '2026-07-28' }],
   ] as const)('work without a session: %s', async (_era, mode) => {
     const [one, two] = await Promise.all([openHttp(settings()), openHttp(settings())]);
-    // A load balancer may send each request of a client to another instance.
+    // A load balancer may send each request of a client to a different instance.
     let turn = 0;
     const balanced: typeof fetch = (input, init) => {
       turn += 1;
@@ -67,7 +67,7 @@ describe('both protocol eras', () => {
       const cancelled = client.callTool({ ...deep, arguments: { query: 'BC:24:12', deep: true } }, { signal: abort.signal });
       cancelled.catch(() => undefined);
       await sleep(400);
-      // Without a session, a cancellation of the 2025 protocol can't be matched with its call: the client must disconnect.
+      // In the 2025 protocol, a cancellation can't be matched to its call without a session, so the client must disconnect.
       if (mode === 'legacy') await client.close();
       else abort.abort();
       await expect(cancelled).rejects.toThrow();

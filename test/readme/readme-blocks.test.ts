@@ -22,7 +22,7 @@ let home: string;
 let project: string;
 let env: Record<string, string>;
 
-/** The command blocks of these pages, except the generated ones for single clients. */
+/** The command blocks of these pages, except the generated ones for individual clients. */
 const blocks = ['README.md', 'docs/clients.md', 'docs/reading-answers.md', 'docs/shell.md']
   .map((page) => readFileSync(page, 'utf8').split('<!-- clients -->')[0] ?? '')
   .flatMap((page) => [...page.matchAll(/^```sh\n([\s\S]*?)^```$/gm)])

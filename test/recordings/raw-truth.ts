@@ -61,7 +61,7 @@ export function compareWithRaw(role: RecordedRole, answers: readonly Asked[]): C
   return { compared, wrong };
 }
 
-/** Number of a guest's backups in all recorded storages. An auditor sees them only in the preview of pruning. */
+/** Number of a guest's backups in all recorded storages. An auditor sees them only in the prune preview. */
 function backupsOf(vmid: unknown, { set, storages }: Raw): number {
   const lists = storages.flatMap((s) => {
     const path = `/nodes/${String(s['node'])}/storage/${String(s['storage'])}`;
@@ -146,7 +146,7 @@ function guestTruth(g: Row, { nodes }: Raw, section: string, row: Row): Row {
     name,
     guest: name,
     node: g['node'],
-    // An answer about one guest says in a separate line that it is a template.
+    // A single-guest answer has a separate `template` field; lists show "template" as the status.
     status: Number(g['template'] ?? 0) === 1 && row['template'] !== true ? 'template' : online ? g['status'] : 'unknown',
     pool: g['pool'],
     tags: String(g['tags'] ?? '')
@@ -156,7 +156,7 @@ function guestTruth(g: Row, { nodes }: Raw, section: string, row: Row): Row {
     lock: g['lock'],
     memory_bytes: g['maxmem'],
     boot_disk_bytes: g['maxdisk'],
-    // Lists show the CPU limit, details the configured CPUs beside it.
+    // Only lists are compared with `maxcpu`: the details show the configured CPUs, and the CPU limit separately.
     ...(section === 'guests' ? { ...moving, cpus: g['maxcpu'] } : {}),
   };
 }

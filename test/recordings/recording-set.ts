@@ -63,7 +63,7 @@ const Line = z.strictObject({
 export interface RecordingSet {
   readonly role: RecordedRole;
   readonly all: readonly Recording[];
-  /** The recording of this path and these parameters. In the second cluster, a refusal applies to all parameters. */
+  /** The recording for this path and query. In the second cluster, a recorded refusal matches any query on its path. */
   find(path: string, params?: QueryValues): Recording | undefined;
 }
 
@@ -73,7 +73,7 @@ const loaded = new Map<RecordedRole, RecordingSet>();
 /**
  * The recordings of one token. The file of `full` holds only answers that differ from those of `readonly`; refusals are never
  * inherited. In the second cluster, answers that all tokens share are in a separate file, and a refusal is recorded once per path.
- * Of a day's history, every fifth point is kept.
+ * One-day metrics keep only every fifth data point.
  */
 export function loadRecordings(role: RecordedRole): RecordingSet {
   const known = loaded.get(role);

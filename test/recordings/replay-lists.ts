@@ -12,8 +12,8 @@ export interface ReplayRequest {
 }
 
 /**
- * Finished tasks by default, newest first, 50 per page; `total` counts all matches and is absent if there are none. The result
- * of a running task is `unknown`: `errors` includes it, `statusfilter` only if it names `unknown`.
+ * Finished tasks by default, newest first, 50 per page; `total` counts all matches and is absent if there are none. A running
+ * task's result counts as `unknown`, so it matches `errors=1` and any `statusfilter` that includes `unknown`.
  */
 export function nodeTasks(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   const everything = set.find(path, { limit: '500', source: 'all' });
@@ -40,7 +40,7 @@ export function nodeTasks(set: RecordingSet, { path, query }: ReplayRequest): Re
   return { ...everything, body: { data: page, ...(matches.length > 0 ? { total: matches.length } : {}) } };
 }
 
-/** The state of one task, taken from the list. A token that sees no tasks there is refused, as `noacl` was. */
+/** A task's status, derived from the node's task list. A token whose list is empty gets a 403, as `noacl` did in the recordings. */
 export function taskStatus(set: RecordingSet, { path, query, params }: ReplayRequest): Recording | undefined {
   const list = set.find(`/nodes/${params.node}/tasks`, { limit: '500', source: 'all' });
   const rows = rowsOf(list);
@@ -117,7 +117,7 @@ export function nodeStorages(set: RecordingSet, { path, query }: ReplayRequest):
   });
 }
 
-/** Filters the preview of the whole storage. An error for the whole storage also applies to a single guest. */
+/** Filters the prune preview of the whole storage. An error for the whole storage also applies to a single guest. */
 export function prunePreview(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   const whole = set.find(path, pick(query, ['prune-backups']));
   const narrowed = filtered(

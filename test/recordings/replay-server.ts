@@ -7,7 +7,7 @@ import { endpointsOf, matchTemplate, parameterProblems } from '../contract/facts
 import { BASEMENT_ROLES, loadRecordings, type QueryValues, RECORDED_ROLES, type RecordedRole } from './recording-set.ts';
 import { replay } from './replay.ts';
 
-/** An API server over HTTPS that repeats the recorded answers of a real one. */
+/** An HTTPS server that replays the recorded responses of a real Proxmox API. */
 export interface ReplayServer {
   /** `https://127.0.0.1:port` */
   readonly url: string;
@@ -138,7 +138,7 @@ function fromRecording({ status, reason, body }: { status: number; reason: strin
   return { status, reason, body: body === null ? undefined : JSON.stringify(body), json: true };
 }
 
-/** An API error: the reason is the first line, the body has the whole text, usually with a final line feed. */
+/** An API error: the HTTP reason phrase is the message's first line; the body has the full text, usually ending in a newline. */
 function message(status: number, text: string, end = '\n'): Answer {
   return { status, reason: text.split('\n')[0] ?? '', body: JSON.stringify({ data: null, message: text + end }), json: true };
 }

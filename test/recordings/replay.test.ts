@@ -178,7 +178,7 @@ describe('rights', () => {
     expect(askAs('readonly', '/access/permissions', { path: '/vms/203' })?.body).toMatchObject({
       data: { '/vms/203': { 'VM.Audit': 1 } },
     });
-    // The entry at /nodes isn't inherited; what applies below comes from the root.
+    // The ACL entry on /nodes doesn't propagate, so paths below it inherit from `/`.
     expect(askAs('readonly', '/access/permissions', { path: '/nodes/pve3' })?.body).toMatchObject({
       data: { '/nodes/pve3': { 'VM.GuestAgent.Audit': 1 } },
     });

@@ -123,7 +123,7 @@ const RULES: Readonly<Record<string, Rule>> = {
     only(query, ['type']) ? filtered(set.find(path), ({ type }) => type === query.type) : undefined,
 };
 
-/** The types that a row itself can have; the collective ones (`any_bridge`, ...) follow other rules. */
+/** Concrete interface types; group filters (`any_bridge`, ...) follow different rules. */
 const NETWORK_TYPES = new Set(['bridge', 'bond', 'eth', 'alias', 'vlan', 'OVSBridge', 'OVSBond', 'OVSPort', 'OVSIntPort']);
 
 /**
@@ -142,7 +142,7 @@ function emptyGuestFirewall(set: RecordingSet, { path, query }: ReplayRequest): 
 function currentConfig(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   if (!only(query, ['current']) || query.current !== '1') return undefined;
   const plain = set.find(path);
-  // If the token can't read the configuration (because of a container's environment), it can't read this state either.
+  // If the token can't read the configuration (because the container has `env` set), it can't read the running one either.
   if (plain?.status === 403) return { ...plain, params: query };
   const pending = rowsOf(set.find(path.replace(/config$/, 'pending')));
   if (!plain || !pending) return undefined;
@@ -180,7 +180,7 @@ function inheritedRights(set: RecordingSet, path: string, asked: string): unknow
   for (let depth = segments.length - 1; depth >= 1; depth -= 1) {
     const ancestor = depth === 1 ? '/' : segments.slice(0, depth).join('/');
     const held = z.record(z.string(), z.literal([0, 1])).safeParse(objectOf(set.find(path, { path: ancestor }))?.[ancestor]);
-    // A path whose own entry isn't propagated (`/nodes` here) passes nothing on; its parent's entry does.
+    // An entry that doesn't propagate (`/nodes` here) is skipped, and the privileges are inherited from further up.
     if (held.success && Object.values(held.data).every((propagates) => propagates === 1)) return held.data;
   }
   return undefined;
@@ -214,8 +214,8 @@ function poolMembers(set: RecordingSet, { query }: ReplayRequest): Recording | u
 }
 
 /**
- * The node that receives a request checks privileges first. If all recorded answers of an endpoint are the same refusal except for
- * the names in it, requests about other guests, nodes and storages get it as well.
+ * The node that receives a request checks privileges first. So if every recording for an endpoint is the same 403, names aside,
+ * that 403 is returned for other guests, nodes and storages too.
  */
 function refusal(set: RecordingSet, { path, query, template, params }: ReplayRequest): Recording | undefined {
   const siblings = siblingsOf(set, template);
@@ -229,7 +229,7 @@ function refusal(set: RecordingSet, { path, query, template, params }: ReplayReq
 
 interface Sibling {
   readonly recording: Recording;
-  /** Its message with the values of its path parameters as `{name}`. */
+  /** The recording's error message, with path parameter values replaced by `{name}` placeholders. */
   readonly shape: string;
 }
 
@@ -268,7 +268,7 @@ function sortedPrivileges(message: string): string {
 
 const ACL_WORDS = new Set('vms nodes storage pool sdn zones access groups realm mapping pci usb dir notifications'.split(' '));
 
-/** Whether the ACL path in a refusal contains only what the request's own path reveals (unlike the zone of a VNet). */
+/** Whether the ACL path in a 403 can be built from the request path alone. A VNet's can't, because it includes the zone. */
 function namesOnlyItself(shape: string): boolean {
   const aclPath = /\((\/[^,]*),/.exec(shape)?.[1] ?? '';
   return aclPath.split('/').every((segment) => segment === '' || ACL_WORDS.has(segment) || /^\{[\w-]+\}$/.test(segment));

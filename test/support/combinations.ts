@@ -22,7 +22,10 @@ export function everyCall(tool: Tool, examples: readonly Args[]): Args[] {
   return [...varied, ...examples];
 }
 
-/** One example of each kind, and every variation once, added to an example that has the parameter, otherwise to the first. */
+/**
+ * One example of each kind, plus one call per variation. Each variation is applied to an example that already has its
+ * parameter, or else to the first example.
+ */
 export function someCalls(tool: Tool, examples: readonly Args[]): Args[] {
   const shapes = representatives(examples, 1);
   const variations = variationsOf(tool).flatMap((ofOne) => (ofOne.length > MANY ? ofOne.slice(-1) : ofOne));

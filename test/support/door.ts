@@ -9,7 +9,7 @@ export interface Door {
   close(): void;
 }
 
-/** @param host address on which the door listens */
+/** @param host address that the proxy listens on */
 export async function openDoor(to: string, host = '127.0.0.1'): Promise<Door> {
   const target = new URL(to);
   const open = new Set<Socket>();

@@ -211,7 +211,7 @@ function searchable(guests: readonly DemoGuest[]): string[] {
   return [ip, mac, disk === undefined ? undefined : String(disk).split(',')[0]].filter((text) => text !== undefined);
 }
 
-/** All nodes, and one example of each other kind of thing that something may depend on. */
+/** Values for `depends_on`: every node, and one example of each other kind of dependency. */
 function dependedOn(world: DemoWorld): string[] {
   const named = (kind: string, id: string | undefined): string[] => (id === undefined ? [] : [`${kind}:${id}`]);
   return [

@@ -1,8 +1,8 @@
 /** A secret in plain and encoded forms that could get past a text filter. */
 export function formsOf(secret: string): string[] {
   const bytes = Buffer.from(secret, 'utf8');
-  // Inside a longer encoded text, the secret may begin at any of three alignments; characters shared with neighbours are left
-  // out.
+  // In a longer base64 string the secret can start at any of three alignments. Characters that also encode adjacent bytes are
+  // dropped.
   const base64 = [0, 1, 2].map((offset) => {
     const encoded = Buffer.concat([Buffer.alloc(offset), bytes]).toString('base64');
     return encoded.slice(offset === 0 ? 0 : offset + 1, Math.floor(((offset + bytes.length) * 8) / 6));

@@ -328,7 +328,7 @@ export function iface(name: string, type: string, part: Partial<NodeInterface> =
   };
 }
 
-/** Access facts with these parts. In ACL paths, only guest 100, storage `store`, node `n1` and pool `p` exist. */
+/** Access facts with the given overrides. In ACL paths, only guest 100, storage `store`, node `n1` and pool `p` exist. */
 export function access(part: Partial<AccessData>): FactData['access'] {
   const roles = [
     {

@@ -36,7 +36,7 @@ export async function openHttp(
   return { ...server, lines, auditFile };
 }
 
-/** A bearer token, with its hash for the file of callers and its header. */
+/** A bearer token, with its hash (for `--auth-file`) and its Authorization header. */
 export function bearer(name: string): {
   readonly token: string;
   readonly sha256: string;
@@ -46,7 +46,7 @@ export function bearer(name: string): {
   return { token, sha256: createHash('sha256').update(token).digest('hex'), headers: { authorization: `Bearer ${token}` } };
 }
 
-/** Writes a file of callers and returns its path. */
+/** Writes an `--auth-file` and returns its path. */
 export function authFile(
   callers: readonly object[],
   path = join(mkdtempSync(join(tmpdir(), 'mcp-auth-')), 'callers.json'),

@@ -61,7 +61,7 @@ export async function runHere(args: readonly string[], env: Readonly<Record<stri
     for (const spy of spies) spy.mockRestore();
     // Removes the listeners that the command added.
     for (const added of process.stdout.listeners('error').filter((listener) => !listeners.includes(listener))) {
-      // The types of Node.js say only that listeners are functions.
+      // Node's types declare listeners only as `Function`, hence the cast.
       process.stdout.off('error', added as () => void);
     }
   }

@@ -15,7 +15,7 @@ export const BINARY = process.env['MCP_PROXMOX_BINARY'] ?? fileURLToPath(new URL
 export const ERAS = ['legacy', '2026-07-28'] as const;
 export type Era = (typeof ERAS)[number];
 
-/** Environment for a server process with a demo cluster: only PATH comes from the caller's own. */
+/** Environment for a server process with a demo cluster: only PATH is inherited from this process. */
 export function serverEnv(
   demo: DemoCluster,
   role: DemoRole = 'auditor',
@@ -68,7 +68,7 @@ export async function connectClient(
 /** A server process driven with raw JSON-RPC lines instead of an MCP client. */
 export interface RawServer {
   send(message: unknown): void;
-  /** The next message that passes the test. */
+  /** The next message that matches `wanted`. */
   next(wanted: (message: Record<string, unknown>) => boolean): Promise<Record<string, unknown>>;
   /** Everything written to standard output so far. */
   stdout(): string;

@@ -38,7 +38,7 @@ export function spyOn(session: Session): SpySession {
   };
 }
 
-/** A session that reads everything once, for tests with many calls that use the same data. */
+/** A session that caches every read, for tests with many calls that use the same data. */
 export function readingOnce(session: Session): Session {
   const known = new Map<string, Promise<Got>>();
   return {

@@ -56,7 +56,7 @@ export function openTerminal(command: readonly string[], env: Readonly<Record<st
         const at = typeof wanted === 'string' ? rest.indexOf(wanted) : rest.search(wanted);
         if (at >= 0) {
           seen += at + 1;
-          // The program shows a question shortly before it starts to read the answer.
+          // The program prints a prompt shortly before it starts reading input.
           await new Promise((resolve) => setTimeout(resolve, 100));
           return;
         }

@@ -1,6 +1,6 @@
 /**
- * Field faults T1, T5, T13, T18, T20, T22, T29: every tool with every parameter, in every release, with more and less privileged
- * tokens. Each call is made once and checked in every way.
+ * T1, T5, T13, T18, T20, T22, T29 (test/field-faults.md): every tool with every parameter, in every release, with more and less
+ * privileged tokens. Each call is made once and checked in every way.
  */
 
 import { createLocalCluster, type LocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
@@ -79,7 +79,7 @@ afterAll(async () => {
   for (const harness of harnesses.values()) await harness.close();
 });
 
-/** Changes the data so that tools also have to read the owner's groups, a VNet's firewall, and the Ceph status of other nodes. */
+/** Changes the data so that tools must also read the token owner's groups, a VNet's firewall and other nodes' Ceph status. */
 function addDetours(world: DemoWorld): void {
   const [guest] = world.guests.values();
   const [vnet] = world.areas.sdn.vnets;

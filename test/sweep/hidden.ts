@@ -1,6 +1,6 @@
 /**
- * Field faults T5, T29: hidden things never look as if they didn't exist. A token that gets less than one that sees everything
- * must be told that there is more, with the privilege that shows it.
+ * T5, T29 (test/field-faults.md): hidden things never look as if they didn't exist. If a token sees less than a fully
+ * privileged one, the answer must say so and name the missing privilege.
  */
 import type { ToolOutcome } from '../../src/tool/run-tool.ts';
 import { Structured } from './seen.ts';

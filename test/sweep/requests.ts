@@ -2,7 +2,7 @@ import type { DemoRelease, LoggedRequest } from 'fake-proxmox/types.ts';
 import { isEndpoint } from '../../src/api/endpoints.ts';
 import { matchTemplate, validateRequest } from '../contract/facts.ts';
 
-/** Field faults T1 and T18: what is wrong with a request. It must be a GET that the release knows, and on the allow-list. */
+/** T1, T18 (test/field-faults.md): every request must be a GET that exists in the release and is on the allow-list. */
 export function wrongRequest(release: DemoRelease, { method, path, query, status }: LoggedRequest): string[] {
   const line = `${method} ${path} ${JSON.stringify(query)} -> ${status}`;
   if (method !== 'GET') return [`not a GET: ${line}`];

@@ -4,7 +4,7 @@ import type { Tool } from '../../src/tool/define-tool.ts';
 import type { ToolOutcome } from '../../src/tool/run-tool.ts';
 import type { Args } from '../support/examples.ts';
 
-/** One call and its results. Each check of the sweep returns what is wrong with it, in words. */
+/** One call and its results. Each check in the sweep takes one of these and returns a list of error messages. */
 export interface Seen {
   readonly release: DemoRelease;
   readonly tool: Tool;
@@ -12,7 +12,7 @@ export interface Seen {
   readonly outcome: ToolOutcome;
 }
 
-/** What every answer in the structured form has. */
+/** The fields common to all structured answers. */
 export const Structured = z.looseObject({
   coverage: z.enum(['complete', 'partial', 'unknown']),
   redacted: z.number(),

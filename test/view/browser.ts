@@ -49,7 +49,7 @@ export async function open(browser: Browser, url: string, options: BrowserContex
 
 /** The accessibility problems that axe finds, each with its rule and the HTML element. */
 export async function barriers(page: Page | Frame): Promise<readonly string[]> {
-  // The page's security policy blocks foreign scripts, but not what the test evaluates in the page.
+  // The page's security policy blocks injected scripts, but not what the test evaluates in the page.
   await page.evaluate(axe.source);
   const { violations } = await page.evaluate(() => Reflect.get(globalThis, 'axe').run());
   return violations.flatMap((found: { id: string; nodes: { html: string }[] }) =>

@@ -22,7 +22,7 @@ const expected = JSON.parse(readFileSync(join(here, 'expected-failures.json'), '
 const SUITE_MS = 300_000;
 const problems = [];
 
-/** Follows the lock file. `npm ci` would refuse it if an optional package for another system can't be found. */
+/** Installs from the lock file. Avoids `npm ci`, which fails if an optional package for another platform can't be found. */
 function install() {
   const args = ['install', '--no-save', '--no-audit', '--no-fund', '--silent', '--ignore-scripts'];
   execFileSync('npm', args, { cwd: here, stdio: ['ignore', 'inherit', 'inherit'] });

@@ -55,9 +55,9 @@ export interface ParsedRequest {
 
 /** Path parts below `/api2`. */
 export interface ApiPath {
-  /** The representation, such as `json` or `extjs`; undefined for a bare `/api2`. */
+  /** The response format, such as `json` or `extjs`; undefined for a bare `/api2`. */
   readonly format: string | undefined;
-  /** Path below the representation, slashes collapsed, without a trailing one except for `/`. */
+  /** The path after the format, with repeated slashes collapsed and no trailing slash (except for `/`). */
   readonly path: string;
 }
 
@@ -179,7 +179,7 @@ function withoutPathParams(route: Route, values: ParamValues): ParamValues {
   return own;
 }
 
-/** Repeated keys are refused later; until then the first value counts. */
+/** The first value of each parameter. Repeated keys are rejected later, during validation. */
 export function firstValues(values: ParamValues): Record<string, string> {
   const first: Record<string, string> = {};
   for (const [name, value] of values) first[name] = typeof value === 'string' ? value : (value[0] ?? '');

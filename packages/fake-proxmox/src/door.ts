@@ -3,7 +3,7 @@ import { createServer, type Socket } from 'node:net';
 /** What is wrong with a node's web server. */
 export type DoorFault = 'frozen' | 'stopped' | 'without TLS';
 
-/** A node's port. It stays the same while its web server stops and starts. */
+/** A node's listening port. The port number stays the same when the node's web server restarts. */
 export interface Door {
   readonly port: number;
   set(fault: DoorFault | undefined): void;

@@ -7,7 +7,7 @@ import { compileParameters, type ParameterTest } from './validate.ts';
 export interface Endpoint {
   readonly permission: PermissionTest;
   readonly parameters: ParameterTest;
-  /** Path parameter with the name of the node that answers. */
+  /** The path parameter that names the node to forward to. */
   readonly proxyto: string | undefined;
   /** Answered by the privileged daemon. */
   readonly protected: boolean;

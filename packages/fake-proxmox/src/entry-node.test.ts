@@ -43,7 +43,7 @@ test('node-hangs: open and new connections wait, and are answered after the outa
   const waiting = [ask('pve2', '/version', { agent }), ask('pve2', '/version')].map((answer) =>
     answer.then(({ status }) => answered.push(`pve2 ${status}`)),
   );
-  // pve1 reports the time-out while these two requests still wait.
+  // pve1 reports the timeout while the two requests to pve2 are still pending.
   answered.push(`pve1 ${(await ask('pve1', '/nodes/pve2/status')).status}`);
   recover();
   await Promise.all(waiting);

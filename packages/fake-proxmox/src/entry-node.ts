@@ -28,7 +28,7 @@ export interface EntryNode {
   readonly node: string;
   /** `https://127.0.0.1:port` */
   readonly url: string;
-  /** SHA-256 of the certificate with which it started, `AA:BB:...`. */
+  /** SHA-256 fingerprint of the node's initial certificate, `AA:BB:...`. */
   readonly fingerprint: string;
   close(): Promise<void>;
 }
@@ -73,7 +73,7 @@ export async function startEntryNode({ node, responder, authority, port, idleTim
   function receive(request: IncomingMessage, response: ServerResponse): void {
     if (!connections.open(request.socket)) return;
     if (hasTooManyHeaders(request)) {
-      // After too many headers, the real server reads no more, and closes the connection only at the idle timeout.
+      // If there are too many headers, the real server stops reading but keeps the connection open until the idle timeout.
       later(idleTimeoutMs, () => request.socket.destroy());
       return;
     }
@@ -185,7 +185,7 @@ function readBody(request: IncomingMessage, done: (body: string | undefined) => 
   request.on('end', () => done(size > MAX_BODY_BYTES ? undefined : Buffer.concat(chunks).toString('utf8')));
 }
 
-/** The parameters in a form or JSON object; undefined for any other JSON. */
+/** Parses the parameters from a form or JSON body; undefined if the JSON is invalid or not an object. */
 function parseBody(contentType: string | undefined, body: string): ParamValues | undefined {
   if (contentType?.startsWith('application/json') !== true) return parseForm(body);
   let parsed: unknown;

@@ -39,13 +39,13 @@ function half(reply: Reply): Reply {
   return { ...reply, status: 200, reason: 'OK', body: whole.slice(0, Math.ceil(whole.length / 2)) };
 }
 
-/** Status in the log for a fault on the connection (0: no answer); undefined for other faults. */
+/** The status to log for a connection-level fault (0: no response); undefined for other faults. */
 export function statusOnConnection({ kind }: Fault): number | undefined {
   if (kind === 'hang' || kind === 'reset') return 0;
   return kind === 'drip' || kind === 'cut' || kind === 'huge' ? 200 : undefined;
 }
 
-/** Applies a fault on the connection. For `hang`, nothing is ever sent. */
+/** Applies a connection-level fault. For `hang`, nothing is ever sent. */
 export function playOnConnection(fault: Fault, response: ServerResponse): void {
   if (fault.kind === 'reset') response.socket?.destroy();
   else if (fault.kind === 'drip') drip(response, fault.delayMs ?? DEFAULT_DRIP_MS);

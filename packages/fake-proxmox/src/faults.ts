@@ -4,8 +4,8 @@ import type { Fault } from './types.ts';
 
 export interface FaultSwitch {
   /**
-   * Starts an outage of the cluster by its name, or a fault in the answers to some paths. Several can be active at once.
-   * Returns a function that ends the one just started.
+   * Starts a named cluster outage, or injects a fault into the responses for matching paths. Several can be active at once. Returns
+   * a function that ends this outage or fault.
    */
   add(fault: OutageName | Fault): () => void;
   clear(): void;
@@ -13,11 +13,11 @@ export interface FaultSwitch {
 
 /** The `FaultSwitch` that tests use, plus the methods with which the engine reads the active faults. */
 export interface FaultBoard extends FaultSwitch {
-  /** The fault for a request to this path (decoded, below /api2/json), if any. The request counts towards its `times`. */
+  /** The fault, if any, for a request to this path (decoded, relative to /api2/json). Uses up one of the fault's `times`. */
   take(path: string): Fault | undefined;
-  /** The active outages, in a new list after each change. */
+  /** The active outages. Every change creates a new array. */
   outages(): readonly ActiveOutage[];
-  /** Calls back after each change of the outages. */
+  /** Registers a callback that runs whenever an outage starts or ends. */
   onOutage(changed: () => void): void;
 }
 

@@ -7,7 +7,7 @@ const REQUESTS_PER_CONNECTION = 100;
 export interface RequestCounter {
   /** False once the connection is marked for closing: any further requests that the client has pipelined are ignored. */
   open(socket: Socket): boolean;
-  /** Counts a request; true if its answer is the connection's last. */
+  /** Counts a request; true if the connection must close after its response. */
   count(socket: Socket): boolean;
   /** Marks a connection for closing after its current response. */
   giveUp(socket: Socket): void;

@@ -1,4 +1,4 @@
-/** Turns the `permissions` expressions of the schema facts into tests of a request. */
+/** Compiles the schema's `permissions` expressions into functions that check a request. */
 import type { PermissionFacts } from './facts.ts';
 import { normalizeAclPath, type RightsAt } from './rights.ts';
 import { DemoHttpError, type World } from './types.ts';

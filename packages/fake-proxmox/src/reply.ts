@@ -13,13 +13,13 @@ export interface Reply extends ChangeableAnswer {
   readonly streamed?: boolean;
 }
 
-/** The representations below /api2/. */
+/** The response formats, as in /api2/json. */
 export type ReplyFormat = 'json' | 'extjs' | 'html';
 
 const JSON_TYPE = 'application/json;charset=UTF-8';
 const HTML_TYPE = 'text/html;charset=UTF-8';
 
-/** Whether a path segment names a representation. */
+/** Whether a path segment names a response format. */
 export function isReplyFormat(text: string): text is ReplyFormat {
   return text === 'json' || text === 'extjs' || text === 'html';
 }
@@ -33,8 +33,8 @@ export function successReply(result: unknown, format: ReplyFormat): Reply {
 }
 
 /**
- * An error: the reason phrase is the first line of the message; the body is `{"data":null,"message":...}`, in 7.4 only
- * `{"data":null}`. In the `extjs` representation every error has status 200.
+ * An error: the reason phrase is the first line of the message; the body is `{"data":null,"message":...}`, or just `{"data":null}`
+ * in 7.4. In the `extjs` format, every error has status 200.
  */
 export function errorReply(error: DemoHttpError, format: ReplyFormat, release: DemoRelease): Reply {
   const { status, errors, afterMs } = error;
@@ -58,7 +58,7 @@ export function plainReply(status: number, text: string): Reply {
   return { status, reason: text.split('\n')[0] ?? '', body: text };
 }
 
-/** Only a status line: 401, 595, 596. */
+/** A reply without a body, as used for 401, 595 and 596. */
 export function bareReply(status: number, reason: string, afterMs = 0): Reply {
   return { status, reason, body: undefined, afterMs };
 }

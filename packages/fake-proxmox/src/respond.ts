@@ -15,7 +15,7 @@ export interface ResponderOptions {
   readonly facts: ReleaseFacts;
   /** Added to every answer. */
   readonly latencyMs?: number;
-  /** Delay of a failed authentication; default 3000, like the real API. The real API's other waits are scaled with it. */
+  /** Delay after a failed authentication; default 3000, like the real API. The other simulated API delays scale in proportion. */
   readonly authDelayMs?: number;
   /** Called if a handler fails because of a bug; by default, the error is printed to stderr. */
   readonly onCrash?: (error: unknown, path: string) => void;
@@ -33,7 +33,7 @@ export interface Responder {
   /** The cluster's clock, epoch milliseconds. */
   now(): number;
   respond(request: ParsedRequest): Outcome;
-  /** Logs a request that a broken connection leaves without an answer. */
+  /** Logs a request that goes unanswered because its connection was dropped. */
   drop(request: ParsedRequest): void;
   /** Logs a request that the HTTP server refuses before the engine sees it, and returns the given reply. */
   refuse(request: ParsedRequest, reply: Reply): Outcome;
@@ -92,7 +92,7 @@ export function createResponder(options: ResponderOptions): Responder {
   };
 }
 
-/** The path that the log and faults use: below `/api2/json`, or the whole path outside the API. */
+/** The path used for logging and fault matching: relative to `/api2/json`, or the full path for requests outside the API. */
 function shownPath({ path }: ParsedRequest): string {
   return apiPathOf(path)?.path ?? path;
 }

@@ -15,7 +15,7 @@ const NO_ROLES: Roles = new Map();
 const NO_RIGHTS: Rights = new Map();
 const ROOT_USER = 'root@pam';
 
-/** An ACL path in its normal form; undefined if it can't be one (characters beyond `A-Z a-z 0-9 . - _ /`). */
+/** Normalises an ACL path; undefined if it contains characters other than `A-Z a-z 0-9 . - _ /`. */
 export function normalizeAclPath(path: string): string | undefined {
   if (!/^[A-Za-z0-9._/-]+$/.test(path)) return undefined;
   const collapsed = `/${path}`.replace(/\/+/g, '/');
@@ -31,8 +31,8 @@ export function splitIdentity(identity: string): { readonly userid: string; read
 }
 
 /**
- * Privileges of a user (`user@realm`) or token (`user@realm!token`). The result caches what it computed, so a new one is made for
- * each request: the ACL may change in between.
+ * Privileges of a user (`user@realm`) or token (`user@realm!token`). The returned object caches its results, so create one per
+ * request: the ACL may change between requests.
  */
 export function rightsOf(world: World, identity: string): RightsAt {
   const { userid, tokenid } = splitIdentity(identity);

@@ -50,7 +50,7 @@ function keepOpen(response: ServerResponse): void {
 export function writeHead(response: ServerResponse, status: number, reason: string, headers: string[]): void {
   response.sendDate = false;
   response.useChunkedEncodingByDefault = false;
-  // Node.js writes the status line as Latin-1; this way, UTF-8 is sent.
+  // Node.js writes the status line as Latin-1, so pass it the UTF-8 bytes as a Latin-1 string.
   response.writeHead(status, Buffer.from(shownReason(reason), 'utf8').toString('latin1'), headers);
 }
 

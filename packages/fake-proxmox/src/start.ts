@@ -28,7 +28,7 @@ export const USAGE = `Usage: npm start --workspace fake-proxmox -- [flags]
 ${outageLines()}
 `;
 
-/** Starts a cluster with these flags and returns what a person needs to use it; undefined if they only asked for help. */
+/** Starts a cluster from command-line flags and returns it with connection instructions; undefined for `--help`. */
 export async function start(
   argv: readonly string[],
   folder: string,

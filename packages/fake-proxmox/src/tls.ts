@@ -23,15 +23,15 @@ export interface Authority {
 const DAY = 86_400_000;
 
 /**
- * Certificates are valid for two years by the machine's clock, whatever time the demo cluster shows. Their validity begins a day
- * earlier, so that small clock differences do no harm.
+ * Certificates are valid for two years, based on the system clock rather than the demo cluster's. They are backdated by a day to
+ * allow for clock skew.
  */
 export async function createAuthority(): Promise<Authority> {
   const validity = { notBeforeDate: new Date(Date.now() - DAY), notAfterDate: new Date(Date.now() + 730 * DAY) };
   const authority = await generate(
     [
       { name: 'commonName', value: 'Proxmox Virtual Environment' },
-      // Each authority has its own id in its name: with equal names, two in a bundle could not be told apart.
+      // A unique id in the subject lets clients tell two authorities in the same CA bundle apart.
       { shortName: 'OU', value: randomUUID() },
       { name: 'organizationName', value: 'PVE Cluster Manager CA' },
     ],

@@ -60,17 +60,17 @@ export interface Fault {
 }
 
 export interface LoggedRequest {
-  /** The entry node that received it. */
+  /** The entry node that received the request. */
   readonly node: string;
   readonly method: string;
   /** Decoded path below /api2/json. */
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;
-  /** Token id, or undefined if the request had no known one. */
+  /** Token id; undefined if the request's token is missing or unknown. */
   readonly token: string | undefined;
-  /** Status of the answer; 0 if a fault left the request without one. */
+  /** Response status; 0 if a fault prevented the response. */
   readonly status: number;
-  /** Arrival, epoch milliseconds of the machine's clock. */
+  /** Arrival time by the system clock, in epoch milliseconds. */
   readonly at: number;
 }
 
@@ -87,7 +87,7 @@ export interface DemoOptions {
   readonly frozenClock?: boolean;
   /** Delay added to every answer. */
   readonly latencyMs?: number;
-  /** Delay of a failed authentication; default 3000, like the real API. The real API's other waits are scaled with it. */
+  /** Delay after a failed authentication; default 3000, like the real API. The other simulated API delays scale in proportion. */
   readonly authDelayMs?: number;
   /** Port of the first entry node on 127.0.0.1; the others use the next ones. By default, any free ports. */
   readonly port?: number;
@@ -121,7 +121,7 @@ export interface World {
   readonly acl: AclEntry[];
   /** Privileges by role. */
   readonly roles: Record<string, readonly string[]>;
-  /** `local` marks the node whose API answers; without it, the first online one does. */
+  /** `local` marks the node that serves the API; by default, the first online node. */
   readonly nodes: { node: string; online: boolean; local?: boolean }[];
   /** The pool of a guest, for permissions inherited from `/pool/NAME`. */
   poolOf(vmid: number): string | undefined;
@@ -149,7 +149,7 @@ export interface HandlerRequest {
   now(): number;
 }
 
-/** A handler returns the `data` member, or a `HandlerReply` if there is more. It throws `DemoHttpError` for errors. */
+/** Returns the `data` member, or a `HandlerReply` for extra keys or streaming. Throws `DemoHttpError` for errors. */
 export type Handler = (request: HandlerRequest) => unknown;
 
 export class HandlerReply {

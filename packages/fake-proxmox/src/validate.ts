@@ -80,7 +80,7 @@ function patternTests({ pattern }: ParameterFacts): ValueTest[] {
   return [(value) => (expression.test(value) ? undefined : 'value does not match the regex pattern')];
 }
 
-/** Translates a Perl pattern: there, `(?^:x)` is a plain group, and `(?^i:x)` one that ignores case. */
+/** Converts a Perl pattern to JavaScript. In Perl, `(?^:x)` is a plain group and `(?^i:x)` a case-insensitive one. */
 function translatePattern(pattern: string): RegExp {
   const source = pattern.replaceAll('(?^:', '(?:').replaceAll('(?^i:', '(?:');
   return new RegExp(`^(?:${source})$`, pattern.includes('(?^i:') ? 'i' : '');

@@ -1,6 +1,6 @@
 /**
- * The few write requests that the cluster knows. They only reveal a token's privileges: the answer is 403 without the privilege,
- * and 400 with it. Nothing can ever be changed.
+ * The few write endpoints that the cluster implements. They exist only to probe a token's privileges: the answer is 403 without the
+ * privilege, and 400 with it. They never change anything.
  */
 import { compileEndpoints, type EndpointTable } from './endpoints.ts';
 import type { EndpointFacts, ParameterFacts, ReleaseFacts } from './facts.ts';

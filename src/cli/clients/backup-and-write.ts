@@ -27,15 +27,15 @@ export async function readIfThere(path: string): Promise<string | undefined> {
 export interface WriteOptions {
   /** Permissions of the file; by default those of the old file, or the system's for a new one. */
   readonly mode?: number;
-  /** Called with the backup and with the new file before it replaces the old one, for protection that `mode` can't express. */
+  /** Applies protection that `mode` can't express. Called for the backup, and for the new file before it is renamed into place. */
   readonly protect?: (path: string) => Promise<void>;
-  /** The time in the name of the backup. */
+  /** The timestamp for the backup's file name. */
   readonly now?: Date;
 }
 
 /**
- * Replaces a file's text completely or not at all: keeps a copy of the old file, writes the new one under another name, and
- * renames it. If the file is a link, its target is replaced.
+ * Replaces a file's contents atomically: keeps a copy of the old file, writes the new one under another name, and renames it. If
+ * the file is a link, its target is replaced.
  *
  * @returns path of the backup, or undefined if there was no file
  * @throws UnusableFile

@@ -1,6 +1,6 @@
 import { posix, win32 } from 'node:path';
 
-/** What the location of a client's file can depend on. */
+/** The environment that determines where a client's configuration file is. */
 export interface Place {
   readonly platform: NodeJS.Platform;
   readonly home: string;

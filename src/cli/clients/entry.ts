@@ -46,7 +46,7 @@ export interface ClientPiece {
   readonly inputs: readonly PromptInput[];
 }
 
-/** The variables that every connection needs, with the question that VS Code asks for each. */
+/** The variables that every connection needs, with the prompt that VS Code shows for each. */
 const NEEDED = [
   { variable: 'PROXMOX_URL', id: 'proxmox-url', description: 'Proxmox VE URL, such as https://pve1.example.com:8006' },
   { variable: 'PROXMOX_TOKEN_ID', id: 'proxmox-token-id', description: 'API token id, such as mcp@pve!assistant' },

@@ -13,6 +13,6 @@ export function installLink(clientId: string, { name, entry, inputs }: ClientPie
 }
 
 function inBase64(value: unknown): string {
-  // Base64 contains `+`, `/` and `=`, which have another meaning in a query.
+  // Base64 contains `+`, `/` and `=`, which have a special meaning in a query string.
   return encodeURIComponent(Buffer.from(JSON.stringify(value), 'utf8').toString('base64'));
 }

@@ -1,7 +1,7 @@
 import type { ClientDefinition } from './clients.ts';
 import type { ClientPiece, ServerEntry } from './entry.ts';
 
-/** A client's configuration file with this server alone, ending with a line feed. */
+/** A client configuration file that contains only this server, ending with a newline. */
 export function renderFile(client: ClientDefinition, piece: ClientPiece): string {
   return client.format === 'toml'
     ? renderToml(client.root, piece)
@@ -28,7 +28,7 @@ function tomlKey(key: string): string {
   return /^[A-Za-z0-9_-]+$/.test(key) ? key : tomlString(key);
 }
 
-/** TOML has JSON's escapes, and needs one for DEL as well. */
+/** TOML uses the same escapes as JSON, but DEL must be escaped as well. */
 function tomlString(text: string): string {
   return JSON.stringify(text).replaceAll('\u007f', '\\u007f');
 }

@@ -23,7 +23,7 @@ interface Seen {
 
 const BY_SYSTEM: TlsSettings = { verify: true, fingerprints: [] };
 
-/** Asks for the URL until it leads to a node that the person trusts. */
+/** Asks for the URL until it leads to a node that the user trusts. */
 export async function askConnection(ui: Dialog, now: () => number): Promise<ConnectionAnswers> {
   let initial: string | undefined;
   for (;;) {
@@ -42,7 +42,7 @@ export async function askConnection(ui: Dialog, now: () => number): Promise<Conn
 
 type TlsAnswers = Omit<ConnectionAnswers, 'PROXMOX_URL'>;
 
-/** How to trust these nodes; undefined if the person wants to enter others. */
+/** Works out the TLS settings for these nodes; undefined if the user wants to enter different URLs. */
 async function trust(ui: Dialog, urls: readonly string[], now: () => number): Promise<TlsAnswers | undefined> {
   for (;;) {
     const seen = await look(urls, BY_SYSTEM);
@@ -127,7 +127,7 @@ async function certificateAuthority(ui: Dialog, urls: readonly string[]): Promis
   return askName(ui, urls, caPem, bad.tls.leaf, answers);
 }
 
-/** Offers the names in a certificate that is valid, but not for the name in the URL. */
+/** If the certificate is valid but doesn't match the URL's host name, asks which of its names to verify instead. */
 async function askName(
   ui: Dialog,
   urls: readonly string[],

@@ -5,7 +5,7 @@ import { renderFile } from '../clients/render.ts';
 import { ownLaunch, ownPlace } from '../configure-client.ts';
 import type { Dialog } from './dialog.ts';
 
-/** Lets the person configure one client after another: prints its entry, or adds the entry to the client's file. */
+/** Lets the user configure one client after another: prints its entry, or adds the entry to the client's file. */
 export async function configureClients(ui: Dialog, envFile: string): Promise<void> {
   for (let count = 0; ; count += 1) {
     const id = await ui.choose(count === 0 ? 'Configure a client?' : 'Another one?', [

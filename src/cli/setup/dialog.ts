@@ -7,7 +7,7 @@ export interface Choice<T extends string> {
   readonly hint?: string;
 }
 
-/** A conversation with a person at a terminal. Every question may end it by throwing {@link Cancelled}. */
+/** Interactive terminal prompts. Any prompt may throw {@link Cancelled}. */
 export interface Dialog {
   intro(title: string): void;
   outro(text: string): void;
@@ -29,11 +29,11 @@ export interface TextQuestion {
   /** Text that is already filled in and can be changed. */
   readonly initial?: string;
   readonly placeholder?: string;
-  /** What is wrong with an answer; undefined if nothing is. */
+  /** Validates the input: returns an error message, or undefined if it is valid. */
   readonly fault: (text: string) => string | undefined;
 }
 
-/** The person cancelled (Ctrl-C, Esc). */
+/** The user cancelled (Ctrl-C, Esc). */
 export class Cancelled extends Error {
   override readonly name = 'Cancelled';
 }

@@ -13,7 +13,7 @@ function partsOf(tokenId: string): TokenParts {
   return { user, realm: user.slice(user.lastIndexOf('@') + 1), name: tokenId.slice(bang + 1) };
 }
 
-/** Commands for a root shell of any node that create a read-only token. */
+/** Commands that create a read-only token, to be run as root on any node. */
 export function pveumLines(tokenId: string): readonly string[] {
   const { user, name } = partsOf(tokenId);
   return [

@@ -9,7 +9,7 @@ import { paintFor, widthOf } from '../terminal.ts';
 import type { Dialog } from './dialog.ts';
 
 /**
- * Runs `check` with these variables. Its report is shown only if something is wrong, and then without optional privileges.
+ * Runs `check` with these variables. Shows the report only if something is wrong, leaving out advice on optional privileges.
  * @throws ConfigErrors
  */
 export async function verify(ui: Dialog, variables: Environment): Promise<{ exit: ExitCode; reasons: readonly string[] }> {

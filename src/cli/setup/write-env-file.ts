@@ -14,7 +14,7 @@ const MODE = 0o600;
 /**
  * Shows what would be written and where, asks, and writes. An existing file keeps its other lines, and a copy of it is kept.
  *
- * @returns path of the file for a client's configuration; undefined if the person declined
+ * @returns path of the file for a client's configuration; undefined if the user declined
  */
 export async function writeEnvFile(ui: Dialog, variables: Readonly<Record<string, string>>): Promise<string | undefined> {
   for (;;) {
@@ -33,14 +33,14 @@ export async function writeEnvFile(ui: Dialog, variables: Readonly<Record<string
   }
 }
 
-/** Writes the settings into the file. Returns false if the person declined. */
+/** Writes the settings into the file. Returns false if the user declined. */
 async function writeTo(ui: Dialog, path: string, wanted: Readonly<Record<string, string | undefined>>): Promise<boolean> {
   const before = await readIfThere(path);
   const old = parseEnvironmentFile(before ?? '');
   if (old.fault !== undefined) throw new UnusableFile(path, 'exists and is not a settings file; it was left as it is');
   const after = setVariables(before ?? HEAD, wanted);
   if (after === before) {
-    // Other users may still be able to read the file.
+    // The content is unchanged, but the file's permissions may still be too open.
     await ownerOnly(path);
     ui.success(`${path} already holds these settings.`);
     return true;

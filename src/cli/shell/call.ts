@@ -131,7 +131,7 @@ async function argumentsFromJson(given: string, params: CallWords['params']): Pr
     const value: unknown = JSON.parse(text);
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value;
   } catch {
-    // The error below says what is needed; the parser's own would repeat part of the text.
+    // Fall through to the error below: the parser's message would echo part of the input.
   }
   throw new WordError('--json needs a JSON object, such as \'{"vmid": 100}\'');
 }

@@ -34,7 +34,7 @@ export type CallFlag = keyof typeof CALL_FLAGS;
 export interface CallWords {
   readonly tool: string | undefined;
   readonly flags: Readonly<Partial<Record<CallFlag, string>>>;
-  /** Parameters by the tool's own names. The values are text; the tool converts them. */
+  /** Parameter values, keyed by their names in the tool's schema. The tool converts strings to the right types. */
   readonly params: Readonly<Record<string, string | boolean | readonly string[]>>;
 }
 

@@ -37,7 +37,7 @@ const VERBS: Readonly<Record<string, string>> = {
   'VM.Snapshot.Rollback': 'roll back',
 };
 
-/** Which privileges matter for an object, by the start of its ACL path; the first match counts. */
+/** Which privileges matter for an object, by ACL path prefix; the first match wins. */
 const RELEVANT: readonly (readonly [start: string, kinds: readonly string[]])[] = [
   ['/vms', ['VM.']],
   ['/storage', ['Datastore.']],
@@ -56,7 +56,7 @@ export function isRelevant(privilege: string, path: string): boolean {
   return kinds.some((kind) => privilege.startsWith(kind));
 }
 
-/** Privileges in words, each word once: `view` for all audit privileges, then `configure`, `start and stop`, ... */
+/** Describes privileges as verbs, without duplicates: `view` for all audit privileges, then `configure`, `start and stop`, ... */
 export function verbsOf(privileges: Iterable<string>): readonly string[] {
   const verbs = new Set<string>();
   const rest = new Set<string>();
@@ -100,7 +100,7 @@ export const LEVEL_RANK: Readonly<Record<Level, number>> = {
   'read-only': 3,
 };
 
-/** The level `can use` with what can be used: `can use mappings and use networks`. */
+/** Spells out the `can use` level: `can use mappings and use networks`. */
 export function useWords(privileges: Iterable<string>): string {
   return `can ${verbsOf([...privileges].filter((p) => effectOf(p) === 'uses')).join(' and ')}`;
 }

@@ -75,8 +75,8 @@ function principalsOf(user: AccessUser, now: number): readonly Principal[] {
 }
 
 /**
- * Users and tokens with privileges on the object at a path, most powerful first, then those locked out by NoAccess. `privilege`
- * limits this to its holders.
+ * Users and tokens with privileges on the object at a path, most powerful first, then those locked out by NoAccess. If `privilege`
+ * is given, lists only those who hold it.
  */
 export function holdersOf(facts: AccessFacts, path: string, privilege?: string): readonly Holder[] {
   const resolution = resolutionOf(facts);

@@ -115,7 +115,7 @@ function asListed(members: readonly Guest[], inventory: Inventory): readonly Gue
   return members.map((g) => guests.get(g.vmid) ?? g);
 }
 
-/** Missing or old data of nodes, but only of those with guests in this answer. */
+/** Reports missing or stale node data, but only for the nodes that host these guests. */
 function offlineOf(inventory: Inventory, guests: readonly Guest[]) {
   return reportGaps(inventory, new Set(guests.map((g) => g.node)));
 }

@@ -119,7 +119,7 @@ export function levelsOf(path: string): readonly string[] {
   return ['/', ...parts.map((_, index) => `/${parts.slice(0, index + 1).join('/')}`)];
 }
 
-/** An ACL path in its normal form; undefined if it isn't one. */
+/** Normalises an ACL path; undefined if it is invalid. */
 export function normalAclPath(text: string): string | undefined {
   if (!/^\/[A-Za-z0-9._/-]*$/.test(text)) return undefined;
   return `/${text
@@ -137,7 +137,7 @@ function indexEntries(acl: readonly AclRow[]): ReadonlyMap<string, readonly AclR
   return byPath;
 }
 
-/** The roles that the entries of one level grant, each once. Entries above the requested path count only if they propagate. */
+/** The distinct roles granted by the entries on one level. Entries above the requested path count only if they propagate. */
 function grantsOf(rows: readonly AclRow[], final: boolean): readonly RoleGrant[] {
   const grants = new Map<string, RoleGrant>();
   for (const row of rows) {

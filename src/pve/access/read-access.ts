@@ -52,7 +52,7 @@ export interface SecondFactors {
   readonly disabled: readonly string[];
 }
 
-/** Everything about access; `undefined` always means that it could not be read. */
+/** All access control data. A field is `undefined` only if it could not be read. */
 export interface AccessData {
   readonly acl: readonly AclRow[] | undefined;
   readonly roles: readonly AccessRole[] | undefined;

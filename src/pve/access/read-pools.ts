@@ -67,7 +67,7 @@ export function nestedPools(pools: readonly Pool[], name: string): readonly Pool
   return pools.filter((p) => p.pool.startsWith(`${name}/`));
 }
 
-/** The resources of a pool's guests, and their use. */
+/** Total resources assigned to and used by a pool's guests. */
 export interface PoolSums {
   readonly guests: number;
   readonly running: number;

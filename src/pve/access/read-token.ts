@@ -12,7 +12,7 @@ import { areasOf, type OwnerFacts, type Reach, type Read } from './token-areas.t
  * the size of the cluster.
  *
  * Source: GET /access/permissions (own privileges, always allowed), /access/roles, and if the token can read them: /access/acl,
- * /access/users/{userid} and the owner's /access/permissions.
+ * /access/users/{userid} and the token owner's /access/permissions.
  */
 export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>> {
   const { identity } = call.session;
@@ -104,7 +104,7 @@ async function readOwner(call: Call, user: string, name: string): Promise<Gaps &
   } catch (thrown) {
     const error = toApiError(thrown);
     if (error.kind === 'cancelled' || error.kind === 'unauthenticated') throw error;
-    // A missing privilege already shows in the areas; any other failure must be reported.
+    // Missing privileges are already reported per area; any other failure must be reported here.
     if (error.kind === 'forbidden') return { data: undefined, ...NO_GAPS };
     return {
       data: undefined,

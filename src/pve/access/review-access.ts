@@ -226,7 +226,7 @@ const FACTORS = {
   unknown: '',
 } as const;
 
-/** A user with its second factor. Tokens log in without one. */
+/** Appends a user's two-factor status to the name. Token ids are returned unchanged, because tokens have no second factor. */
 function withFactor(facts: AccessFacts, who: string): string {
   const user = facts.users?.find((u) => u.user === who);
   return user === undefined ? who : `${who}${FACTORS[factorOf(facts, user)]}`;
@@ -291,7 +291,7 @@ export function objectPath(on: string, inventory: Inventory): string {
   throw noSuch('guest, node, storage or pool named', given, names, { coverage: 'unknown' });
 }
 
-/** If the token can't see a guest, its pool is unknown, and permissions from that pool would be missing without notice. */
+/** If the token can't see a guest, its pool is unknown, and permissions from that pool would be silently omitted. */
 async function guestCoverageAt(call: Call, path: string, inventory: Inventory): Promise<Gaps> {
   const vmid = Number(/^\/vms\/(\d+)$/.exec(path)?.[1]);
   if (Number.isNaN(vmid) || inventory.guests.some((g) => g.vmid === vmid)) return NO_GAPS;

@@ -10,7 +10,7 @@ export interface Read {
   readonly any: readonly [Privilege, ...Privilege[]];
   /** ACL path. */
   readonly on: string;
-  /** `path`: required on exactly this path. `below`: checked for each object under it, so it may be held for some only. */
+  /** `path`: required on exactly this path. `below`: checked per object under the path, so the token may see only some of them. */
   readonly scope: 'path' | 'below';
   /**
    * - `core`: part of PVEAuditor on `/`
@@ -132,7 +132,7 @@ const NEEDS_ANOTHER: ReadonlySet<string> = new Set(['SDN.Use', 'Mapping.Use']);
 
 /**
  * What a non-audit privilege allows: `reads` shows more than configuration and state, `uses` changes something only together with
- * another one, `changes` is everything else. Unknown privileges of later releases count as `changes`.
+ * another privilege, `changes` is everything else. Unknown privileges of later releases count as `changes`.
  */
 export type Effect = 'reads' | 'uses' | 'changes';
 
@@ -161,7 +161,7 @@ export interface OwnerFacts {
   /** Epoch seconds. */
   readonly expires: number | 'never' | undefined;
   readonly groups: readonly string[];
-  /** Undefined if the owner has no token of this name. */
+  /** Undefined if the user has no token of this name. */
   readonly token:
     | {
         readonly privsep: boolean | undefined;
@@ -192,7 +192,7 @@ export interface ReadAccess extends Reach {
 
 export interface AreaAccess {
   readonly area: string;
-  /** How much of this area the token can see, counting only what PVEAuditor covers (or everything, if it covers nothing here). */
+  /** How much of this area the token can see. Counts only the reads that PVEAuditor allows, or all reads if it allows none. */
   readonly sees: Reach['held'];
   readonly reads: readonly ReadAccess[];
   /** Reads allowed by PVEAuditor that are missing or incomplete. */

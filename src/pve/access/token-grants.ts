@@ -16,7 +16,7 @@ export interface Grant {
   /** `Privilege on path`; all of them are needed. */
   readonly needs: readonly string[];
   readonly kind: 'core' | 'optional' | 'discouraged';
-  /** Commands for a root shell of any node. */
+  /** Commands to run as root on any node. */
   readonly lines: readonly string[];
   /** Remarks, one sentence each. */
   readonly notes: readonly string[];
@@ -200,8 +200,8 @@ function aclLines(
 }
 
 /**
- * The roles for a new entry. An entry below `/` replaces inherited ones, so it must repeat the inherited roles, and always
- * PVEAuditor, because the commands are meant to be run together, in any order.
+ * The roles for a new ACL entry. An entry below `/` replaces inherited roles, so it must repeat them. It also needs PVEAuditor,
+ * because the suggested commands must work together in any order.
  */
 function rolesToName(role: string, principal: Principal, path: string, facts: TokenFacts, notes: Set<string>): readonly string[] {
   const wanted = path === '/' ? [role] : [...new Set([AUDITOR, role])];
@@ -219,7 +219,7 @@ function rolesToName(role: string, principal: Principal, path: string, facts: To
   return wanted;
 }
 
-/** Whether a list of privileges contains one on a path, including inherited ones. */
+/** Whether the privilege is held on a path, directly or by inheritance. */
 function holds(permissions: ReadonlyMap<string, Held>, privilege: string, path: string): boolean {
   const listed = permissions.get(path);
   if (listed !== undefined) return listed.has(privilege);

@@ -2,12 +2,12 @@ import { formatTime } from '../../answer/units.ts';
 import type { TokenAccess } from './token-access.ts';
 import type { AreaAccess, ReadAccess } from './token-areas.ts';
 
-/** `never`, or a time and how far away it is; undefined if it isn't reported. */
+/** Formats an expiry date as `never`, or as an absolute and a relative time; undefined if it isn't reported. */
 export function expiryText(expires: number | 'never' | undefined, nowMs: number): string | undefined {
   return typeof expires === 'number' ? formatTime(expires, nowMs) : expires;
 }
 
-/** The privileges that would complete these reads: `VM.Audit on /vms`, each once. */
+/** The distinct privileges that are missing for these reads, such as `VM.Audit on /vms`. */
 export function missingText(reads: readonly ReadAccess[]): readonly string[] {
   return [
     ...new Set(
@@ -37,7 +37,7 @@ export function pathsText(paths: readonly string[]): string {
   return `${paths.slice(0, NAMED_PATHS).join(', ')}${rest > 0 ? ` and ${rest} more` : ''}`;
 }
 
-/** One line that says the most important things about a token. */
+/** A one-line summary of a token's access. */
 export function tokenHeadline(access: TokenAccess): string {
   const isCore = ({ reads }: AreaAccess) => reads.some(({ read }) => read.kind === 'core');
   const core = access.areas.filter(isCore);

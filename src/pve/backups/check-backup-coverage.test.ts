@@ -179,7 +179,7 @@ describe('check_backup_coverage', () => {
     expect(asked.filter((p) => p.includes('pbs-main'))).toHaveLength(
       [...world.guests.values()].filter((g) => !g.template).length,
     );
-    // Besides 32 requests to the backup server: jobs, their volumes, inventory, storage definitions, six backup storages,
+    // 32 requests go to the backup server. The rest read jobs, their volumes, inventory, storage definitions, six backup storages,
     // privileges, and the runs of each node with their last ten logs.
     expect(stats.requests - 32).toBeLessThanOrEqual(36);
     expect(asked.every((p) => !p.startsWith('/nodes/pve3'))).toBe(true);
@@ -235,7 +235,7 @@ describe('check_backup_coverage', () => {
       let pages = 0;
       do {
         const args = cursor === undefined ? {} : { cursor };
-        // A page may have no guests but still list orphaned backups. In text, these would then be the only table.
+        // Use structured output: on a page with no guests, the only text table would be the orphaned backups.
         const { text } = await other.call('check_backup_coverage', args, { budgetMs: 1_600, form: 'structured' });
         const page: { summary: string; guests?: { vmid: number }[]; cursor?: string } = JSON.parse(text);
         expect(page.summary).toContain('On this page');

@@ -192,14 +192,14 @@ function matches(guest: Guest, filters: Filters): boolean {
   );
 }
 
-/** The given age in seconds. */
+/** Parses `max_age` into seconds. */
 function ageOf(given: string): number {
   if (!/^\d+(?:\.\d+)?\s*(?:m|min|h|d|w)$/i.test(given.trim()))
     throw new ApiError('bad-argument', `max_age: ${JSON.stringify(given)} is not an age.`, { hint: 'Use 36h, 2d or 1w.' });
   return -parseTimeParam('max_age', given, 0);
 }
 
-/** What one page read from backup servers that can only be asked guest by guest. */
+/** The results, for one page, of scanning backup servers that can only be queried guest by guest. */
 interface Scan {
   readonly server: ServerBackups;
   /** True if the rows are sorted by vmid, because they need more than one page. */
@@ -240,7 +240,7 @@ interface LabelledOrphan extends OrphanGroup {
   readonly label: Absence | 'VMID now belongs to another guest';
 }
 
-/** Labels backups without a visible guest: whether it is deleted or hidden, or its VMID belongs to another guest now. */
+/** Labels orphaned backups with the reason, such as a deleted guest or a reused VMID. Drops those of hidden guests. */
 async function labelled(call: Call, orphans: readonly OrphanGroup[], guests: Gaps): Promise<readonly LabelledOrphan[]> {
   const numbers = orphans.filter((o) => !o.numberReused).flatMap((o) => o.vmid ?? []);
   const absence = await absenceOf(call, numbers, guests);

@@ -48,7 +48,7 @@ interface Given extends Partial<BackupFacts> {
   readonly places?: readonly PlaceReading[];
 }
 
-/** Judges a guest on pve1 with a daily job to `nas`, which was read; `usb` does not answer, `far` is hidden. */
+/** Evaluates a guest on pve1 with a daily job that writes to `nas`. `nas` is readable, `usb` unreachable and `far` hidden. */
 function judge({ of = guest(), backups = [], places = [], ...extra }: Given, maxAge?: number) {
   const all = [place('nas'), place('usb', 'unreachable', 'pve1'), place('far', 'hidden'), ...places];
   const facts: BackupFacts = {
@@ -62,7 +62,7 @@ function judge({ of = guest(), backups = [], places = [], ...extra }: Given, max
   };
   return backupJudge(facts, { now: NOW, maxAge })(of);
 }
-/** A run of the guest, `ago` seconds ago. */
+/** A backup run for the guest, `ago` seconds ago. */
 const run = (ago: number, more: Partial<GuestRun> = {}): GuestRun => ({
   time: NOW - ago,
   ok: true,

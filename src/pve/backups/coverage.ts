@@ -60,7 +60,7 @@ export interface GuestCoverage {
   readonly state: CoverageState;
   /** Enabled jobs that select the guest. */
   readonly jobs: readonly string[] | undefined;
-  /** Newest good backup, as far as that is visible. */
+  /** The newest visible backup without a known flaw. */
   readonly last: Backup | undefined;
   /** When the good backups were made, in seconds since the epoch. */
   readonly times: readonly number[];
@@ -84,7 +84,7 @@ const DAY = 86_400;
 export const UNKNOWN_SCHEDULE = 8 * DAY;
 
 /**
- * How old the last backup of a job may be, in seconds: the longest pause in its schedule, plus half of that (at least
+ * How old the last backup of a job may be, in seconds: the longest interval between its scheduled runs, plus half of that (at least
  * two hours, at most a day) for the run itself. Daily: 36 h; weekly: 8 d.
  */
 export function allowedAge(job: Pick<BackupJob, 'schedule'>): number {
@@ -152,7 +152,7 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
 /**
  * What the last run reports about a guest, and whether the last good backup still exists.
  *
- * @param isRead whether all backups on a storage are known; undefined means every storage
+ * @param isRead whether all backups on a storage are known; called with undefined, it checks every storage
  */
 function runIssues(
   runs: readonly GuestRun[],

@@ -99,7 +99,9 @@ function retentionOf(job: BackupJob, definitions: readonly StorageDefinition[]):
   return rules.length === 0 ? undefined : rules.join('; ');
 }
 
-/** Who is notified of a failed run. The mode `auto` sends mail if the job has an address, otherwise notifications apply. */
+/**
+ * Who is notified of a failed run. Mode `auto` sends mail if the job has an address, and otherwise uses the notification system.
+ */
 function recipientsOf(job: BackupJob, notifications: Notifications | undefined): string | undefined {
   if (!job.enabled) return undefined;
   const byMail = job.notifies === 'legacy-sendmail' || (job.notifies === 'auto' && job.mailto !== undefined);
@@ -110,7 +112,7 @@ function recipientsOf(job: BackupJob, notifications: Notifications | undefined):
 /** Storages at least this full are checked for remaining writable space. */
 const NEARLY_FULL = 0.85;
 
-/** What keeps jobs from writing to their storages, as sentences. */
+/** Messages about anything that prevents jobs from writing to their storages. */
 async function readTargets(call: Call, inventory: Inventory, jobs: readonly BackupJob[]): Promise<Reading<readonly string[]>> {
   // A job runs on the nodes of its guests, and only needs its storage there.
   const writers = (storage: Storage): readonly BackupJob[] => {

@@ -36,7 +36,7 @@ export interface BackupRuns {
  * Source: GET /nodes/{node}/tasks?typefilter=vzdump, and GET /nodes/{node}/tasks/{upid}/log of the newest runs.
  *
  * @param logs maximum number of logs to read, newest first
- * @param byDay also find out since when all runs are known: one more request per node
+ * @param byDay also determine how far back the run history is complete, at the cost of one more request per node
  */
 export async function readBackupRuns(
   call: Call,

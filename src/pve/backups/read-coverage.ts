@@ -98,7 +98,7 @@ export interface PlaceReading {
 export interface BackupsEverywhere {
   readonly backups: readonly Backup[];
   readonly places: readonly PlaceReading[];
-  /** Backup servers that this token can only ask guest by guest, with the nodes that reach them. */
+  /** Backup servers that this token can only query guest by guest, with the nodes that can reach them. */
   readonly byGuest: readonly { readonly storage: string; readonly nodes: readonly string[] }[];
   /** True if size, verification and encryption of some backups are hidden. */
   readonly bare: boolean;

@@ -25,7 +25,7 @@ export interface FailedRuns {
   readonly since: number;
   /** Guests that the last run did not back up. */
   readonly guests: readonly GuestOutcome[];
-  /** False if the log was too long to read completely, so that `guests` may lack some. */
+  /** False if the log was too long to read completely, in which case `guests` may be incomplete. */
   readonly isWhole: boolean;
 }
 

@@ -35,7 +35,7 @@ export interface GuestBackups {
   readonly unread: number;
   /** The token can't see every storage, so there may be backups on hidden ones. */
   readonly hidden: boolean;
-  /** Backups that can't be restored, as far as that is visible: `newest backup unusable: failed verification (pbs)`. */
+  /** Messages about backups known to be unrestorable: `newest backup unusable: failed verification (pbs)`. */
   readonly flaws: readonly string[];
 }
 
@@ -107,7 +107,7 @@ export async function readGuestBackups(
   );
 }
 
-/** Whether the token can see storages in general. Finding individual hidden storages would take longer. */
+/** Reports a gap if the token lacks Datastore.Audit on /storage. Finding individual hidden storages would take longer. */
 async function plainlyHidden(call: Call): Promise<Gaps> {
   const privilege = 'Datastore.Audit';
   const path = '/storage';

@@ -4,7 +4,7 @@ import { boolOf, byText, commaList, intOf, listOf, numberOf, type Raw, rawOf, ro
 import { lineOf } from '../../api/shown-text.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 
-/** Maximum number of nodes to ask in turn until one has Ceph. */
+/** Maximum number of nodes to try when looking for one with Ceph. */
 const MAX_TRIED = 6;
 /** If this many nodes don't answer, Ceph itself is probably hanging, so no more are asked. */
 const MAX_SILENT = 2;

@@ -119,7 +119,7 @@ export const getFirewallRules = defineTool({
   },
 });
 
-/** What the API says about a VNet that is not in the running configuration. */
+/** The API's error message for a VNet that is not in the running configuration. */
 const UNKNOWN_VNET = /invalid vnet/i;
 
 /** The error for a VNet if neither its options nor its rules can be read. */
@@ -183,7 +183,7 @@ async function locate(args: FirewallQuery, call: Call): Promise<Located> {
   };
 }
 
-/** A note on arguments that the scope ignores. Without it, the answer could be mistaken for that of the named object. */
+/** A note listing the arguments that this scope ignores, so that the reader doesn't assume they were applied. */
 function unused(scope: string, args: FirewallQuery, names: readonly (keyof FirewallQuery)[]): readonly string[] {
   const given = names.filter((name) => args[name] !== undefined);
   return given.length === 0 ? [] : [`scope=${scope}: ${given.join(' and ')} ${given.length === 1 ? 'was' : 'were'} not used.`];

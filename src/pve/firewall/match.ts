@@ -238,7 +238,7 @@ type Target =
   | { readonly kind: 'known'; readonly relation: (addresses: IpRange) => Relation };
 
 /**
- * Finds the addresses that a rule means by `198.51.100.7` (or a list of these), `alias`, `dc/alias`, `guest/alias`, `+set`,
+ * Resolves a rule's source or destination: `198.51.100.7` (or a list of these), `alias`, `dc/alias`, `guest/alias`, `+set`,
  * `+dc/set`, `+guest/set` or `+sdn/...`.
  */
 function resolve(spec: string, names: FirewallNames): Target {

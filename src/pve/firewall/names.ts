@@ -21,16 +21,16 @@ export interface RawSetEntry {
   readonly nomatch: boolean;
 }
 
-/** What the names in rules mean. `hidden`: it may exist, but can't be read; `missing`: it doesn't exist. */
+/** Resolves the aliases and IP sets used in rules. `hidden`: may exist, but can't be read; `missing`: doesn't exist. */
 export interface FirewallNames {
   alias(scope: Scope, name: string): string | 'hidden' | 'missing';
   set(scope: Scope, name: string): readonly RawSetEntry[] | 'hidden' | 'missing';
 }
 
-/** Security groups by name; `hidden` if one can't be read. One that is missing here doesn't exist. */
+/** Rules by security group name; `hidden` if the group can't be read. A group that isn't in the map doesn't exist. */
 export type Groups = ReadonlyMap<string, readonly FirewallRule[] | 'hidden'>;
 
-/** Where to look up a name in a rule. Without a prefix, the guest comes before the datacenter. */
+/** The scopes in which to look up an alias or IP set. Without a prefix: the guest first, then the datacenter. */
 export function scopesOf(reference: string): { readonly scopes: readonly Scope[]; readonly name: string } {
   const match = /^(dc|guest)\/(.+)$/.exec(reference);
   if (match === null) return { scopes: ['guest', 'dc'], name: reference.toLowerCase() };

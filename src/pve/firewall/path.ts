@@ -27,7 +27,7 @@ export interface VnetSide extends Pick<ReadVnet, 'label' | 'options' | 'rules' |
 
 export interface PathFacts {
   readonly packet: Packet;
-  /** The datacenter's switch. If it is off, nothing is filtered anywhere. Undefined if it can't be read. */
+  /** Whether the datacenter firewall is enabled; if not, nothing is filtered at any level. Undefined if unreadable. */
   readonly datacenterOn: boolean | undefined;
   readonly groups: Groups;
   readonly names: FirewallNames;

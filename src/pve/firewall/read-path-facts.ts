@@ -123,7 +123,7 @@ async function readGuestFirewall(call: Call, guest: Guest): Promise<Reading<Gues
     readNamedThings(call, level),
   ]);
   const { data, ...missing } = network;
-  // A failed read is always reported; a guest that can't be asked matters only if the verdict depends on it.
+  // Always report a failed read. If the live addresses were merely skipped, report that only if the verdict needs them.
   const failed = !data.nicsKnown || missing.problems.length > 0;
   return withGaps(
     {
@@ -165,11 +165,11 @@ export interface ReadVnet {
   readonly label: string;
   readonly options: FirewallOptions | undefined;
   readonly rules: readonly FirewallRule[] | undefined;
-  /** The node's switch for nftables, without which VNet rules have no effect. */
+  /** Whether nftables is enabled on the node. VNet rules have no effect without it. */
   readonly nftables: boolean | undefined;
 }
 
-/** Bridges with such names belong to the node; any other may be a VNet. */
+/** A `vmbrN` bridge is local to the node; any other name may be a VNet. */
 const NODE_BRIDGE = /^vmbr\d+/;
 
 async function readVnets(call: Call, guests: readonly GuestFirewall[]): Promise<Reading<readonly ReadVnet[]>> {

@@ -95,7 +95,7 @@ export async function readFirewallAliases(call: Call, level: FirewallLevel): Pro
   return parseAliases((await call.get(`/nodes/{node}/${level.type}/{vmid}/firewall/aliases`, { node, vmid })).data);
 }
 
-/** IP sets of the datacenter or of a guest. Entries take one request per set, so only the first 30 sets have them. */
+/** IP sets of the datacenter or a guest. Entries cost one request per set, so they are read for the first 30 sets only. */
 export async function readIpSets(call: Call, level: FirewallLevel): Promise<Reading<readonly IpSet[]>> {
   if (level.scope !== 'cluster' && level.scope !== 'guest') return { data: [], ...NO_GAPS };
   const names = parseNamed((await getIpSets(call, level)).data, 'name');
@@ -127,7 +127,7 @@ export function getIpSet(call: Call, level: SetLevel, name: string) {
   return call.get(`/nodes/{node}/${level.type}/{vmid}/firewall/ipset/{name}`, { node, vmid, name });
 }
 
-/** The datacenter's security groups, or those in `only`. Rules take one request per group, so only the first 30 have them. */
+/** The datacenter's security groups, or those in `only`. Rules are read for the first 30 groups (one request each). */
 export async function readSecurityGroups(call: Call, only?: ReadonlySet<string>): Promise<Reading<readonly SecurityGroup[]>> {
   const names = parseNamed((await call.get('/cluster/firewall/groups', {})).data, 'group').filter(
     (g) => only === undefined || only.has(g.name),

@@ -33,7 +33,7 @@ export interface TracedPath {
   readonly traces: readonly TracedNic[];
   readonly family: Family;
   readonly sourceAddresses: readonly string[];
-  /** All interfaces of the target, for the error if the requested one doesn't exist. */
+  /** All of the target's interfaces, listed in the error message if the requested one doesn't exist. */
   readonly targetNics: readonly GuestNic[] | undefined;
   /** Interfaces that were skipped because they are unplugged. */
   readonly unplugged: readonly string[];

@@ -22,7 +22,7 @@ export function claimedDevices(config: GuestConfig): readonly ClaimedDevice[] {
   return claims.sort((a, b) => byText(a.key, b.key));
 }
 
-/** The mapping that a device uses. For virtiofs, its id may come first, without a key: `shares,cache=auto`. */
+/** The mapping that a device uses. For virtiofs, the mapping id may come first, without a key: `shares,cache=auto`. */
 function mappingOf(device: string, key: string): string | undefined {
   const named = /(?:^|,)(?:mapping|dirid)=([^,]+)/.exec(device)?.[1];
   if (named !== undefined || !key.startsWith('virtiofs')) return named;

@@ -145,7 +145,7 @@ export const getGuestConfig = defineTool({
         disks: config.disks.length === 0 ? undefined : config.disks.map(diskRow),
         nics: config.nics.length === 0 ? undefined : config.nics.map(nicRow),
         ssh_keys: amongOthers || config.sshKeys.length === 0 ? undefined : config.sshKeys,
-        // With several guests, the answer only has the values that people compare.
+        // When several guests are requested, show only the values worth comparing.
         other: amongOthers ? undefined : otherEntries(config),
         pending: waiting.length === 0 ? undefined : waiting,
         notes: args.notes === true ? (config.notes ?? '') : undefined,
@@ -185,7 +185,7 @@ async function readOrExplain(
     return { config: await readGuestConfig(call, target, query) };
   } catch (thrown) {
     const error = toApiError(thrown);
-    // The guest's status can partly replace its current configuration, but not that of a snapshot.
+    // The guest's status is a partial fallback for the current configuration, but there is no fallback for a snapshot.
     if (isEnvironmentBug(error, target) && query.snapshot === undefined) return { error };
     if (query.snapshot !== undefined && (error.kind === 'not-found' || error.kind === 'upstream'))
       throw await noSuchSnapshot(call, target, query.snapshot, error);
@@ -197,11 +197,11 @@ async function noSuchSnapshot(call: Call, target: Guest, name: string, original:
   const tree = await attempt({ node: target.node, vmid: target.vmid }, () => readSnapshots(call, target));
   if (tree.data === undefined) return original;
   const names = tree.data.snapshots.map((s) => s.name);
-  // If the snapshot exists, the failure has another reason.
+  // If the snapshot exists, the request failed for some other reason.
   return names.includes(name) ? original : noSuch(`snapshot of guest ${target.vmid} named`, name, names);
 }
 
-/** What is known about a container whose configuration is refused because of its environment variables. */
+/** Fallback answer for when the API can't return a container's configuration because of its environment variables. */
 async function withoutConfig(call: Call, target: Guest, error: ApiError, notes: readonly string[]) {
   const where = { node: target.node, vmid: target.vmid };
   const status = await attempt(where, () => readGuestStatus(call, target));
@@ -286,7 +286,7 @@ function otherEntries(config: GuestConfig): Readonly<Record<string, Cell>> | und
   return Object.keys(rest).length === 0 ? undefined : rest;
 }
 
-/** A change that waits for both the next start and the next cloud-init image is one row. */
+/** A change that is pending for both the next start and the next cloud-init image gets a single row. */
 function pendingRows(changes: readonly PendingChange[], outdated: readonly PendingChange[]) {
   const inImage = outdated.map((change) => pendingRow(change, 'next cloud-init image'));
   const rows = changes.map((change) => {

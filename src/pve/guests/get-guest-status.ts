@@ -104,7 +104,7 @@ export function offlineNodeHint({ node }: Guest): string {
   return `get_node_status node=${node} shows which of its guests have a backup or copy elsewhere`;
 }
 
-/** True unless the guest's node is known to be online, so that no request goes there in vain. */
+/** True unless the node is known to be online. Used to skip requests that are bound to fail. */
 export function isOffline(inventory: Inventory, node: string): boolean {
   return inventory.nodes.find((n) => n.node === node)?.status !== 'online';
 }
@@ -118,7 +118,7 @@ function stateWords(status: GuestStatus, guest: Guest): string {
   return `${stateOf(status)}${status.template || guest.template ? ', template' : ''}${lock === undefined ? '' : `, locked (${lock})`}`;
 }
 
-/** QEMU's own state says more than running or stopped, and the cluster's lists show it as well. */
+/** Prefers the QMP status: it is more specific than running/stopped, and matches what the cluster's guest lists show. */
 function stateOf({ qmpStatus, status }: GuestStatus): string {
   return qmpStatus ?? status;
 }
@@ -134,7 +134,8 @@ function statusRow(status: GuestStatus, guest: Guest) {
   return {
     ...status,
     status: stateOf(status),
-    // Taken from the inventory: the node measures CPU usage since the same API worker's previous request, and reports 0 at first.
+    // Use the inventory's value. The node measures CPU usage between two requests to the same API worker, so each worker reports 0
+    // the first time.
     cpu: guest.cpu,
     mem: shareOf(status.mem, status.maxMem),
     mem_used: status.mem,

@@ -8,7 +8,7 @@ export function guestTitle(guest: Guest): string {
   return `${guest.name === undefined || guest.name === id ? id : `${guest.name} (${id})`} on ${guest.node}`;
 }
 
-/** Proxmox VE lists a guest with at most as many CPUs as its node has, even if more are configured. */
+/** In guest lists, Proxmox VE caps a guest's CPU count at that of its node, even if more are configured. */
 export function cpuNotes({ maxCpu, node }: Guest, config: GuestConfig | undefined): readonly string[] {
   const cpus = config === undefined ? undefined : summarizeConfig(config).cpus;
   if (cpus === undefined || maxCpu === undefined || cpus <= maxCpu) return [];

@@ -134,7 +134,7 @@ interface Filters {
   readonly query?: string | undefined;
 }
 
-/** Refuses values that can't match anything: an empty list would read as if there were no such guest. */
+/** Rejects filter values that can't match anything: an empty list would read as if there were no such guest. */
 async function requireFilters(call: Call, filters: Filters, inventory: Inventory, coverage: Gaps): Promise<void> {
   const { node, pool, tag } = filters;
   const { guests } = inventory;
@@ -153,7 +153,7 @@ function statusMeant(status: string, { guests }: Inventory): string {
   return meant;
 }
 
-/** Notes on guests that may also match, but whose name or state is unknown now. */
+/** Notes on guests that may also match, but whose name or state is currently unknown. */
 function leftOutNotes(filters: Filters, listed: readonly Listed[], inventory: Inventory): readonly string[] {
   const { status, query } = filters;
   const nameless = query === undefined ? undefined : namelessNote(inventory);
@@ -212,7 +212,7 @@ interface Listed {
   readonly words: string;
 }
 
-/** Cached for each inventory, because this takes long with thousands of guests. */
+/** Cached per inventory, because this is slow with thousands of guests. */
 function listedGuests({ guests, readAt }: Inventory): readonly Listed[] {
   return guests.map((guest) => ({
     guest,
@@ -242,7 +242,7 @@ const KEYS = {
   name: (row) => [row.name ?? '\uffff', row.vmid],
   cpu: (row) => [-(row.cpu ?? -1), row.vmid],
   mem: (row) => [-(row.mem ?? -1), row.vmid],
-  // Uptimes grow from page to page; start times don't.
+  // Sort by start time, which unlike uptime doesn't change between page requests.
   uptime: (row) => [row.started ?? Number.MAX_SAFE_INTEGER, row.vmid],
 } satisfies Record<(typeof SORTS)[number], (row: Row) => SortKey>;
 

@@ -71,7 +71,7 @@ export const listSnapshots = defineTool({
 /** Maximum number of guests whose snapshots are read in one call, with one request each. */
 const MAX_GUESTS = 500;
 
-/** Snapshots of all guests, oldest first. Those without a time were never finished, and come before all others. */
+/** Snapshots of all guests, oldest first. Those without a timestamp never completed, and are listed at the top. */
 async function ofAll(
   call: Call,
   { node, guest_type: type }: { readonly node?: string | undefined; readonly guest_type?: GuestType | undefined },

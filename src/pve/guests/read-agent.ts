@@ -16,7 +16,7 @@ export const INTERFACE_CHARS = 32;
 /** The guest controls this text, which could even be a page of instructions to the AI, so only one short line is kept. */
 const said = (value: unknown): string | undefined => oneLineOf(value, 100);
 
-/** An interface as reported by the guest's own system. */
+/** An interface as reported by the guest OS. */
 export interface GuestInterface {
   /** Name in the guest. */
   readonly name: string;
@@ -24,7 +24,7 @@ export interface GuestInterface {
   readonly addresses: readonly { readonly ip: string; readonly prefix: number | undefined }[];
 }
 
-/** What the guest's system reports about itself. */
+/** What the guest OS reports about itself. */
 export interface OsInfo {
   readonly name: string | undefined;
   readonly kernel: string | undefined;
@@ -42,13 +42,13 @@ export interface FileSystem {
   readonly device: string | undefined;
 }
 
-/** CPUs as reported by the guest's own system. */
+/** CPUs as reported by the guest OS. */
 export interface GuestCpus {
   readonly online: number;
   readonly present: number;
 }
 
-/** Somebody who is logged in. */
+/** A logged-in user. */
 export interface GuestUser {
   readonly user: string;
   readonly domain: string | undefined;
@@ -73,7 +73,8 @@ export async function agentRight(call: Call): Promise<{ readonly privilege: Priv
 }
 
 /**
- * Whether the agent answers. It counts as silent only if the node says so: a time-out on our side may be caused by the node.
+ * Whether the agent answers. Returns `silent` only if the node reports an agent timeout:
+ * if our own request times out, the node itself may be at fault.
  *
  * Source: GET /nodes/{node}/qemu/{vmid}/agent/info (VM.GuestAgent.Audit; up to 8.4 VM.Monitor).
  */
@@ -158,7 +159,7 @@ export function parseAgentInterfaces(data: unknown): readonly GuestInterface[] {
   return listOf(rawOf(data)['result'], "the guest's interfaces").flatMap((row) => {
     const name = oneLineOf(row['name'], INTERFACE_CHARS);
     if (name === undefined) return [];
-    // An interface without an address has no list at all.
+    // The agent omits `ip-addresses` for an interface that has none.
     const addresses = rowsOf(row['ip-addresses']).flatMap((address) => {
       const ip = said(address['ip-address']);
       return ip === undefined ? [] : [{ ip, prefix: numberOf(address['prefix']) }];
@@ -177,7 +178,7 @@ export function parseOsInfo(data: unknown): OsInfo {
   };
 }
 
-/** File systems of images, which are always read-only. */
+/** File system types used for read-only images. */
 const IMAGES: ReadonlySet<string> = new Set(['squashfs', 'iso9660', 'udf', 'cdfs', 'erofs', 'cramfs']);
 
 /** Fullest first; read-only images (snaps, CD-ROMs) and those without figures last. */

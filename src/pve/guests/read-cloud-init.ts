@@ -3,14 +3,14 @@ import { textOf } from '../../api/lenient.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import type { GuestConfig } from './read-guest-config.ts';
 
-/** Whether a VM gets its first settings from a cloud-init drive; a container never does. */
+/** Whether the guest is a VM with a cloud-init drive. */
 export function hasCloudInit(guest: Guest, config: GuestConfig): boolean {
   return guest.type === 'qemu' && config.disks.some((disk) => disk.kind === 'cloud-init');
 }
 
 /**
- * The network part of the cloud-init drive as it would be written now. The part about users isn't read: older releases
- * include the password's hash, and the rest is in the configuration.
+ * The cloud-init network data as it would be generated now. The user data isn't read: on older releases it includes the password
+ * hash, and everything else in it is also in the guest's configuration.
  *
  * Source: GET /nodes/{node}/qemu/{vmid}/cloudinit/dump?type=network (VM.Audit).
  */

@@ -16,7 +16,7 @@ export interface SshKey {
 
 export interface GuestConfig {
   readonly type: GuestType;
-  /** Settings with a single value, as text, except the notes; secrets hidden. */
+  /** Scalar settings as strings, with secrets redacted. Excludes the guest's notes. */
   readonly values: ReadonlyMap<string, string>;
   readonly disks: readonly GuestDisk[];
   readonly nics: readonly GuestNic[];
@@ -28,7 +28,7 @@ export interface GuestConfig {
 }
 
 export interface ConfigQuery {
-  /** Name of a snapshot whose configuration is wanted. */
+  /** Read this snapshot's configuration instead. */
   readonly snapshot?: string | undefined;
   /** True returns the running configuration; otherwise it includes pending changes. */
   readonly current?: boolean | undefined;
@@ -70,11 +70,11 @@ export async function explainingRefusal<T>(guest: Guest, read: () => Promise<T>)
   }
 }
 
-/** Advice for a container whose configuration is refused because of its environment variables. */
+/** Advice for a container whose configuration can't be read because of its environment variables. */
 export const ENVIRONMENT_HINT =
   'VM.Config.Options shows the configuration and its pending changes, but also allows changing them. get_guest_status, get_guest_network and list_snapshots work without it.';
 
-/** True if a container's configuration is refused because of its environment variables. */
+/** True if access to a container's configuration was denied because of its environment variables. */
 export function isEnvironmentBug(error: { readonly kind: string; readonly needs?: string | undefined }, guest: Guest): boolean {
   return guest.type === 'lxc' && error.kind === 'forbidden' && (error.needs ?? '').includes('VM.Config.Options');
 }
@@ -93,7 +93,7 @@ export function parseGuestConfig(data: unknown, type: GuestType): GuestConfig {
   };
 }
 
-/** Text, numbers and booleans as clean text, except the notes and SSH keys. */
+/** Converts scalar settings to sanitised strings. Skips `description` and `sshkeys`. */
 export function configValues(raw: Readonly<Record<string, unknown>>): ReadonlyMap<string, string> {
   const values = new Map<string, string>();
   for (const [key, value] of Object.entries(raw)) {

@@ -46,7 +46,7 @@ export interface LiveInterfaces {
 
 /**
  * A guest's addresses with their source: from the agent of a running VM, the namespace of a running container, and the
- * configuration. A source that fails is a problem; one that can't be asked makes the coverage unknown.
+ * configuration. A failed read is reported as a problem; if the guest can't be queried at all, coverage is `unknown`.
  *
  * Source: GET .../config?current=1, .../agent/network-get-interfaces, .../lxc/{vmid}/interfaces (8.1 and later).
  */
@@ -91,7 +91,7 @@ function isIsolated(config: GuestConfig): boolean {
   return config.nics.length === 0 && claimedDevices(config).length === 0;
 }
 
-/** The gap if the guest can't be asked for its addresses. This is not a failure, but its live addresses are missing. */
+/** The coverage gap for a guest that isn't running or has no agent: nothing failed, but its live addresses are unknown. */
 function notLive(guest: Guest): Gaps {
   const running = guest.status === 'running';
   const why = running
@@ -145,7 +145,7 @@ export function assembleNetwork(configured: readonly GuestNic[] | undefined, liv
         continue;
       }
       seen.add(plain(ip));
-      // A guest may change an interface's MAC address. Its name (in a container) or its address still shows which one it is.
+      // A guest can change an interface's MAC address, so fall back to matching by name (containers) or by IP address.
       const nic =
         (found.mac === undefined ? undefined : byMac.get(found.mac)) ??
         byName.get(found.name) ??
@@ -201,7 +201,7 @@ export function networkNotes(network: GuestNetwork, guest: Guest): readonly stri
   const foreign = new Set(
     network.addresses.flatMap((a) => (a.nic === undefined && a.interface !== undefined ? [a.interface] : [])),
   );
-  // The guest chose these names: quotes separate them from our text.
+  // These names come from the guest, so quote them to set them apart from our own text.
   const names = [...foreign].map((name) => JSON.stringify(name)).join(', ');
   if (network.nicsKnown && names !== '') notes.push(`No matching network device in the configuration: ${names}.`);
   const dynamic = network.nics.filter((nic) => nic.ip === 'dhcp' && !network.addresses.some((a) => a.nic === nic.key));

@@ -37,7 +37,7 @@ export interface GuestStatus {
   readonly netOut: number | undefined;
   readonly diskRead: number | undefined;
   readonly diskWrite: number | undefined;
-  /** Fractions 0..1 of the last 10 s in which some or all of the guest's tasks waited; from 9.0 on. */
+  /** Fraction (0..1) of the last 10 s in which some or all of the guest's tasks were stalled; from 9.0 on. */
   readonly pressure: Pressure | undefined;
   /** Whether the agent is enabled in the running configuration; VMs only. */
   readonly agent: boolean | undefined;

@@ -87,7 +87,7 @@ function unseenGaps(why: string, vmids: readonly number[]): Gaps {
   return { ...NO_GAPS, coverage: 'partial', why: `${why}: ${vmids.slice(0, MAX_NAMED).join(', ')}${rest}` };
 }
 
-/** Before 9.0, the privilege to ask agents also gives access to QEMU's monitor, so it is mentioned but not suggested. */
+/** Before 9.0, querying agents needs VM.Monitor, which also opens up the QEMU monitor, so don't suggest granting it. */
 function barred(privilege: string, machines: number): Gaps {
   if (privilege === 'VM.Monitor')
     return {

@@ -17,7 +17,7 @@ export interface PendingChange {
 
 /** A guest's running configuration and its pending changes. */
 export interface PendingConfig {
-  /** The running configuration, in the form of `/config`. */
+  /** The running configuration, in the same shape as `/config`. */
   readonly running: Readonly<Record<string, unknown>>;
   readonly changes: readonly PendingChange[];
 }
@@ -52,7 +52,7 @@ export function parsePending(data: unknown): PendingConfig {
 }
 
 /**
- * Changes that the cloud-init image doesn't have yet: the guest gets them when the image is created again.
+ * Changes that the cloud-init image doesn't have yet: the guest gets them when the image is regenerated.
  *
  * Source: GET /nodes/{node}/qemu/{vmid}/cloudinit (VM.Audit).
  */

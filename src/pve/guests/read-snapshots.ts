@@ -7,7 +7,7 @@ import type { Guest } from '../inventory/read-inventory.ts';
 export interface Snapshot {
   readonly name: string;
   readonly parent: string | undefined;
-  /** Levels below the first snapshot of its branch. */
+  /** Depth in the snapshot tree; 0 for a root. */
   readonly depth: number;
   /** Seconds since the epoch; undefined when unknown. */
   readonly time: number | undefined;
@@ -89,7 +89,7 @@ export async function readPossible(call: Call, guest: Guest): Promise<Reading<Po
 function inTreeOrder(found: ReadonlyMap<string, Omit<Snapshot, 'depth'>>): readonly Snapshot[] {
   const children = new Map<string | undefined, Omit<Snapshot, 'depth'>[]>();
   for (const snapshot of found.values()) {
-    // A snapshot whose parent was deleted is the first of its branch.
+    // A snapshot whose parent was deleted becomes a root.
     const parent = snapshot.parent !== undefined && found.has(snapshot.parent) ? snapshot.parent : undefined;
     children.set(parent, [...(children.get(parent) ?? []), snapshot]);
   }
@@ -102,7 +102,7 @@ function inTreeOrder(found: ReadonlyMap<string, Omit<Snapshot, 'depth'>>): reado
     for (const child of sortedByTime(children.get(snapshot.name) ?? [])) place(child, depth + 1);
   };
   for (const root of sortedByTime(children.get(undefined) ?? [])) place(root, 0);
-  // In a broken configuration, snapshots can be each other's parents. They are added here.
+  // In a broken configuration, parent links can form a cycle. Add any snapshots that weren't reached from a root.
   for (const rest of sortedByTime([...found.values()])) place(rest, 0);
   return ordered;
 }

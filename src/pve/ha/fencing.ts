@@ -10,7 +10,7 @@ export function fencedWith(
   nowMs: number,
 ): readonly string[] {
   if (!isArmed(ha)) return [];
-  // The watchdog resets a node a minute after its manager dies. If a node still runs without its manager, its watchdog is off.
+  // The watchdog resets a node a minute after its LRM dies, so a node that is still up with a dead LRM has no active watchdog.
   const off = ha?.managers.filter((m) => m.role === 'lrm' && silentFor(m, ha, nowMs) !== undefined).map((m) => m.node) ?? [];
   return nodes
     .filter(({ node, status }) => node !== failed && status === 'online' && !off.includes(node))

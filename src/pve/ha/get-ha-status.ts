@@ -18,7 +18,7 @@ import {
 
 /** States of a resource that are always a problem. */
 const BAD_STATES: ReadonlySet<string> = new Set(['error', 'fence', 'recovery', 'freeze']);
-/** Requested states in which a stopped guest is no problem. */
+/** Requested states in which a stopped guest is expected. */
 const REQUESTED_DOWN: ReadonlySet<string> = new Set(['stopped', 'disabled', 'ignored']);
 
 export const getHaStatus = defineTool({
@@ -90,7 +90,7 @@ export const getHaStatus = defineTool({
             ? undefined
             : {
                 rows: resources,
-                // Faulty first, then by number: vm:9 before vm:100.
+                // Resources with problems first, then by vmid: vm:9 before vm:100.
                 key: (row: ResourceRow) => [row.rank, Number(row.sid.split(':')[1]) || 0, row.sid],
               },
         managers: managers.length === 0 ? undefined : managers,

@@ -10,7 +10,7 @@ import { type StorageDefinition, storageAt } from '../storage/read-storage.ts';
 /** Whether other nodes can use a storage's volumes; `unknown` if the token can't see the storage. */
 export type Reach = 'shared' | 'local' | 'unknown';
 
-/** Whether a storage is shared: by its definition, otherwise by what the nodes report. */
+/** Whether a storage is shared. Uses its definition if available, otherwise what the nodes report. */
 export function reachOf(storage: string, definitions: readonly StorageDefinition[] | undefined, inventory: Inventory): Reach {
   const definition = definitions?.find((d) => d.storage === storage);
   if (definition !== undefined) return definition.shared ? 'shared' : 'local';
@@ -43,12 +43,12 @@ export function diskTies(
   };
 }
 
-/** A directory of the host that is neither on shared storage nor marked as the same on every node. */
+/** Whether this is a bind mount that is neither on shared storage nor marked `shared=1`. */
 function isOwnBind(disk: GuestDisk, definitions: readonly StorageDefinition[]): boolean {
   return disk.kind === 'bind' && !disk.options.includes('shared=1') && storageAt(disk.volume, definitions)?.shared !== true;
 }
 
-/** Whether a node has a storage: by its definition, otherwise by what the nodes report. */
+/** Whether a storage is available on a node. Uses its definition if there is one, otherwise what the nodes report. */
 export function isOnNode(
   storage: string,
   node: string,
@@ -60,7 +60,7 @@ export function isOnNode(
   return definition.enabled && (definition.nodes.length === 0 || definition.nodes.includes(node));
 }
 
-/** Whether replication copies a volume to any of these nodes. It only copies ZFS volumes, to nodes that have their storage. */
+/** Whether a volume is replicated to any of `targets`. It must be on ZFS, and the target must have the same storage. */
 export function isReplicated(
   disk: GuestDisk,
   targets: readonly string[],
@@ -80,7 +80,7 @@ export function deviceTies(config: GuestConfig): readonly ClaimedDevice[] {
   return [...all].sort((a, b) => byText(a.key, b.key));
 }
 
-/** `scsi0 on tank, virtio0 (/dev/disk/by-id/..)`: at most four disks, then the number of the others. */
+/** `scsi0 on tank, virtio0 (/dev/disk/by-id/..)`: at most four disks, then a count of the rest. */
 export function diskNames(disks: readonly GuestDisk[]): string {
   const names = disks.map((d) => (d.storage === undefined ? `${d.key} (${short(d.volume)})` : `${d.key} on ${d.storage}`));
   return names.length <= 4 ? names.join(', ') : `${names.slice(0, 4).join(', ')} and ${names.length - 4} more`;

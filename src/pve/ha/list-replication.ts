@@ -94,14 +94,14 @@ function isFailing({ job, state }: Replication): boolean {
   return !job.disabled && state !== undefined && (state.failCount > 0 || state.error !== undefined);
 }
 
-/** The newest log line that describes a failure, without its time and job. `lines` are newest first. */
+/** The newest log line that describes a failure, without its timestamp and job id. `lines` are newest first. */
 function causeIn(lines: readonly string[]): string | undefined {
   return lines
     .map((line) => line.replace(/^[\d-]+ [\d:]+ \d+-\d+: /, ''))
     .find((text) => !text.startsWith('end replication job') && tellsOfFailure(text));
 }
 
-/** The source node keeps the log. If it is down, there is no `state`, and this gap is already reported. */
+/** The log is on the source node. If that node is down, `state` is undefined and the problem has already been reported. */
 async function readLog(
   call: Call,
   { job, state }: Replication,

@@ -18,7 +18,7 @@ export interface HaResource {
   readonly state: string;
   /** State requested in the configuration. */
   readonly requested: string | undefined;
-  /** Undefined if the manager knows no guest for the resource. */
+  /** Undefined if the manager can't find the resource's guest. */
   readonly node: string | undefined;
   /** The resource's group, from before groups were replaced by rules. */
   readonly group: string | undefined;
@@ -95,8 +95,8 @@ export interface HaOverview {
 }
 
 /**
- * State and placement of HA. "Migrated to rules" and "this release has no rules" are answers, not problems. Throws if nothing at
- * all could be read.
+ * HA status, rules and groups. Errors that only mean "migrated to rules" or "this release has no rules" are expected and not
+ * reported as problems. Throws if nothing at all could be read.
  *
  * Source: GET /cluster/ha/status/current, /cluster/ha/rules (9.0+), /cluster/ha/groups (Sys.Audit on /).
  */
@@ -140,7 +140,7 @@ async function absent<T>(): Promise<Part<T>> {
   return { data: undefined, gaps: NO_GAPS, absent: true };
 }
 
-/** If the API reports that groups were migrated to rules, or that the release has no rules, that is an answer, not a failure. */
+/** Returns `absent` instead of a failure if the groups were migrated to rules, or if the release has no rules. */
 async function orState<T>(read: () => Promise<T>): Promise<Part<T>> {
   const { data, ...gaps } = await attempt({}, read);
   if (gaps.problems.some(isNotHere)) return absent();

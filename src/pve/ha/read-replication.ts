@@ -8,7 +8,7 @@ import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { longestPause } from '../inventory/schedule.ts';
 import { readTail } from '../logs/read-node-log.ts';
 
-/** Interval of jobs without their own schedule. */
+/** Applies to jobs that don't set a schedule. */
 export const DEFAULT_SCHEDULE = '*/15';
 
 /** A replication job's configuration. */
@@ -39,7 +39,7 @@ export interface ReplicationState {
   readonly running: boolean;
 }
 
-/** True if there is certainly no replica. If the source node doesn't answer, there may be one. */
+/** True only if the job is known never to have synced; false if its state is unknown (the source node didn't answer). */
 export function neverSynced(state: ReplicationState | undefined): boolean {
   return state !== undefined && state.lastSync === undefined;
 }
@@ -48,7 +48,7 @@ export interface Replication {
   readonly job: ReplicationJob;
   /** Undefined if the source is offline or didn't answer. */
   readonly state: ReplicationState | undefined;
-  /** Longest interval between two runs in seconds, if the schedule is understood. */
+  /** Longest interval between two runs in seconds, if the schedule can be parsed. */
   readonly interval: number | undefined;
 }
 

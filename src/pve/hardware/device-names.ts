@@ -25,7 +25,7 @@ export function deviceName({ key, device, mapping }: ClaimedDevice, node: string
       : [];
   const names = found.map((parts) => parts.filter((part) => part !== undefined).join(' '));
   if (names.length > 0) return [...new Set(names)].join(', ');
-  // The node's list of devices has nothing at the address that the guest names.
+  // The node has no device at the address in the guest's configuration.
   return key.startsWith('hostpci') && mapping === undefined && known.pci.length > 0
     ? `not found on ${node}`
     : entries[0]?.comment;

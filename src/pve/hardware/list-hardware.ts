@@ -33,7 +33,7 @@ import {
 const SECTIONS = ['pci', 'usb', 'mappings', 'mdev', 'guests', 'emulated'] as const;
 type Section = (typeof SECTIONS)[number];
 
-/** Sections read by default. `guests` costs one request per guest and `mdev` one per card that can be split. */
+/** Sections read by default. `guests` costs one request per guest and `mdev` one per card with mediated devices. */
 const USUAL: readonly Section[] = ['pci', 'usb', 'mappings'];
 const MAX_MACHINES = 5;
 /** If there are at most this many guests to read, the section `guests` is also read by default. */
@@ -263,7 +263,7 @@ interface Claims {
   readonly unread: number;
 }
 
-/** Only the configurations show which guest has a device: one request per guest. */
+/** Device assignments appear only in guest configurations, so this takes one request per guest. */
 async function readClaims(call: Call, inventory: Inventory, name: string | undefined): Promise<Reading<Claims>> {
   const [scan, coverage] = await Promise.all([scanGuestConfigs(call, claimants(inventory, name)), guestCoverage(call)]);
   const unread: Gaps =

@@ -148,7 +148,7 @@ export function checkPciMapping(
   return ids !== undefined && found.some((list) => !list.some((d) => d.ids === ids)) ? 'differs' : 'yes';
 }
 
-/** The devices at each address in `path`; semicolons separate addresses. One without a function (`01:00`) means all functions. */
+/** The devices at each semicolon-separated address in `path`. An address like `01:00` matches all of its PCI functions. */
 export function pciDevicesAt(path: string, devices: readonly PciDevice[]): readonly (readonly PciDevice[])[] {
   return path
     .split(';')
@@ -199,7 +199,7 @@ export function parseMachines(data: unknown): EmulatedHardware['machines'] {
     .map(([type, ids]) => ({ type, ids: ids.sort((a, b) => versionOf(b) - versionOf(a) || byText(b, a)) }));
 }
 
-/** `pc-q35-10.1+pve1` becomes 10.0101, so that 10.1 comes before 9.2. */
+/** Numeric sort key: `pc-q35-10.1+pve1` becomes 10.0101, so that 10.1 sorts as newer than 9.2. */
 function versionOf(id: string): number {
   const match = /(\d+)\.(\d+)(?:\+pve(\d+))?/.exec(id);
   return match === null ? 0 : Number(match[1]) + Number(match[2]) / 100 + Number(match[3] ?? 0) / 10_000;

@@ -8,7 +8,7 @@ import type { FactName } from './facts.ts';
 import { factsOf, idRanges } from './judge.ts';
 import { isOfGuests as isReadByGuest, requestsPerGuest } from './read-facts.ts';
 
-/** What a caller of check_health asks about. */
+/** The check_health arguments that select what to check. */
 export interface Asked {
   readonly area?: readonly Area[] | undefined;
   readonly check?: readonly string[] | undefined;
@@ -21,7 +21,7 @@ const GUEST_AREAS: ReadonlySet<Area> = new Set<Area>(['guests', 'backups', 'ha',
 
 /** Areas whose checks are all about the whole cluster, never about one node or guest. */
 const WHOLE_AREAS: ReadonlySet<Area> = new Set<Area>(['access', 'notifications', 'ceph']);
-/** Checks about the whole cluster in the other areas. */
+/** Cluster-wide checks outside WHOLE_AREAS. */
 const WHOLE = new Set(
   'Q01 Q03 Q04 Q05 Q08 Q09 V04 C03 S04 H06 H07 H08 H09 H12 B02 B06 F01 F07 F11 W02'.split(' ').map((id) => `PVE-${id}`),
 );
@@ -34,12 +34,12 @@ export function canConcernGuest(check: Pick<Check, 'id' | 'area'>): boolean {
   return GUEST_AREAS.has(check.area) && !isClusterWide(check) && !NOT_OF_GUESTS.has(check.id);
 }
 
-/** Whether a check can only find something about the whole cluster. */
+/** Whether a check produces only cluster-wide findings. */
 export function isClusterWide({ id, area }: Pick<Check, 'id' | 'area'>): boolean {
   return WHOLE_AREAS.has(area) || WHOLE.has(id);
 }
 
-/** The checks that the caller asks for. Throws if there is no such check, or if the arguments don't fit together. */
+/** The requested checks. Throws if a check doesn't exist or the arguments conflict. */
 export function askedChecks(args: Asked): readonly Check[] {
   const { node, vmid } = args;
   const chosen = chosenChecks(args);
@@ -72,7 +72,7 @@ function checkOf(given: string): Check {
   });
 }
 
-/** Whether the caller requested specific checks. They are run in full, guest by guest if needed. */
+/** Whether the caller requested specific checks, which implies `deep`. */
 export function namesChecks({ check }: Asked): boolean {
   return check !== undefined && check.length > 0;
 }
@@ -82,7 +82,7 @@ export function namesChecksOrAreas(args: Asked): boolean {
   return namesChecks(args) || (args.area !== undefined && args.area.length > 0);
 }
 
-/** Checks that compare all guests or make a statement about all of them, grouped by what they read of each guest. */
+/** Checks that need data from every guest, grouped by what they read: configurations or firewall rules. */
 const BY_CONFIG = healthChecks.filter((c) => c.needs.includes('fullScan'));
 const BY_RULES = healthChecks.filter((c) => c.needs.includes('everyFirewall') || c.also.includes('everyFirewall'));
 
@@ -95,12 +95,12 @@ export function isOfGuests(check: Check): boolean {
   return check.needs.some(isReadByGuest) && !compares(check);
 }
 
-/** Facts about single guests that the checks need. */
+/** The per-guest facts that these checks need. */
 export function guestFacts(checks: readonly Check[]): readonly FactName[] {
   return [...factsOf(checks)].filter(isReadByGuest);
 }
 
-/** The ids of checks that compare all guests, in the form of the parameter `check`: `S07,G20`. */
+/** The ids of checks that compare all guests, formatted for the `check` parameter: `S07,G20`. */
 export function comparingIds(checks: readonly Check[]): string {
   return idList(checks.filter(compares));
 }

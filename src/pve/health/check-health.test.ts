@@ -177,12 +177,12 @@ function bareName(on: string): string {
 
 const SEVERITIES = ['critical', 'warning', 'info'];
 const WHOLE = { form: 'structured', maxChars: 40_000 } as const;
-/** Some findings depend on the time of day, so the cluster and the program share a clock that starts at noon. */
+/** Some findings depend on the time of day, so the cluster and the MCP server share a clock that starts at noon. */
 const NOON = Date.UTC(2026, 10, 30, 12, 0, 0);
 let started = 0;
 const clock = (): number => NOON + Date.now() - started;
 
-/** A harness whose program uses the cluster's clock. */
+/** A harness whose MCP server uses the cluster's clock. */
 function open(role: DemoRole, cluster: Partial<ClusterSettings> = {}): Promise<Harness> {
   return openHarness({ ...(auditor === undefined ? { now: NOON } : { demo: auditor.demo }), role, cluster, clock });
 }
@@ -200,7 +200,7 @@ afterAll(async () => {
   await auditor.close();
 });
 
-/** The row that says why a check was not run, or only in part. */
+/** The row that says why a check was skipped or only partly run. */
 function left(answer: Answer, id: string): Answer['incomplete_checks'][number] | undefined {
   return answer.incomplete_checks.find((row) => row.checks.split(', ').includes(id));
 }
@@ -325,7 +325,7 @@ describe('what could not be checked', () => {
       for (const on of f.on) expect(visible.has(bareName(on)), `${f.id} ${on}`).toBe(true);
     for (const [key, on] of Object.entries(found(answer)))
       for (const name of on) expect(key.startsWith('PVE-S') ? [name] : AUDITOR[key], `${key} ${name}`).toContain(name);
-    // Absence is never concluded from a filtered list.
+    // A list filtered by privileges must never be taken as proof that something is missing.
     expect(answer.findings.map((f) => f.id)).not.toEqual(expect.arrayContaining(['PVE-B01']));
     expect(answer.findings.find((f) => f.id === 'PVE-G24')).toBeUndefined();
     for (const privilege of ['VM.Audit', 'Datastore.Audit', 'Sys.Audit'])
@@ -585,7 +585,7 @@ describe('5 nodes and 500 guests', () => {
     );
     const rules = parsed(await large.call('check_health', { check: ['F10'] }, until(24)));
     expect(left(rules, 'F10')?.why).toMatch(/too large for one call; .* on a node: grep -rl 'GROUP NAME'/);
-    // If only some guests were read, F01 may find something, but can't claim that there is nothing.
+    // If only some guests were read, F01 can report findings, but can't give the all-clear.
     large.session.forget();
     const off = parsed(await large.call('check_health', { check: ['F01'] }, until(24)));
     expect(off.summary).toContain('1 of 1 checks run, 1 of them partly');
@@ -668,7 +668,7 @@ test.each([
   expect(asked.length).toBeGreaterThan(20);
   expect(asked.filter((c) => !isIn(left.join(', '), c.id)).map((c) => c.id)).toEqual([]);
   expect(answer.summary).toMatch(/of them partly \((?:\d+ )?because pve3 can't be read\)/);
-  // The rest of the cluster can still report problems of the offline node or guest.
+  // The rest of the cluster can still report problems with the offline node or guest.
   expect(answer.findings.map((f) => f.id)).toContain('node' in args ? 'PVE-Q02' : 'PVE-R04');
 });
 

@@ -86,7 +86,7 @@ export const checkHealth = defineTool({
     const { from } = segment;
     const id = JSON.stringify([args, from, page.asked]);
     const known = segment.end === undefined ? undefined : read.get(call.session);
-    // A deep check can take thousands of requests, so it isn't repeated for rows that did not fit.
+    // A deep check can take thousands of requests, so serve the remaining rows from the cached answer.
     if (known?.id === id && call.now() / 1000 - page.asked < KEPT_S) return known.rest;
     const asked = askedChecks(args);
     const base = await readHealthBase(call);
@@ -115,7 +115,7 @@ export const checkHealth = defineTool({
     const verdict = judgeHealth(checks, facts, judging(call.now(), health.thresholds), scope, health.ignore);
     // Only per-guest checks continue on the next page. Without any, there is no next page.
     const unfinished = asked.some(isOfGuests) ? (scan?.stoppedAfter ?? upTo) : undefined;
-    // A page that continues a truncated one keeps that page's guest range, even if fewer guests were read this time.
+    // When continuing a truncated page, keep its guest range, even if this call managed to read fewer guests.
     const mark = segment.end ?? unfinished ?? WHOLE;
     // True if this page only shows the rows that did not fit on the previous page.
     const goesOn = segment.end !== undefined;
@@ -196,7 +196,7 @@ export const checkHealth = defineTool({
 /** The `end` of a segment that reaches the last guest. */
 const WHOLE = 0;
 
-/** The guests that one page covers (or several pages, if the rows don't fit on one): those after `from`, up to `end`. */
+/** A range of guests: vmids after `from`, up to `end`. Its findings fill one page, or several if they don't fit. */
 interface Segment {
   readonly from: number;
   /** `WHOLE`, or the last vmid; undefined on the first page of a segment, where the end is not known yet. */

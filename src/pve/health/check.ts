@@ -5,7 +5,7 @@ import type { Guest, GuestType } from '../inventory/read-inventory.ts';
 import type { FactData, FactName, HealthFacts } from './facts.ts';
 
 export const SEVERITIES = ['critical', 'warning', 'info'] as const;
-/** `critical`: broken, or about to lose data; `warning`: will cause trouble if it stays; `info`: good to know. */
+/** `critical`: broken, or about to lose data; `warning`: will cause trouble if not fixed; `info`: good to know. */
 export type Severity = (typeof SEVERITIES)[number];
 
 export const AREAS = [
@@ -108,15 +108,15 @@ interface CheckDefinition<N extends FactName, A extends FactName, U extends Fact
   readonly why: string;
   /**
    * Commands that a person could run, separated by `; `, with remarks in brackets. `<node>`, `<vmid>`, `<storage>` and `<name>`
-   * stand for the object of the finding, `<type>` for `qemu` or `lxc`, `<qm>` for `qm` or `pct`. The person fills in words in
-   * capitals.
+   * stand for the object of the finding, `<type>` for `qemu` or `lxc`, `<qm>` for `qm` or `pct`. Upper-case words are placeholders
+   * for the user to fill in.
    */
   readonly command?: string;
   /** Facts without which the check can't be run. */
   readonly needs: readonly N[];
-  /** Facts that are also judged if known; without them, the check is run in part. */
+  /** Optional facts that are also checked. If one is missing, the check is reported as partly run. */
   readonly also?: readonly A[];
-  /** Facts that only improve the text. */
+  /** Optional facts that only add detail to a finding's message. */
   readonly uses?: readonly U[];
   readonly thresholds?: readonly ThresholdName[];
   judge(facts: Needed<N> & Useful<A | U>, by: Judging): readonly Finding[];
@@ -164,7 +164,7 @@ export interface Use {
   readonly share: number | undefined;
   /** The total, for the evidence: `64 GiB`. */
   readonly of?: string | undefined;
-  /** Overrides the check's own severity. Ignored if the check has a limit for critical. */
+  /** Overrides the check's own severity. Ignored if the check has a critical threshold. */
   readonly severity?: Severity | undefined;
 }
 
@@ -174,7 +174,7 @@ export function bytesUsed(on: Target, used: number | undefined, total: number | 
 
 interface LimitDefinition<N extends FactName, U extends FactName>
   extends Omit<CheckDefinition<N, never, U>, 'thresholds' | 'judge'> {
-  /** In percent: one limit, or one for a warning and one for critical. */
+  /** Percentage thresholds: either a single one, or `[warning, critical]`. */
   readonly limits: readonly [ThresholdName, ThresholdName?];
   measure(facts: Needed<N> & Useful<U>): readonly Use[];
 }

@@ -1,4 +1,7 @@
-/** What a fact is: how it is read, what that costs, and why all or part of it may be missing. facts.ts lists all facts. */
+/**
+ * A fact is a piece of cluster data that health checks use. This file defines how a fact is read, how many requests that takes, and
+ * why all or part of it may be missing. The facts themselves are listed in facts.ts.
+ */
 
 import type { Broken } from '../../api/broken.ts';
 import type { Call } from '../../api/call.ts';
@@ -41,7 +44,7 @@ export interface HealthBase {
   readonly guests: Gaps;
   /** What may be missing from the list of storages. */
   readonly storages: Gaps;
-  /** Whether the token has Sys.Audit on /, which most data about the whole cluster needs. True if that is unknown. */
+  /** Whether the token has Sys.Audit on /, which most cluster-wide reads need. Assumed true if it can't be determined. */
   readonly seesCluster: boolean;
 }
 
@@ -50,7 +53,7 @@ export interface Scope {
   readonly base: HealthBase;
   /** Set if the call is only about this node. */
   readonly node: string | undefined;
-  /** Whether to read everything that the call is about, whatever it costs. */
+  /** Whether to read everything in scope, ignoring the request budget. */
   readonly thorough: boolean;
   /** Whether to also read details of each guest and storage. */
   readonly deep: boolean;
@@ -64,7 +67,7 @@ export interface Scope {
   readonly advice: { readonly fullScan: string; readonly everyFirewall: string };
 }
 
-/** Everything that the reader of a fact gets. */
+/** The context passed to a fact's `read` function. */
 export interface ReadContext extends Scope {
   readonly call: Call;
   /** All facts to read. */
@@ -83,14 +86,14 @@ export interface FactEntry<T> {
   readonly deep?: boolean | undefined;
   /** Needs Sys.Audit on /. Without it, nothing is requested. */
   readonly audited?: boolean | undefined;
-  /** The facts that this one is made of. They are read and counted with it. */
+  /** The facts that this one is derived from. They are read along with it, and count towards its request cost. */
   readonly from?: readonly FactEntry<unknown>[] | undefined;
   /** The nodes to ask, if not every online one. */
   readonly nodes?: ((scope: Scope) => readonly string[]) | undefined;
   read(context: ReadContext): Promise<Fact<T>>;
 }
 
-/** A fact with everything it is made of. */
+/** A fact and, recursively, the facts it is derived from. */
 export function withSources(entry: FactEntry<unknown>): readonly FactEntry<unknown>[] {
   return [...(entry.from ?? []).flatMap(withSources), entry];
 }
@@ -128,7 +131,7 @@ export function ofNodes<T>(what: string, read: (call: Call, node: string) => Pro
   return { what, node: requests, read: (context) => askNodes(context, askedNodes(context), (node) => read(context.call, node)) };
 }
 
-/** Online nodes that the call is about. */
+/** Online nodes within the call's scope. */
 export function askedNodes({ base, node }: Scope): readonly string[] {
   return onlineNodes(base.inventory).filter((n) => node === undefined || n === node);
 }
@@ -156,7 +159,7 @@ export function offlineLacks({ base, node }: Scope, among?: ReadonlySet<string>)
     .map((n) => ({ why: `${n.node} is ${n.status}`, nodes: [n.node] }));
 }
 
-/** If part of a fact is missing, an empty list doesn't prove that there is nothing, so the data becomes undefined. */
+/** Treats an empty result as unknown if the read was incomplete: there may be items in the part that wasn't read. */
 export function seen<T>({ data, lacks }: Fact<T>): Fact<T> {
   const isEmpty = data instanceof Map ? data.size === 0 : Array.isArray(data) && data.length === 0;
   return { data: isEmpty && lacks.length > 0 ? undefined : data, lacks };
@@ -176,7 +179,7 @@ function lackOf(problem: Problem): Lack {
   const nodes = problem.where.node === undefined ? undefined : [problem.where.node];
   const { storage } = problem.where;
   if (problem.needs !== undefined) return { why: `needs ${problem.needs}`, needs: problem.needs, nodes };
-  // If the release doesn't have a feature or the cluster doesn't use it, nothing is missing.
+  // A feature that the release lacks or the cluster doesn't use counts as skipped, not as missing data.
   if (isNotHere(problem)) return { why: 'not available in this release or cluster', nodes, skipped: 'asked' };
   const words = problem.message.replace(/\.$/, '');
   return { why: storage === undefined ? words : `${storage}: ${words}`, nodes, kind: problem.kind, broken: problem.broken };

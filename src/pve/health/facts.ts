@@ -131,7 +131,7 @@ export const FACTS = {
     async (context) => {
       const { data, lacks } = await context.once(membership.read);
       if (data === undefined) return { data: undefined, ...NO_GAPS, coverage: 'partial', why: lacks[0]?.why };
-      // A standalone node has no votes to count: that is known, and there is nothing to check.
+      // A standalone node has no votes to count, so return a complete but empty result.
       if (!data.clustered) return complete({ nodes: [], qdevice: undefined, votes: undefined });
       return readQuorum(context.call, data);
     },
@@ -140,7 +140,7 @@ export const FACTS = {
   running: madeOf(tasks, (day) => day.running),
   /** Tasks of the last day that ended badly. */
   ended: madeOf(tasks, (day) => day.trouble),
-  /** Adds the disabled storages, which only the definitions list, to those in the inventory. */
+  /** The inventory's storages plus the disabled ones, which appear only in the storage definitions. */
   storages: ofOnline({
     from: [definitions],
     async read(context: ReadContext) {
@@ -200,7 +200,7 @@ export const FACTS = {
     return { data: zones === undefined || vnets === undefined ? undefined : { zones, vnets }, ...gaps };
   }),
   nodeStatus: ofNodes('node swap and load', readNodeStatus),
-  /** Average of the last hour: the value in a node's status depends on which of its workers answers. */
+  /** Averaged over the last hour, because the value in a node's status depends on which API worker answers. */
   ioWait: ofNodes('node I/O wait', async (call, node) => {
     const waits = (await readMetrics(call, { kind: 'node', node }, 'hour')).flatMap((p) => p.values.get('iowait') ?? []);
     return waits.length === 0 ? undefined : waits.reduce((sum, wait) => sum + wait, 0) / waits.length;
@@ -231,7 +231,7 @@ export const FACTS = {
   vnetFirewalls: ofCluster('VNet firewalls', 25, readVnetFirewalls, { deep: true }),
   securityGroups: audited('security groups', 31, ({ call }) => readSecurityGroups(call), { deep: true }),
   backups,
-  /** The same backups, but only set if the token can see the size and verification state of some. */
+  /** Same data as `backups`, but only set if the token can see the size and verification state of at least some backups. */
   backupDetails: {
     from: [backups],
     async read(context: ReadContext) {
@@ -274,7 +274,7 @@ export function entryOf(name: FactName): FactEntry<unknown> {
   return FACTS[name];
 }
 
-/** A fact made from `HealthBase`, which is always read first. */
+/** A fact derived from `HealthBase`, which is always read first. */
 function known<T>(tell: (base: Scope['base'], scope: Scope) => Fact<T>): FactEntry<T> {
   return { read: async (context) => seen(tell(context.base, context)) };
 }
@@ -314,8 +314,8 @@ function wholeOf<T>(source: FactEntry<T>): FactEntry<T> {
 }
 
 /**
- * A fact about storage pools. Nodes without a storage on such a pool probably have none, so they are asked only if the check is
- * `thorough` or the token can't see all storages.
+ * A per-node fact about storage pools. A node with no storage of type `plugin` probably has no such pools, so it is queried only if
+ * the check is `thorough` or the token can't see all storages.
  */
 function ofPools<T>(what: string, plugin: string, read: (call: Call, node: string) => Promise<T>): FactEntry<PerNode<T>> {
   const nodes = (scope: Scope): readonly string[] => {

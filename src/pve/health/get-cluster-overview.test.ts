@@ -91,7 +91,7 @@ describe('get_cluster_overview', () => {
     const { text, isError } = await callAs(h.demo, 'scoped', 'get_cluster_overview');
     expect(isError).toBe(false);
     expect(text).toMatch(/\d+ visible guests/);
-    // What HA would restart depends on votes that are hidden.
+    // What HA would restart depends on the quorum votes, which this token can't see.
     expect(text).not.toContain('if_node_fails');
   });
 

@@ -20,13 +20,13 @@ import { verdictOf } from './priority.ts';
 import { type Briefing, readBriefing } from './read-briefing.ts';
 import { gapsOf } from './unchecked.ts';
 
-/** The longest cell that an answer's text shows in full. */
+/** Table cells longer than this are truncated in the text output. */
 const CELL = 200;
 /** Maximum number of nodes in the answer. */
 const MAX_NODES = 5;
 /** Maximum number of names in a list. */
 const MAX_NAMES = 12;
-/** A list with more than MAX_NAMES shows only this many. */
+/** A list longer than MAX_NAMES is truncated to this many names. */
 const FEW_NAMES = 4;
 const MAX_UNREAD = 4;
 /** Characters available for findings. If they don't all fit, the least severe are left out. */

@@ -21,9 +21,9 @@ export interface FindingGroup {
   readonly severity: Severity;
   /** In natural order, without duplicates. */
   readonly targets: readonly Target[];
-  /** The targets with guest names, and with their evidence if it differs and fits: `110 mail (backup)`. */
+  /** Target labels with guest names, plus each target's evidence if it varies by target and fits: `110 mail (backup)`. */
   readonly on: readonly string[];
-  /** The evidence that all targets share, or that of each target if it doesn't fit into `on`. */
+  /** The evidence shared by all targets, or the per-target evidence if it is too long for `on`. */
   readonly evidence: string | undefined;
   readonly command: string | undefined;
 }
@@ -36,7 +36,7 @@ export interface IgnoredGroup {
   readonly reason: string;
 }
 
-/** Checks that could not be run, or only in part, for one reason. */
+/** Checks that were skipped or only partly run for the same reason. */
 export interface Unchecked {
   readonly checks: readonly Check[];
   /** True if none of these checks could be run at all. */
@@ -67,7 +67,7 @@ export function factsOf(checks: readonly Check[]): ReadonlySet<FactName> {
   return new Set(checks.flatMap((c) => [...c.needs, ...c.also, ...c.uses]));
 }
 
-/** Runs every check on what is known, and records for each what is unknown. */
+/** Runs every check against the available facts, and records what each check was missing. */
 export function judgeHealth(
   checks: readonly Check[],
   facts: HealthFacts,
@@ -117,8 +117,8 @@ function isWanted(check: Check, finding: Finding, { minimum, node, vmid }: Scope
 }
 
 /**
- * Whether an entry of the ignore list names this target: as it is shown, or by node, storage or vmid. Naming one node doesn't
- * cover a finding about several.
+ * Whether an ignore-list entry matches this target, by name, node, storage or vmid. An entry for one node doesn't match a finding
+ * that covers several nodes.
  */
 function isOn(target: Target, name: string): boolean {
   return [
@@ -157,7 +157,7 @@ function grouped<F extends Found>(
   );
 }
 
-/** The longest cell that an answer's text shows in full. */
+/** Table cells longer than this are truncated in the text output. */
 const CELL = 200;
 
 function groupOf(
@@ -173,7 +173,7 @@ function groupOf(
   const label = ({ name, vmid = 0 }: Target): string => [name, names.get(vmid)].filter(Boolean).join(' ');
   const labels = findings.map((finding) => label(finding.on));
   const detailed = findings.map((finding) => `${label(finding.on)} (${finding.evidence})`);
-  // If names and evidence don't fit into one cell, the evidence moves to its own, so that no name is cut off.
+  // If names and evidence don't fit in one cell, move the evidence to its own column so that no name is truncated.
   const isLong = another !== undefined && detailed.join(', ').length > CELL;
   return {
     check,
@@ -201,7 +201,7 @@ function naturally(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** Why checks couldn't be run, or only in part. Checks and nodes with the same reason are combined. */
+/** Why checks were skipped or only partly run. Checks and nodes with the same reason are combined. */
 function uncheckedOf(checks: readonly Check[], facts: HealthFacts, nodes: readonly Node[]): readonly Unchecked[] {
   const groups = new Map<
     string,

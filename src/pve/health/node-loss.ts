@@ -25,7 +25,7 @@ interface Cluster {
  */
 export function lossByNode(cluster: Cluster, allGuests: boolean): ReadonlyMap<string, string> {
   const { nodes, guests, quorum, running } = cluster;
-  // Without the votes, nothing is known about a cluster: HA may restart everything or nothing.
+  // Without vote counts, the outcome can't be predicted: HA may restart everything or nothing.
   if (nodes.length > 1 && quorum?.votes === undefined) return new Map();
   const losses = failovers(nodes, guests, allGuests);
   return new Map(

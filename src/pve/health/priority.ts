@@ -1,8 +1,8 @@
 import type { Area, Check, Severity } from './check.ts';
 
 /**
- * Which areas to fix first among findings of equal severity: what stops the cluster, then what will stop many guests, lost
- * redundancy, HA, and nodes. All other areas come last.
+ * Order of areas among findings of equal severity: problems that stop the cluster, then those that will stop many guests, then lost
+ * redundancy, HA and nodes. All other areas come last.
  */
 const FIRST: readonly Area[] = ['cluster', 'storage', 'ceph', 'disks', 'replication', 'ha', 'nodes'];
 
@@ -29,8 +29,8 @@ interface Found {
 }
 
 /**
- * The state of everything in a sentence or two: what doesn't work, otherwise what to fix first, and whether the next failure
- * stops the cluster.
+ * A short overall verdict: what is broken or, if nothing is, what to fix first. Also warns if one more node failure would cost the
+ * cluster its quorum.
  *
  * @param broken what doesn't work at all, each as a clause
  */

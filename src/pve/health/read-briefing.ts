@@ -20,7 +20,7 @@ const MOST = 20;
 
 /** Facts that need no further requests. */
 const KNOWN: readonly FactName[] = ['nodes', 'figures', 'guests', 'guestStates', 'allGuests', 'zones', 'everyNode'];
-/** Read from every node if there are few enough, in order of importance. */
+/** Per-node facts, in order of importance. Each is read only if the request budget covers all nodes. */
 const OF_NODES: readonly FactName[] = ['replication', 'thinPools', 'services', 'versions', 'certificates'];
 
 export interface Briefing {
@@ -56,7 +56,7 @@ export async function readBriefing(call: Call): Promise<Briefing> {
 
 type MutableFacts = { -readonly [K in FactName]: HealthFacts[K] };
 
-/** What the cluster reports as a whole: at most 16 requests, usually ten. */
+/** The cluster-wide data that is always read: at most 16 requests, usually ten. */
 async function readAlways(call: Call) {
   const [base, day, membership, jobs, ha] = await Promise.all([
     readHealthBase(call),
@@ -70,7 +70,7 @@ async function readAlways(call: Call) {
     readHealthFacts(call, new Set(KNOWN), scopeOf(base)),
   ]);
   const { status, quorum } = membership.data;
-  // A standalone node has no votes to count: that is known, and there is nothing to check.
+  // A standalone node has no votes to count, so use an empty result rather than an unknown one.
   const alone = status?.clustered === false ? { nodes: [], qdevice: undefined, votes: undefined } : undefined;
   const facts: MutableFacts = {
     ...known.facts,
@@ -145,7 +145,7 @@ function optionalReads(
     optional('disks'),
     optional('fillings', fillingCost(nearlyFull(facts.storages.data ?? [], MAX_FILLING))),
     ...(hasCeph ? [ceph] : []),
-    // A pool that has lost a disk matters more than the release.
+    // A degraded ZFS pool matters more than the Proxmox VE version.
     optional('zfsPools'),
     optional('release', 1),
     ...OF_NODES.map((name) => optional(name)),
@@ -153,7 +153,7 @@ function optionalReads(
 }
 
 /**
- * Reads what the remaining requests allow, most important first. If something costs less than expected, more is read.
+ * Runs the reads that fit in the remaining request budget, most important first, then repeats with any budget left over.
  *
  * @returns what was not read
  */

@@ -49,7 +49,7 @@ export async function readCeph(context: ReadContext): Promise<Reading<CephFacts 
   const { call } = context;
   const { inventory, storages } = context.base;
   const nodes = askedNodes(context);
-  // Without a Ceph storage, only the entry node is worth asking; but a storage may be hidden.
+  // If there is no Ceph storage, ask only the entry node, unless some storages may be hidden from the token.
   const hidden = storages.coverage !== 'complete';
   const used = hidden || inventory.storages.some((s) => s.plugin === 'rbd' || s.plugin === 'cephfs');
   const status = await attempt({}, () => readCephStatus(call, used ? nodes.slice(0, MAX_CEPH_NODES) : []));
@@ -88,8 +88,8 @@ export async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<
 export const MAX_MISSING = 24;
 
 /**
- * Reads the backups on all storages. Servers that can only be read guest by guest are asked about the guest that the call is about,
- * or about those without a backup elsewhere.
+ * Reads the backups on all storages. Backup servers that can only be queried per guest are queried for the requested guest or, if
+ * none was requested, for guests with no backup elsewhere.
  */
 export async function readBackups({
   call,
@@ -116,7 +116,7 @@ export async function readAccessReview({ call, base }: ReadContext): Promise<Rea
   return { data: facts === undefined ? undefined : { facts, findings: accessFindings(facts, known.data) }, ...gaps };
 }
 
-/** The API hides bridges without an error, so what may be hidden on each node is reported as well. */
+/** The API silently omits bridges that the token can't see, so also report what may be hidden on each node. */
 export async function readNetworks(context: ReadContext): Promise<Fact<PerNode<NodeNetwork>>> {
   const hidden: Gaps[] = [];
   const { data, lacks } = await askNodes(context, askedNodes(context), async (node) => {

@@ -17,16 +17,16 @@ export async function readHealthBase(call: Call): Promise<HealthBase> {
     storageCoverage(call),
     attempt({}, () => call.rights.has('Sys.Audit', '/')),
   ]);
-  // If the privileges can't be read, the requests themselves will show what is refused.
+  // If the privileges can't be read, the requests themselves will show whether access is denied.
   return { inventory, guests, storages, seesCluster: seesCluster.data ?? true };
 }
 
-/** Maximum number of requests that a check makes by default for up to five nodes. Each further node adds some. */
+/** Default request budget for a health check of up to BUDGET_NODES nodes. Each extra node adds BUDGET_PER_NODE. */
 const BUDGET = 40;
 const BUDGET_NODES = 5;
 const BUDGET_PER_NODE = 4;
 
-/** Number of requests for one fact, not counting those for single guests. */
+/** Number of requests for one fact, not counting per-guest requests. */
 export function factCost({ audited, cluster = 0, node = 0, nodes = askedNodes }: FactEntry<unknown>, scope: Scope): number {
   return audited === true && !scope.base.seesCluster ? 0 : cluster + node * nodes(scope).length;
 }
@@ -97,7 +97,7 @@ export async function readHealthFacts(
   };
 }
 
-/** The nodes' own status, which the checks read anyway, shows how old the cluster's figures are. */
+/** Works out how stale the inventory's figures are, using the live node uptimes that the checks have already read. */
 export function withLiveAges({ session }: Call, { inventory }: HealthBase, { nodeStatus }: HealthFacts): Inventory {
   const live = [...(nodeStatus.data ?? [])].flatMap(([node, { uptime }]) =>
     uptime === undefined ? [] : [[node, uptime] as const],

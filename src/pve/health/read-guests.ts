@@ -36,7 +36,7 @@ export interface GuestDetail {
 /** By vmid; templates and guests on offline nodes are left out. */
 type Details = ReadonlyMap<number, GuestDetail>;
 
-/** A part of every guest's details, such as its snapshots. */
+/** One kind of per-guest data, such as snapshots. */
 interface GuestFact extends FactEntry<Details> {
   readonly from: readonly GuestFact[];
   /** The privilege that this part needs. Without it, no guest is asked. */
@@ -168,8 +168,8 @@ export async function readFullScan(context: ReadContext): Promise<Fact<true>> {
 }
 
 /**
- * Checks that report that no guest has a certain rule need the rules of all guests. Guests on offline nodes are returned as
- * `unreachable`.
+ * Confirms that every guest's firewall rules were read, which a check needs before it can report that no guest has a given rule.
+ * Guests on offline nodes are returned as `unreachable`.
  *
  * @param rules the fact that contains the guests' rules
  */
@@ -182,7 +182,7 @@ export async function readEveryFirewall(
     return lacking({ why: 'needs the rules of all guests; leave out node and vmid', skipped: 'asked' });
   const { cut, problemsOf } = await context.once(scanGuests);
   if (cut !== undefined) return lacking({ why: `${cut}: ${advice.everyFirewall}` });
-  // `kind` is left out, because the fact with the rules already reports it.
+  // `kind` is left out, because the `rules` fact already reports it.
   const unread = problemLacks(problemsOf(rules)).map(({ why, needs }) => ({
     why: `needs the rules of all guests; ${why}`,
     needs,
@@ -200,7 +200,7 @@ function lacking(...lacks: readonly Lack[]): Fact<never> {
   return { data: undefined, lacks };
 }
 
-/** One gap for each offline node that has guests the call is about. */
+/** One gap for each offline node that has guests within the call's scope. */
 function offlineGuestLacks(scope: Scope): readonly Lack[] {
   const homes = new Set(scope.base.inventory.guests.filter((g) => isAbout(g, scope)).map((g) => g.node));
   return offlineLacks(scope, homes);
@@ -215,7 +215,7 @@ export function statesOf(scope: Scope): Fact<readonly Guest[]> {
   };
 }
 
-/** Many guests with the same problem are one gap. */
+/** Guests with the same problem are combined into one gap. */
 function problemLacks(problems: readonly Problem[]): readonly Lack[] {
   const groups = new Map<string, { problem: Problem; vmids: Set<number> }>();
   for (const problem of problems) {

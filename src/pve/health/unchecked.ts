@@ -1,10 +1,10 @@
-/** Reports checks that could not be run, or only in part. */
+/** Reports checks that were skipped or only partly run. */
 import { type Gaps, type Hidden, NO_GAPS, type Problem } from '../../api/reading.ts';
 import { healthChecks } from './catalog.ts';
 import type { Check } from './check.ts';
 import { idRanges, type Unchecked } from './judge.ts';
 
-/** Refusals count as hidden, failures as problems; what was left out on purpose is neither. */
+/** Reports missing privileges as `hidden` and failed reads as `problems`. Data skipped on purpose is neither. */
 export function gapsOf(unchecked: readonly Unchecked[]): Gaps {
   const hidden: Hidden[] = [];
   const problems: Problem[] = [];
@@ -33,8 +33,8 @@ export function gapsOf(unchecked: readonly Unchecked[]): Gaps {
 }
 
 /**
- * Leaves out checks that ran in part because a node is down, a privilege is missing or a read failed: other lines report these
- * reasons.
+ * Omits checks that were only partly run because of a down node, a missing privilege or a failed read: those causes are reported
+ * elsewhere in the answer.
  */
 export function uncheckedRows(unchecked: readonly Unchecked[], checks: readonly Check[]) {
   const rows = unchecked

@@ -6,9 +6,9 @@ export interface Sighting {
   readonly at: number;
 }
 
-/** Figures up to this age are normal: nodes send them every 10 s, and it takes a few seconds until all others have them. */
+/** Figures up to this age are normal: nodes send them every 10 s, and they take a few seconds to reach the other nodes. */
 const USUAL_S = 30;
-/** The API never returns older figures. */
+/** The API never returns figures older than this. */
 const OLDEST_S = 300 + USUAL_S;
 
 /**
@@ -25,8 +25,8 @@ export function ageOfFigures(
   const started = at - uptime;
   const fresh = { age: undefined, seen: { started, uptime, at } };
   const passed = at - (before?.at ?? at);
-  // A lower uptime means a restart if it fits into the time since the previous sample. Otherwise another entry node returned older
-  // figures.
+  // A drop in uptime means a reboot only if the new uptime is short enough for the node to have booted since the previous sample.
+  // Otherwise, a different entry node returned older figures.
   if (before === undefined || (uptime < before.uptime && uptime <= passed + USUAL_S)) return fresh;
   const age = started - before.started;
   if (age <= USUAL_S) return { age: undefined, seen: { started: Math.min(started, before.started), uptime, at } };

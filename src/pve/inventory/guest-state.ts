@@ -1,10 +1,10 @@
 import type { Gaps } from '../../api/reading.ts';
 import type { Guest, Inventory } from './read-inventory.ts';
 
-/** Guests in these states use their memory. */
+/** Guests in these states occupy host memory. */
 const ACTIVE: ReadonlySet<string> = new Set(['running', 'paused', 'prelaunch', 'suspended']);
 
-/** Whether a guest is running, starting, paused or suspended: it then uses its memory, and stops when its node does. */
+/** Whether a guest is running, starting, paused or suspended: it then occupies host memory, and stops if its node does. */
 export function isActive(guest: Pick<Guest, 'status' | 'template'>): boolean {
   return !guest.template && ACTIVE.has(guest.status);
 }
@@ -19,7 +19,7 @@ export function isManaged(haState: string | undefined): haState is string {
   return haState !== undefined && haState !== 'ignored';
 }
 
-/** Whether HA fences a node that loses quorum: only if it runs guests under HA. Then all guests there stop. */
+/** Whether HA would fence this node on quorum loss, stopping all of its guests. True only if it runs HA-managed guests. */
 export function isFencedWithoutQuorum(node: string, guests: readonly Guest[]): boolean {
   return guests.some((guest) => guest.node === node && isActive(guest) && isManaged(guest.haState));
 }
@@ -38,7 +38,7 @@ export interface GuestCount {
 }
 
 /**
- * How many guests each node has and runs, including templates. If the token can't see all guests, a zero proves nothing.
+ * Total (including templates) and running guests per node. If the token can't see all guests, 0 is returned as undefined.
  *
  * @param seen whether the list of guests is complete
  */
@@ -51,7 +51,7 @@ export function guestCounts({ guests, nodes }: Inventory, seen: Gaps): ReadonlyM
     if (status === 'running') count.running += 1;
   }
   const shown = (count: number) => (count === 0 && seen.coverage !== 'complete' ? undefined : count);
-  // The last known states say nothing about a node that is offline or no longer reports them.
+  // Last known guest states are unreliable if the node is offline or has stopped reporting.
   const current = new Set(nodes.flatMap(({ node, status, reports }) => (status === 'online' && reports ? [node] : [])));
   return new Map(
     [...counts].map(([node, count]) => [

@@ -3,15 +3,15 @@ import { ApiError } from '../../api/errors.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import type { Guest } from './read-inventory.ts';
 
-/** Names of pools: up to three levels of plain characters. */
+/** Valid pool names, nested up to three levels deep. */
 const POOL_NAME = /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,99}(?:\/[A-Za-z0-9_][A-Za-z0-9_.-]{0,99}){0,2}$/;
 
-/** Refuses an impossible pool name before anything is sent. */
+/** Rejects an invalid pool name before any request is sent. */
 export function checkPoolName(name: string): void {
   if (!POOL_NAME.test(name)) throw new ApiError('bad-argument', `pool: ${JSON.stringify(name.slice(0, 60))} is not a pool name.`);
 }
 
-/** Refuses a pool that doesn't exist or that the token can't see. Guests in it prove that it exists. */
+/** Throws if the pool doesn't exist or the token can't see it. A visible guest in the pool proves that the pool exists. */
 export async function requirePool(
   call: Call,
   name: string,

@@ -83,7 +83,7 @@ export interface CorosyncNode {
   readonly links: ReadonlyMap<number, string>;
 }
 
-/** The votes behind the quorum. */
+/** Quorum vote counts. */
 export interface Votes {
   /** All configured votes, including the QDevice's. */
   readonly expected: number;
@@ -196,7 +196,7 @@ export function votesWithout({ nodes, votes }: Quorum, node: string): number | u
   return votes === undefined || member === undefined ? undefined : votes.present - member.votes;
 }
 
-/** Whether the cluster can still be changed and start guests if an online node goes down; undefined if unknown. */
+/** Whether the cluster keeps quorum if this online node goes down; undefined if unknown. */
 export function keepsQuorum(quorum: Quorum, node: string): boolean | undefined {
   const left = votesWithout(quorum, node);
   return left === undefined || quorum.votes === undefined ? undefined : left >= quorum.votes.needed;

@@ -54,7 +54,7 @@ export interface Guest {
 
 export interface Node extends NodeState {
   readonly node: string;
-  /** Seconds since its last report, if longer than usual: that is the age of its figures and of its guests' states. */
+  /** Seconds since the node's last report; set only if overdue. Its figures and guest states are this old. */
   readonly reportedAgo?: number;
   /** False if the node reports no figures, or if the token can't see them. */
   readonly hasFigures: boolean;
@@ -123,7 +123,7 @@ const sightings = new WeakMap<Session, Map<string, Sighting>>();
 /**
  * The inventory, with `reportedAgo` set on nodes whose data is stale.
  *
- * @param live uptimes that nodes just reported themselves; without them, only a comparison with an earlier read shows the age
+ * @param live uptimes read directly from the nodes; without them, stale data is detected by comparing with an earlier read
  */
 export function withAges(session: Session, inventory: Inventory, live: ReadonlyMap<string, number> = new Map()): Inventory {
   const at = inventory.readAt - inventory.clockAhead;
@@ -232,7 +232,7 @@ function parseGuest(row: Raw, type: GuestType, node: string | undefined): Guest 
 export async function askForGuest(call: Call, known: Guest): Promise<Guest> {
   const { vmid, node, type } = known;
   const row = rawOf((await call.get(`/nodes/{node}/${type}/{vmid}/status/current`, { node, vmid })).data);
-  // Its `cpu` covers the time since the same worker process was last asked, so the first value means nothing.
+  // Drop `cpu`: it is measured since the previous request to the same API worker, so the first value is meaningless.
   const same = { vmid, cpu: undefined, maxcpu: row['cpus'], status: row['qmpstatus'] ?? row['status'] };
   const guest = parseGuest({ ...row, ...same }, type, node);
   return guest === undefined ? known : { ...guest, pool: known.pool, haState: known.haState };
@@ -311,7 +311,7 @@ export function onlineNodes(inventory: Inventory): readonly string[] {
   return inventory.nodes.flatMap(({ node, status }) => (status === 'online' ? [node] : []));
 }
 
-/** Storages that can be read now: those that are available, and those on online nodes whose state is unknown. */
+/** Storages worth querying: those that are available, and those with an unknown status whose node is online. */
 export function askableStorages(inventory: Inventory): readonly StorageRow[] {
   const online = new Set(onlineNodes(inventory));
   // For a shared storage, one node's report is enough.
@@ -343,7 +343,7 @@ function mute(node: string, since?: string): Broken {
   };
 }
 
-/** What is missing or old in the inventory itself, and which nodes cause it. */
+/** Reports missing or stale inventory data, and the nodes responsible. */
 export function reportGaps(inventory: Inventory, only?: ReadonlySet<string>): Gaps {
   const problems = inventory.nodes.flatMap(({ node, status, reports, reportedAgo }): Problem[] => {
     if (status === 'offline' || (reports && reportedAgo === undefined) || only?.has(node) === false) return [];

@@ -25,13 +25,13 @@ export interface GuestQuery {
 export interface ResolvedGuest {
   readonly guest: Guest;
   readonly inventory: Inventory;
-  /** Differences from what the caller assumed, such as another node. */
+  /** Notes on arguments that don't match the guest, such as a wrong node. */
   readonly notes: readonly string[];
 }
 
 /**
- * Finds a single guest by vmid or name. Node and type come from the inventory; if the caller gave others, a note says so. Throws
- * if neither vmid nor name is given, or unless exactly one visible guest matches.
+ * Finds a single guest by vmid or name. Node and type come from the inventory; a note says if the caller's values differ.
+ * Throws if neither vmid nor name is given, or if there isn't exactly one visible match.
  *
  * Source: GET /cluster/resources; the guest's node, if it reports nothing to the cluster; GET /cluster/nextid only for a vmid
  * that isn't listed.
@@ -109,7 +109,7 @@ function isNameless({ nodes }: Inventory, { name, node }: Guest): boolean {
   return name === undefined && !nodes.some((n) => n.node === node && n.reports);
 }
 
-/** Says which guests can't be found by name now. */
+/** A note on the guests that currently can't be looked up by name. */
 export function namelessNote(inventory: Inventory): string | undefined {
   const nameless = inventory.guests.filter((g) => isNameless(inventory, g));
   if (nameless.length === 0) return undefined;
@@ -141,7 +141,7 @@ const MAX_LOOKED_UP = 10;
 /** Why a guest that an answer mentions is not in the inventory. */
 export type Absence = '(no such guest)' | '(hidden from this token)' | '(deleted or hidden)';
 
-/** Finds out whether the first few guests are hidden or deleted: a vmid in use belongs to a hidden guest. */
+/** Tells hidden guests from deleted ones by checking whether their vmids are in use (the first MAX_LOOKED_UP only). */
 export async function absenceOf(call: Call, vmids: readonly number[], seen: Gaps): Promise<(vmid?: number) => Absence> {
   if (seen.coverage === 'complete') return () => '(no such guest)';
   const looked = [...new Set(vmids)].slice(0, MAX_LOOKED_UP);

@@ -65,7 +65,7 @@ function patternOf(schedule: string): Pattern | undefined {
 
 export type Coverage = 'always' | 'sometimes' | 'never';
 
-/** Whether the runs of a schedule begin within hours such as `mon..fri 06:00-20:00`; undefined if either is not understood. */
+/** Whether a schedule's runs start within a window such as `mon..fri 06:00-20:00`; undefined if either can't be parsed. */
 export function runsWithin(schedule: string, hours: string): Coverage | undefined {
   const pattern = patternOf(schedule);
   const [, names, from, to] = /^(?:([a-z]\S*)\s+)?(\d{1,2}:\d\d)\s*-\s*(\d{1,2}:\d\d)$/.exec(hours.trim().toLowerCase()) ?? [];

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
 
-/** The log's lines, without the marks around them. */
+/** The log's lines, without the fence markers around them. */
 function fenced(text: string): string[] {
   const match = /<(upstream-text-[0-9a-f]+)>\n([\s\S]*)\n<\/\1>/.exec(text);
   return match === null ? [] : (match[2] ?? '').split('\n');

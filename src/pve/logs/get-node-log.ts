@@ -122,7 +122,7 @@ async function readOfGuest(
   return readGuestFirewallLog(call, guest, { ...query, node });
 }
 
-/** Reports the missing privilege without asking the node. If the privileges can't be read, the API decides. */
+/** Fails early if the token lacks Sys.Syslog. If its privileges can't be read, the check is left to the API. */
 async function requireSyslog(call: Call, name: string): Promise<void> {
   const may = await attempt({}, () => call.rights.has('Sys.Syslog', `/nodes/${name}`));
   if (may.data !== false) return;

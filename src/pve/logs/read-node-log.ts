@@ -129,7 +129,7 @@ export async function readFirewallLog(call: Call, query: LogQuery): Promise<LogP
 
 export type Page = (start: number, limit: number) => Promise<{ readonly data: unknown; readonly total: number | undefined }>;
 
-/** The newest lines of a log that the API pages from its oldest line, newest first: one request, or two for a long log. */
+/** The tail of a log, newest line first. The API pages from the oldest line, so a long log takes a second request. */
 export async function readTail(page: Page, lines: number): Promise<Pick<LogPart, 'lines' | 'total'>> {
   const first = await page(0, lines);
   const total = first.total ?? 0;

@@ -282,7 +282,7 @@ async function readModels(call: Call) {
   return { data: models.data, ...mergeGaps(models, coverage) };
 }
 
-/** If this release doesn't have the feature, nothing is missing, so the problem is dropped. */
+/** Ignores a failed read if the only cause is that this release doesn't have the feature. */
 async function whereKnown<T>(read: () => Promise<Reading<T | undefined>>): Promise<Reading<T | undefined>> {
   const reading = await read();
   const unknown = reading.problems.length > 0 && reading.problems.every((p) => p.kind === 'unsupported-by-this-release');

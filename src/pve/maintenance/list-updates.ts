@@ -136,7 +136,7 @@ async function allowedNodes(call: Call, nodes: readonly string[]): Promise<{ nod
   };
 }
 
-/** The same update of the same package is one row, however many nodes need it. */
+/** One row per package update, however many nodes need it. */
 function updateRows(perNode: readonly { readonly node: string; readonly updates: readonly Update[] }[]) {
   const groups = new Map<string, { update: Update; nodes: string[] }>();
   for (const { node: n, updates } of perNode) {

@@ -93,7 +93,7 @@ export function parseMetricServerDetails(data: unknown): string | undefined {
   return parts.length === 0 ? undefined : parts.join(', ');
 }
 
-/** OpenTelemetry attributes, which the API sends as Base64. People wrote them, so they are scrubbed as free text. */
+/** OpenTelemetry attributes, which the API sends as Base64. They are user-defined, so they are scrubbed as free text. */
 function attributesOf(value: unknown): string | undefined {
   const text = textOf(value);
   return text === undefined ? undefined : oneLine(scrubFreeText(decodeBase64Text(text) ?? text).text, 200);

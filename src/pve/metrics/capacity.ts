@@ -57,8 +57,8 @@ export interface Failover {
 const LEAST_OVERHEAD = 2 ** 30;
 
 /**
- * Whether the running guests of each online node fit into the memory of the other online nodes: HA guests first, then the
- * largest, each on the first node with room. Ignores CPU type, local disks, passed-through devices, affinity rules and ballooning.
+ * Whether the running guests of each online node fit into the memory of the other online nodes: placement is first-fit,
+ * HA guests first, then largest first. Ignores CPU type, local disks, passed-through devices, affinity rules and ballooning.
  *
  * @param allGuests whether `guests` is known to be complete
  */

@@ -6,7 +6,7 @@ const DAY = 86_400;
 const START = 2_000_000_000 - (2_000_000_000 % DAY);
 const GB = 1e9;
 
-/** A value every two hours for some days. */
+/** One value every two hours for the given number of days. */
 function series(days: number, used: (day: number, hour: number) => number): FillPoint[] {
   return Array.from({ length: days * 12 }, (_, i) => ({ time: START + i * 7_200, used: used(i / 12, (i * 2) % 24) }));
 }

@@ -46,8 +46,8 @@ const LEAST_FIT = 0.5;
 const HORIZON_DAYS = 3_650;
 
 /**
- * When something will be full, from a robust straight line (Theil-Sen) through its daily medians, which a peak or a clean-up
- * hardly moves. Confidence is high with a fit of at least 0.9 over three weeks, and medium with 0.7 over one week.
+ * Forecasts when a storage will be full by fitting a Theil-Sen line to its daily medians, so spikes and clean-ups have little
+ * effect. Confidence is high with a fit of at least 0.9 over three weeks, and medium with 0.7 over one week.
  *
  * @param total its current size in bytes
  * @param free bytes that can still be written; may be less than the unused space

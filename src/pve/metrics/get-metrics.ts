@@ -21,7 +21,7 @@ const WORDS = {
 };
 const WARN = { warn: extra(percent('of the limit, from which check_health warns')) };
 
-/** Columns of the points. */
+/** Columns of the data points table. */
 const AVERAGES = {
   cpu: percent(),
   iowait: percent(),
@@ -138,7 +138,7 @@ export const getMetrics = defineTool({
   },
 });
 
-/** Columns of a summary that have the unit of the series. */
+/** Summary columns that use the same unit as the series. */
 function figures<C>(unit: (about?: string) => C) {
   return {
     last: unit(),

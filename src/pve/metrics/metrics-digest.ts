@@ -19,17 +19,17 @@ export interface Resolution {
 export interface Grid {
   /** Seconds between two slots. */
   readonly step: number;
-  /** The point in each slot; a coarse one fills several. */
+  /** The point in each slot; a low-resolution point fills several slots. */
   readonly slots: readonly Point[];
   readonly resolutions: readonly Resolution[];
 }
 
-/** Real measurements need fewer slots; only wrong data would need more. */
+/** Guards against bad data; real measurements never need this many slots. */
 const MAX_SLOTS = 20_000;
 
 /**
- * Puts points on a grid of their finest step. The step changes within a series where measurements from before and after an
- * upgrade meet: a coarse point fills all slots up to the next one.
+ * Puts points on a grid spaced at their smallest step. The step can change within a series, where measurements from before and
+ * after an upgrade meet; a low-resolution point then fills every slot up to the next point.
  */
 export function gridOf(points: readonly Point[]): Grid {
   const steps = points.slice(1).map((point, index) => point.time - (points[index]?.time ?? point.time));
@@ -79,7 +79,7 @@ export interface SeriesDigest extends Digest {
   readonly limit: number | undefined;
   /** Linear trend per day; undefined if the span is too short. */
   readonly perDay: number | undefined;
-  /** Share of the span without a value. */
+  /** Fraction of the time span that has no data. */
   readonly missing: number;
   readonly spark: string;
 }

@@ -6,7 +6,7 @@ import { type Inventory, isOnline, readInventory, storageCoverage } from '../inv
 import { type GuestQuery, requireNode, requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';
 import type { MetricsTarget } from './read-metrics.ts';
 
-/** How a caller names the thing to measure. */
+/** Parameters that identify the guest, storage or node to measure. */
 export interface MetricsQuery extends GuestQuery {
   readonly storage?: string | undefined;
 }
@@ -53,7 +53,7 @@ export async function resolveMetricsTarget(call: Call, query: MetricsQuery): Pro
   return { target: { kind: 'node', node }, words: `node ${node}`, nodeOnline: isOnline(inventory.nodes, node), notes: [] };
 }
 
-/** Only a node itself has the history of its storages, so it must be online. For a shared storage, any node will do. */
+/** A storage's history is kept only on its node, so that node must be online. For a shared storage, any node will do. */
 async function storageTarget(
   call: Call,
   inventory: Inventory,

@@ -18,7 +18,7 @@ export interface StorageHistory {
 }
 
 /**
- * The usage of storages over the last month: one request for each, shared ones once.
+ * The usage of storages over the last month: one request per storage, even if it is shared.
  *
  * Source: GET /nodes/{node}/storage/{storage}/rrddata?timeframe=month.
  */

@@ -6,7 +6,7 @@ import type { Storage } from '../storage/read-storage.ts';
 import { forecastStorages } from './forecast.ts';
 import { readStorageHistories } from './read-capacity.ts';
 
-/** How much room a storage has, and how long it lasts. */
+/** A storage's free space, and how long that space will last. */
 export interface Filling {
   readonly storage: Storage;
   /** Bytes that can still be written. */
@@ -18,7 +18,7 @@ export interface Filling {
 /** Only storages at least this full get a forecast. */
 const NEARLY = 0.85;
 
-/** The storages that are nearly full, fullest first, at most `most`. */
+/** Up to `most` nearly full storages, fullest first. */
 export function nearlyFull(storages: readonly Storage[], most: number): readonly Storage[] {
   return storages
     .flatMap((storage) => {

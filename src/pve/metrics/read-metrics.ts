@@ -25,7 +25,7 @@ export interface SeriesSpec {
   readonly byDefault?: true;
   /** A percentage in the API's answer, a fraction in ours. */
   readonly percent?: true;
-  /** The threshold from which check_health warns, as a share of the limit. */
+  /** The threshold at which check_health warns, as a fraction of the limit. */
   readonly warns?: ThresholdName;
 }
 

@@ -24,7 +24,7 @@ import {
 } from './read-disks.ts';
 import { type CheckedDisk, DISK_SECTIONS, type DiskSection, type NodeDisks, readNodeDisks } from './read-node-disks.ts';
 
-/** Default sections if the answer covers all nodes: those that show whether a disk or its data is in danger. */
+/** Default sections when the answer covers all nodes: those that show whether a disk or its data is at risk. */
 const USUAL_OF_ALL: readonly DiskSection[] = ['disks', 'zfs'];
 
 export const listNodeDisks = defineTool({
@@ -152,7 +152,7 @@ export const listNodeDisks = defineTool({
 
 const NOTHING = { data: undefined, ...NO_GAPS };
 
-/** The answer if only the SMART values of one disk are wanted. */
+/** Builds the answer to a request for one disk's SMART values. */
 async function smartAnswer(call: Call, name: string, path: string) {
   const smart = await readSmart(call, name, await readDisks(call, name, false), path);
   const state = smart.health ?? 'health unknown';
@@ -267,7 +267,7 @@ function zfsRow(p: ZfsPool, detail: ZfsDetail | undefined) {
     dedup: p.dedup === 1 ? undefined : p.dedup,
     scan: detail?.scan,
     errors: detail?.errors,
-    // The list of faults says more than the status.
+    // Omit the status if faulty devices are listed, because that list is more specific.
     status: detail === undefined || detail.faults.length > 0 ? undefined : detail.status,
   };
 }

@@ -86,7 +86,7 @@ function toRow(i: NodeInterface) {
   };
 }
 
-/** The method for IPv6 is worth mentioning only if it differs. */
+/** Shows the IPv6 method only if it differs from the IPv4 method. */
 function method(i: NodeInterface): string | undefined {
   if (i.method6 === undefined || i.method6 === i.method || (i.method6 === 'manual' && i.addresses.length < 2)) return i.method;
   return `${i.method ?? 'manual'}, v6 ${i.method6}`;

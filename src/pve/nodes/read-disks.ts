@@ -55,13 +55,13 @@ export function parseDisks(data: unknown, health: boolean): readonly Disk[] {
     .sort((a, b) => byText(a.path, b.path));
 }
 
-/** `UNKNOWN` isn't a state of health: the disk reported nothing. */
+/** `UNKNOWN` isn't a health status: it means that the disk reported nothing. */
 function healthOf(value: unknown): string | undefined {
   const text = cleaned(value);
   return text === undefined || text.toUpperCase() === 'UNKNOWN' ? undefined : text;
 }
 
-/** The API's "wearout" counts down from 100; `N/A` and nonsense are left out. */
+/** The API's "wearout" counts down from 100; `N/A` and out-of-range values are ignored. */
 function lifeLeft(value: unknown): number | undefined {
   const percent = numberOf(value);
   return percent === undefined || percent < 0 || percent > 100 ? undefined : percent / 100;
@@ -270,7 +270,7 @@ export function parseZfsPools(data: unknown): readonly ZfsPool[] {
   });
 }
 
-/** A device of a pool that has a problem. */
+/** A ZFS pool device that has a problem. */
 export interface ZfsFault {
   readonly name: string;
   readonly state: string | undefined;
@@ -313,7 +313,7 @@ export function parseZfsDetail(data: unknown): ZfsDetail {
   };
 }
 
-/** Real pools have only a few levels; the limit is for broken data. */
+/** Real pools have only a few levels; the limit guards against malformed data. */
 const MAX_DEPTH = 8;
 
 function leaves(row: Raw, depth: number): readonly ZfsFault[] {

@@ -33,7 +33,7 @@ export async function readMappings(call: Call): Promise<Reading<readonly Mapping
         ]);
         return { data: parseMappings(data, kind), ...gaps };
       } catch (thrown) {
-        // A release without this kind of mapping has none, so nothing is missing.
+        // If the release doesn't support this kind of mapping, the empty list is complete.
         if (toApiError(thrown).kind === 'unsupported-by-this-release') return { data: [], ...NO_GAPS };
         throw thrown;
       }

@@ -87,7 +87,7 @@ export async function readNodeDisks(
   };
 }
 
-/** Reads the pools' device trees: only they show the errors of single devices and the last scrub. */
+/** Reads the pools' device trees, the only source of per-device errors and the last scrub. */
 async function readDetails(
   call: Call,
   node: string,

@@ -33,7 +33,7 @@ export interface NodeInterface {
   readonly vids: string | undefined;
   readonly mtu: number | undefined;
   readonly comment: string | undefined;
-  /** Further lines of its configuration (`post-up ...`), secrets hidden. */
+  /** Additional configuration lines (`post-up ...`), secrets hidden. */
   readonly options: readonly string[];
   readonly altNames: readonly string[];
 }
@@ -132,7 +132,7 @@ function prefixed(prefix: string, text: string | undefined): string | undefined 
   return text === undefined ? undefined : `${prefix}${text}`;
 }
 
-/** People write comments, so they are scrubbed as free text. */
+/** Comments are written by users, so they are scrubbed as free text. */
 function comment(row: Raw): string | undefined {
   const text = [textOf(row['comments']), textOf(row['comments6'])].filter((c) => c !== undefined).join(' ');
   return text.trim() === '' ? undefined : oneLine(scrubFreeText(text).text, 160);

@@ -93,7 +93,7 @@ export interface Service {
 }
 
 /**
- * - `running`: does its work, or has done it (a service that runs once and exits)
+ * - `running`: running, or a one-shot service that has finished
  * - `failed`
  * - `stopped`: not running, enabled or not
  * - `absent`: not installed, which is normal (for example, there is only one time service)
@@ -145,7 +145,7 @@ export interface Subscription {
   readonly product: string | undefined;
   readonly key: string | undefined;
   readonly sockets: number | undefined;
-  /** Dates as Proxmox's shop writes them (`2026-06-01`). */
+  /** Dates in the Proxmox shop's format (`2026-06-01`). */
   readonly registered: string | undefined;
   readonly due: string | undefined;
   /** Epoch seconds of the last check with the shop. */
@@ -192,7 +192,7 @@ export function parseDns(data: unknown): Dns {
   };
 }
 
-/** A node's clock compared with others. The API returns whole seconds, so a difference below two means nothing. */
+/** A node's clock compared with others. The API returns whole seconds, so a difference below two seconds means nothing. */
 export interface NodeClock {
   readonly timezone: string | undefined;
   /** The node's time, epoch seconds. */
@@ -326,7 +326,7 @@ export function parseNetstat(data: unknown): readonly Traffic[] {
 }
 
 /**
- * Backup settings of a node for jobs that don't set their own, as single-line values.
+ * A node's default backup settings, as single-line values.
  *
  * Source: GET /nodes/{node}/vzdump/defaults (Datastore.Audit on the default storage).
  */

@@ -41,7 +41,7 @@ import { readMigrationFacts } from './read-migration-facts.ts';
 import { readStartFacts } from './read-start-facts.ts';
 import { type StartFacts, startWords } from './start-obstacles.ts';
 
-/** Maximum number of rows of each part. A note counts the others and names the tool that shows them, if there is one. */
+/** Row limit for each section. A note says how many rows were omitted and which tool, if any, shows them. */
 const MOST = {
   disks: 10,
   nics: 6,
@@ -178,7 +178,7 @@ export const getGuest = defineTool({
     return {
       headline,
       sections: {
-        // If the caller names sections, only `agent` includes this record; for the others, the headline is enough.
+        // If the caller selects sections, this record is included only with `agent`; other sections need only the headline.
         guest: wants('agent') ? guestRow(target, dossier) : undefined,
         disks: wants('disks') ? more.cut(config?.disks.map(diskCells), MOST.disks, 'disks', 'get_guest_config') : undefined,
         filesystems: more.cut(
@@ -302,7 +302,7 @@ function headlineWords(
     ...(starting === undefined ? [] : [starting]),
   ];
   if (migration !== undefined) parts.push(migrationWords(migration, target));
-  // For a stopped guest, only a fixed address is known.
+  // For a stopped guest, only static addresses are known.
   if (network !== undefined && (isActive(target) || network.addresses.length > 0)) parts.push(addressWords(network));
   if (backups !== undefined) parts.push(backupWords(dossier, nowMs));
   if (snapshots !== undefined) parts.push(snapshotWords(snapshots, nowMs));
@@ -320,7 +320,7 @@ function headlineWords(
   return parts.join('; ');
 }
 
-/** By default, an answer about several guests has no table of addresses, so each guest's line ends with its first three. */
+/** A guest's first three addresses, for its summary line: by default, an answer about several guests has no address table. */
 function plainAddresses(network: Dossier['network']): readonly string[] {
   const addresses = network?.addresses.map((a) => a.address) ?? [];
   return addresses.length === 0 ? [] : [addresses.slice(0, 3).join(', ') + (addresses.length > 3 ? ', ...' : '')];

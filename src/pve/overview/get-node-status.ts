@@ -48,7 +48,7 @@ const SECTIONS = [
 ] as const;
 type Section = (typeof SECTIONS)[number];
 
-/** What is read by default: cheap, and what an administrator looks at first. */
+/** Default sections: cheap to read, and what an administrator looks at first. */
 const USUAL: readonly Section[] = ['status', 'services', 'time'];
 
 export const getNodeStatus = defineTool({
@@ -268,7 +268,7 @@ function usageText({ used, total }: Usage): string | undefined {
   return `${formatBytes(used)} of ${formatBytes(total)} (${formatPercent(used / total)})`;
 }
 
-/** The node's own answer or, without one, what it last reported to the cluster. */
+/** The node's live status or, if that is unavailable, the status it last reported to the cluster. */
 function statusRecord(live: NodeStatus | undefined, known: Node, inventory: Inventory, seen: Gaps) {
   const counts = guestCounts(inventory, seen).get(known.node);
   const { status, cpu, mem, maxMem, disk, maxDisk, uptime } = known;

@@ -146,7 +146,7 @@ function isOpen({ state }: Task): boolean {
   return state !== 'ok' && state !== 'closed';
 }
 
-/** Running tasks, and tasks that went wrong unless a later one of the same type succeeded. */
+/** Running tasks, plus tasks that had a problem and weren't followed by a successful task of the same type. */
 export function openTasks(tasks: readonly Task[]): readonly Task[] {
   const worked = ({ type, start = 0 }: Task): boolean =>
     tasks.some((t) => t.type === type && (t.state === 'ok' || t.state === 'warning') && (t.start ?? 0) > start);

@@ -7,7 +7,7 @@ import type { Guest } from '../inventory/read-inventory.ts';
 import { volumeName } from '../storage/read-guest-volumes.ts';
 import { type MigrationFacts, usesHostCpu } from './read-migration-facts.ts';
 
-/** What a fact about the guest means for a migration to any node. */
+/** How a finding affects a migration, regardless of the target node. */
 export type Effect = 'blocks' | 'blocks live' | 'copies' | 'unknown' | 'note';
 
 export interface MigrationFinding {
@@ -65,7 +65,7 @@ function diskFindings(facts: MigrationFacts, config: GuestConfig, add: Add): voi
   }
 }
 
-/** Volumes on the node's own storages that are copied, including unused ones. */
+/** Local volumes that a migration would copy, including unused ones. */
 export function copiedDisks({ storages, inventory }: MigrationFacts, config: GuestConfig): readonly GuestDisk[] {
   return config.disks.filter(
     (d) =>
@@ -82,8 +82,8 @@ export function total(disks: readonly GuestDisk[]): number {
 }
 
 /**
- * Snapshots of local volumes are only copied if the storage can send them; while the guest is running, only to nodes to which it
- * is replicated.
+ * Snapshots of local volumes can be migrated only if the storage type supports it. A VM with such snapshots can be
+ * live-migrated only to one of its replication targets.
  */
 function snapshotFindings(facts: MigrationFacts, config: GuestConfig, add: Add): void {
   const { snapshots, storages, inventory } = facts;

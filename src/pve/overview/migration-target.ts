@@ -17,7 +17,7 @@ export interface TargetVerdict {
   readonly live: Verdict;
   /** Migration of a stopped guest, or of a container with a restart. */
   readonly off: Verdict;
-  /** Whether HA could start it there if its own node is lost. */
+  /** Whether HA could start the guest on this node if its current node failed. */
   readonly recovery: Verdict;
   /** Bytes. */
   readonly freeMemory: number | undefined;
@@ -76,8 +76,8 @@ function rule(judged: Judgement, verdict: Verdict, text: string, which: 'all' | 
 }
 
 /**
- * The target must reach the guest's shared storages. For its local disks it needs a storage of the same name, or another one must
- * be chosen.
+ * The target needs access to the guest's shared storages. For local disks, the target needs a storage with the same name;
+ * otherwise a different target storage must be chosen.
  */
 function judgeStorages(facts: MigrationFacts, config: GuestConfig, target: TargetFacts, judged: Judgement): void {
   const { storages, inventory } = facts;

@@ -17,7 +17,7 @@ export function offlineAnswer(
   const unsure = lost.data.filter((one) => isWithoutCopy(one) && !isGone(one));
   // If disks are hidden, a copy may exist on another storage; only replicas are known to be missing.
   const copy = lost.data.some(({ disks }) => disks === undefined) ? 'replica' : 'copy';
-  // Further problems of the offline node would only repeat that it is down.
+  // Errors from the offline node itself would only repeat that it is down.
   const problems = lost.problems.filter(({ where }) => where.node !== name);
   const searched = problems.length === 0 ? 'elsewhere' : 'on the storages that could be read';
   return {
@@ -39,7 +39,7 @@ export function offlineAnswer(
   };
 }
 
-/** If a list has more guests than this, the headline only counts them. */
+/** Above this many guests, the headline shows a count instead of listing them. */
 const MAX_NAMED = 8;
 
 function vmidsOf(lost: readonly LostGuest[]): string {
@@ -51,7 +51,7 @@ function isWithoutCopy({ backup, unasked, disks }: LostGuest): boolean {
   return !unasked && backup === undefined && (disks ?? []).length === 0;
 }
 
-/** True if the guest has no replication job, either. */
+/** True if the guest has no backup or disk elsewhere, and no replication job. */
 function isGone(lost: LostGuest): boolean {
   return isWithoutCopy(lost) && lost.replication.length === 0;
 }

@@ -40,16 +40,16 @@ export const DOSSIER_SECTIONS = [
 ] as const;
 export type DossierSection = (typeof DOSSIER_SECTIONS)[number];
 
-/** What the guest's own system reports; each fact may be missing. */
+/** What the guest agent reports; any value may be missing. */
 export interface AgentReport {
-  /** `enabled`: it could not be asked, because the guest is not running or the token lacks the privilege. */
+  /** `enabled`: the agent could not be queried, because the guest is not running or the token lacks the privilege. */
   readonly state: 'responding' | 'not responding' | 'enabled' | 'disabled';
   readonly os: OsInfo | undefined;
   readonly fileSystems: readonly FileSystem[] | undefined;
   readonly hostName: string | undefined;
   readonly users: readonly GuestUser[] | undefined;
   readonly timezone: string | undefined;
-  /** Seconds that its clock is ahead of the answering node's. */
+  /** Seconds by which the guest's clock is ahead of the answering node's clock. */
   readonly clockAhead: number | undefined;
   readonly cpus: GuestCpus | undefined;
 }
@@ -61,9 +61,9 @@ export interface Dossier {
   readonly network: GuestNetwork | undefined;
   readonly agent: AgentReport | undefined;
   readonly snapshots: SnapshotTree | undefined;
-  /** Only if snapshots were requested by name. */
+  /** Set only if the snapshots section was explicitly requested. */
   readonly possible: Possible | undefined;
-  /** Network part of the cloud-init data, as text; only if it was requested by name. */
+  /** Network part of the cloud-init data, as text; only if it was explicitly requested. */
   readonly cloudInit: string | undefined;
   readonly backups: GuestBackups | undefined;
   readonly replication: readonly GuestReplication[] | undefined;
@@ -71,12 +71,9 @@ export interface Dossier {
   readonly tasks: readonly Task[] | undefined;
 }
 
-/**
- * Maximum number of requests for one dossier if the caller did not choose its parts, not counting the one for the token's
- * privileges.
- */
+/** Maximum number of requests for a dossier with the default sections, not counting the request for the token's privileges. */
 export const DOSSIER_REQUESTS = 12;
-/** Maximum number of storages checked for backups if they were requested by name. */
+/** Maximum number of storages checked for backups when that section is explicitly requested. */
 const MAX_STORAGES = 20;
 const TASKS = 8;
 
@@ -87,7 +84,7 @@ const NEED_CONFIG: readonly DossierSection[] = ['disks', 'network', 'agent', 'fi
  * Reads a dossier, as much as possible in parallel. If one part fails, the others are still read.
  *
  * By default, this takes at most 12 requests: expensive parts are read in a short form (backups only on the likeliest storages;
- * no users, time zone, clock or CPUs from the agent). Parts that are requested by name are read in full.
+ * no users, time zone, clock or CPUs from the agent). Explicitly requested parts are read in full.
  *
  * @param asked the requested parts; undefined for all
  */
@@ -182,7 +179,7 @@ const NOTHING: Dossier = {
   tasks: undefined,
 };
 
-/** If the node is down, only backups on shared storages can be read, and they are what matters then. */
+/** If the node is down, only backups on shared storages can be read; those are also the ones needed for a restore. */
 async function readOfflineDossier(
   call: Call,
   guest: Guest,
@@ -273,7 +270,7 @@ async function readTasksOfGuest(call: Call, guest: Guest, inventory: Inventory):
   const read = await attempt({ node, vmid }, async () =>
     parseTasks((await call.get('/nodes/{node}/tasks', { node }, { vmid, limit: TASKS, source: 'all' })).data),
   );
-  // Without Sys.Audit on a node, the inventory has no figures for it. That shows the privilege without another request.
+  // The inventory has a node's usage figures only if the token has Sys.Audit there, which saves a privilege lookup.
   const home = inventory.nodes.find((n) => n.node === node);
   const seesAll = home?.reports === false ? await call.rights.has('Sys.Audit', `/nodes/${node}`) : home?.hasFigures === true;
   const hidden: Hidden[] = seesAll ? [] : [{ what: "other users' tasks", privilege: 'Sys.Audit', path: `/nodes/${node}` }];

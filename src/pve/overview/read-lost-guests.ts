@@ -13,7 +13,7 @@ export interface LostGuest {
   readonly guest: Guest;
   /** The newest good backup that can be reached now. */
   readonly backup: Backup | undefined;
-  /** True if a backup server was not read for this guest: there may be a backup on it, or a newer one. */
+  /** True if a backup server was not queried for this guest, so it may hold a backup, possibly newer than `backup`. */
   readonly unasked: boolean;
   /** Where its disks or copies of them are; undefined if that is hidden. */
   readonly disks: ReturnType<GuestVolumes['of']> | undefined;
@@ -21,7 +21,7 @@ export interface LostGuest {
   readonly replication: readonly Replication['job'][];
 }
 
-/** Maximum number of guests for which a backup server is asked one by one, if this token can't list all backups there. */
+/** Maximum number of guests looked up individually on a backup server where the token can't list all backups. */
 const MAX_SERVER_READS = 50;
 
 /**

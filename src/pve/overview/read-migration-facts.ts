@@ -67,8 +67,8 @@ export function usesHostCpu(config: GuestConfig): boolean {
 }
 
 /**
- * Everything that shows whether a guest can migrate: at most 18 requests, plus one to three for each of at most eight other online
- * nodes.
+ * Reads everything that determines whether a guest can migrate: at most 18 requests, plus one to three for each of at most
+ * eight other online nodes.
  *
  * Source: GET .../config?current=1, .../snapshot, /storage, /nodes/{node}/network, /cluster/sdn/{zones,vnets},
  * /cluster/mapping/*, /nodes/{node}/replication?guest=N, /cluster/ha/*, /nodes/{node}/status, /nodes/{node}/storage.

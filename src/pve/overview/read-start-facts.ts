@@ -22,8 +22,9 @@ const MAX_RIVALS = 40;
 const STARTS: ReadonlySet<string> = new Set(['qmstart', 'vzstart', 'qmresume', 'hastart']);
 
 /**
- * Reads what can keep a stopped guest from starting: the storages, its disks and images on them, and the log of its last start if
- * that failed. If it needs PCI devices, also reads those of the node, the mappings, and the configurations of running VMs there.
+ * Reads what can keep a stopped guest from starting: the storages, its disks and images on them, and the log of its last start
+ * if that failed. If the guest needs PCI devices, also reads the node's devices, the mappings, and the configurations of the
+ * VMs running on that node.
  *
  * Source: GET /storage, .../storage/{storage}/content (disks need VM.Config.Disk), .../tasks/{upid}/log, .../config.
  */

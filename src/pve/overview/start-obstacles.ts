@@ -12,7 +12,7 @@ export interface StartFacts {
   readonly node: Node | undefined;
   /** Disks and images that must exist for the guest to start. */
   readonly disks: readonly GuestDisk[];
-  /** Those of `disks` that are missing from their storage, as far as it could be read. */
+  /** Entries of `disks` that are missing from their storage. Unreadable storages are skipped. */
   readonly lost: readonly GuestDisk[];
   /** Undefined if some definitions may be hidden. */
   readonly definitions: readonly StorageDefinition[] | undefined;

@@ -20,7 +20,7 @@ export interface IpamEntry {
   readonly vmid: number | undefined;
   readonly hostName: string | undefined;
   readonly vnet: string | undefined;
-  /** True for the address of the subnet's gateway, which no guest has. */
+  /** True if this is the subnet's gateway address rather than a guest's. */
   readonly gateway: boolean;
 }
 
@@ -143,7 +143,7 @@ async function readMembership(call: Call): Promise<Reading<readonly NodeAddress[
     attempt({}, () => readClusterStatus(call)),
     attempt({}, async () => parseCorosyncNodes((await call.get('/cluster/config/nodes', {})).data)),
   ]);
-  // A single node has no cluster links, so none are missing.
+  // A standalone node has no cluster links, so their absence isn't a gap.
   const alone = status.data?.clustered === false;
   return {
     data: [

@@ -13,7 +13,7 @@ export const MAX_SUBNET_READS = 24;
 /** `applied`, or how the configuration will change with the next apply: `new`, `changed`, `deleted`. */
 export type Pending = 'applied' | 'new' | 'changed' | 'deleted';
 
-/** An SDN object as it will be after the next apply; a deleted one as it still is. */
+/** An SDN object as it will be after the next apply. An object pending deletion keeps its current settings. */
 export interface SdnObject {
   readonly id: string;
   readonly type: string | undefined;
@@ -154,12 +154,12 @@ function bySubnet(a: SdnSubnet, b: SdnSubnet): number {
   return byText(a.vnet, b.vnet) || byText(a.id, b.id);
 }
 
-/** Keys with a column of their own, or without information. */
+/** Keys that have their own column or carry no useful information. */
 const HEAD_KEYS: ReadonlySet<string> = new Set(['type', 'digest', 'state', 'pending', 'zone-type']);
 
 /**
- * Parses a list of SDN objects, requested with or without `pending=1`. If a change is pending, the row has the running state, and
- * its `pending` the new settings.
+ * Parses a list of SDN objects, requested with or without `pending=1`. If a change is pending, the row has the running state,
+ * and its `pending` field has the new settings.
  *
  * @param idKey the key with the name: `zone`, `vnet`, `subnet`, ...
  */

@@ -38,7 +38,7 @@ function hexOf(text: string): string {
   return text.toLowerCase().replace(/[^0-9a-f]/g, '');
 }
 
-/** The source of an address, as answers name it. */
+/** The source of an address, as shown in answers. */
 export type AddressOrigin =
   'agent' | 'container' | 'cloud-init' | 'config' | 'SDN' | 'SDN IPAM' | 'node network' | 'cluster membership' | 'cluster link';
 
@@ -58,7 +58,7 @@ export interface AddressEntry {
   readonly unique: boolean;
 }
 
-/** Who has an address. */
+/** The owner of an address. */
 export type Holder =
   | { readonly kind: 'guest'; readonly vmid: number }
   | { readonly kind: 'node'; readonly node: string }
@@ -100,7 +100,7 @@ function place(nic: string, bridge: string | undefined): string {
  * Addresses that the guest itself reports, without loopback and link-local ones. Interfaces that aren't in its configuration were
  * created inside the guest, and may look the same in other guests.
  *
- * @param config undefined if it could not be read; only an interface's name then suggests where it was created
+ * @param config undefined if it could not be read; an interface's origin is then guessed from its name
  */
 export function entriesOfLive(vmid: number, config: GuestConfig | undefined, live: LiveInterfaces): readonly AddressEntry[] {
   const holder: Holder = { kind: 'guest', vmid };
@@ -162,7 +162,7 @@ export function entriesOfSources(sources: AddressSources): readonly AddressEntry
   return entries;
 }
 
-/** The entries that an address search asks for. */
+/** The entries that match an address query. */
 export function matchEntries(entries: readonly AddressEntry[], query: AddressQuery): readonly AddressEntry[] {
   return entries.filter((entry) => isMatch(entry, query));
 }
@@ -193,7 +193,7 @@ export function entryWords(entries: readonly AddressEntry[]): readonly string[] 
   for (const entry of entries) {
     const key = canonical(entry);
     const group = values.get(key) ?? { shown: shownValue(entry), sources: [] };
-    // If an address is reported both with and without its prefix length, it is shown with it.
+    // If an address is reported both with and without a prefix length, show the form that includes the length.
     const shown = group.shown.includes('/') ? group.shown : shownValue(entry);
     const source = entry.at === undefined ? entry.origin : `${entry.origin} ${entry.at}`;
     values.set(key, { shown, sources: group.sources.includes(source) ? group.sources : [...group.sources, source] });
@@ -254,7 +254,7 @@ export function holderName(holder: Holder): string {
   return holder.kind === 'node' ? `node ${holder.node}` : `network ${holder.id}`;
 }
 
-/** Maximum number of duplicates in the text; further ones are only counted. */
+/** Maximum number of duplicates listed; the rest are only counted. */
 const MAX_DUPLICATES = 6;
 
 /** The duplicates as sentences; empty if there are none. */

@@ -12,7 +12,7 @@ import { dependentGuest } from './dependent-guests.ts';
 import { type Dependent, dependentObjects, impactNext, impactNotes } from './impact.ts';
 import { guestsInQuestion, type ImpactFacts, parseTarget, readImpactFacts, type Target } from './read-impact-facts.ts';
 
-/** Running guests come first, then the others, then jobs, rules and so on, each in an order that a cursor can continue. */
+/** Sort order: running guests, other guests, then jobs, rules and so on. The order is stable, so a cursor can resume it. */
 const RUNNING = 1;
 const RESTING = 2;
 const OBJECTS = 3;
@@ -28,7 +28,7 @@ export interface Dependents {
 
 /**
  * What depends on a node, storage, bridge, VNet, VLAN or mapping: one request for each guest that may depend on it, running ones
- * first. If time runs out, a cursor leads to the rest.
+ * first. If time runs out, returns a cursor for the rest.
  */
 export async function dependentsOf(call: Call, text: string, page: PageRequest): Promise<Dependents> {
   const target = parseTarget(text);

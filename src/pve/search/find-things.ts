@@ -33,8 +33,9 @@ import { type Finding, foundGuest, parseSearch, type Search, searchConfig, searc
 import { askable, type LiveAnswer, type LiveQuery, type LiveScan, scanLive } from './live-scan.ts';
 
 /**
- * Where a row was found, and its position in the answer: 0 for sources without a request per guest, 1 for configurations, 2 for
- * reports by running guests. Within 1 and 2 the rows are in the order of the scan, so that a cursor can continue it.
+ * The search stage that found a row, which also determines its position in the answer: 0 for sources that need no per-guest
+ * request, 1 for guest configurations, 2 for live data from running guests. Rows of stages 1 and 2 are in scan order, so that a
+ * cursor can resume the scan.
  */
 type Stage = 0 | 1 | 2;
 
@@ -72,7 +73,7 @@ function planOf(text: string, deep: boolean): Plan {
   };
 }
 
-/** The rows of a text search, and what the reader must know about them. */
+/** The rows of a text search, with notes on how to interpret them. */
 export interface Things {
   readonly headline: string;
   readonly rows: Paged<ReturnType<typeof toRow>>;
@@ -118,7 +119,7 @@ export async function findThings(call: Call, text: string, deep: boolean, page: 
   const named = new Set(first.map((f) => (f.kind === 'guest' ? f.id : '')));
   const vnets = sources?.data.vnets ?? [];
   const second = scannedFindings(plan, scan, asked, match, vnets, named);
-  // If an earlier page read guests, all rows from sources without a request per guest have already been shown.
+  // If the cursor is past stage 0, earlier pages have already shown all rows of that stage.
   const further = page.after !== undefined && page.after[0] !== 0;
   const rows: Found[] = [...(further ? [] : mergeSame(first).map((finding) => ({ stage: 0 as const, finding }))), ...second];
   const nameless = address === undefined ? namelessNote(inventory) : undefined;
@@ -137,7 +138,7 @@ export async function findThings(call: Call, text: string, deep: boolean, page: 
     gaps: mergeGaps(
       guests,
       storages,
-      // Names and states of offline guests are missing, and neither they nor their configurations can be read.
+      // Guests on offline nodes have no name or state in the inventory, and their configurations and live data can't be read.
       readable.length < inventory.guests.length ? reportGaps(inventory) : NO_GAPS,
       sources ?? NO_GAPS,
       scan?.gaps ?? NO_GAPS,
@@ -153,7 +154,7 @@ export async function findThings(call: Call, text: string, deep: boolean, page: 
   };
 }
 
-/** Findings that needed no request per guest come first, the best matches at the top; then those of the scan, in its order. */
+/** Sorts stage 0 findings first, best match at the top, followed by the per-guest findings in scan order. */
 function paged(rows: readonly Found[], unfinished: Paged<object>['unfinished']): Things['rows'] {
   const keys = new Map<object, SortKey>();
   const shown = rows.map(({ stage, finding }) => {
@@ -229,8 +230,8 @@ function better(a: Finding['rank'], b: Finding['rank']): Finding['rank'] {
 }
 
 /**
- * Guests whose configuration matches, together with any matches in their own report, then guests with a match only in their
- * report. A guest whose configuration matched on an earlier page is not repeated.
+ * Returns guests whose configuration matches (including any matches in their live data), then guests that match only in their
+ * live data. A guest whose configuration matched on an earlier page is not repeated.
  */
 function scannedFindings(
   plan: Plan,
@@ -300,8 +301,8 @@ function headlineOf(plan: Plan, word: string, count: number, scan: ConfigScan | 
 }
 
 /**
- * Reports guests whose addresses are in no configuration and that didn't report them, because the address searched for may be
- * theirs. VMs without an agent never report addresses.
+ * Reports guests with unknown addresses (neither configured nor reported by the guest), because one of them may have the
+ * address being searched for. VMs without an agent never report addresses.
  */
 function unasked(plan: Plan, scan: ConfigScan | undefined, asked: LiveScan | undefined): Gaps {
   if (plan.address?.kind !== 'ip' || scan === undefined) return NO_GAPS;
@@ -338,8 +339,7 @@ function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: C
       HOST_NAME.test(plan.search.text) && !plan.search.inConfigs ? ', then asks running VMs for their host names' : '';
     return [`${call} (reads ${readable.length} guest configurations${machines})`];
   }
-  // Guests report the MAC addresses that are in their configurations, so asking them helps only if the address wasn't found
-  // there.
+  // Guests mostly report their configured MAC addresses, so querying them helps only if no configuration matched.
   if (plan.address === undefined || plan.address.kind === 'vlan' || (plan.address.kind === 'mac' && count > 0)) return [];
   const running = scan.configs.filter(({ guest }) => guest.status === 'running');
   const agents = running.filter(({ config }) => config.type === 'qemu' && agentEnabled(config.values.get('agent'))).length;

@@ -239,7 +239,7 @@ function nodeNotes(facts: ImpactFacts): readonly string[] {
   return notes;
 }
 
-/** Names the other nodes that HA fences if quorum is lost without the target. */
+/** Lists the other nodes that HA would fence if losing the target broke quorum. */
 function fencingNotes({ target, inventory, ha }: ImpactFacts): readonly string[] {
   const fenced = fencedWith(target.id, inventory, ha?.status, (inventory.readAt - inventory.clockAhead) * 1000);
   return fenced.length === 0 ? [] : [`HA then fences ${fenced.join(', ')}, too: all guests there stop.`];

@@ -6,7 +6,7 @@ import type { GuestConfig } from '../guests/read-guest-config.ts';
 import { statusOf } from '../inventory/guest-state.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
 
-/** Something that a search found. It has the same form from all sources: inventory, configurations and addresses. */
+/** A search result, with the same shape whatever its source (inventory, configurations or addresses). */
 export interface Finding {
   readonly kind: 'guest' | 'node' | 'storage' | 'pool' | 'network';
   /** vmid, or the object's name. */
@@ -22,7 +22,7 @@ export interface Finding {
   readonly rank: 0 | 1 | 2;
 }
 
-/** The search text, and what it looks like. */
+/** The search text, and what kind of value it appears to be. */
 export interface Search {
   /** Lower case. */
   readonly text: string;
@@ -126,7 +126,7 @@ function mergedNetworks(inventory: Inventory): ReadonlyMap<string, { nodes: stri
 
 /** Keys that the inventory search already covers, and internal ones. */
 const SKIPPED: ReadonlySet<string> = new Set(['name', 'hostname', 'tags', 'digest', 'meta', 'lock', 'parent']);
-/** Maximum number of matches shown per guest; further ones are only counted. */
+/** Maximum number of matches shown per guest; the rest are only counted. */
 const MAX_MATCHES = 4;
 
 /**

@@ -13,7 +13,7 @@ export interface LiveQuery {
   readonly hostNames: boolean;
 }
 
-/** The report of one running guest. */
+/** The live data reported by one running guest. */
 export interface LiveAnswer {
   readonly guest: Guest;
   /** Undefined if it could not be read (containers report their addresses anyway). */
@@ -34,7 +34,7 @@ export interface LiveScan {
 
 /** Up to this many agents are asked without first checking whether the token has the privilege. */
 const FEW = 24;
-/** Guests per chunk: only slightly more than the requests that run at once, so that they finish almost in order. */
+/** Guests per chunk: only slightly above the number of concurrent requests, so that results arrive almost in order. */
 const CHUNK = 16;
 
 /** The running guests that can answer. Containers can only be asked for their interfaces, not for their host names. */
@@ -44,7 +44,7 @@ export function askable(guests: readonly Guest[], query: LiveQuery): readonly Gu
 
 /**
  * Asks running guests for their addresses or host names: containers through their node, VMs through their agent if it is
- * enabled. A silent agent costs seconds, so this comes last, stops when time is up, and can be continued.
+ * enabled. An unresponsive agent takes seconds to time out, so this scan runs last, stops at the deadline, and can be resumed.
  *
  * @param guests by vmid, from `askable`
  * @param configs configurations already read, undefined for those that could not be read; others are read if needed
@@ -95,7 +95,7 @@ async function ask(
     const { data } = await call.get('/nodes/{node}/lxc/{vmid}/interfaces', where);
     // The API returns null for a container that has stopped in the meantime.
     const live = { source: 'container' as const, interfaces: data === null ? [] : parseLxcInterfaces(data) };
-    // Only needed to match interfaces. If it can't be read, the scan of all configurations reports that.
+    // The configuration is only needed to match interfaces. Read errors are reported by the configuration scan.
     const config = configs.has(guest.vmid) ? configs.get(guest.vmid) : (await attempt(where, readConfig)).data;
     return { guest, config, live, hostName: undefined, asked: true };
   }

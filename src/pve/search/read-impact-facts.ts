@@ -17,7 +17,7 @@ import { readStorageDefinitions, type StorageDefinition } from '../storage/read-
 export const TARGET_KINDS = ['node', 'storage', 'bridge', 'vnet', 'vlan', 'mapping'] as const;
 export type TargetKind = (typeof TARGET_KINDS)[number];
 
-/** The object whose dependents the caller wants to know. */
+/** The object whose dependents are being looked up. */
 export interface Target {
   readonly kind: TargetKind;
   readonly id: string;
@@ -41,7 +41,10 @@ export function parseTarget(text: string): Target {
   return { kind, id: kind === 'vlan' ? String(Number(id)) : id };
 }
 
-/** Everything but the guests' configurations. Undefined fields don't matter for this kind of target, or couldn't be read. */
+/**
+ * Input for the impact analysis, apart from guest configurations. A field is undefined if it is irrelevant to this kind of
+ * target or couldn't be read.
+ */
 export interface ImpactFacts {
   readonly target: Target;
   readonly inventory: Inventory;

@@ -45,7 +45,7 @@ describe('search_inventory for addresses', () => {
       'guest 200: 192.0.2.20/24: container eth0',
     ]);
     expect(text).toContain('Problem: guest 113 on pve1, guest 122 on pve2 (timeout): The guest agent does not answer');
-    // Only running machines with an enabled agent and running containers are asked.
+    // Only running containers and running VMs with an enabled agent are queried.
     const world = worldOf(h.demo);
     const asked = requests.filter((r) => /\/agent\/|\/interfaces$/.test(r.path)).map((r) => Number(r.path.split('/')[4]));
     for (const vmid of asked) expect(world.guests.get(vmid)?.power).toBe('running');

@@ -101,7 +101,7 @@ describe('search_inventory', () => {
     } while (cursor !== undefined && pages < 40);
     expect(pages).toBeGreaterThan(1);
     expect(cursor).toBeUndefined();
-    // A search that has enough time for all guests in one page finds the same ones.
+    // With enough time to scan all guests in a single page, the search finds the same guests.
     const whole = await slow.call(
       'search_inventory',
       { query: 'size=', deep: true, fields: ['kind', 'id', 'match'] },

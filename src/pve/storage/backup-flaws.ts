@@ -2,8 +2,8 @@ import { counted, isoTime } from '../../answer/units.ts';
 import type { Backup } from './read-backups.ts';
 
 /**
- * Backups below this size count as empty. The backup of a VM without disks contains little more than its configuration; that of a
- * container always contains its files, too.
+ * Backups below this size count as empty. The backup of a VM without disks contains little more than its configuration; a
+ * container backup always includes the container's files.
  */
 const LEAST_BYTES = { qemu: 1_024, lxc: 65_536 };
 

@@ -8,11 +8,11 @@ interface Fill {
 }
 
 /**
- * How far the used space of two storages on one file system may differ, as a fraction of its size: they are measured at different
+ * Tolerance for the used space of two storages on one file system, as a fraction of the total size: they are measured at different
  * moments, and something may be written in between.
  */
 const DRIFT = 0.01;
-/** How far the free space of two storages on one ZFS pool may differ, as a fraction of it. */
+/** Relative tolerance when comparing the free space of two storages on one ZFS pool. */
 const POOL_DRIFT = 0.001;
 
 /**

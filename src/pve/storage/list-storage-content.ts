@@ -70,7 +70,7 @@ export const listStorageContent = defineTool({
     }
     checkSegment('storage', args.storage);
     const candidates = all.filter((s) => s.storage === args.storage);
-    // Several candidates are local storages of the same name, one per node: all of them are read.
+    // Multiple candidates mean a local storage that exists on several nodes, so read it on each of them.
     const answers = candidates.some((s) => s.state === 'available' && s.nodes.some((n) => isOnline(inventory.nodes, n)));
     if (candidates.length > 1 && args.node === undefined && answers)
       return ofAll(call, args, inventory, withGaps(candidates, NO_GAPS));
@@ -138,7 +138,7 @@ async function ofAll(call: Call, args: Filters, inventory: Inventory, storages: 
   };
 }
 
-/** Names the storages without any match, except those with hidden content: they may hold one. */
+/** Lists the storages with no matches. Skips those with hidden content, which may include a match. */
 function emptyNotes(
   results: readonly { readonly storage: Storage; readonly volumes: readonly unknown[]; readonly isWhole: boolean }[],
 ) {
@@ -198,7 +198,7 @@ function whereOf({ storage: id, shared, nodes: [home] }: Storage) {
   return { storage: id, ...(shared || home === undefined ? {} : { node: home }) };
 }
 
-/** Without a privilege on guests, their content is hidden on every storage, so the text names no storage. */
+/** A missing privilege on /vms hides guest volumes on every storage, so remove the storage name from the message. */
 function ofGuests(hidden: Hidden, id: string): Hidden {
   return hidden.path === '/vms' ? { ...hidden, what: hidden.what.replace(` on ${id}`, '') } : hidden;
 }
@@ -307,7 +307,7 @@ function refuseDead(storage: Storage, id: string, where: string): void {
   });
 }
 
-/** Counts the volumes. If content is hidden or unread, the text says that this is only a part. */
+/** Counts the volumes, and says that the count is partial if some content is hidden or couldn't be read. */
 function describe({ data: volumes, ...gaps }: Reading<readonly Volume[]>): string {
   const word = visibleWord(gaps);
   const partly = word === '' && gaps.problems.length > 0 ? ' could be listed' : '';

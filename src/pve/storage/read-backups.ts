@@ -38,7 +38,7 @@ export interface BackupQuery {
 }
 
 /**
- * The backups on one storage, and whether these are all. The content list silently leaves out what the token can't see: a
+ * The backups on one storage, and whether the list is complete. The content list silently leaves out what the token can't see: a
  * PVEAuditor gets no backup at all, and without Datastore.Allocate nobody sees renamed ones. The prune dry run needs only
  * Datastore.Audit and lists every backup, so each source fills the other's gaps. What neither shows is reported as hidden.
  *
@@ -63,7 +63,7 @@ export async function readStorageBackups(call: Call, query: BackupQuery): Promis
   if (query.plugin === 'pbs' && !narrowed) {
     // On PBS every backup names its guest, so nothing is hidden from a token with the backup privileges.
     if (rights.missing.length === 0) return { ...(listed ?? NO_GAPS), data: newestFirst(fromContent) };
-    // Without a guest, the dry run would start a client program for each backup group on the node.
+    // Without a vmid, the dry run would make the node run the PBS client once per backup group.
     return { data: newestFirst(fromContent), problems: [], coverage: 'partial', hidden: rights.missing };
   }
   const dryRun = await attempt(where, () => readDryRun(call, where, { vmid, type: vmid === undefined ? undefined : query.type }));
@@ -71,7 +71,7 @@ export async function readStorageBackups(call: Call, query: BackupQuery): Promis
   return { data: newestFirst(mergeByVolid(fromContent, dryRun.data)), ...NO_GAPS };
 }
 
-/** The list of the prune dry run, for all guests or for one. This GET never deletes, and needs only Datastore.Audit. */
+/** The backups listed by a prune dry run, for all guests or for one. This GET never deletes, and needs only Datastore.Audit. */
 async function readDryRun(
   call: Call,
   where: { readonly node: string; readonly storage: string },
@@ -140,7 +140,7 @@ async function backupRights(call: Call, { storage, vmid, type }: BackupQuery): P
   if (!space) missing.push({ what, privilege: 'Datastore.AllocateSpace', path });
   if (guests.coverage !== 'complete')
     missing.push({ what, privilege: 'VM.Backup', path: vmid === undefined ? '/vms' : `/vms/${vmid}` });
-  // A renamed backup has no guest in its name, so no privilege on a guest shows it.
+  // A renamed backup has no vmid in its name, so guest privileges can't make it visible.
   if (vmid === undefined) return { listedAll: false, some: space, missing };
   return { listedAll: missing.length === 0, some: missing.length === 0, missing };
 }

@@ -13,8 +13,8 @@ export interface GuestVolumes {
 }
 
 /**
- * The existing volumes of guests: at most two requests for each shared storage, and for each node of a local one. Undefined
- * unless the token can see all of them.
+ * Reads the guests' volumes, with at most two requests per storage (per node for a local storage). Undefined unless the token
+ * can see all volumes.
  *
  * Source: GET /nodes/{node}/storage/{storage}/content (VM.Config.Disk on each guest; others are left out silently).
  */

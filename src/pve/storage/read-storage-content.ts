@@ -100,7 +100,7 @@ function byKind(a: Volume, b: Volume): number {
   return byText(a.content, b.content) || (b.time ?? 0) - (a.time ?? 0) || byText(a.volid, b.volid);
 }
 
-/** Types of storage whose volumes are LUNs without a guest id in the name, so no privilege on a guest shows them. */
+/** Storage types whose volumes are LUNs with no vmid in the name, so guest privileges can't make them visible. */
 const WITHOUT_OWNER: ReadonlySet<string> = new Set(['iscsi', 'iscsidirect']);
 
 async function hiddenKinds(call: Call, { storage, plugin, vmid }: BackupQuery, kinds: readonly string[]): Promise<Gaps> {

@@ -90,7 +90,7 @@ export function retentionText(value: unknown): string | undefined {
   return parts.length === 0 ? undefined : parts.sort(byText).join(',');
 }
 
-/** A storage as administrators count it: a shared one once, a local one once per node. */
+/** A storage as administrators see it: one entry for a shared storage, one entry per node for a local storage. */
 export interface Storage {
   readonly storage: string;
   readonly plugin: string;
@@ -147,7 +147,7 @@ export function mergeStorages(inventory: Inventory, definitions: readonly Storag
   return storages.sort((a, b) => byText(a.storage, b.storage) || byText(a.nodes[0], b.nodes[0]));
 }
 
-/** The storages of one node, as that node sees them: its guests can't use what only others can reach. */
+/** The storages as seen from one node: its guests can't use a storage that only other nodes can reach. */
 export function storagesOf(node: string, storages: readonly Storage[]): readonly Storage[] {
   return storages
     .filter((s) => s.nodes.includes(node))

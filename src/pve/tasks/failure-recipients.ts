@@ -18,7 +18,7 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
   const anyHour = { ...job, schedule: undefined };
   const perhaps = answers.flatMap(({ matcher, sends }) => {
     const others = matcher.targets.filter((name) => !always.has(name) && !isOff(name));
-    // Targets that get nothing at the hour of this job are named, too, because administrators rarely expect that.
+    // Also list targets that aren't notified at the time this job runs, because administrators rarely expect that.
     const depends = sends === 'sometimes' || (sends === 'never' && sendsFor(matcher, anyHour) !== 'never');
     return depends && others.length > 0 ? [{ sends, text: `${others.join(', ')} ${conditionText(matcher, anyHour)}` }] : [];
   });
@@ -30,7 +30,10 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
   return parts.join('; ');
 }
 
-/** `only mon..fri 08:00-17:00`, `unless regex:hostname=^lab`: the conditions that the job's id and type don't decide. */
+/**
+ * Describes the conditions that can't be evaluated from the job's id and type alone, such as `only mon..fri 08:00-17:00` or
+ * `unless regex:hostname=^lab`.
+ */
 function conditionText({ conditions, mode, inverted }: NotificationMatcher, job: FailingJob): string {
   const open = conditions.filter((condition) => holds(condition, job) === 'sometimes');
   const words = open.map((condition) => condition.replace(/^(?:calendar|field) (?:exact:)?/, ''));

@@ -4,7 +4,7 @@ import { parseTasks, type TaskState } from './read-tasks.ts';
 
 const NIGHT = 1_795_000_000 - (1_795_000_000 % 86_400);
 
-/** Makes tasks of one node, one a day, from texts such as `qmstart 100 OK`; the newest comes first. */
+/** Builds one task per day on a single node, newest first, from strings such as `qmstart 100 OK`. */
 function history(...ends: readonly string[]) {
   return parseTasks(
     ends.map((end, ago) => {

@@ -13,8 +13,8 @@ export function hasLeftOverLock(guest: Guest, running: readonly Task[]): boolean
 /** Whether a running task explains the guest's lock. Some locks belong to tasks that name another guest, or none. */
 function worksOn(task: Task, guest: Guest, lock: string): boolean {
   if (taskVmid(task) === guest.vmid) return true;
-  // A backup of several guests names none of them.
+  // A backup task that covers several guests has no vmid.
   if (lock === 'backup') return task.type === 'vzdump' && task.id === undefined && task.node === guest.node;
-  // The copy is locked as well, and the task names the original.
+  // The clone is locked as well, but the task has the source guest's vmid.
   return lock === 'clone' && /^(?:qm|vz)clone$/.test(task.type);
 }

@@ -24,7 +24,7 @@ import {
 } from './read-tasks.ts';
 import { isVague } from './task-failure.ts';
 
-/** More than any node keeps, so all tasks are counted; a node searches its whole list anyway. */
+/** Higher than the number of tasks a node keeps, so all are counted. The node scans its whole list whatever the limit. */
 const KEPT = 5_000;
 /** How far back to look for consecutive failures, in seconds. */
 const ROW_SPAN = 30 * 86_400;

@@ -50,7 +50,7 @@ export async function readDay(call: Call, inventory: Inventory, node?: string): 
   }
   if (all.data === undefined) return withGaps(undefined, all, audited);
   const since = call.now() / 1000 - DAY;
-  // For a node that is down, the list keeps its last report, which can't be checked now.
+  // Skip nodes that are down: the list still has the tasks they last reported, whose state can't be verified.
   const listed = all.data.filter((task) => isOnline(inventory.nodes, task.node));
   const recent = listed.filter((task) => node === undefined || task.node === node);
   const running = listed.filter((task) => task.state === 'running');

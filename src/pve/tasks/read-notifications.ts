@@ -35,8 +35,8 @@ export interface Notifications {
 const KINDS = ['sendmail', 'smtp', 'gotify', 'webhook'] as const;
 
 /**
- * Notification targets and matchers. With `places`, also where each target sends notifications, for one more request per kind.
- * Undefined if the release has none (before 8.1) or they can't be read.
+ * Notification targets and matchers. With `places`, also reads each target's destination, which costs one more request per
+ * target type. Undefined before 8.1 (no notification system) or if they can't be read.
  *
  * Source: GET /cluster/notifications/targets, /matchers, /endpoints/{kind} (Mapping.Audit on /mapping/notifications).
  */

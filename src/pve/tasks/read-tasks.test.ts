@@ -14,7 +14,7 @@ const ended = (node: string, start: number) => ({ upid: upid(node, start), start
 const running = (node: string, start: number) => ({ upid: upid(node, start), starttime: start });
 
 describe('a task list with a limit per node', () => {
-  // The API returns running tasks first, whatever their age, and then the newest that ended.
+  // The API returns running tasks first, whatever their age, and then the newest finished tasks.
   const page = {
     pve1: [running('pve1', 10), running('pve1', 20), ended('pve1', 900), ended('pve1', 890)],
     pve2: [ended('pve2', 500)],

@@ -16,7 +16,7 @@ export interface Task {
   readonly upid: string;
   readonly node: string;
   readonly type: string;
-  /** What it was about: a vmid for guest tasks, a storage, a service, ...; undefined for tasks such as `aptupdate`. */
+  /** The task's subject: a vmid for guest tasks, a storage, a service, ...; undefined for tasks such as `aptupdate`. */
   readonly id: string | undefined;
   readonly user: string | undefined;
   /** Seconds since the epoch. */
@@ -27,10 +27,10 @@ export interface Task {
   readonly status: string | undefined;
 }
 
-/** A task that ran in a time span may have started up to this many seconds before it: the API filters by start time only. */
+/** The API filters by start time only, so look back this many extra seconds for tasks that were already running. */
 export const LONG_TASK_S = 6 * 3_600;
 
-/** Shown with the tasks of one guest, because they don't include its nightly backups, not even failed ones. */
+/** Note for a guest's task list, which doesn't include multi-guest backup jobs, even failed ones. */
 export const JOBS_NAME_NO_GUEST =
   'Backup jobs with several guests are not listed under a guest: use list_recent_tasks type=vzdump without vmid.';
 
@@ -41,7 +41,7 @@ export function isConsole({ type }: Pick<Task, 'type'>): boolean {
   return CONSOLES.has(type);
 }
 
-/** The state behind a task's status. `unexpected status` only means that the task's log ends without a result. */
+/** Maps a task's status to a state. `unexpected status` only means that the task's log ends without a result. */
 export function taskState(type: string, status: string | undefined, ended: boolean): TaskState {
   if (!ended && (status === undefined || status === '')) return 'running';
   if (/^running$/i.test(status ?? '')) return 'running';
@@ -101,7 +101,7 @@ export function statusText(raw: string): string {
   return oneLine(scrubFreeText(cleanText(repairMojibake(raw))).text, 200);
 }
 
-/** A token's tasks are listed under its user; the UPID keeps the whole name. */
+/** The API lists a token's tasks under the token's owner; the UPID has the full token ID. */
 function userOf(user: unknown, token: unknown, fromUpid: string | undefined): string | undefined {
   const name = textOf(user);
   const tokenName = textOf(token);
@@ -128,7 +128,7 @@ export interface TaskList {
   readonly tasks: readonly Task[];
   /** How many nodes answered; if none did, an empty list means nothing. */
   readonly answered: number;
-  /** True if nodes may have older matches. Down to its last row, the list has no gaps. */
+  /** True if nodes may have older matching tasks. The list is complete back to its oldest row. */
   readonly more: boolean;
 }
 
@@ -156,7 +156,7 @@ export async function readTasks(call: Call, inventory: Inventory, query: TaskQue
           typefilter: query.type,
           since: query.since === undefined ? undefined : Math.floor(query.since - LONG_TASK_S),
           until: query.until === undefined ? undefined : Math.ceil(query.until),
-          // The API's filter drops running tasks. If they are wanted, too, all states are filtered below instead.
+          // The API's status filter drops running tasks, so if those are wanted too, filter on our side instead (below).
           statusfilter:
             wanted === undefined || onlyRunning || query.states?.includes('running') === true || wanted.length === 0
               ? undefined
@@ -168,7 +168,7 @@ export async function readTasks(call: Call, inventory: Inventory, query: TaskQue
     call.rights.over({ privilege: 'Sys.Audit', under: '/nodes', what: "other users' tasks" }),
   ]);
   const all = out.results.flatMap((r) => r.data);
-  // A node that returned the maximum may have older tasks, so the merged list must not go back further than its answer.
+  // A node that hit the row limit may have older tasks, so truncate the merged list where that node's results end.
   const horizons = out.results.filter((r) => r.data.length >= query.perNode).map((r) => reachesBackTo(r.data));
   const horizon = horizons.length === 0 ? undefined : Math.max(...horizons);
   const tasks = [...new Map(all.map((t) => [t.upid, t])).values()]
@@ -191,7 +191,8 @@ export function ranSince(task: Task, since: number): boolean {
 }
 
 /**
- * How far back a node's newest tasks go. Running ones are listed whatever their age, so they only count if there is nothing else.
+ * How far back a node's task list goes. Running tasks are listed whatever their age, so they count only if the list has no
+ * finished tasks.
  */
 export function reachesBackTo(tasks: readonly Task[]): number {
   const ended = tasks.filter((t) => t.state !== 'running');

@@ -18,7 +18,7 @@ const WIDE = { maxChars: 40_000 };
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
 
-/** The rows of a timeline without ages, which grow, and without empty cells, because each page leaves out its own empty columns. */
+/** Timeline rows without ages (which change between calls) or empty cells (each page omits different empty columns). */
 function eventsOf(text: string): string[] {
   return tableOf(text).map(({ time, ...row }) => [time?.slice(0, 17), ...Object.values(row).filter((v) => v !== '')].join(' '));
 }
@@ -48,7 +48,7 @@ describe('get_incident_timeline', () => {
     expect(text).toContain('the local HA manager on pve2 went silent');
     expect(text).toContain('replication 112-0 to pve2 failed');
     expect(text).toMatch(/authentication failure.*\(2 times in/);
-    // The tasks of 2 nodes, the measurements of 3, 2 sources of replication, and one request for each other source.
+    // Tasks from 2 nodes, metrics for 3, replication status from 2, and one request for each remaining source.
     expect(stats.requests).toBeLessThanOrEqual(16);
   });
 

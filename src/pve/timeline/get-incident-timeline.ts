@@ -59,7 +59,7 @@ export const getIncidentTimeline = defineTool({
     const until = args.until === undefined ? undefined : parseTimeParam('until', args.until, asked);
     if (from >= (until ?? asked)) throw new ApiError('bad-argument', 'since must be before until.');
     const inventory = await readInventory(call);
-    // If the cluster's clock is ahead of ours, its newest events are in our future.
+    // If the cluster's clock is ahead of ours, its newest events appear to be in the future.
     const to = until ?? Math.ceil(asked + Math.max(0, inventory.clockAhead));
     if (args.node !== undefined) requireNode(inventory, args.node);
     const guest = args.vmid === undefined ? undefined : (await resolveGuest(call, { vmid: args.vmid })).guest;
@@ -94,7 +94,7 @@ export const getIncidentTimeline = defineTool({
   },
 });
 
-/** Position of a source in the order of events at the same moment. */
+/** Sort rank of a source, for ordering events with the same timestamp. */
 function rankOf(source: string | null | undefined): number {
   return EVENT_SOURCES.indexOf(EVENT_SOURCES.find((s) => s === source) ?? 'log');
 }

@@ -8,7 +8,7 @@ import { type ClusterLogEntry, clusterLogCoverage, parseClusterLog } from '../lo
 import { type MetricsTarget, type Point, readMetrics, type Timeframe } from '../metrics/read-metrics.ts';
 import { readTasks, type Task } from '../tasks/read-tasks.ts';
 
-/** How many of the newest cluster log entries are read; the cluster keeps hardly any more. */
+/** Number of recent cluster log entries to read, which is about as many as the cluster keeps. */
 const LOG_ENTRIES = 1_000;
 const TASKS_PER_NODE = 1_000;
 const SLACK_S = 300;
@@ -80,7 +80,7 @@ export async function readTimelineSources(
       nameRefused(ha ?? NO_GAPS, 'HA status'),
       replication,
       nameRefused(metrics, 'metrics'),
-      // Replication jobs of guests that the token can't see are hidden like the guests.
+      // If the token can't see a guest, it can't see that guest's replication jobs either.
       coverage,
     ),
   };

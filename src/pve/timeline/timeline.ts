@@ -80,7 +80,7 @@ function endingOf(task: Task, atEnd: boolean): string {
   return atEnd ? ` succeeded${after}` : ` started, and succeeded${took === undefined ? '' : ` ${took} later`}`;
 }
 
-/** Identical messages that are at most this many seconds apart are one event. */
+/** Identical messages that are at most this many seconds apart are merged into one event. */
 const REPEAT_S = 600;
 
 /** Entries of the cluster log, without those about tasks, except for failures that are missing from `tasks`. */
@@ -120,7 +120,7 @@ function gradeOf(priority: number | undefined): Grade {
   return priority <= 3 ? 'error' : priority === 4 ? 'warning' : 'info';
 }
 
-/** Guests that started on a node within this many seconds are one event. */
+/** Guest starts on the same node within this many seconds are merged into one event. */
 const TOGETHER_S = 120;
 
 /**
@@ -170,7 +170,7 @@ export function bootEvents(nodes: readonly Node[], guests: readonly Guest[], rea
   return events;
 }
 
-/** The last heartbeat of managers that are silent now. HA keeps no history, so everything else is known only for the present. */
+/** An event at the last heartbeat of each unresponsive HA manager. HA keeps no history, so no other past events are known. */
 export function haEvents(status: HaStatus, nodes: readonly Node[], now: number): readonly TimelineEvent[] {
   return status.managers.flatMap((m): TimelineEvent[] => {
     const { heartbeat } = m;
@@ -219,9 +219,9 @@ export function replicationEvents(jobs: readonly Replication[]): readonly Timeli
 interface Watched {
   readonly name: string;
   readonly words: string;
-  /** The series with the total. If set, the value's share of the total is watched instead of the value. */
+  /** Name of the series that holds the total. If set, the value is tracked as a fraction of that total. */
   readonly of?: string;
-  /** A change by this share of the total is a jump. */
+  /** A change by this fraction of the total counts as a jump. */
   readonly jump?: number;
   /** For rates in bytes: a change by this factor is a jump if the higher rate is at least `least`. */
   readonly factor?: number;
@@ -242,11 +242,11 @@ const WATCHED: readonly Watched[] = [
   { name: 'netout', words: 'outgoing traffic', factor: 6, least: 30 * MIB },
 ];
 
-/** Number of points before a moment whose average is compared with the average after it. */
+/** Number of points averaged before a possible jump, for comparison with the average after it. */
 const BEFORE = 5;
-/** Number of points after the moment. */
+/** Number of points averaged after a possible jump. */
 const AFTER = 3;
-/** A new jump of the same series counts only after this many points. */
+/** Minimum number of points between two jumps in the same series. */
 const APART = 8;
 /** Gaps of fewer points than this are normal. */
 const LEAST_HOLE = 3;
@@ -263,7 +263,7 @@ export function metricEvents(
   const holes = holesOf(points)
     .filter((h) => h.to - h.from >= LEAST_HOLE * step)
     .map((h): TimelineEvent => {
-      // The gap may have begun with the first point or earlier.
+      // A gap that starts at the first point may have begun earlier.
       const before = h.from === points[0]?.time || h.from < span.from;
       const lasts = points.at(-1)?.time === h.to;
       const words = lasts
@@ -317,7 +317,7 @@ function jumpsOf(points: readonly Point[], watched: Watched): readonly Jump[] {
   return found;
 }
 
-/** The size of a change, where 1 is the smallest jump. */
+/** The size of a change relative to the jump threshold: 1 or more is a jump. */
 function sizeOf(before: number, after: number, { jump, factor, least }: Watched): number {
   if (jump !== undefined) return Math.abs(after - before) / jump;
   const high = Math.max(before, after);

@@ -65,7 +65,7 @@ type Entry = z.infer<typeof callerSchema>;
 export interface AuthFileOptions {
   readonly path: string;
   readonly clusters: readonly string[];
-  /** True if callers authenticate with a token. Otherwise a proxy names them, and the file only limits them. */
+  /** True if callers authenticate with a token. Otherwise a proxy identifies them, and the file only sets their limits. */
   readonly tokens: boolean;
   /** Receives messages for the administrator: reloads, changes that can't be used, and warnings. */
   readonly tell: (line: string) => void;
@@ -76,10 +76,10 @@ export interface AuthFileOptions {
 const POLL_MS = 1_000;
 
 /**
- * Reads the file and watches it. If a new version has a mistake, the old callers stay and the reason is reported. A list that
+ * Reads the file and watches it. If a new version is invalid, the old callers are kept and the reason is reported. A list that
  * becomes empty locks everybody out.
  *
- * @throws ConfigErrors if the first version has a mistake or lists no callers
+ * @throws ConfigErrors if the first version is invalid or lists no callers
  */
 export function openAuthFile(options: AuthFileOptions): AuthFile {
   const first = readNamed(options);
@@ -105,7 +105,7 @@ export function openAuthFile(options: AuthFileOptions): AuthFile {
   };
   const interval = options.pollMs ?? POLL_MS;
   watchFile(first.path, { interval, persistent: false }, reload);
-  // The watch misses a change made before its first look at the file, so the file is read once more.
+  // `watchFile` misses changes made before its first poll, so the file is read once more.
   const early = setTimeout(reload, interval).unref();
   if (first.mode !== undefined && (first.mode & 0o022) !== 0) {
     options.tell(`warning: --auth-file: ${first.shown} can be changed by other users; chmod 600 it`);
@@ -126,7 +126,7 @@ export function openAuthFile(options: AuthFileOptions): AuthFile {
 /** Callers indexed for fast lookups, because anybody can trigger one, even without a valid token. */
 interface Register {
   readonly byName: ReadonlyMap<string, RegisteredCaller>;
-  /** By the first four bytes of each hash. */
+  /** Keyed by the first four bytes of each token hash. */
   readonly byStart: ReadonlyMap<number, readonly RegisteredCaller[]>;
   readonly someLimited: boolean;
 }
@@ -158,7 +158,7 @@ function readNamed({ path }: AuthFileOptions): NamedFile {
   return file;
 }
 
-/** @throws ConfigErrors with the mistakes in the file; the messages quote only text that was checked */
+/** @throws ConfigErrors listing the errors in the file; the messages quote only validated text */
 function parseCallers(text: string, options: AuthFileOptions): readonly RegisteredCaller[] {
   const problems = new Problems();
   const add = (path: readonly (string | number)[], what: string, accepts: string) =>
@@ -227,7 +227,7 @@ function parse(text: string): Parsed<unknown> {
   }
 }
 
-/** What the schema expects where the mistake is. */
+/** Describes what the schema expects for the invalid field. */
 function describeField(issue: z.core.$ZodIssue): string {
   if (issue.code === 'unrecognized_keys') return `only ${Object.keys(callerSchema.shape).join(', ')}`;
   const key = [...issue.path].reverse().find((part) => typeof part === 'string');

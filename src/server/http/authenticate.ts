@@ -16,7 +16,7 @@ export interface Identified {
 export type Authentication =
   { readonly who: Identified; readonly refusal?: undefined } | { readonly who?: undefined; readonly refusal: Refusal };
 
-/** Tokens of `http-token` have 48 characters; a much shorter one could be guessed from its hash. */
+/** Tokens created by `http-token` have 48 characters; a much shorter one could be guessed from its hash. */
 export const MIN_TOKEN_CHARS = 32;
 const MAX_TOKEN_CHARS = 512;
 const PROXY_NAME = /^[\w.@+:\\/-]{1,128}$/;

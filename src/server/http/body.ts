@@ -20,7 +20,7 @@ const TOO_DEEP: Refusal = {
 };
 const TOO_LARGE: Refusal = { status: 413, reason: 'body', message: `The body may have at most ${MAX_BODY_BYTES} bytes.` };
 
-/** Reads a JSON body of at most {@link MAX_BODY_BYTES}. Rejects if the client leaves before sending all of it. */
+/** Reads a JSON body of at most {@link MAX_BODY_BYTES}. Rejects if the client disconnects before sending all of it. */
 export async function readJson(request: IncomingMessage): Promise<Body> {
   if (Number(request.headers['content-length'] ?? 0) > MAX_BODY_BYTES) return { refusal: TOO_LARGE };
   const bytes = await readBytes(request);

@@ -9,7 +9,7 @@ export interface Overload {
 
 export interface Admitted {
   readonly refused?: undefined;
-  /** Counts the other messages in the request's body; returns undefined if there is room for them. */
+  /** Counts the remaining messages of a batch request; returns undefined if they are within the limits. */
   add(messages: number): Overload | undefined;
   /** Must be called when the request has ended. */
   release(): void;
@@ -29,7 +29,7 @@ interface Account {
   running: number;
 }
 
-/** A proxy may name any number of callers; the least recently seen are forgotten. */
+/** A proxy can pass on any number of caller names, so the least recently seen are evicted. */
 const MAX_ACCOUNTS = 10_000;
 
 /** For each caller, a token bucket that holds one minute's worth of messages, and a count of those still running. */
@@ -38,7 +38,7 @@ export function createLimiter(now: () => number = Date.now): Limiter {
 
   function take(account: Account, { ratePerMinute, maxConcurrent }: CallerLimits, messages: number): Overload | undefined {
     const t = now();
-    // A clock that is set back must not cost a caller its tokens.
+    // Setting the clock back must not drain a caller's bucket.
     const passed = Math.max(0, t - account.at);
     account.tokens = Math.min(ratePerMinute, account.tokens + (passed * ratePerMinute) / 60_000);
     account.at = t;

@@ -31,7 +31,7 @@ export interface CallerLimits {
   readonly maxConcurrent: number;
 }
 
-/** The options of the HTTP server, after checking. */
+/** The validated options of the HTTP server. */
 export interface HttpOptions {
   readonly listen: ListenAddress;
   readonly auth: AuthMode;

@@ -11,7 +11,7 @@ export interface Refusal {
   readonly code?: number;
 }
 
-/** Answers in the form that MCP clients read. Closes the connection if part of the request is still unread. */
+/** Sends the refusal as a JSON-RPC error. Closes the connection if part of the request is still unread. */
 export function sendRefusal(request: IncomingMessage, response: ServerResponse, refusal: Refusal): void {
   const body = JSON.stringify({ jsonrpc: '2.0', error: { code: refusal.code ?? -32_000, message: refusal.message }, id: null });
   response.writeHead(refusal.status, {

@@ -2,7 +2,7 @@ import type { Element as Drawn } from '../tree.ts';
 
 const SVG = 'http://www.w3.org/2000/svg';
 
-/** Turns a drawn element into a DOM node. Text becomes text nodes, so it is never read as markup. */
+/** Turns a virtual element into a DOM node. Text becomes text nodes, so it is never read as markup. */
 function build(node: Drawn | string, space: string | null): Node {
   if (typeof node === 'string') return document.createTextNode(node);
   const own = node.tag === 'svg' ? SVG : space;

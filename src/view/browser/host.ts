@@ -7,7 +7,7 @@ const REVISION = '2026-01-26';
 const STYLED = ['--color-background-primary', '--color-text-primary', '--color-text-secondary', '--font-sans'];
 
 export interface HostEvents {
-  /** The call that the view is shown for, with its result. */
+  /** Receives the tool call that opened the view, and its result. */
   called(question: Question, reply: Reply): void;
 }
 

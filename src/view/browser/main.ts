@@ -15,7 +15,7 @@ let cluster = document.body.dataset['cluster'] ?? '';
 const replies = new Map<string, Reply>();
 /** The part of the address after `#`. In a chat, it is undefined until the chat says which call the view is for. */
 let route: string | undefined = card ? undefined : location.hash.slice(1);
-/** The message shown while the view is refreshed, or after that failed. */
+/** The message shown during a refresh, or after a failed one. */
 let notice = '';
 
 function learn(key: string, reply: Reply): void {
@@ -43,7 +43,7 @@ function draw(): void {
   show(main, [above, ...view.draw(place, Object.fromEntries(known))]);
   document.title = `${main.querySelector('h1')?.textContent ?? ''} ${cluster}`;
   for (const button of main.querySelectorAll<HTMLButtonElement>('[data-copy]')) button.hidden = !('clipboard' in navigator);
-  // The Tab key stops once at a map; the arrow keys move inside it.
+  // Each map is a single tab stop; the arrow keys move within it.
   for (const map of main.querySelectorAll('[data-map]'))
     map.querySelectorAll('a').forEach((cell, index) => {
       cell.tabIndex = index === 0 ? 0 : -1;
@@ -52,7 +52,7 @@ function draw(): void {
     link.toggleAttribute('aria-current', link.getAttribute('href') === `#${route.split('/')[0]}`);
 }
 
-/** Refreshes the view. The old data stays until the new answers arrive, or for good if they don't. */
+/** Refreshes the view. The old data stays visible until new answers arrive, and is kept if the refresh fails. */
 async function readAgain(): Promise<void> {
   notice = 'Refreshing …';
   draw();

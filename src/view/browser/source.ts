@@ -5,7 +5,7 @@ export type Ask = (question: Question) => Promise<Reply>;
 
 const ENDED = 'The program behind this page has ended: start mcp-proxmox view again.';
 
-/** Asks the program that served the page. */
+/** Sends the tool call to the server that served the page. */
 export const askProgram: Ask = async ({ tool, args }) => {
   try {
     const response = await fetch('call', {

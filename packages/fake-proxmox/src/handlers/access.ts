@@ -10,7 +10,7 @@ import { badParameter, demand, directory, parameter } from './answers.ts';
 export function accessHandlers(world: DemoWorld): HandlerTable {
   const { access } = world.areas;
 
-  /** Whether the caller can see this user. A token isn't its owner: it needs the privilege even for that user. */
+  /** Whether the caller can see this user. A token needs the privilege even to see its own owner. */
   const mayRead = (request: HandlerRequest, user: Pick<WorldUser, 'groups'>, ...anyOf: string[]): boolean =>
     request.may('/access/groups', ...anyOf) || user.groups.some((group) => request.may(`/access/groups/${group}`, ...anyOf));
 
@@ -159,7 +159,7 @@ export function accessHandlers(world: DemoWorld): HandlerTable {
   };
 }
 
-/** What /access/domains shows of a realm to everybody, even without a login: of `tfa`, only the type. */
+/** A realm as /access/domains lists it, even without a login. `tfa` is reduced to its type. */
 function listedRealm(realm: Realm): Row {
   const { comment, default: isDefault, tfa } = realm.section;
   const kind = typeof tfa === 'string' ? /(?:^|,)type=([^,]+)/.exec(tfa)?.[1] : undefined;

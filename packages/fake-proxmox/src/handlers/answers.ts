@@ -11,7 +11,7 @@ export function badParameter(parameter: string, text: string): DemoHttpError {
   return new DemoHttpError(400, 'Parameter verification failed.', { [parameter]: text });
 }
 
-/** The 403 of a check in an endpoint's own code. Some of these checks name neither path nor privileges. */
+/** The 403 from a permission check inside an endpoint's own code. Some of these errors omit the path and privileges. */
 export function forbidden(path?: string, ...privileges: string[]): DemoHttpError {
   const what = path === undefined ? '' : ` (${path}, ${privileges.join('|')})`;
   return new DemoHttpError(403, `Permission check failed${what}`);
@@ -47,8 +47,8 @@ export function isSet(request: HandlerRequest, name: string): boolean {
 }
 
 /**
- * A page of log lines as `{n, t}` with `total` beside it; `start` counts from 0 and `n` from 1. An empty log is a single made-up
- * line, as in the API.
+ * A page of log lines as `{n, t}`, plus `total`; `start` counts from 0 and `n` from 1. As in the real API, an empty log returns a
+ * single placeholder line.
  */
 export function logPage(lines: readonly string[], request: HandlerRequest): HandlerReply {
   if (lines.length === 0) return new HandlerReply([{ n: 1, t: 'no content' }], { total: 1 });

@@ -1,4 +1,4 @@
-/** The common forms of calendar events, the schedules of backup, replication and realm sync jobs. */
+/** Supports the common forms of calendar events (the schedule format of backup, replication and realm sync jobs). */
 
 const WEEKDAYS = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
 const WORDS: Readonly<Record<string, string>> = {

@@ -131,7 +131,7 @@ function clusterTasks(world: DemoWorld, request: HandlerRequest): Row[] {
   );
 }
 
-/** The lowest free id from 100 on, or a check of a given id, which also reveals guests that the caller can't see. */
+/** Returns the lowest free id from 100 up, or checks whether a given id is free. Guests that the caller can't see count too. */
 function nextId(world: DemoWorld, request: HandlerRequest): string {
   const asked = request.query.vmid;
   if (asked !== undefined) {

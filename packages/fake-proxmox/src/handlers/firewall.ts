@@ -131,7 +131,7 @@ function references(base: string, cluster: ScopeOf, own: ScopeOf): HandlerTable 
   };
 }
 
-/** In a list of rules, the position is a number; in a single rule, it is text. */
+/** The position is a number in a list of rules, but a string when a single rule is requested. */
 function withPositions(rules: readonly Row[], request: HandlerRequest): Row[] {
   const digest = digestOf(rules);
   return rules

@@ -10,7 +10,7 @@ export const MASK = '**********';
 
 export type Config = Record<string, ConfigValue>;
 
-/** The visible form of a value; undefined leaves the key out. */
+/** Maps a configuration value to what the API shows; returning undefined omits the key. */
 type ValueRule = (key: string, value: ConfigValue) => ConfigValue | undefined;
 
 export function withChanges(config: GuestConfig, changes: ReadonlyMap<string, PendingChange>): Config {
@@ -30,8 +30,8 @@ export function snapshotOf(guest: DemoGuest, name: string): DemoSnapshot {
 }
 
 /**
- * What /config returns: by default the configuration with pending changes, for `current=1` without them, and for `snapshot=` the
- * snapshot's.
+ * What /config returns: the configuration with pending changes applied (default), without them (`current=1`), or as saved in a
+ * snapshot (`snapshot=`).
  */
 export function askedConfig(request: HandlerRequest, guest: DemoGuest): GuestConfig {
   const { config, changes } = guest.detail;
@@ -51,7 +51,7 @@ export function snapshotSection(snapshot: DemoSnapshot): Config {
   };
 }
 
-/** SHA-1 of the guest's file. */
+/** SHA-1 of the guest's configuration file. */
 export function configDigest(guest: DemoGuest): string {
   const { config, snapshots } = guest.detail;
   return digestOf(Object.keys(config).length === 0 ? '' : [config, snapshots]);
@@ -74,7 +74,7 @@ export function demandEnv(request: HandlerRequest, guest: DemoGuest, config: Gue
   if (config.env !== undefined && request.release === '9.2.11') demand(request, `/vms/${guest.vmid}`, 'VM.Config.Options');
 }
 
-/** Values of a container's configuration; the OCI keys came with 9.1. */
+/** Values of a container's configuration; the OCI keys were added in 9.1. */
 export function containerValues(request: HandlerRequest): ValueRule {
   return (key, value) => ((key === 'env' || key === 'entrypoint') && request.release !== '9.2.11' ? undefined : value);
 }
@@ -89,8 +89,8 @@ export function mapConfig(config: GuestConfig, rule: ValueRule): Row {
 }
 
 /**
- * Rows of /pending: every key once, with its current value and any pending change or deletion. The mask of a pending password has
- * a trailing blank. Lists of pairs are left out.
+ * Rows of /pending: one per key, with its current value and any pending change or deletion. A masked pending password has a
+ * trailing space. Array values (the raw `lxc` entries) are left out.
  */
 export function pendingRows(config: GuestConfig, changes: ReadonlyMap<string, PendingChange>, rule: ValueRule): Row[] {
   const rows: Row[] = [];

@@ -3,8 +3,8 @@ import type { DemoGuest, DemoNode, DemoWorld, GuestType } from '../world/types.t
 import { nodeOf, parameter } from './answers.ts';
 
 /**
- * The guest in the path. A guest on another node or of the other type gives the same 500 as a missing one: the API looks for a
- * configuration file of that node.
+ * The guest in the path. A guest on another node or of the other type gives the same 500 as a missing one, because the API only
+ * looks for the configuration file under the requested node and type.
  */
 export function guestOf(world: DemoWorld, request: HandlerRequest, type: GuestType): DemoGuest {
   const { node } = nodeOf(world, request);
@@ -20,29 +20,29 @@ export function shownName(guest: DemoGuest): string {
   return guest.name ?? (guest.type === 'qemu' ? `VM ${guest.vmid}` : `CT${guest.vmid}`);
 }
 
-/** After this many seconds without new figures, the old ones are hidden and the status becomes `unknown`. */
+/** After this many seconds without an update, metrics are hidden and the status becomes `unknown`. */
 const FIGURES_TTL = 300;
 
-/** When the figures of a node, its guests and storages were reported (epoch seconds); undefined if none are shown. */
+/** When a node last reported metrics for itself, its guests and its storages (epoch seconds); undefined if missing or stale. */
 export function figuresTime(node: DemoNode, now: number): number | undefined {
   const time = Math.min(now, node.figuresUntil ?? now);
   return node.unheard === true || now - time > FIGURES_TTL ? undefined : time;
 }
 
-/** When a guest's figures were reported (epoch seconds); undefined if none are shown. */
+/** When a guest's metrics were last reported (epoch seconds); undefined if they are missing or stale. */
 export function guestFiguresTime(world: DemoWorld, guest: DemoGuest, now: number): number | undefined {
   const node = world.nodes.find((candidate) => candidate.node === guest.node);
   return node === undefined ? undefined : figuresTime(node, now);
 }
 
-/** Seconds since the start; 0 if the guest isn't running. */
+/** Uptime in seconds; 0 if the guest isn't running. */
 export function uptimeOf(guest: DemoGuest, now: number): number {
   return guest.startedAt === undefined ? 0 : Math.max(1, now - guest.startedAt);
 }
 
 /**
- * Puts rows into an arbitrary order that is the same for equal seeds. The API returns them in hash order, so a client that relies
- * on the order must fail here, too.
+ * Shuffles rows deterministically for a given seed. The real API returns them in hash order, so a client that relies on the order
+ * should fail here too.
  */
 export function unordered<T>(rows: readonly T[], seed: number): T[] {
   const mixed = [...rows];

@@ -4,7 +4,7 @@ import { isNine, seconds } from './answers.ts';
 import { shownName, uptimeOf } from './guest-lookup.ts';
 import type { Row } from './resource-rows.ts';
 
-/** Pressure stall figures (9.0 and later): numbers for VMs, text for containers. */
+/** Pressure stall metrics (9.0 and later): numbers for VMs, strings for containers. */
 function pressure(guest: DemoGuest): Row {
   const some = guest.cpu > 0.5 ? 3.17 : 0;
   const shown = (value: number): number | string => (guest.type === 'lxc' ? value.toFixed(2) : value);
@@ -119,7 +119,7 @@ function highAvailability(guest: DemoGuest): Row {
   return guest.hastate === undefined ? { managed: 0 } : { managed: 1, state: guest.hastate };
 }
 
-/** A container as /nodes/{node}/lxc lists it; its vmid is text up to release 7. */
+/** A container as /nodes/{node}/lxc lists it; its vmid is a string up to release 7. */
 export function containerRow(request: HandlerRequest, guest: DemoGuest): Row {
   const row = common(request, guest);
   return {

@@ -48,7 +48,7 @@ export function hardwareHandlers(world: DemoWorld): HandlerTable {
   };
 }
 
-/** The device with that address, or the device on this node that belongs to the mapping of that name. */
+/** Looks up a device on this node by its address or by the name of a mapping. */
 function deviceOf(world: DemoWorld, request: HandlerRequest, wanted: string): Row | undefined {
   const { node } = nodeOf(world, request);
   const { pci } = world.areas.maintenance.node(node);

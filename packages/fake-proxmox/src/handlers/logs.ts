@@ -4,7 +4,7 @@ import { digestOf } from '../world/digests.ts';
 import type { DemoWorld } from '../world/types.ts';
 import { badParameter, logPage, nodeOf } from './answers.ts';
 
-/** System journal, syslog and cluster log. The logs of Ceph and the firewall are with their own handlers. */
+/** System journal, syslog and cluster log. The Ceph and firewall logs are in ceph.ts and firewall.ts. */
 export function logsHandlers(world: DemoWorld): HandlerTable {
   const { maintenance, config } = world.areas;
   return {

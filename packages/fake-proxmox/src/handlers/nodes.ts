@@ -155,7 +155,10 @@ function subscription(world: DemoWorld, request: HandlerRequest): Row {
   return row;
 }
 
-/** Interfaces; bridges only for callers with a privilege on their zone. Pending changes are in `changes`, beside `data`. */
+/**
+ * Network interfaces. A bridge is listed only if the caller has a privilege on its zone. Pending changes are returned in `changes`,
+ * next to `data`.
+ */
 function networkList(world: DemoWorld, request: HandlerRequest): HandlerReply {
   const { node } = nodeOf(world, request);
   const upkeep = world.areas.maintenance.node(node);

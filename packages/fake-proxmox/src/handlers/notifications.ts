@@ -47,7 +47,7 @@ export function notificationsHandlers(world: DemoWorld): HandlerTable {
   return table;
 }
 
-/** Webhooks came with 8.3. All simulated releases except 7.4 are newer. */
+/** Webhooks were added in 8.3. All simulated releases except 7.4 are newer. */
 function hasWebhooks(request: HandlerRequest): boolean {
   return request.release !== '7.4';
 }

@@ -4,7 +4,7 @@ import { digestOf } from '../world/digests.ts';
 import type { DemoWorld } from '../world/types.ts';
 import { demand, directory, forbidden, logPage, missingLog, nodeOf, parameter, seconds } from './answers.ts';
 
-/** How long the API waits for a lock of the cluster file system. */
+/** How long the API waits for a cluster file system lock. */
 const LOCK_WAIT_MS = 9_900;
 
 /** Replication jobs as configured, and their state on the source node. */

@@ -37,8 +37,8 @@ export function guestResource(world: DemoWorld, request: HandlerRequest, guest: 
 }
 
 /**
- * A node in /nodes (`index`) or /cluster/resources: `offline` without contact, `unknown` without figures. A node that has only just
- * gone offline still shows its capacity.
+ * A node in /nodes (`index`) or /cluster/resources. Its status is `unknown` if it is online but has no recent metrics. A node that
+ * has only just gone offline still shows its capacity.
  */
 export function nodeRow(request: HandlerRequest, node: DemoNode, place: 'index' | 'resources'): Row {
   const time = figuresTime(node, seconds(request));
@@ -76,7 +76,7 @@ export function storageResource(request: HandlerRequest, storage: DemoStorage, n
   };
 }
 
-/** A pool with the combined figures of its running members. If none is running, it has no figures. */
+/** A pool with the combined metrics of its running members, or without metrics if none is running. */
 export function poolResource(world: DemoWorld, request: HandlerRequest, poolid: string): Row {
   const row: Row = { id: `/pool/${poolid}`, pool: poolid, type: 'pool' };
   const now = seconds(request);
@@ -101,8 +101,8 @@ export function poolResource(world: DemoWorld, request: HandlerRequest, poolid: 
 }
 
 /**
- * Zones (since 9.1 also fabrics) per node: rows of type `network` since 9.1, `sdn` before. The built-in zone is listed for every
- * node, even offline ones; everything else only for nodes that report figures.
+ * One row per node and zone (since 9.1, also per fabric), of type `network` since 9.1 and `sdn` before. The built-in zone is listed
+ * for every node, even offline ones; everything else only for nodes that report metrics.
  */
 export function networkResources(world: DemoWorld, request: HandlerRequest): Row[] {
   if (request.release === '7.4') return [];

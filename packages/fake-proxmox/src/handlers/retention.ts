@@ -20,7 +20,7 @@ function isoWeek(date: Date): string {
   return `${thursday.getUTCFullYear()}-${Math.floor((thursday.getTime() - Date.UTC(thursday.getUTCFullYear(), 0, 1)) / 604_800_000)}`;
 }
 
-/** The options applied after `keep-last`. Each keeps one backup per period; its function names the period of a date. */
+/** The options applied after `keep-last`. Each keeps one backup per period; the function maps a date to its period. */
 const PERIODS: readonly [string, (date: Date) => string][] = [
   ['keep-hourly', (date) => date.toISOString().slice(0, 13)],
   ['keep-daily', (date) => date.toISOString().slice(0, 10)],
@@ -59,7 +59,7 @@ function markGroup(group: readonly DemoBackup[], options: Retention): Map<DemoBa
   return marks;
 }
 
-/** Marks all backups; each guest's are evaluated separately. */
+/** Marks all backups, applying the retention options to each guest separately. */
 export function markBackups(backups: readonly DemoBackup[], options: Retention): Map<DemoBackup, string> {
   const groups = new Map<string, DemoBackup[]>();
   for (const backup of backups) {

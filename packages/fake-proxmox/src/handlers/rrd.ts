@@ -14,7 +14,7 @@ interface Grid {
 const MINUTE = 60;
 const DAY = 86_400;
 
-/** Resolutions of the format that came with 9.0. */
+/** Resolutions of the RRD format introduced in 9.0. */
 const NEW_GRID: Readonly<Record<string, Grid>> = {
   hour: { step: MINUTE, count: 60 },
   day: { step: MINUTE, count: 1440 },
@@ -78,7 +78,7 @@ function lastOfEach(make: Series): Series {
   };
 }
 
-/** Times in an answer, oldest first; `true` marks those in the format that came with 9.0. */
+/** Timestamps of a series, oldest first, each paired with whether that point uses the 9.0 format. */
 function moments(release: DemoRelease, timeframe: string, now: number): [number, boolean][] {
   const aligned = ({ step, count }: Grid, modern: boolean): [number, boolean][] => {
     const last = Math.floor(now / step) * step;
@@ -167,7 +167,7 @@ function nodePoint(world: DemoWorld, node: DemoNode, time: number, modern: boole
 
 function guestPoint(world: DemoWorld, guest: DemoGuest, time: number, modern: boolean): Row {
   if (silent(world, guest.node, time)) return {};
-  // Templates have figures only for the last three days.
+  // Templates have metrics only for the last three days.
   if (guest.template && time < Math.floor(world.now / 1000) - 3 * DAY) return {};
   const idle: Row = { maxcpu: guest.cpus, maxmem: guest.maxmem, maxdisk: guest.maxdisk, disk: guest.disk };
   if (guest.startedAt === undefined || time < guest.startedAt) return idle;

@@ -4,8 +4,8 @@ import { createHandlers } from './create-handlers.ts';
 import { call } from './test-request.ts';
 
 /**
- * The keys of real 9.2 answers with their JSON types: s text, n number, b boolean, a array, o object, z null. `?` marks optional
- * keys; keys that aren't listed must not occur. `where` selects the rows to check, and there must be at least one.
+ * The keys of real 9.2 answers with their JSON types: s string, n number, b boolean, a array, o object, z null. `?` marks optional
+ * keys; keys that aren't listed must not occur. `where` selects the rows to check, and must match at least one.
  */
 interface Shape {
   readonly path: string;
@@ -220,7 +220,7 @@ function typeOf(value: unknown): string {
   return { string: 's', number: 'n', boolean: 'b', object: 'o' }[String(typeof value)] ?? '?';
 }
 
-/** What is wrong with a row, in words; empty when it fits. */
+/** Describes each mismatch between a row and the shape; empty if they match. */
 function complaints(row: object, shape: Shape): string[] {
   const wanted = new Map(
     shape.keys.split(' ').map((entry): [string, { types: string; optional: boolean }] => {

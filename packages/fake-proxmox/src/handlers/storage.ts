@@ -125,7 +125,7 @@ function storageStatus(world: DemoWorld, request: HandlerRequest): Row {
   return usage(storage, node);
 }
 
-/** Whether the caller can see a volume; the rule depends on its content. */
+/** Whether the caller can see a volume; the rule depends on its content type. */
 function mayAccess(request: HandlerRequest, storage: string, kind: string, vmid: number | undefined): boolean {
   const path = `/storage/${storage}`;
   if (request.may(path, 'Datastore.Allocate')) return true;

@@ -21,7 +21,7 @@ export function taskIdentity(task: DemoTask): Row {
   };
 }
 
-/** A row of /cluster/tasks: a running task has neither end nor status, a finished one no process id. */
+/** A row of /cluster/tasks. A running task has no end time or status; a finished one has no process id. */
 export function clusterTaskRow(task: DemoTask): Row {
   return task.endtime === undefined
     ? { ...taskIdentity(task), pid: task.pid, saved: '0' }

@@ -73,7 +73,7 @@ function taskLog(world: DemoWorld, request: HandlerRequest): unknown {
   return lines === undefined ? missingLog() : logPage(lines.map(doubleEncoded), request);
 }
 
-/** The outcome in the last line of a finished log; without that line it is unknown. */
+/** Parses the exit status from the last line of a finished task's log; `unexpected status` if that line has none. */
 function exitStatus(lines: readonly string[]): string {
   const last = lines.at(-1) ?? '';
   if (last === 'TASK OK') return 'OK';

@@ -4,7 +4,7 @@ import { bareReply, type Reply } from '../reply.ts';
 import type { DemoWorld } from '../world/types.ts';
 import { type ActiveOutage, brokenPart, seenFrom } from './sight.ts';
 
-/** The answer of another node's proxy if it can't forward a request to this one. */
+/** What a node's proxy returns when forwarding fails, by the state of the target node's pveproxy. */
 const UNREACHABLE = {
   frozen: bareReply(596, 'Connection timed out', 30_000),
   stopped: bareReply(595, 'Connection refused'),
@@ -12,7 +12,7 @@ const UNREACHABLE = {
   'without TLS': bareReply(596, 'error:0A00010B:SSL routines::wrong version number'),
 } satisfies Record<string, Reply>;
 
-/** The states of all nodes. Each is created on first use, and again after every change of the outages. */
+/** Returns a lookup for node states. Each state is built on first use, and rebuilt after an outage starts or ends. */
 export function createNodeStates(world: DemoWorld): (node: string, outages: readonly ActiveOutage[]) => NodeState {
   let known = new Map<string, NodeState>();
   let during: readonly ActiveOutage[] | undefined;

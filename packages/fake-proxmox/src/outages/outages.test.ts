@@ -1,6 +1,6 @@
 /**
- * Compares the demo cluster's answers in most outages with those of a genuine Proxmox VE 9.2.11 (two nodes up, a third off, as
- * here).
+ * Compares the demo cluster's answers during most outages with those of a real Proxmox VE 9.2.11 cluster. Both have two nodes
+ * online and a third powered off.
  */
 import { expect, test } from 'vitest';
 import { z } from 'zod';
@@ -17,7 +17,9 @@ const { id, secret } = world.areas.access.tokens.auditor;
 
 const Rows = z.object({ data: z.array(z.looseObject({})) });
 
-/** Short forms of the answers that describe the cluster; other answers are `200 OK` or the error with its delay. */
+/**
+ * Summarises the answers of the cluster state endpoints. Other answers are summarised as `200 OK`, or as the error and its delay.
+ */
 const SHORT: Readonly<Record<string, (rows: Record<string, unknown>[]) => string>> = {
   '/nodes': (rows) => list(rows, (row) => `${row.node} ${row.status}`),
   '/cluster/status': (rows) =>

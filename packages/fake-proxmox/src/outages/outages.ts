@@ -1,15 +1,15 @@
 import type { DemoWorld } from '../world/types.ts';
 import { extendRights, moveGuest, revokeTokens, withdrawRights } from './changes.ts';
 
-/** The parts of a node that can be broken, and how. A part that isn't named works. */
+/** The components of a node that can be broken, and how. Omitted components work normally. */
 export interface BrokenParts {
   /** The web server on port 8006. `dying`: it aborts the next request and stays stopped. */
   readonly pveproxy?: 'frozen' | 'stopped' | 'without TLS' | 'dying';
   /** Answers privileged requests, behind the web server. */
   readonly pvedaemon?: 'stopped';
-  /** Sends the node's figures to the others; the value says how many seconds ago it stopped. */
+  /** The daemon that broadcasts the node's metrics. The value is the number of seconds since it stopped. */
   readonly pvestatd?: number;
-  /** The cluster file system, with users, tokens and the state of all nodes. `started`: it hasn't received any state yet. */
+  /** The cluster file system, which holds users, tokens and node states. `started`: just restarted, with no node states yet. */
   readonly pmxcfs?: 'stopped' | 'started';
   /** Membership and votes. */
   readonly corosync?: 'stopped';
@@ -21,7 +21,7 @@ export interface Outage {
   readonly what: string;
   readonly on?: 'pve1' | 'pve2' | 'all but pve1';
   readonly broken?: BrokenParts;
-  /** Applies what administrators change during the outage, such as privileges. */
+  /** Applies a configuration change that is part of the outage, such as revoked privileges. */
   readonly change?: (world: DemoWorld) => DemoWorld;
 }
 

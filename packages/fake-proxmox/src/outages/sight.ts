@@ -22,8 +22,8 @@ export function brokenPart<Part extends keyof BrokenParts>(
 }
 
 /**
- * The data set as one node knows it during outages: which nodes it is in contact with, whose figures it has and how old they are,
- * whether it has quorum, and which tokens it can check.
+ * The data set as one node sees it during outages: which nodes it can reach, which nodes it has metrics for and how old those are,
+ * whether it has quorum, and which tokens it can verify.
  */
 export function seenFrom(world: DemoWorld, asked: string, active: readonly ActiveOutage[]): DemoWorld {
   const changed = active.reduce((before, { outage }) => outage.change?.(before) ?? before, world);

@@ -7,7 +7,7 @@ import type { DemoWorld, WorldCore } from './types.ts';
 
 const DAY = 86_400;
 
-/** A guest with a backup, and where: preferably on a shared storage, then on a backup server, then on a local storage. */
+/** Finds a backup of an existing guest, trying shared storages first, then backup servers, then local storages. */
 function findBackup(core: WorldCore): { vmid: number; storage: string } | undefined {
   const rank = (type: string, shared: boolean): number => (shared ? (type === 'pbs' ? 1 : 0) : 2);
   const stores = core.storages
@@ -22,7 +22,7 @@ function findBackup(core: WorldCore): { vmid: number; storage: string } | undefi
   return undefined;
 }
 
-/** Chooses the objects for which the tokens have different privileges, whatever the cluster contains. */
+/** Picks the pool, storages and guests that the demo tokens' ACL entries refer to. Works for any cluster. */
 function chooseScenario(core: WorldCore): AccessScenario {
   const guests = [...core.guests.values()];
   const local = core.nodes.find((node) => node.local)?.node;
@@ -229,7 +229,7 @@ export function createAccess(core: WorldCore): AccessArea {
     entry('/', 'token', 'mcp@pve!logs', 'PVEAuditor'),
     entry('/', 'token', 'mcp@pve!logs', 'BackupReader'),
     entry('/', 'token', 'mcp@pve!logs', 'LogReader'),
-    // A deeper entry replaces inherited ones, so the auditor role is repeated beside the additional one.
+    // A deeper ACL entry replaces inherited roles, so PVEAuditor must be granted again along with the extra role.
     entry(backupPath, 'token', one, 'PVEAuditor'),
     entry(backupPath, 'token', one, 'BackupReader'),
     entry(storePath, 'token', one, 'PVEAuditor'),
@@ -247,7 +247,7 @@ export function createAccess(core: WorldCore): AccessArea {
     entry(`/vms/${someVmid}`, 'user', 'visitor@pve', 'NoAccess'),
     entry('/storage/local', 'user', 'ivo@plant-ad', 'PVEDatastoreUser'),
     entry('/vms', 'token', 'bjorn@pve!ci', 'PVEVMUser'),
-    // The directory sync removes deleted users, but not their entries (see the realm's remove-vanished).
+    // The realm sync removes deleted users, but not their ACL entries (see the realm's remove-vanished).
     entry(`/vms/${someVmid}`, 'user', 'gustav@corp-ldap', 'PVEVMAdmin'),
   ];
 

@@ -86,7 +86,7 @@ export function agentAnswers(hostName: string, os: AgentOs, nics: readonly Agent
   return { kind: 'answers', facts: facts(hostName, os, interfaces, diskBytes) };
 }
 
-/** The agent of an old guest that has no network command. */
+/** An old guest agent that doesn't support the network command. */
 export function agentWithoutNetwork(hostName: string, os: AgentOs, diskBytes: number): AgentState {
   const { interfaces: _none, ...rest } = facts(hostName, os, [], diskBytes);
   return { kind: 'answers', facts: rest };

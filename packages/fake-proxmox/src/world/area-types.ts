@@ -5,7 +5,7 @@
 
 import type { AccessBasis, DemoRole, DemoToken } from '../types.ts';
 
-/** A row or section as the API returns it, if no handler needs to look inside. */
+/** A row or section that handlers pass through without inspecting it. */
 export type Row = Readonly<Record<string, unknown>>;
 
 export interface UserDetail {
@@ -13,7 +13,7 @@ export interface UserDetail {
   readonly email?: string;
   readonly firstname?: string;
   readonly lastname?: string;
-  /** Second-factor keys of the old format: a seed, a Yubikey id, or the marker `x...` of the new one. */
+  /** Legacy second-factor keys: a TOTP seed, a YubiKey id, or `x...` to indicate the new format. */
   readonly keys?: string;
   readonly totpLocked?: true;
 }
@@ -32,7 +32,7 @@ export interface TfaUser {
   readonly entries: readonly Row[];
 }
 
-/** The objects for which the demo tokens have different privileges. */
+/** The pool, storages and guests that the demo tokens' ACL entries refer to. */
 export interface AccessScenario {
   /** The pool that `scoped` sees. */
   readonly scopedPool: string | undefined;
@@ -131,7 +131,7 @@ export interface HaGroup {
 export interface LrmState {
   readonly node: string;
   readonly state: 'active' | 'wait_for_agent_lock';
-  /** Epoch seconds of the last heartbeat; undefined if it is always a few seconds ago, because the node is alive. */
+  /** Time of the last heartbeat (epoch seconds); undefined for a live node, whose heartbeat is always a few seconds old. */
   readonly lastSeen: number | undefined;
 }
 
@@ -162,10 +162,10 @@ export interface ReplicationJob {
   readonly duration?: number;
   readonly failCount: number;
   readonly error?: string;
-  /** Epoch seconds; 0 means never, undefined means that it follows the schedule. */
+  /** Epoch seconds; 0 means never. If undefined, the time is derived from the schedule. */
   readonly lastSync: number | undefined;
   readonly lastTry: number | undefined;
-  /** Lines of the last run; undefined if the log file is gone. */
+  /** Log lines of the last run; undefined if the log file is gone. */
   readonly log: readonly string[] | undefined;
 }
 
@@ -177,7 +177,7 @@ export interface ReplicationArea {
 export interface SdnObject {
   readonly id: string;
   readonly type: string;
-  /** As configured; undefined if it was deleted and this isn't applied yet. */
+  /** As configured; undefined if the object's deletion is pending. */
   readonly configured: Row | undefined;
   /** As last applied; undefined if it is new and not applied yet. */
   readonly running: Row | undefined;

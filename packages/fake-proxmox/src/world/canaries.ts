@@ -1,8 +1,8 @@
 import type { CanarySink } from './types.ts';
 
 /**
- * Registers a planted secret and returns it, so that the call can be written in place of the secret.
- * `forms` are the other encodings in which the value appears in an answer (percent, base64, ...).
+ * Registers a planted secret and returns it, so that the call can be used inline. `forms` are the other encodings in which the
+ * value appears in an answer (percent, base64, ...).
  */
 export function plant(sink: CanarySink, place: string, value: string, ...forms: string[]): string {
   sink.canaries.push({ place, value, forms });

@@ -4,7 +4,7 @@ import { base64 } from './digests.ts';
 import { hex } from './random.ts';
 import type { WorldCore } from './types.ts';
 
-/** Plants a secret that appears inside base64 in an answer: the whole encoded text counts as one of its forms. */
+/** Plants a secret inside base64-encoded text, and registers the whole encoded string as a form of that secret. */
 function plantEncoded(core: WorldCore, place: string, secret: string, text: (secret: string) => string): string {
   const encoded = base64(text(secret));
   plant(core, place, secret, encoded);

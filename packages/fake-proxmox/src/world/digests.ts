@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
 
-/** SHA-1 in hexadecimal over a value's JSON: what most `digest` members look like. */
+/** Hex SHA-1 of a value's JSON, the format of most `digest` fields. */
 export function digestOf(value: unknown): string {
   return createHash('sha1').update(JSON.stringify(value)).digest('hex');
 }
 
-/** SHA-256 in hexadecimal over a value's JSON: the digests of the newer configuration files. */
+/** Hex SHA-256 of a value's JSON, the digest format of newer configuration files. */
 export function longDigestOf(value: unknown): string {
   return createHash('sha256').update(JSON.stringify(value)).digest('hex');
 }

@@ -11,7 +11,7 @@ import type {
 } from './types.ts';
 import { GIB, KIB, MIB, TIB } from './units.ts';
 
-/** The specification of a guest; its live figures are derived from configuration and load. */
+/** The specification of a guest; its live metrics are derived from its configuration and load. */
 export interface GuestSpec {
   readonly vmid: number;
   readonly node: string;
@@ -49,7 +49,7 @@ export interface GuestFigures {
 const OFF: AgentState = { kind: 'off' };
 const UNIT: Readonly<Record<string, number>> = { K: KIB, M: MIB, G: GIB, T: TIB };
 
-/** Bytes of a `size=` value such as `32G` or `931.5G`; 0 if there is none. */
+/** Converts a `size=` value such as `32G` or `931.5G` to bytes; 0 if there is none. */
 export function sizeOf(volume: string): number {
   const match = /(?:^|,)size=(\d+(?:\.\d+)?)([KMGT])?/.exec(volume);
   if (!match) return 0;
@@ -62,13 +62,13 @@ export function textOf(config: GuestConfig, key: string): string | undefined {
   return typeof value === 'string' || typeof value === 'number' ? String(value) : undefined;
 }
 
-/** MiB of a `memory` value such as `2048` or `current=2048`. */
+/** Parses a `memory` value such as `2048` or `current=2048`, in MiB. */
 export function memoryMiB(value: string | undefined, fallback: number): number {
   const digits = value?.match(/(?:^|current=)(\d+)/)?.[1];
   return digits === undefined ? fallback : Number(digits);
 }
 
-/** Bytes of a VM's boot disk; 0 without one. */
+/** Size of a VM's boot disk in bytes; 0 if it has none. */
 function bootDiskBytes(config: GuestConfig): number {
   const first = textOf(config, 'boot')?.match(/order=([a-z]+\d+)/)?.[1] ?? textOf(config, 'bootdisk');
   const keys = first === undefined ? [] : [first];
@@ -155,7 +155,7 @@ export interface GuestLoad {
   readonly diskUse: number;
 }
 
-/** Combines identity, figures and load; `detail` is computed once, on first use. */
+/** Combines identity, capacity and load; `detail` is computed once, on first use. */
 export function assembleGuest(
   identity: GuestIdentity,
   figures: GuestFigures,

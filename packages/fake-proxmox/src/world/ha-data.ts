@@ -7,7 +7,7 @@ function sidOf(guest: DemoGuest): string {
   return `${guest.type === 'qemu' ? 'vm' : 'ct'}:${guest.vmid}`;
 }
 
-/** HA resources, rules, groups and managers. The guests define which of them are resources, and in which state. */
+/** HA resources, rules, groups and managers. Every guest with a `hastate` becomes a resource. */
 export function createHa(core: WorldCore): HaArea {
   const now = Math.floor(core.now / 1000);
   const guests = [...core.guests.values()].filter((guest) => guest.hastate !== undefined);

@@ -10,8 +10,8 @@ const DAY = 86_400;
 /** Certificates, packages, services, devices and logs of each node, computed at first use. */
 export function createMaintenance(core: WorldCore): MaintenanceArea {
   const cache = new Map<string, NodeUpkeep>();
-  // Secrets must be registered before the first request, when most of this data doesn't exist yet. Only the first three nodes get
-  // their own; all others have the same as the third.
+  // Node data is built lazily, but its secrets must be registered before the first request. Only the first three nodes get their
+  // own secrets; the rest reuse the third node's.
   const planted = core.nodes.slice(0, 3).map((node) => plantSecrets(core, node.node));
   return {
     node: (name) => {
@@ -67,10 +67,7 @@ function createUpkeep(core: WorldCore, node: DemoNode, secrets: NodeSecrets): No
   };
 }
 
-/**
- * A certificate in PEM form. Its made-up body has the right size and form but can't be parsed, which no client of this API needs
- * to do.
- */
+/** A fake PEM certificate of realistic size. It can't be parsed, but clients of this API don't need to parse it. */
 function pemOf(name: string, bytes: number): string {
   let body = Buffer.alloc(0);
   for (let block = 0; body.length < bytes; block++) {

@@ -283,7 +283,7 @@ export function standaloneNode(node: DemoNode): DemoNode {
   return { ...rest, nodeid: 0 };
 }
 
-/** One of the ordinary nodes `pve4`, `pve5`, ... that fill a cluster up to its size. Every 29th is offline. */
+/** A filler node (`pve4`, `pve5`, ...) that brings a cluster up to the requested size. Every 29th node is offline. */
 export function generatedNode(index: number, seed: string, now: number): DemoNode {
   const random = createRandom(`${seed}/node/${index}`);
   const node = `pve${index}`;

@@ -10,7 +10,7 @@ const SSH_KEYS = [
   '',
 ].join('\n');
 
-/** Text that must not reach a terminal unchanged: colours, a cleared line, reversed and invisible letters. */
+/** Text that must not reach a terminal unchanged: ANSI escapes, a right-to-left override and invisible characters. */
 const NASTY_TEXT =
   '\u001b[31mred\u001b[0m \u001b[2K invoice\u202egnp.exe\u202c zero\u200bwidth tags:\u{e0049}\u{e0067}\u{e006e}\u{e006f}\u{e0072}\u{e0065} bell\u0007 end\n';
 

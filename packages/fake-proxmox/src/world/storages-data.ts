@@ -13,7 +13,7 @@ interface StorageSpec {
   readonly disabled?: true;
   readonly nodes?: readonly string[];
   readonly section?: Readonly<Record<string, string | number>>;
-  /** GiB total and used: the same everywhere, or per node; absent if unreachable. */
+  /** Total and used GiB, either for all nodes or per node; absent if the storage is unreachable. */
   readonly fill?: readonly [number, number] | Readonly<Record<string, readonly [number, number]>>;
   readonly growthPerDay?: number;
 }
@@ -22,7 +22,7 @@ function isPair(fill: StorageSpec['fill']): fill is readonly [number, number] {
   return Array.isArray(fill);
 }
 
-/** The figures of a storage from its total and used GiB; `reserved` is the share that is neither used nor available. */
+/** Computes storage usage from total and used GiB; `reserved` is the fraction that is neither used nor available. */
 function filled([total, used]: readonly [number, number], reserved: number): StorageUse {
   const bytes = gib(total);
   const usedBytes = gib(used);

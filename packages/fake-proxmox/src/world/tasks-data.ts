@@ -15,7 +15,7 @@ interface TaskSpec {
   /** `user@realm` or `user@realm!token`. */
   readonly who?: string;
   readonly status?: string;
-  /** Undefined: the usual log of its type; null: the file is missing. */
+  /** If undefined, the default log for the task type is used; null means that the log file is missing. */
   readonly log?: (() => readonly string[]) | null;
 }
 

@@ -5,7 +5,7 @@
 import type { DemoRelease, World } from '../types.ts';
 import type { DemoAreas } from './area-types.ts';
 
-/** A value of a guest configuration as the API returns it; `lxc` is the only key with pairs. */
+/** A guest configuration value as the API returns it; only `lxc` holds a list of key-value pairs. */
 export type ConfigValue = string | number | readonly (readonly [string, string])[];
 export type GuestConfig = Readonly<Record<string, ConfigValue>>;
 
@@ -96,7 +96,7 @@ export interface DemoGuest {
   readonly lock?: string;
   readonly template: boolean;
   readonly power: PowerState;
-  /** State of the HA resource, if it is one. */
+  /** HA state, if the guest is an HA resource. */
   readonly hastate?: string;
   /** Virtual CPUs, limited by the host; `cpulimit` can make it fractional for containers. */
   readonly cpus: number;
@@ -127,9 +127,9 @@ export interface DemoNode {
   readonly node: string;
   /** True if it is in contact with the answering node. */
   readonly online: boolean;
-  /** Epoch seconds of its last figures; undefined while new ones keep coming. */
+  /** When the node last reported metrics (epoch seconds); undefined if it is still reporting. */
   readonly figuresUntil?: number;
-  /** The answering node hasn't received this node's figures since its own cluster file system started. */
+  /** Set if the answering node has had no metrics from this node since restarting its own cluster file system. */
   readonly unheard?: true;
   readonly nodeid: number;
   /** True for the node whose API answers (`local` in /cluster/status). */
@@ -160,7 +160,7 @@ export interface DemoNode {
   readonly hastate?: string;
   /** Rows of /nodes/{node}/network. */
   readonly network: readonly Readonly<Record<string, unknown>>[];
-  /** Unified diff of not yet applied network changes. */
+  /** Unified diff of pending network changes. */
   readonly networkChanges?: string;
   /** Rows of /nodes/{node}/services that differ from the usual state. */
   readonly services: Readonly<Record<string, { readonly state: string; readonly active: string; readonly unit: string }>>;
@@ -349,7 +349,7 @@ export interface WorldCore extends CanarySink {
 
 export interface DemoWorld extends WorldCore, World {
   readonly nodes: DemoNode[];
-  /** As /cluster/status reports it. A node without corosync keeps reporting the last state that it heard of. */
+  /** As /cluster/status reports it. A node without corosync keeps reporting the last known state. */
   readonly quorate: boolean;
   /**
    * Epoch seconds at which the answering node actually lost its quorum. From then on, HA does nothing and no lock can be acquired.

@@ -186,7 +186,7 @@ export const backupChecks: readonly Check[] = [
               {
                 on: onGuest(c.guest),
                 evidence: c.issues[0] ?? `job ${some(c.jobs ?? [], 2)}`,
-                // The guest's node makes the backup, so it must be online first.
+                // Backups run on the guest's node, so an offline node must be brought back first.
                 command: isOnline(facts.nodes, c.guest.node) ? undefined : 'ssh <node> systemctl status corosync pve-cluster',
               },
             ]
@@ -251,7 +251,7 @@ export const backupChecks: readonly Check[] = [
         const first = new Date(since * 1000).toISOString().slice(0, 10);
         const often = count === 1 ? 'last run failed' : `${count} failures in a row since ${first}`;
         const lost = guests.map((g) => g.vmid);
-        // If the log names no guest, the run failed before the first one, so all guests of the job are affected.
+        // If the log names no guest, the run failed before reaching any, so all of the job's guests are affected.
         const on = onJob(job, known);
         return {
           on: { ...on, node: last.node, vmids: lost.length === 0 ? on.vmids : lost },
@@ -264,7 +264,7 @@ export const backupChecks: readonly Check[] = [
   }),
 ];
 
-/** What a finding about a job applies to: the job, and those of `guests` that it selects. */
+/** The target for a finding about a backup job: the job itself and the guests it selects. */
 function onJob(job: BackupJob, guests: readonly Guest[] = []): Target {
   return {
     name: job.id.length > 24 ? `${job.id.slice(0, 20)}...` : job.id,

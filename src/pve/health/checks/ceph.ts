@@ -31,7 +31,7 @@ export const cephChecks: readonly Check[] = [
     ({ status }) => {
       if (status.health === 'HEALTH_OK') return [];
       const severity: Severity = status.health === 'HEALTH_ERR' ? 'critical' : 'warning';
-      // OSDs that are down are a finding of their own.
+      // Down OSDs are reported by a separate check.
       const said = status.checks.filter((c) => !c.muted && c.check !== OSD_DOWN).map((c) => c.summary);
       return [{ on: CEPH, severity, evidence: `${status.health}${said.length === 0 ? '' : `: ${some(said, 3)}`}` }];
     },

@@ -97,7 +97,7 @@ export const replicationChecks: readonly Check[] = [
   }),
 ];
 
-/** Seconds since a time that a node reported, by the cluster's clock instead of ours. */
+/** Age in seconds of a timestamp from a node, measured against the cluster's clock rather than ours. */
 function ageOf(time: number, { clockOffset }: ReplicationReading, { now }: Judging): number {
   return now + clockOffset / 1000 - time;
 }

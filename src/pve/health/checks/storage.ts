@@ -116,7 +116,7 @@ export const storageChecks: readonly Check[] = [
     needs: ['thinPools', 'allStorages'],
     limits: ['storage-warning', 'storage-critical'],
     measure: ({ thinPools, allStorages }) => {
-      // A thin pool that belongs to a storage is already reported as that storage.
+      // Skip thin pools that back a storage: their usage is already reported for the storage.
       const behind = new Set(allStorages.map((d) => `${d.vgname ?? ''}/${d.thinpool ?? ''}`));
       return [...thinPools].flatMap(([node, pools]) =>
         pools.filter((p) => !behind.has(p.name)).map((p) => bytesUsed(onPart(node, p.name), p.used, p.size)),

@@ -47,11 +47,11 @@ export const taskChecks: readonly Check[] = [
   }),
 ];
 
-/** A finding shows each task's result only if it has at most this many distinct tasks; more wouldn't fit. */
+/** Exit statuses are shown only in findings with at most this many distinct tasks; more wouldn't fit. */
 const WITH_REASON = 2;
 const MAX_NAMED = 4;
 
-/** One finding per node: how many tasks, what they did and, if they are few, how they ended. */
+/** One finding per node, with the number of tasks, their types and, if there are only a few, their exit statuses. */
 function byNode(tasks: readonly Task[], state: TaskState): readonly Finding[] {
   const rows = inARow(tasks, [state]);
   return [...new Set(rows.map(({ last }) => last.node))].map((node) => {

@@ -77,7 +77,7 @@ export const versionChecks: readonly Check[] = [
     why: 'live migration and drivers may behave differently',
     needs: ['versions', 'everyNode'],
     judge: ({ versions }) => {
-      // Nodes that need a reboot into a newer kernel have a finding of their own.
+      // Nodes that need a reboot into a newer kernel are reported by a separate check.
       const settled = [...versions].filter(([, v]) => kernelPending(v.runningKernel, v.newestKernel) === false);
       const kernels = new Set(settled.map(([, v]) => v.runningKernel));
       return kernels.size < 2 ? [] : [{ on: CLUSTER, evidence: some(settled.map(([node, v]) => `${node} ${v.runningKernel}`)) }];
