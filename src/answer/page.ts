@@ -141,11 +141,11 @@ export function progressOf<R>(page: Page<R>, shown: number): Progress {
   };
 }
 
-/** How much is shown: `50 of 500 shown, from row 51, so far`; undefined if the page has all rows. */
+/** How much is shown: `50 of 500 shown, starting at row 51, more to read`; undefined if the page has all rows. */
 export function describeProgress(progress: Progress): string | undefined {
   const parts: string[] = [];
   if (progress.shown < progress.of) parts.push(`${progress.shown} of ${progress.of} shown`);
-  if (progress.from !== undefined) parts.push(`from row ${progress.from}`);
-  if (progress.soFar) parts.push('so far');
+  if (progress.from !== undefined) parts.push(`starting at row ${progress.from}`);
+  if (progress.soFar) parts.push('more to read');
   return parts.length === 0 ? undefined : parts.join(', ');
 }

@@ -115,7 +115,7 @@ describe('the structured form', () => {
     expect(last).not.toHaveProperty('cursor');
   });
 
-  it('says "so far" if the reader stopped early', () => {
+  it('says "more to read" if the reader stopped early', () => {
     const guests = { ...answer.sections.guests, unfinished: { after: [99], why: 'time is up' } };
     const { structured } = renderAnswer(output, { ...answer, sections: { guests } }, options);
     expect(structured).toMatchObject({

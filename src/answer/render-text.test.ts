@@ -80,7 +80,9 @@ describe('a table', () => {
       ].join('\n'),
     );
     const last = render(guests, answer, { limit: 50, after: [597] });
-    expect(last).toBe(['500 guests (2 of 500 shown, from row 499)', 'vmid\tname', '598\tguest-498', '599\tguest-499'].join('\n'));
+    expect(last).toBe(
+      ['500 guests (2 of 500 shown, starting at row 499)', 'vmid\tname', '598\tguest-498', '599\tguest-499'].join('\n'),
+    );
   });
 
   it('is cut at the end of a row', () => {
@@ -97,7 +99,7 @@ describe('a table', () => {
     const answer = render(guests, { headline: '3 guests', sections: { guests: rows } });
     expect(answer).toBe(
       [
-        '3 guests (so far)',
+        '3 guests (more to read)',
         'vmid\tname',
         '100\tguest-0',
         '101\tguest-1',
@@ -106,14 +108,14 @@ describe('a table', () => {
       ].join('\n'),
     );
     expect(render(guests, { headline: '3 guests', sections: { guests: rows } }, { limit: 1 })).toContain(
-      '(1 of 2 shown, so far)',
+      '(1 of 2 shown, more to read)',
     );
   });
 
   it("counts the rows of earlier pages, which a reader that continues doesn't return again", () => {
     const answer = { headline: 'guests', sections: { guests: paged(many(9).slice(6)) } };
     const text = render(guests, answer, { after: [105], before: 6, limit: 2 });
-    expect(text).toContain('(2 of 9 shown, from row 7)');
+    expect(text).toContain('(2 of 9 shown, starting at row 7)');
     expect(text).toContain('Next: 1 more');
   });
 

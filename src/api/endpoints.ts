@@ -75,7 +75,12 @@ export const endpoints = {
   '/cluster/tasks': { needs: 'any-user', cost: 'kvstore', rows: "Sys.Audit on / for other users' tasks" },
   '/cluster/options': { needs: 'any-user', cost: 'file' },
   '/cluster/nextid': { query: { vmid: 'int' }, needs: 'any-user', cost: 'file' },
-  '/cluster/log': { query: { max: 'int' }, needs: 'any-user', cost: 'kvstore', rows: 'Sys.Syslog on / for entries of others' },
+  '/cluster/log': {
+    query: { max: 'int' },
+    needs: 'any-user',
+    cost: 'kvstore',
+    rows: 'Sys.Syslog on / for entries by other users',
+  },
   '/cluster/backup': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file' },
   '/cluster/backup/{id}/included_volumes': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file' },
   '/cluster/replication': { needs: 'any-user', cost: 'file', rows: 'VM.Audit on /vms/{vmid}' },

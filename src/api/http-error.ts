@@ -33,7 +33,7 @@ export function errorFromAnswer(path: EndpointPath, params: Params, answer: Answ
       {
         ...detail,
         needs,
-        hint: 'check_token_access shows what the token can see, and the command that grants the rest.',
+        hint: 'check_token_access shows what the token can see, and the commands to grant what is missing.',
       },
     );
   }
@@ -124,7 +124,7 @@ function nobodyAnswered(
   if (/\bSSL\b/.test(said)) return unreachable(`Node ${node} does not speak TLS on its API port${why}.`, lookAt(node));
   if (/refused/i.test(said)) return unreachable(`Node ${node} refuses connections: its pveproxy is down${why}.`, lookAt(node));
   if (detail.status === 595) return unreachable(`Node ${node} can't be reached from ${host}${why}.`);
-  return new ApiError('timeout', `Node ${node} did not answer in time (asked through ${host})${why}.`, detail);
+  return new ApiError('timeout', `Node ${node} did not answer in time (via ${host})${why}.`, detail);
 }
 
 function lookAt(node: string): string {

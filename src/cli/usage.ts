@@ -16,13 +16,13 @@ Flags:
   --fault NAME        with --demo: simulate an outage; --fault list shows all names
   --version, --help
 
-With --http [HOST:PORT] (default 127.0.0.1:8765), served at /mcp, one of these says who may ask:
+With --http [HOST:PORT] (default 127.0.0.1:8765), served at /mcp, one of these sets who can connect:
   --auth-file FILE            callers and the hashes of their tokens (see mcp-proxmox http-token)
   --trust-proxy-header NAME   take the caller's name from this header, set by a proxy at --trusted-proxy ADDRESS
   --no-auth                   anybody; on a loopback address only
 and, if needed:
   --allowed-host NAME, --allowed-origin ORIGIN, --tls-cert FILE --tls-key FILE
-  --caller-proxmox-token      callers may send their own Proxmox token (X-Proxmox-Token)
+  --caller-proxmox-token      callers can send their own Proxmox token (X-Proxmox-Token)
   --rate-limit N              requests per minute per caller (default 600)
   --max-concurrent N          concurrent requests per caller (default 32)
   --metrics [HOST:PORT]       Prometheus metrics at /metrics, on a loopback address (default 127.0.0.1:9765)

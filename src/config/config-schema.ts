@@ -30,7 +30,7 @@ export const clusterSchema = z
       .min(TIMEOUT_SECONDS.min)
       .max(TIMEOUT_SECONDS.max)
       .optional()
-      .describe(`Timeout of one request in seconds; ${TIMEOUT_SECONDS.default} by default.`),
+      .describe(`Timeout per request in seconds; ${TIMEOUT_SECONDS.default} by default.`),
     toolsets: toolsets.optional().describe('Toolsets available for this cluster; by default all enabled ones.'),
   })
   .meta({
@@ -48,7 +48,7 @@ export const ignoreSchema = z.strictObject({
     .regex(/^PVE-[A-Z]{1,3}[0-9]{2,3}$/)
     .describe('The check, for example PVE-Q01.'),
   on: z.string().trim().min(1).max(200).optional().describe('Node, guest or storage; everywhere if left out.'),
-  reason: z.string().trim().min(1).max(500).describe('Why it is accepted; answers show it.'),
+  reason: z.string().trim().min(1).max(500).describe('Why the finding is accepted; shown in answers.'),
 });
 
 export const healthSchema = z.strictObject({
@@ -72,13 +72,13 @@ export const fileSchema = z.strictObject({
     .refine((clusters) => Object.keys(clusters).length > 0)
     .meta({ minProperties: 1, description: 'Clusters by name: lower-case letters, digits and dashes; not "all".' }),
   toolsets: toolsets.optional().describe('Toolsets that are on; "default" if left out.'),
-  output: z.enum(['text', 'structured']).optional().describe('Form of the answers: text (default) or structured.'),
+  output: z.enum(['text', 'structured']).optional().describe('Answer format: text (default) or structured.'),
   maxAnswerChars: z
     .int()
     .min(MAX_ANSWER_CHARS.min)
     .max(MAX_ANSWER_CHARS.max)
     .optional()
-    .describe('Longest answer in characters.'),
+    .describe('Maximum answer length in characters.'),
   health: healthSchema.optional(),
 });
 

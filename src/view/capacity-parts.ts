@@ -13,7 +13,7 @@ export const SOURCES: Readonly<Record<string, Question>> = { Capacity: { tool: '
 /** Nodes and storages, each with a link to its metrics. */
 export function drawSources(place: Place, replies: Replies): readonly Element[] {
   return [
-    headerOf(place, replies, 'Metrics of which node or storage?'),
+    headerOf(place, replies, 'Metrics for which node or storage?'),
     h('div.cols', nodesPart(place, replies['Capacity'], new Map()), storagePart(place, replies['Capacity'], new Map())),
   ];
 }

@@ -92,7 +92,7 @@ export function drawMetrics(place: Place, replies: Replies, measured: Measured):
       title,
       [`${kind} ${name} · `, from !== undefined && to !== undefined && `${dateTime(from)} to ${dateTime(to)} · `],
       [
-        step > 0 && h('p.m', `Line: average of ${formatDuration(step)}. Band: lowest and highest value.`),
+        step > 0 && h('p.m', `Line: average over ${formatDuration(step)}. Band: lowest and highest value.`),
         place.live &&
           h(
             'p.tf',

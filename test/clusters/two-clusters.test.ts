@@ -105,7 +105,7 @@ describe('one of several clusters', () => {
     const first = await ask('list_guests', { cluster: 'beta', limit: 5 });
     const cursor = cursorOf(first.text);
     const rest = await ask('list_guests', { cursor });
-    expect(rest.text).toContain('from row 6');
+    expect(rest.text).toContain('starting at row 6');
     expect(rest.text).toBe((await ask('list_guests', { cluster: 'beta', cursor })).text);
   });
 

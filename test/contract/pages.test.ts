@@ -17,7 +17,7 @@ beforeAll(async () => {
 });
 afterAll(() => harness.close());
 
-const Shown = /^(.*?) \((?:\w+: )?(?:(\d+) of (\d+) shown)?(?:, )?(?:from row (\d+))?\)$/;
+const Shown = /^(.*?) \((?:\w+: )?(?:(\d+) of (\d+) shown)?(?:, )?(?:starting at row (\d+))?\)$/;
 
 /** What a page says about itself: the total, how many rows are shown, and the number of the first one. */
 function pageOf(text: string): { what: string; shown: number; of: number; from: number } {

@@ -38,7 +38,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
       },
       {
         ask: 'What is going on with web-01?',
-        note: 'Any guest by name or id; everything about it in one call.',
+        note: 'One call shows everything about a guest, by name or VMID.',
         calls: one('get_guest', { name: 'web-01' }),
         lines: 24,
       },
@@ -80,7 +80,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
         lines: 12,
       },
       {
-        ask: 'What do the logs of a node say?',
+        ask: 'What is in the logs on a node?',
         note: 'Opt-in: toolset logs, and the privilege Sys.Syslog.',
         as: 'logs',
         calls: one('get_node_log', { node: 'pve1' }),

@@ -12,13 +12,13 @@ export function healthChecksPage(checks: readonly Check[]): string {
     NOTE,
     '# Health checks',
     '',
-    `What \`check_health\` looks for: ${checks.length} checks in ${AREAS.length} areas. \`critical\` is broken or about to lose data, \`warning\` will`,
-    "cause trouble if it stays, `info` is good to know. The tables show the highest severity that a check can report. If a check can't be run,",
+    `What \`check_health\` looks for: ${checks.length} checks in ${AREAS.length} areas. \`critical\` means something is broken or about to lose data, \`warning\` will`,
+    "cause trouble if left alone, and `info` is good to know. The tables show the highest severity that a check can report. If a check can't be run,",
     'the answer lists it as not checked, with the reason; it never counts as passed.',
     '',
     '## Accepting findings, changing thresholds',
     '',
-    'List accepted findings and changed limits in a configuration file, which also names the cluster. For example',
+    'List accepted findings and custom thresholds in a configuration file, which also defines the cluster. For example',
     '`~/.config/mcp-proxmox.json`:',
     '',
     '```json',
@@ -75,12 +75,12 @@ export function healthChecksPage(checks: readonly Check[]): string {
     '',
     '## What it costs',
     '',
-    'Without arguments it sends at most 40 requests for up to five nodes, and four more for each further node. It reads the facts in the order',
-    'below until these are used up, and names the areas in which it left out checks. `area=` runs all checks of an area except those of single',
-    'guests, `deep=true` runs everything, and `check=` runs single checks.',
+    'Without arguments, `check_health` sends at most 40 requests for up to five nodes, and four more for each further node. It reads the facts in the order',
+    'below until that budget is spent, and names the areas where it skipped checks. `area=` runs all checks in an area except the per-guest',
+    'ones, `deep=true` runs everything, and `check=` runs only the checks you name.',
     '',
-    "A deep check of many guests continues from page to page. Checks that need `all guests` compare guests with each other, so a page can't run",
-    "them; the answer says how to run them with `check`. Checks that need `all nodes` don't run together with `node` or `vmid`.",
+    "A deep check of many guests spans several pages. Checks that need `all guests` compare guests with each other, so they can't run on",
+    'one page of guests; the answer says how to run them with `check=`. Checks that need `all nodes` are skipped if you pass `node` or `vmid`.',
     '',
     '| facts | requests per cluster | per node | per guest | |',
     '| --- | --- | --- | --- | --- |',
@@ -88,7 +88,7 @@ export function healthChecksPage(checks: readonly Check[]): string {
   for (const { what, cluster, node, guest, deep } of new Set(FACT_NAMES.flatMap((name) => withSources(entryOf(name)))))
     if (what !== undefined)
       lines.push(`| ${what} | ${cluster ?? ''} | ${node ?? ''} | ${guest ?? ''} | ${deep === true ? 'deep' : ''} |`);
-  lines.push('', 'An unusual replication schedule costs one more request, five at most.');
+  lines.push('', 'Each unusual replication schedule costs one more request, up to five in total.');
   return `${lines.join('\n')}\n`;
 }
 

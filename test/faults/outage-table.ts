@@ -65,7 +65,7 @@ export const TABLE: readonly Row[] = [
       [...OVERVIEW, /pve2 does not answer, so its 7 guests can't be checked;/],
       [...HEALTH, /pve2 does not answer, so its 7 guests can't be checked;/],
       [...STATUS, /^pve2 does not answer; ci-node/, /pve1/],
-      [...HISTORY, /^Metrics of guest 124 ci-node on pve2/],
+      [...HISTORY, /^Metrics for guest 124 ci-node on pve2/],
       [...GUESTS, ALL_GUESTS],
       [...SHARED, /^\d+ .*volumes/],
     ],
@@ -77,7 +77,7 @@ export const TABLE: readonly Row[] = [
     lines: [
       [...GUESTS, ALL_GUESTS],
       [...STATUS_1, /^web-01 \(VM 100\) on pve1: running/],
-      [...HISTORY, /^Metrics of guest 124/],
+      [...HISTORY, /^Metrics for guest 124/],
     ],
   },
   {
@@ -126,7 +126,7 @@ export const TABLE: readonly Row[] = [
     culprit: /pvedaemon on pve1 does not answer/,
     lines: [
       [...OVERVIEW, /: quorate, 2 of 3 nodes online/],
-      [...HISTORY, /^Metrics of guest 124/],
+      [...HISTORY, /^Metrics for guest 124/],
     ],
   },
   {

@@ -126,7 +126,9 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('a guest on the offline node is listed, with an unknown state', () => {
-    expect(answer(role, 'get_guest_status', { name: 'edge-router' })).toContain("Guests on pve3 can't be found by name now");
+    expect(answer(role, 'get_guest_status', { name: 'edge-router' })).toContain(
+      "Guests on pve3 can't be looked up by name right now",
+    );
     expect(answer(role, 'list_guests')).toMatch(/^330\t.*\tpve3\tunknown/m);
   });
 
@@ -143,7 +145,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('a search by name says that names on the offline node are unknown', () => {
-    const nameless = "Guests on pve3 can't be found by name now: 330, 420.";
+    const nameless = "Guests on pve3 can't be looked up by name right now: 330, 420.";
     expect(answer(role, 'search_inventory', { query: 'edge' })).toContain(nameless);
     expect(answer(role, 'list_guests', { tag: 'network' })).toMatch(/^330\t/m);
     expect(answer(role, 'list_guests', { tag: 'network' })).not.toContain(nameless);
@@ -167,7 +169,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it("a guest's task list says that it leaves out backup jobs with several guests", () => {
-    const elsewhere = 'Backup jobs with several guests are not listed under a guest';
+    const elsewhere = 'Backup jobs that cover several guests are not listed per guest';
     expect(answer(role, 'list_recent_tasks', { vmid: 302 })).toContain(elsewhere);
     expect(answer(role, 'get_guest', { vmid: 303, sections: ['tasks'] })).toContain(elsewhere);
   });
@@ -245,7 +247,7 @@ it("if a guest's configuration is refused, its checks are skipped, not run in pa
 
 it("answers to a token that sees two guests don't claim to cover all guests", () => {
   expect(answer('saver', 'list_guests')).toMatch(/^2 visible guests/);
-  expect(answer('saver', 'list_pools')).not.toContain('in no pool');
+  expect(answer('saver', 'list_pools')).not.toContain('not in any pool');
   expect(answer('saver', 'check_backup_coverage')).not.toContain('look like deleted guests');
 });
 

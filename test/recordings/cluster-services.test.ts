@@ -49,7 +49,7 @@ describe('on recorded answers of a real 9.2.11', () => {
 
   it("metrics: times without data are gaps, and a container's pressure comes as text", async () => {
     const node = await ask('readonly', 'get_metrics', { node: 'pve1', timeframe: 'hour' });
-    expect(node.text).toMatch(/^Metrics of node pve1, last hour: 14 points 1 min apart, 1 gap of 3 min/);
+    expect(node.text).toMatch(/^Metrics for node pve1, last hour: 14 points 1 min apart, 1 gap of 3 min/);
     expect(tableOf(node.text, 'percentages')[0]?.['spark']).toContain('···');
     const guest = await ask('readonly', 'get_metrics', { vmid: 200, timeframe: 'hour', series: 'all' });
     expect(tableOf(guest.text, 'percentages').find((r) => r['series'] === 'pressureiosome')).toMatchObject({ max: '1.3%' });

@@ -200,7 +200,7 @@ describe('findings', () => {
     ],
     ['paths of other kinds are left alone', { users: [user('a@pve')], acl: [entry('/sdn/zones/z', 'a@pve', 'Operator')] }, []],
     [
-      'a custom role that no permission uses',
+      'a custom role that is not assigned to anyone',
       { roles: [...facts({}).roles, { role: 'Mine', builtIn: false, privileges: new Set() }] },
       ['info unused-role Mine'],
     ],

@@ -70,7 +70,7 @@ function danglingEntries(facts: AccessFacts, known: KnownObjects): readonly Acce
     const fix = `pveum acl delete ${entryWords(row)}`;
     const entry = `${row.role} on ${row.path}`;
     if (gone) {
-      const why = `entry for a ${row.type} that does not exist: ${entry}. If one with that name is created, it gets these permissions`;
+      const why = `entry for a ${row.type} that does not exist: ${entry}. A new ${row.type} with that name would get these permissions`;
       return [
         {
           severity: 'warning',
@@ -154,7 +154,7 @@ function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly Acc
           severity: 'warning',
           code: 'root-token',
           subject: token.id,
-          what: `token of root@pam${token.privsep ? '' : ' with full privileges'}: use a token of a named user, with only the privileges it needs`,
+          what: `token of root@pam${token.privsep ? '' : ' with full privileges'}: create one for a named user instead, with only the privileges it needs`,
           evidence: token.privsep ? 'privilege-separated' : 'with full privileges',
           fix: `pveum user token delete ${shellWord(user.user)} ${shellQuoted(name)}`,
         });
@@ -295,7 +295,7 @@ function unusedFindings(facts: AccessFacts): readonly AccessFinding[] {
         severity: 'info',
         code: 'unused-role',
         subject: r.role,
-        what: 'custom role that no permission uses',
+        what: 'custom role that is not assigned to anyone',
         evidence: 'unused',
         fix: `pveum role delete ${r.role}`,
       }),

@@ -44,7 +44,7 @@ describe('check_token_access', () => {
     expect(text).not.toContain('## excess');
     expect(text).not.toContain('MCPUpdateView');
     // The user lacks only one of the privileges that the commands grant.
-    expect(text).toContain('Run the --users lines, too: they grant mcp@pve what it lacks.');
+    expect(text).toContain('Run the --users lines, too: they give mcp@pve the missing privileges.');
     expect(data).toMatchObject({ token: { can_write: false, owner_expires: 'never' } });
     expect(text.length).toBeLessThan(2_500);
     expect(requests).toBeLessThanOrEqual(7);
@@ -58,7 +58,7 @@ describe('check_token_access', () => {
   it('noacl: sees no area, and gets the commands for all of them', async () => {
     const { text, requests } = await as('noacl');
     expect(text.split('\n')[0]).toBe(
-      'mcp@pve!noacl fully sees 0 of the 11 areas that PVEAuditor covers; logs and updates need more than PVEAuditor; it has no privileges',
+      'mcp@pve!noacl has a full view of 0 of the 11 areas that PVEAuditor covers; logs and updates need more than PVEAuditor; it has no privileges',
     );
     expect(row(text, 'guests')).toEqual(expect.arrayContaining(['guests', 'none', 'VM.Audit on /vms']));
     expect(text).toContain(
@@ -73,7 +73,7 @@ describe('check_token_access', () => {
     const scoped = (await as('scoped')).text;
     expect(row(scoped, 'guests')[1]).toBe('some');
     expect(scoped).toMatch(/only \/vms\/\d+, /);
-    expect(scoped).toContain('A role on / or /vms would show it every guest');
+    expect(scoped).toContain('A role on / or /vms would let it see every guest');
     const closed = demo.world.acl.find((entry) => entry.ugid === 'mcp@pve!blind-one' && entry.roleid === 'NoAccess')?.path;
     const blind = (await as('blind-one')).text;
     expect(row(blind, 'guests')).toEqual(

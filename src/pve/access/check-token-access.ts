@@ -102,7 +102,9 @@ function opensText(grant: Grant): string {
 function notesOf(access: TokenAccess, grants: readonly Grant[]): readonly string[] {
   const notes = grants.flatMap((g) => g.notes);
   if (grants.length > 0 && access.areas.some(({ sees }) => sees === 'some'))
-    notes.push('This token sees only part of the cluster, which may be intended. A role on / or /vms would show it every guest.');
+    notes.push(
+      'This token sees only part of the cluster, which may be intended. A role on / or /vms would let it see every guest.',
+    );
   if (access.owner === undefined)
     notes.push("The token can't read its own expiry and privilege separation: that needs Sys.Audit on /access/groups.");
   if (grants.length > 0) notes.push('The commands are for an administrator to run. This server changes nothing.');

@@ -24,7 +24,7 @@ describe('list_pools', () => {
     for (const row of rows) expect(Number(row['guests'])).toBe(guests.filter((g) => g.pool === row['pool']).length);
     const prod = rows.find((r) => r['pool'] === 'prod');
     expect(Number(prod?.['guests_with_nested'])).toBe(guests.filter((g) => g.pool?.startsWith('prod') === true).length);
-    expect(text.split('\n')[0]).toContain(`${guests.filter((g) => g.pool === undefined).length} guests in no pool`);
+    expect(text.split('\n')[0]).toContain(`${guests.filter((g) => g.pool === undefined).length} guests not in any pool`);
     expect(
       h.demo.requests
         .filter((r) => !r.path.startsWith('/access/'))
@@ -90,5 +90,5 @@ test('guests whose pool is hidden do not count as being in no pool', async () =>
     path === '/cluster/resources' ? rows : path === '/access/permissions' ? { '/vms/100': { 'VM.Audit': 1 } } : [],
   );
   const { headline } = await listPools.prepare({}).run(call, FIRST_PAGE);
-  expect(headline).toBe('0 visible pools; 1 visible guest in no visible pool');
+  expect(headline).toBe('0 visible pools; 1 visible guest not in any visible pool');
 });

@@ -78,7 +78,7 @@ function guestWords(guests: readonly Guest[], pools: Gaps, gaps: Gaps): string {
   const count = (some: number) => counted(some, `${visibleWord(gaps)}guest`);
   const inside = guests.length - loose;
   // Guests in hidden pools look like guests without a pool.
-  return `${inside === 0 ? '' : ` with ${count(inside)}`}${loose === 0 ? '' : `; ${count(loose)} in no ${visibleWord(pools)}pool`}`;
+  return `${inside === 0 ? '' : ` with ${count(inside)}`}${loose === 0 ? '' : `; ${count(loose)} not in any ${visibleWord(pools)}pool`}`;
 }
 
 async function onePool(call: Call, name: string, pools: readonly Pool[], inventory: Inventory) {

@@ -28,7 +28,7 @@ export const reviewAccess = defineTool({
   title: 'Users and permissions',
   toolset: 'access',
   description:
-    'Who can log in, and who has admin or root rights? Audits users, API tokens, groups, roles, permissions and missing two-factor authentication. on= shows who has access to a guest, node or storage, and what each may do.',
+    'Who can log in, and who has admin or root rights? Audits users, API tokens, groups, roles, permissions and missing two-factor authentication. on= shows who has access to a guest, node or storage, and what each can do.',
   searchHint:
     'user users accounts permissions acl roles rights admin administrator root login log in api token tokens 2fa tfa two factor security who can delete allowed',
   params: {

@@ -32,7 +32,7 @@ const ROLES: readonly { readonly role: string; readonly privileges: readonly str
       role: 'MCPBackupView',
       privileges: ['VM.Backup', 'Datastore.AllocateSpace'],
       warning:
-        'VM.Backup with Datastore.AllocateSpace also allows making, restoring and deleting backups. Grant it only where the details are worth it.',
+        'VM.Backup with Datastore.AllocateSpace also allows making, restoring and deleting backups. Grant them only where you need backup details.',
     },
     { role: 'MCPDiskView', privileges: ['VM.Config.Disk'], warning: "VM.Config.Disk also allows changing guests' disks." },
     { role: 'MCPLogView', privileges: ['Sys.Syslog'], warning: undefined },
@@ -191,8 +191,8 @@ function aclLines(
     if (privsep !== false && !ownerHasIt) {
       notes.add(
         facts.ownerPermissions === undefined
-          ? `A privilege-separated token never holds more than its user. This token can't read the user's permissions, so run the --users line unless ${user} already has the role there.`
-          : `A privilege-separated token never holds more than its user. Run the --users lines, too: they grant ${user} what it lacks.`,
+          ? `A privilege-separated token never has more privileges than its user. This token can't read the user's permissions, so run the --users line unless ${user} already has the role there.`
+          : `A privilege-separated token never has more privileges than its user. Run the --users lines, too: they give ${user} the missing privileges.`,
       );
     }
   }

@@ -58,6 +58,6 @@ test('the reason is the most specific one that is known', () => {
   expect(why({}, ok(1), failed(2))).toBe('never backed up by nightly');
   expect(why({ jobs: [] })).toBe('in no job');
   expect(why({ issues: ['nas was not asked'] })).toBe('nas was not asked');
-  expect(why({ age: 9 * DAY })).toBe('missed by nightly, 9 d old');
+  expect(why({ age: 9 * DAY })).toBe('missed by nightly, last backup 9 d ago');
   expect(reasonOf(guest([], { excluded: ['scsi1'] }), 'fresh', runs(0))).toBe('without scsi1');
 });

@@ -53,5 +53,5 @@ export function reasonOf(c: GuestCoverage, today: Restorable, runs: BackupRuns):
   if (issue !== undefined) return issue;
   const job = c.jobs?.join(', ');
   if (job === undefined) return undefined;
-  return c.age === undefined ? `never backed up by ${job}` : `missed by ${job}, ${formatDuration(c.age)} old`;
+  return c.age === undefined ? `never backed up by ${job}` : `missed by ${job}, last backup ${formatDuration(c.age)} ago`;
 }

@@ -97,7 +97,7 @@ describe('check_backup_coverage', () => {
     expect(of((await as('full')).text)).toEqual(['777 (no such guest)', '901 (no such guest)', '9001 (no such guest)']);
     const auditor = await as('auditor');
     expect(of(auditor.text)).toEqual(['901 (no such guest)', '9001 (no such guest)']);
-    expect(auditor.text).toContain('backups of deleted guests are hidden there');
+    expect(auditor.text).toContain('only the backups of visible guests, not those of deleted guests');
     expect(auditor.text).toContain('may belong to another cluster');
   });
 
@@ -189,7 +189,7 @@ describe('check_backup_coverage', () => {
     const { rows } = await as('auditor');
     const before = h.demo.requests.length;
     const alone = await as('auditor', { state: 'no-job' });
-    expect(alone.text.split('\n')[0]).toMatch(/^8 of \d+ guests in no enabled backup job$/);
+    expect(alone.text.split('\n')[0]).toMatch(/^8 of \d+ guests not in any enabled backup job$/);
     const inNone = rows.flatMap(({ vmid, state }) => (state === 'no-job' ? [vmid] : []));
     expect(alone.rows.map(({ vmid }) => vmid)).toEqual(inNone.sort());
     const asked = h.demo.requests.slice(before).map(({ path }) => path);
@@ -215,7 +215,7 @@ describe('check_backup_coverage', () => {
         seen.push(...guestsOf(text).map((r) => r['vmid'] ?? ''));
         cursor = cursorOf(text);
         expect(text.split('\n')[0]).toContain('On this page');
-        if (cursor !== undefined) expect(text).toContain('so far');
+        if (cursor !== undefined) expect(text).toContain('more to read');
         pages += 1;
       } while (cursor !== undefined && pages < 20);
       const real = [...worldOf(big.demo).guests.values()].filter((g) => !g.template).map((g) => String(g.vmid));

@@ -324,7 +324,7 @@ function notesOf({ templates, everywhere, scan, orphans, maxAge }: NoteFacts): r
   if (everywhere.bare) notes.push('Backups whose size and verification are hidden count as usable.');
   if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they take several pages.');
   if (servers !== '' && !scan.continued)
-    notes.push(`${servers} shows this token only backups of visible guests; backups of deleted guests are hidden there.`);
+    notes.push(`On ${servers}, this token sees only the backups of visible guests, not those of deleted guests.`);
   const shared = orphans.some((o) => everywhere.places.some((p) => p.storage === o.storage && p.node === undefined));
   if (shared) notes.push('On shared storage, backups without a guest may belong to another cluster.');
   if (orphans.some(({ label }) => label === '(deleted or hidden)'))

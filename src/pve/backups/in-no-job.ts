@@ -10,7 +10,7 @@ export async function inNoJob(call: Call, guests: readonly Guest[]) {
   const [{ data: jobs, ...gaps }, coverage] = await Promise.all([readSelections(call), guestCoverage(call)]);
   const { uncovered } = jobCoverage(jobs, guests);
   return {
-    headline: `${uncovered.length} of ${counted(guests.length, `${visibleWord(coverage)}guest`)} in no enabled backup job`,
+    headline: `${uncovered.length} of ${counted(guests.length, `${visibleWord(coverage)}guest`)} not in any enabled backup job`,
     sections: {
       guests: {
         rows: uncovered.map(({ vmid, name, node }) => ({ vmid, name, node, state: 'no-job' })),

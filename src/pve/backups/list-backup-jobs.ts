@@ -36,7 +36,7 @@ export const listBackupJobs = defineTool({
       notified_on_failure: text('who is notified'),
       comment: text(),
     }),
-    uncovered: record({ count: int('guests in no enabled job, not counting templates'), guests: text(), templates: text() }),
+    uncovered: record({ count: int('guests not in any enabled job, not counting templates'), guests: text(), templates: text() }),
   },
   async run(_args, call) {
     const [inventory, coverage] = await Promise.all([readInventory(call), guestCoverage(call)]);
@@ -49,7 +49,7 @@ export const listBackupJobs = defineTool({
     const { uncovered, templates, missing } = jobCoverage(jobs, inventory.guests);
     const enabled = jobs.filter((j) => j.enabled).length;
     return {
-      headline: `${counted(jobs.length, 'backup job')}, ${enabled} enabled; ${uncovered.length} of ${inventory.guests.filter((g) => !g.template).length} ${visibleWord(coverage)}guests in no enabled job`,
+      headline: `${counted(jobs.length, 'backup job')}, ${enabled} enabled; ${uncovered.length} of ${inventory.guests.filter((g) => !g.template).length} ${visibleWord(coverage)}guests not in any enabled job`,
       sections: {
         jobs: {
           rows: jobs.map((job) => ({

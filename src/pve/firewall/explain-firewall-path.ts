@@ -24,7 +24,7 @@ export const explainFirewallPath = defineTool({
   title: 'Firewall path',
   toolset: 'firewall',
   description:
-    'Is a port on a VM open to this address, or is the connection blocked? Follows it through every level of the firewall and names the rule that decides.',
+    'Is a port on a VM open to this address, or is the connection blocked? Traces the connection through every firewall level and names the deciding rule.',
   searchHint: 'reach port blocked blocks allowed connect connection open internet access traffic ssh http',
   params: {
     source: z.string().min(1).max(128).describe('IP address, CIDR, "any", or a guest (vmid or name)'),

@@ -61,7 +61,7 @@ export const getGuestConfig = defineTool({
   title: 'Guest config',
   toolset: 'guests',
   description:
-    'Configuration of a VM or container: cores, CPU type, memory, disks, NICs, boot order, cloud-init settings, notes, and changes pending until its next reboot. snapshot= shows those saved in a snapshot.',
+    'Configuration of a VM or container: cores, CPU type, memory, disks, NICs, boot order, cloud-init settings, notes, and changes pending until its next reboot. snapshot= shows the settings in a snapshot.',
   searchHint:
     'vm configuration configured settings hardware cores cpu ram disk disks nic nics cloud-init boot order pending changes notes description options',
   params: {

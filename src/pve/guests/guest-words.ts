@@ -12,5 +12,5 @@ export function guestTitle(guest: Guest): string {
 export function cpuNotes({ maxCpu, node }: Guest, config: GuestConfig | undefined): readonly string[] {
   const cpus = config === undefined ? undefined : summarizeConfig(config).cpus;
   if (cpus === undefined || maxCpu === undefined || cpus <= maxCpu) return [];
-  return [`${cpus} CPUs are configured; lists show ${maxCpu} because ${node} has only ${maxCpu}.`];
+  return [`${cpus} CPUs are configured; guest lists show ${maxCpu} because ${node} has only ${maxCpu}.`];
 }

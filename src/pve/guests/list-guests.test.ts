@@ -172,12 +172,14 @@ describe('list_guests', () => {
   });
 
   test("guests on an offline node are mentioned if a filter can't judge them", async () => {
-    expect((await h.call('list_guests', { status: 'running' })).text).toContain('The state of 3 more guests is unknown now');
-    expect((await h.call('list_guests', { status: 'running', node: 'pve1' })).text).not.toContain('unknown now');
-    const nameless = "Guests on pve3 can't be found by name now: 130, 131, 230.";
+    expect((await h.call('list_guests', { status: 'running' })).text).toContain(
+      'The state of 3 more guests is currently unknown',
+    );
+    expect((await h.call('list_guests', { status: 'running', node: 'pve1' })).text).not.toContain('currently unknown');
+    const nameless = "Guests on pve3 can't be looked up by name right now: 130, 131, 230.";
     expect((await h.call('list_guests', { query: 'edge' })).text).toContain(nameless);
     expect((await h.call('get_guest', { name: 'edge-router' })).text).toMatch(
-      /No guest named "edge-router" was found\. Guests on pve3 can't be found by name/,
+      /No guest named "edge-router" was found\. Guests on pve3 can't be looked up by name/,
     );
   });
 

@@ -283,7 +283,7 @@ describe('what could not be checked', () => {
     const closed = answer.hidden.find(({ paths }) => paths.includes('/vms/200'));
     expect(closed?.what).toContain('G11');
     expect(closed?.what).not.toMatch(/G12|F12/);
-    expect(why(/not every guest was looked up on pbs-main/)?.checks).toContain('B09');
+    expect(why(/backups on pbs-main were not read for every guest/)?.checks).toContain('B09');
     expect(answer.coverage).toBe('partial');
   });
 
@@ -737,7 +737,7 @@ test('no findings are lost if the first page runs out of time and its rows are c
     expect(cursor).toBeUndefined();
     const first = await harness.call('check_health', { deep: true, limit: 8 });
     const rest = await harness.call('check_health', { cursor: cursorOf(first.text) });
-    expect(rest.text).toContain('from row 9');
+    expect(rest.text).toContain('starting at row 9');
     expect(rest.stats.requests).toBe(0);
     const all = found(parsed(await harness.call('check_health', args, { ...WHOLE, budgetMs: 60_000 })));
     expect(Object.keys(all).length).toBeGreaterThan(20);
@@ -759,7 +759,7 @@ test('a cursor is enough to continue, and nothing is repeated', async () => {
   const second = await auditor.call('check_health', { cursor: cursorOf(first.text) });
   const ids = [first, second].map(({ text }) => tableOf(text).map((row) => `${row['severity']} ${row['id']}`));
   expect(ids[0]).toHaveLength(4);
-  expect(second.text).toMatch(/from row 5/);
+  expect(second.text).toMatch(/starting at row 5/);
   expect(second.text).not.toMatch(/## incomplete_checks|^Note: |explains this finding/m);
   expect(new Set(ids.flat()).size).toBe(ids.flat().length);
 });

@@ -172,7 +172,7 @@ export const FACTS = {
     { node: 1 },
   ),
   ceph: audited('Ceph', 3, readCeph),
-  disks: ofNodes('SMART and wear of disks', (call, node) => readDisks(call, node, true)),
+  disks: ofNodes('disk SMART status and wear', (call, node) => readDisks(call, node, true)),
   thinPools: ofPools('thin pools', 'lvmthin', readThinPools),
   zfsPools: ofPools('ZFS pools', 'zfspool', readZfsPools),
   services: ofNodes('system services', readServices),
@@ -331,7 +331,7 @@ function ofPools<T>(what: string, plugin: string, read: (call: Call, node: strin
     async read(context) {
       const asked = nodes(context);
       const left = askedNodes(context).filter((n) => !asked.includes(n));
-      const why = `${what} not read: no storage there uses them`;
+      const why = `${what} skipped where no storage uses them`;
       const skipped = left.length === 0 ? [] : [{ why, nodes: left, skipped: 'asked' as const }];
       if (asked.length === 0 && left.length > 0) return { data: new Map(), lacks: [...offlineLacks(context), ...skipped] };
       const { data, lacks } = await askNodes(context, asked, (node) => read(context.call, node));

@@ -50,7 +50,7 @@ export function uncheckedRows(unchecked: readonly Unchecked[], checks: readonly 
     const those = checks.filter((c) => left.has(c));
     const areas = [...new Set(those.map((c) => c.area))].join(', ');
     const why = unchecked.some((u) => u.skipped === 'area')
-      ? 'area= runs more checks of one area; deep=true runs all checks, including those for each guest'
+      ? 'area= runs more checks in one area; deep=true runs all checks, including those for each guest'
       : 'deep=true also looks inside every guest';
     rows.push({ checks: areas, nodes: undefined, run: 'partly', why });
   }

@@ -115,7 +115,7 @@ export function namelessNote(inventory: Inventory): string | undefined {
   if (nameless.length === 0) return undefined;
   const vmids = nameless.slice(0, 10).map((g) => g.vmid);
   const down = [...new Set(nameless.map((g) => g.node))].join(', ');
-  return `Guests on ${down} can't be found by name now: ${vmids.join(', ')}${nameless.length > 10 ? ', ...' : ''}.`;
+  return `Guests on ${down} can't be looked up by name right now: ${vmids.join(', ')}${nameless.length > 10 ? ', ...' : ''}.`;
 }
 
 /**

@@ -78,7 +78,7 @@ export const listUpdates = defineTool({
     return {
       headline:
         read === 0
-          ? `Updates and versions of ${counted(nodes.length, 'node')} could not be read`
+          ? `Updates and versions on ${counted(nodes.length, 'node')} could not be read`
           : headline(rows, read, nodes.length - read, drift.length, known, hiddenOn),
       sections: {
         nodes: read === 0 ? undefined : nodes.map((n) => nodeRow(n, known.find((k) => k.node === n)?.versions, whole.get(n))),
@@ -110,7 +110,7 @@ export const listUpdates = defineTool({
         ...(read > 0 ? ['Based on the package lists of each node, which may be old.'] : []),
         ...(hiddenOn === 0 || known.length === 0
           ? []
-          : ["Where the list is hidden, only Proxmox VE's own packages are known; there may be more updates."]),
+          : ["Where the update list is hidden, only Proxmox VE's own packages are checked; there may be more updates."]),
         ...kernelNotes(known),
       ],
     };
@@ -184,14 +184,14 @@ function headline(
       : `The list of updates on ${counted(hiddenOn, 'node')} is hidden from this token; ${counted(rows.length, 'Proxmox package update')} visible`,
   ];
   if (unread > 0) parts.push(`${counted(unread, 'node')} could not be read`);
-  if (waiting > 0) parts.push(`${waiting} ${waiting === 1 ? 'node needs' : 'nodes need'} a reboot to start a newer kernel`);
+  if (waiting > 0) parts.push(`${waiting} ${waiting === 1 ? 'node needs' : 'nodes need'} a reboot to load a newer kernel`);
   if (drift > 0) parts.push(`${drift} packages differ between nodes`);
   return parts.join('; ');
 }
 
 function kernelNotes(known: readonly { readonly versions: NodeVersions }[]): readonly string[] {
   const waiting = known.some((k) => kernelPending(k.versions.runningKernel, k.versions.newestKernel) === true);
-  return waiting ? ['The newer kernel starts with the next reboot, unless the running one is pinned.'] : [];
+  return waiting ? ['The newer kernel is loaded at the next reboot, unless the running one is pinned.'] : [];
 }
 
 function repositoryRows(name: string, repositories: Repositories) {

@@ -19,7 +19,7 @@ describe('get_metrics', () => {
     await h.call('list_nodes');
     const { text, stats } = await h.call('get_metrics', { node: 'pve1' });
     expect(stats.requests).toBe(1);
-    expect(text).toMatch(/^Metrics of node pve1, last day: 1439 points 1 min apart, no gaps/);
+    expect(text).toMatch(/^Metrics for node pve1, last day: 1439 points 1 min apart, no gaps/);
     const node = h.demo.world.nodes.find((n) => n.node === 'pve1');
     const cpu = tableOf(text, 'percentages').find((r) => r['series'] === 'cpu');
     // The demo's measurements vary around the node's current load.
@@ -41,7 +41,7 @@ describe('get_metrics', () => {
 
   test('a gap in the measurements is reported, and does not count as zero', async () => {
     const { text } = await h.call('get_metrics', { node: 'pve2', series: ['cpu'] });
-    expect(text).toMatch(/^Metrics of node pve2, last day: 1439 points 1 min apart, 1 gap of 4[45] min/);
+    expect(text).toMatch(/^Metrics for node pve2, last day: 1439 points 1 min apart, 1 gap of 4[45] min/);
     expect(recordOf(text, 'span')['gaps']).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\dZ to .*Z \(4[45] min\)$/);
     const [cpu] = tableOf(text, 'percentages');
     expect(Number.parseFloat(cpu?.['min'] ?? '')).toBeGreaterThan(1);
@@ -76,7 +76,7 @@ describe('get_metrics', () => {
 
   test('a storage: shows its growth per day, and says if each node has a separate one', async () => {
     const shared = await h.call('get_metrics', { storage: 'pbs-main', timeframe: 'month' });
-    expect(shared.text).toMatch(/^Metrics of storage pbs-main as seen by pve[12]/);
+    expect(shared.text).toMatch(/^Metrics for storage pbs-main as seen by pve[12]/);
     const grows = h.demo.world.storages.find((s) => s.storage === 'pbs-main')?.growthPerDay ?? 0;
     const { structured } = await h.call('get_metrics', { storage: 'pbs-main', timeframe: 'month' }, { form: 'structured' });
     const sizes = structured?.['sizes'];
@@ -92,7 +92,7 @@ describe('get_metrics', () => {
     const { text } = await h.call('get_metrics', { node: 'pve1', points: true, series: 'cpu,memused' });
     expect(tableOf(text, 'points')).toHaveLength(60);
     expect(Object.keys(tableOf(text, 'points')[0] ?? {})).toEqual(['time', 'cpu', 'memused']);
-    expect(text).toContain('Each row is the average of 24 min.');
+    expect(text).toContain('Each row is an average over 24 min.');
   });
 
   test('wrong arguments get a hint', async () => {

@@ -19,7 +19,7 @@ const WORDS = {
   missing: percent('of the span without a value'),
   spark: text('over the span, from zero'),
 };
-const WARN = { warn: extra(percent('of the limit, from which check_health warns')) };
+const WARN = { warn: extra(percent('share of the limit at which check_health warns')) };
 
 /** Columns of the data points table. */
 const AVERAGES = {
@@ -130,7 +130,7 @@ export const getMetrics = defineTool({
       notes: [
         ...notes,
         ...(args.points === true && grid.slots.length > MAX_POINTS
-          ? [`Each row is the average of ${formatDuration((grid.slots.length * grid.step) / MAX_POINTS)}.`]
+          ? [`Each row is an average over ${formatDuration((grid.slots.length * grid.step) / MAX_POINTS)}.`]
           : []),
         ...notesFor(wanted, digests, target, measured, nodeOnline),
       ],
@@ -178,7 +178,7 @@ function headline(
   digests: readonly SeriesDigest[],
   holes: readonly Hole[],
 ): string {
-  const of = `Metrics of ${words}, last ${timeframe}`;
+  const of = `Metrics for ${words}, last ${timeframe}`;
   if (digests.length === 0) return `${of}: nothing was recorded`;
   const missing = holes.length === 0 ? 'no gaps' : holeText(holes);
   return `${of}: ${resolutionText(grid)}, ${missing}`;

@@ -44,7 +44,7 @@ export async function resolveMetricsTarget(call: Call, query: MetricsQuery): Pro
   }
   if (query.storage !== undefined) return storageTarget(call, await readInventory(call), query.storage, query.node);
   if (query.node === undefined) {
-    throw new ApiError('bad-argument', 'Metrics of what? Give node, vmid, name or storage.', {
+    throw new ApiError('bad-argument', 'Metrics for what? Give node, vmid, name or storage.', {
       hint: 'list_nodes, list_guests and list_storage show them.',
     });
   }
@@ -89,7 +89,7 @@ async function storageTarget(
     chosen.shared || others.length === 0
       ? []
       : [
-          `${storage} is a separate storage on each node. This is the one on ${chosen.node}; give node= for ${others.join(', ')}.`,
+          `${storage} is a separate storage on each node. This is the one on ${chosen.node}; use node= to see ${others.join(', ')}.`,
         ];
   return storageOn(storage, chosen.node, notes);
 }

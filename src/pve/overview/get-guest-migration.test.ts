@@ -58,7 +58,7 @@ describe('get_guest, section migration', () => {
     for (const words of [
       'storage nas-media is not available',
       'no bridge vmbr1',
-      'HA rule three-apart keeps it away from vm:120',
+      'HA rule three-apart keeps it apart from vm:120',
       'is free on local-lvm',
     ])
       expect(remarks).toContain(words);
@@ -69,7 +69,7 @@ describe('get_guest, section migration', () => {
 
   test("if the configuration can't be read, migration is unknown, never possible", async () => {
     const refused = await ask(200);
-    expect(refused.text).toContain('it is unknown whether it can migrate');
+    expect(refused.text).toContain("can't tell whether it can migrate");
     expect(refused.text).toContain('needs VM.Config.Options on /vms/200');
     const off = await ask(130);
     expect(off.verdict).toEqual({ live_migration: 'unknown', offline_migration: 'unknown', ha_recovery: 'unknown' });

@@ -39,7 +39,7 @@ export function findingsOf(facts: MigrationFacts): MigrationFinding[] {
     add('note', 'args', 'its raw QEMU arguments (args) may refer to things on this node; check them yourself');
   if (config.values.has('hugepages')) add('note', 'hugepages', 'the target needs enough free hugepages');
   if (facts.ha?.status?.resources.some((r) => r.vmid === guest.vmid && r.state === 'error') === true)
-    add('note', 'HA', "in state error: HA won't move it until that is cleared");
+    add('note', 'HA', "in the error state: HA won't move it until that is cleared");
   return found;
 }
 

@@ -345,7 +345,7 @@ describe('HA', () => {
     ['a disabled rule', [{ ...strict, disable: 1 }], 'yes yes yes: '],
     ['a rule with errors', [{ ...strict, errors: { resources: ['x'] } }], 'yes yes yes: '],
     ['a rule for other guests', [{ ...strict, resources: 'vm:999' }], 'yes yes yes: '],
-    ['kept apart from a guest on the target', [apart], 'no no no: HA rule r keeps it away from vm:101'],
+    ['kept apart from a guest on the target', [apart], 'no no no: HA rule r keeps it apart from vm:101'],
     ['kept apart from a guest elsewhere', [{ ...apart, resources: 'vm:100,vm:102' }], 'yes yes yes: '],
     ['kept together with a guest', [{ ...apart, affinity: 'positive' }], 'yes yes yes: HA rule r: vm:101 moves with it'],
   ])('%s', (_name, rules, expected) => {
@@ -384,7 +384,7 @@ test.each<[MigrationFacts, string]>([
   ],
   [facts(vm({ net0: 'virtio=A,bridge=vmbr9' })), "can't migrate: no other node can run it"],
   [facts(vm({}), { targets: [] }), "can't migrate: there is no other node"],
-  [facts(undefined), 'it is unknown whether it can migrate'],
+  [facts(undefined), "can't tell whether it can migrate"],
 ])('summary in words, case %#', (given, words) => {
   expect(migrationWords(judged(given), given.guest)).toBe(words);
 });

@@ -112,6 +112,6 @@ export function migrationWords({ findings, targets, live, off }: MigrationReadin
   const risky = !rests && live === 'risky' ? `; live migration to ${to('live', 'risky')} is risky` : '';
   if (off === 'yes') return `can migrate${how} to ${to('off', 'yes')}${risky}`;
   if (off === 'risky') return `migrating${how} to ${to('off', 'risky')} is risky${risky}`;
-  if (off === 'unknown' || live === 'unknown') return 'it is unknown whether it can migrate';
+  if (off === 'unknown' || live === 'unknown') return "can't tell whether it can migrate";
   return targets.length === 0 ? "can't migrate: there is no other node" : "can't migrate: no other node can run it";
 }

@@ -194,7 +194,7 @@ function judgeRules({ ha, guest }: MigrationFacts, { node }: TargetFacts, judged
     if (r.nodes.length > 0 && r.strict === true && !names(r.nodes).includes(node))
       rule(judged, 'no', `HA rule ${r.rule} allows only ${names(r.nodes).join(', ')}`);
     const near = others.filter((other) => where.get(other) === node);
-    if (r.affinity === 'apart' && near.length > 0) rule(judged, 'no', `HA rule ${r.rule} keeps it away from ${near.join(', ')}`);
+    if (r.affinity === 'apart' && near.length > 0) rule(judged, 'no', `HA rule ${r.rule} keeps it apart from ${near.join(', ')}`);
     if (r.affinity === 'together' && others.length > 0)
       remark(judged, 'yes', `HA rule ${r.rule}: ${others.join(', ')} moves with it`);
   }

@@ -33,7 +33,7 @@ test.each<[string, Partial<StartFacts>, string | undefined]>([
   [
     'an error under HA',
     { guest: { ...guest, haState: 'error' } },
-    "CAN'T START: HA keeps it in state error until someone clears it",
+    "CAN'T START: HA keeps it in the error state until someone clears it",
   ],
   ['no such storage', { definitions: [] }, "CAN'T START: scsi0 is on nas, which is not defined"],
   ['storages hidden from the token', { definitions: undefined }, undefined],

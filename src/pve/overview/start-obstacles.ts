@@ -43,7 +43,7 @@ export function startObstacles(facts: StartFacts): readonly string[] {
   const memory = guest.type === 'qemu' ? guest.maxMem : undefined;
   return [
     ...(guest.lock === undefined || HARMLESS_LOCKS.has(guest.lock) ? [] : [`locked (${guest.lock})`]),
-    ...(guest.haState === 'error' ? ['HA keeps it in state error until someone clears it'] : []),
+    ...(guest.haState === 'error' ? ['HA keeps it in the error state until someone clears it'] : []),
     ...unusable,
     ...lost.map(({ key, volume }) => `${key} ${volume} does not exist`),
     ...taken.map(({ device, by }) => `${device.key} (${device.mapping ?? device.device.split(',')[0]}) is in use by ${by.vmid}`),

@@ -24,7 +24,7 @@ export const getSdn = defineTool({
     'SDN zones, VNets, subnets, controllers, IPAM and DNS, with changes that are not applied yet. sections=addresses shows DHCP leases and IPAM addresses.',
   searchHint: 'software defined network vnet vnets zone zones vxlan evpn ipam dhcp leases subnet fabric controller',
   params: {
-    sections: z.array(z.enum(SECTIONS)).min(1).max(SECTIONS.length).describe('Default all but addresses').optional(),
+    sections: z.array(z.enum(SECTIONS)).min(1).max(SECTIONS.length).describe('Default: all but addresses').optional(),
   },
   output: {
     zones: table({ zone: text(), type: text(), ...PENDING, nodes: list(), status: list('on each node'), settings: text() }),
@@ -209,7 +209,7 @@ function faultText(inventory: Inventory | undefined): string {
     waiting.length === 0
       ? ''
       : `; latest configuration not loaded on ${waiting.length > 4 ? `${waiting.length} nodes` : waiting.join(', ')}`,
-    faulty.length === 0 ? '' : `; with errors: ${named.join(', ')}${faulty.length > 4 ? ` and ${faulty.length - 4} more` : ''}`,
+    faulty.length === 0 ? '' : `; errors in ${named.join(', ')}${faulty.length > 4 ? ` and ${faulty.length - 4} more` : ''}`,
   ].join('');
 }
 

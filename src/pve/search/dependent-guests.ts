@@ -109,7 +109,7 @@ function wayOf({ target, vnets, zones }: ImpactFacts, nic: GuestNic): string | u
     const vlan = Number(target.id);
     if (nic.vlan === vlan) return `on ${nic.bridge ?? 'no bridge'}`;
     if (vnet !== undefined && isVlanZone(zone) && Number(vnet.settings.get('tag')) === vlan) return `via VNet ${vnet.id}`;
-    return nic.trunks !== undefined && holdsVlan(nic.trunks, vlan) ? `as trunk on ${nic.bridge ?? 'no bridge'}` : undefined;
+    return nic.trunks !== undefined && holdsVlan(nic.trunks, vlan) ? `as a trunk on ${nic.bridge ?? 'no bridge'}` : undefined;
   }
   if (nic.bridge === target.id) return nic.vlan === undefined ? '' : `VLAN ${nic.vlan}`;
   return target.kind === 'bridge' && vnet !== undefined && zone?.settings.get('bridge') === target.id

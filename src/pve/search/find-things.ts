@@ -315,7 +315,7 @@ function unasked(plan: Plan, scan: ConfigScan | undefined, asked: LiveScan | und
   const why =
     asked === undefined
       ? `${counted(open.length, 'guest')} may have addresses that are not in their configuration (DHCP, or set inside the guest)`
-      : `addresses of ${counted(silent.length, 'guest')} are unknown: not running, or no agent answers`;
+      : `addresses of ${counted(silent.length, 'guest')} are unknown (guest not running, or no agent response)`;
   return { ...NO_GAPS, coverage: 'unknown', why };
 }
 
@@ -346,6 +346,6 @@ function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: C
   const containers = readable.filter((g) => g.type === 'lxc' && g.status === 'running').length;
   if (agents + containers === 0) return [];
   return [
-    `${call} (also asks ${counted(agents, 'guest agent')} and ${counted(containers, 'container')}; one that doesn't respond takes a few seconds)`,
+    `${call} (also queries ${counted(agents, 'guest agent')} and ${counted(containers, 'container')}; an unresponsive one takes a few seconds)`,
   ];
 }

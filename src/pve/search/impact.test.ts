@@ -250,7 +250,7 @@ describe('a node', () => {
       "mapping gpu: guests with this device can't start anywhere",
       "replication 105-0: replication stops, and the replica on this node can't be used",
       'replication 106-0: no effect: the job is disabled',
-      'replication 108-0: nothing lost: it has never succeeded',
+      'replication 108-0: nothing lost: the job has never succeeded',
       'storage only: nothing on it can be used',
       'zone z: its VNets exist only here',
     ]);
@@ -369,7 +369,7 @@ describe('networks', () => {
     ['a VLAN by its tag', 'vlan:20', vm({ net0: 'virtio=A,bridge=vmbr0,tag=20' }), ['net0 on vmbr0', 'has no network']],
     ['a VLAN by its VNet', 'vlan:20', vm({ net0: 'virtio=A,bridge=office' }), ['net0 via VNet office', 'has no network']],
     ['a VXLAN with the same number', 'vlan:20', vm({ net0: 'virtio=A,bridge=far' }), undefined],
-    ['a trunk', 'vlan:20', vm({ net0: 'virtio=A,bridge=vmbr0,trunks=10;15-25' }), ['net0 as trunk on vmbr0', 'has no network']],
+    ['a trunk', 'vlan:20', vm({ net0: 'virtio=A,bridge=vmbr0,trunks=10;15-25' }), ['net0 as a trunk on vmbr0', 'has no network']],
     ['another bridge', 'bridge:vmbr0', vm({ net0: 'virtio=A,bridge=vmbr01' }), undefined],
   ])('%s', (_name, on, config, expected) => {
     expect(why(on, config)).toEqual(expected);
@@ -385,7 +385,7 @@ describe('networks', () => {
         (d) => `${d.kind} ${d.id}: ${d.why.join()}: ${d.effect}`,
       );
     expect(objects('bridge:vmbr0')).toEqual([
-      'node n1: vmbr0: 10.0.0.1/24,vmbr0.20: 10.2.0.1/24: loses its address in the cluster',
+      'node n1: vmbr0: 10.0.0.1/24,vmbr0.20: 10.2.0.1/24: loses its cluster address',
       'zone campus: uses this bridge: cuts off VNets office',
     ]);
     expect(objects('vlan:20')).toEqual([

@@ -64,7 +64,7 @@ function jobsOf({ jobs, target }: ImpactFacts): Dependent[] {
   return (jobs ?? []).flatMap((job): Dependent[] => {
     const hit = target.kind === 'storage' ? targetsOf(job).includes(target.id) : job.node === target.id;
     if (!hit) return [];
-    const why = target.kind === 'storage' ? 'writes its backups there' : 'for guests of this node only';
+    const why = target.kind === 'storage' ? 'writes backups to this storage' : 'only backs up guests on this node';
     const effect = !job.enabled
       ? 'no effect: the job is disabled'
       : target.kind === 'storage'
@@ -109,7 +109,7 @@ function replicationOf({ replication, target }: ImpactFacts): Dependent[] {
   return (replication ?? []).flatMap(({ job, state }): Dependent[] => {
     if (job.target !== target.id) return [];
     const now = neverSynced(state)
-      ? 'nothing lost: it has never succeeded'
+      ? 'nothing lost: the job has never succeeded'
       : "replication stops, and the replica on this node can't be used";
     const effect = job.disabled ? 'no effect: the job is disabled' : now;
     const status = job.disabled ? 'disabled' : 'enabled';
@@ -193,7 +193,7 @@ function networkObjects(facts: ImpactFacts): Dependent[] {
       node,
       status: 'online',
       why: addressed.map((i) => `${i.name}: ${i.addresses.join(', ')}`),
-      effect: cluster ? 'loses its address in the cluster' : 'loses this address',
+      effect: cluster ? 'loses its cluster address' : 'loses this address',
     });
   }
   return found;

@@ -27,7 +27,7 @@ describe('search_inventory for addresses', () => {
     const readable = [...worldOf(h.demo).guests.values()].filter((g) => g.node !== 'pve3').length;
     expect(requests.length).toBeLessThanOrEqual(readable + 2 + 12);
     expect(text).toMatch(
-      /Next: search_inventory query="192.0.2.10" deep=true \(also asks 7 guest agents and 5 containers; one that doesn't respond takes a few seconds\)/,
+      /Next: search_inventory query="192.0.2.10" deep=true \(also queries 7 guest agents and 5 containers; an unresponsive one takes a few seconds\)/,
     );
     expect(text).toMatch(
       /Coverage: .*\d+ guests may have addresses that are not in their configuration \(DHCP, or set inside the guest\)/,
@@ -51,7 +51,7 @@ describe('search_inventory for addresses', () => {
     for (const vmid of asked) expect(world.guests.get(vmid)?.power).toBe('running');
     expect(asked).not.toContain(112);
     expect(asked).not.toContain(102);
-    expect(text).toMatch(/Coverage: .*are unknown: not running, or no agent answers/);
+    expect(text).toMatch(/Coverage: .*are unknown \(guest not running, or no agent response\)/);
   });
 
   test.each(['192.0.2.0/24', 'bc:24:11', 'web'])(

@@ -81,7 +81,7 @@ describe('search_inventory depends_on', () => {
     expect(lostOf(rows, '115')).toBe('has no network');
     expect(text).toContain('vmbr1 is a bridge on pve1');
     const main = await ask('bridge:vmbr0');
-    expect(lostOf(main.rows, 'pve1')).toBe('loses its address in the cluster');
+    expect(lostOf(main.rows, 'pve1')).toBe('loses its cluster address');
     expect(lostOf(main.rows, 'campus')).toContain('VNets office');
   });
 

@@ -107,7 +107,7 @@ describe('search_inventory', () => {
       { query: 'size=', deep: true, fields: ['kind', 'id', 'match'] },
       { maxChars: 40_000 },
     );
-    expect(whole.text).not.toContain('so far');
+    expect(whole.text).not.toContain('more to read');
     expect(seen.length).toBeGreaterThan(200);
     expect(seen).toEqual(tableOf(whole.text).map((r) => r['id']));
     await slow.close();

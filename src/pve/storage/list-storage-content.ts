@@ -320,7 +320,7 @@ function describe({ data: volumes, ...gaps }: Reading<readonly Volume[]>): strin
 function notesFor({ storage: { storage: id, content: kinds, namespace } }: Place, { content }: Filters): string[] {
   const notes: string[] = [];
   if (content !== undefined && kinds.length > 0 && !kinds.includes(content))
-    notes.push(`${id} is not configured for ${content}, only for ${kinds.join(', ')}.`);
+    notes.push(`${id} is not configured for ${content} content, only for ${kinds.join(', ')}.`);
   if (namespace !== undefined) notes.push(`Only the namespace ${namespace} of this datastore is visible here.`);
   return notes;
 }

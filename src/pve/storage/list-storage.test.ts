@@ -63,7 +63,7 @@ describe('list_storage', () => {
     expect(new Set((await rowsFor({ state: 'inactive' })).map((r) => r['state']))).toEqual(new Set(['inactive']));
     // Storages of the offline node may be inactive, too.
     expect((await h.call('list_storage', { state: 'inactive' })).text).toMatch(
-      /^Note: The state of \d+ more storages is unknown/m,
+      /^Note: The state of \d+ more storages is currently unknown/m,
     );
     expect((await h.call('list_storage', { state: 'unknown' })).text).not.toContain('more storage');
     expect((await rowsFor({ content: 'backup' })).every((r) => r['content']?.includes('backup'))).toBe(true);

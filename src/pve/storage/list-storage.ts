@@ -80,12 +80,12 @@ export const listStorage = defineTool({
       gaps,
       notes: [
         ...systems.flatMap((group) =>
-          group.length < 2 ? [] : [`${placed(group)} share one file system, so their free space counts once.`],
+          group.length < 2 ? [] : [`${placed(group)} share one file system, so their free space is counted once.`],
         ),
         ...(onRoot.length === 0 ? [] : [`Filling these storages also fills their node's root file system: ${placed(onRoot)}.`]),
         ...(unsure.length === 0
           ? []
-          : [`The state of ${counted(names(unsure), 'more storage')} is unknown now; state=unknown lists them.`]),
+          : [`The state of ${counted(names(unsure), 'more storage')} is currently unknown; state=unknown lists them.`]),
       ],
     };
   },

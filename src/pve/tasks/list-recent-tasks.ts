@@ -173,7 +173,7 @@ function unmatched({ type, user }: Filters, reading: Reading<TaskList>): readonl
   const { tasks } = reading.data;
   const wanted = [
     ['task of type', type, { type }, tasks.map((t) => t.type)],
-    ['task of user', user, { user }, tasks.flatMap((t) => t.user ?? [])],
+    ['task started by', user, { user }, tasks.flatMap((t) => t.user ?? [])],
   ] as const;
   return wanted.flatMap(([what, given, filter, known]) => {
     if (given === undefined || tasks.some(filterOf(filter))) return [];

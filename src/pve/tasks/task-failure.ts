@@ -36,7 +36,7 @@ export function tellsOfFailure(text: string): boolean {
 const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = [
   {
     pattern: /no space left on device|not enough (free )?space|disk quota exceeded|ENOSPC|out of space/i,
-    cause: 'The target storage was full (list_storage shows how full each is)',
+    cause: 'The target storage was full (list_storage shows current usage)',
   },
   {
     pattern: /(can't|cannot|unable to) (lock|acquire) .*lock|got timeout.*lock|lock.*(timed? ?out|timeout)|is locked \(/i,
@@ -48,7 +48,7 @@ const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = 
   },
   {
     pattern: /qmp command '(?!guest-).*timeout/i,
-    cause: "QEMU did not respond in time: the node is overloaded, or the guest's storage stalls",
+    cause: "QEMU did not respond in time: the node is overloaded, or the guest's storage has stalled",
   },
   {
     pattern:

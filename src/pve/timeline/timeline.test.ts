@@ -21,7 +21,7 @@ describe('taskEvents', () => {
     );
     expect(events.map((e) => [e.time - NOW, e.grade, e.vmid, e.what])).toEqual([
       [-600, 'error', 100, 'vzdump 100 by root@pam failed after 10 min: no space'],
-      [-900, 'info', 101, 'qmstart 101 by root@pam started, and succeeded 5 s later'],
+      [-900, 'info', 101, 'qmstart 101 by root@pam started (succeeded after 5 s)'],
       [-60, 'info', undefined, 'qmmove by root@pam succeeded after 2 h'],
       [-30, 'info', undefined, 'qmclone by root@pam started and is still running'],
       [-40, 'warning', undefined, 'x by root@pam ended with an unknown result (unexpected status)'],
@@ -152,7 +152,7 @@ describe('metricEvents', () => {
     expect(metricEvents(points, { node: 'n1' }, SPAN).map((e) => e.what)).toEqual(['no metrics from n1 for 4 min']);
     const dead = series('cpu', [...flat(0.1, 10), ...Array.from({ length: 10 }, () => undefined)]);
     expect(metricEvents(dead, { node: 'n1' }, SPAN).map((e) => [e.grade, e.what])).toEqual([
-      ['error', 'no metrics from n1 from then on'],
+      ['error', 'no metrics from n1 after this point'],
     ]);
     expect(metricEvents(series('cpu', [...flat(0.1, 10), undefined, ...flat(0.1, 10)]), { node: 'n1' }, SPAN)).toEqual([]);
   });

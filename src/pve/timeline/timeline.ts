@@ -77,7 +77,7 @@ function endingOf(task: Task, atEnd: boolean): string {
   if (task.state === 'unknown') return ` ended with an unknown result (${status ?? 'no status'})`;
   if (task.state === 'running') return ' started and is still running';
   if (task.state === 'closed') return ` closed${after}`;
-  return atEnd ? ` succeeded${after}` : ` started, and succeeded${took === undefined ? '' : ` ${took} later`}`;
+  return atEnd ? ` succeeded${after}` : ` started (succeeded${after})`;
 }
 
 /** Identical messages that are at most this many seconds apart are merged into one event. */
@@ -269,7 +269,7 @@ export function metricEvents(
       const words = lasts
         ? before
           ? 'during the whole period'
-          : 'from then on'
+          : 'after this point'
         : before
           ? `until ${formatDuration(Math.max(0, h.to - span.from))} later`
           : `for ${formatDuration(h.to - h.from)}`;

@@ -31,32 +31,32 @@ const TABLE = {
   'node-without-tls': { what: 'pve2 answers without TLS', on: 'pve2', broken: { pveproxy: 'without TLS' } },
   'entry-node-dies': { what: 'pve1 dies in the middle of the next request', on: 'pve1', broken: { pveproxy: 'dying' } },
   'pvedaemon-stopped': {
-    what: 'pvedaemon of pve1 is stopped, so half of its reads fail',
+    what: 'pvedaemon on pve1 is stopped, so half of its reads fail',
     on: 'pve1',
     broken: { pvedaemon: 'stopped' },
   },
   'pvestatd-stopped': {
-    what: 'pvestatd of pve2 stopped two minutes ago, so its figures are old',
+    what: 'pvestatd on pve2 stopped two minutes ago, so its figures are old',
     on: 'pve2',
     broken: { pvestatd: 120 },
   },
   'figures-missing': {
-    what: 'pvestatd of pve2 stopped six minutes ago, so pve2 counts as unknown, though it answers',
+    what: 'pvestatd on pve2 stopped six minutes ago, so pve2 counts as unknown, though it answers',
     on: 'pve2',
     broken: { pvestatd: 360 },
   },
   'pmxcfs-stopped': {
-    what: 'pmxcfs of pve2 is stopped, so pve2 refuses every token',
+    what: 'pmxcfs on pve2 is stopped, so pve2 refuses every token',
     on: 'pve2',
     broken: { pmxcfs: 'stopped' },
   },
   'pmxcfs-restarted': {
-    what: "pmxcfs of pve2 has just started, so pve2 doesn't know any states yet",
+    what: "pmxcfs on pve2 has just started, so pve2 doesn't know any states yet",
     on: 'pve2',
     broken: { pmxcfs: 'started' },
   },
   'corosync-stopped': {
-    what: 'corosync of pve2 is stopped: no node has quorum, but pve2 says it has',
+    what: 'corosync on pve2 is stopped: no node has quorum, but pve2 claims to have it',
     on: 'pve2',
     broken: { corosync: 'stopped' },
   },

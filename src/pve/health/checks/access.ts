@@ -80,14 +80,14 @@ const RULES: readonly AccessCheck[] = [
     code: 'expired-with-rights',
     severity: 'info',
     what: 'Expired user with permissions',
-    why: 'they apply again as soon as the expiry date is moved',
+    why: 'they apply again as soon as the account is extended',
   },
   {
     id: 'PVE-A10',
     code: 'dangling-entry',
     severity: 'warning',
     what: "Permission for a user, group or token that doesn't exist",
-    why: 'if one with that name is created, it gets these permissions',
+    why: 'a new one with the same name would get these permissions',
   },
   {
     id: 'PVE-A11',
@@ -149,7 +149,7 @@ export const accessChecks: readonly Check[] = [
     area: 'access',
     severity: 'info',
     what: 'NoAccess permission',
-    why: 'it hides objects silently: people and monitoring tools with it see less than there is',
+    why: 'it hides objects silently: affected users and monitoring tools get an incomplete view',
     command: 'pveum acl list',
     needs: ['access'],
     judge: ({ access: { facts } }) =>

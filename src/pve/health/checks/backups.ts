@@ -29,7 +29,9 @@ export const backupChecks: readonly Check[] = [
       if (!jobs.some((j) => j.enabled)) return [];
       const { uncovered, templates } = jobCoverage(jobs, guests);
       const evidence =
-        templates.length === 0 ? 'not selected by any enabled job' : `also these templates: ${some(templates.map(labelOf), 2)}`;
+        templates.length === 0
+          ? 'not selected by any enabled job'
+          : `templates without a job: ${some(templates.map(labelOf), 2)}`;
       return uncovered.map((g) => ({ on: onGuest(g), evidence: disabledFor(jobs, g) ?? evidence }));
     },
   }),
@@ -89,7 +91,7 @@ export const backupChecks: readonly Check[] = [
     area: 'backups',
     severity: 'info',
     what: "Backup job lists guests that don't exist",
-    why: 'left over; a new guest with that VMID would be backed up without anyone asking',
+    why: 'left over; a new guest with that VMID would be backed up unintentionally',
     command: 'pvesh get /cluster/backup/<name>',
     // Only a complete list can show that a guest is gone.
     needs: ['jobs', 'allGuests'],

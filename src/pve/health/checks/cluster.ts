@@ -67,7 +67,7 @@ export const clusterChecks: readonly Check[] = [
     area: 'cluster',
     severity: 'warning',
     what: 'QDevice not connected',
-    why: 'its vote is missing, so losing one node may cost the quorum',
+    why: 'its vote is missing, so losing one node may break quorum',
     command: 'pvecm status; systemctl status corosync-qdevice',
     needs: ['quorum'],
     judge: ({ quorum: { qdevice } }) =>
@@ -80,7 +80,7 @@ export const clusterChecks: readonly Check[] = [
     area: 'cluster',
     severity: 'warning',
     what: 'Even number of votes without a QDevice',
-    why: 'if the cluster splits evenly, neither half has quorum; with two nodes, losing one is enough',
+    why: 'if the cluster splits evenly, neither half has quorum; with two nodes, losing either one breaks quorum',
     command: 'pvecm qdevice setup ADDRESS (of a host outside the cluster)',
     needs: ['quorum'],
     judge: ({ quorum: { nodes, qdevice } }) => {

@@ -169,7 +169,7 @@ export const firewallChecks: readonly Check[] = [
     area: 'firewall',
     severity: 'warning',
     what: 'Node management ports open to everyone',
-    why: 'anyone can attack the logins: limit the rule to addresses you trust',
+    why: 'anyone can try to log in: limit the rule to addresses you trust',
     needs: ['clusterFirewall'],
     also: ['nodeFirewalls', 'securityGroups'],
     judge: ({ clusterFirewall, nodeFirewalls, securityGroups }) => [

@@ -167,7 +167,7 @@ export const guestConfigChecks: readonly Check[] = [
     area: 'guests',
     severity: 'warning',
     what: 'Duplicate MAC address',
-    why: 'if both guests are on one network, both lose connections',
+    why: 'if both guests are on one network, both lose connectivity',
     command: 'qm set VMID --netN MODEL,bridge=BRIDGE,OPTIONS (without a MAC address, it gets a new one)',
     needs: ['details', 'fullScan'],
     also: ['everyNode'],

@@ -63,7 +63,7 @@ export const guestChecks: readonly Check[] = [
     area: 'guests',
     severity: 'info',
     what: 'Guest uses all its CPUs',
-    why: 'it may need more cores; get_metrics shows whether the load lasts',
+    why: 'it may need more cores; get_metrics shows whether the load persists',
     command: 'get_metrics vmid=<vmid>',
     needs: ['guestStates'],
     limits: ['guest-cpu'],

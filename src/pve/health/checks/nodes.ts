@@ -182,7 +182,7 @@ export const nodeChecks: readonly Check[] = [
     area: 'nodes',
     severity: 'warning',
     what: 'No time service running',
-    why: 'the clock drifts, and cluster, Ceph and logins depend on it',
+    why: 'the clock drifts, but the cluster, Ceph and logins need accurate time',
     command: 'ssh <node> systemctl enable --now chrony',
     needs: ['services'],
     judge: ({ services }) =>

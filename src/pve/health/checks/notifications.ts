@@ -40,7 +40,7 @@ export const notificationChecks: readonly Check[] = [
     area: 'notifications',
     severity: 'warning',
     what: 'Nobody is notified',
-    why: 'failed backups, fenced nodes and updates go unseen',
+    why: 'failed backups, fenced nodes and updates go unnoticed',
     command: 'web interface: Datacenter, Notifications',
     needs: ['notifications'],
     judge: ({ notifications: { targets, matchers } }) => {

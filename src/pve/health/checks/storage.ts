@@ -50,7 +50,7 @@ export const storageChecks: readonly Check[] = [
                   node: s.unreachableFrom.length === 1 ? s.unreachableFrom[0] : undefined,
                   nodes: s.unreachableFrom,
                 },
-                evidence: `not from ${some(s.unreachableFrom)}`,
+                evidence: `unreachable from ${some(s.unreachableFrom)}`,
               },
             ],
       ),

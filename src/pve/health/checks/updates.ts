@@ -63,7 +63,7 @@ export const updateChecks: readonly Check[] = [
     area: 'updates',
     severity: 'warning',
     what: 'Subscription not valid',
-    why: "the node can't download enterprise packages until it is",
+    why: "the node can't download enterprise packages without a valid one",
     command: 'ssh <node> pvesubscription update --force 1',
     needs: ['subscriptions'],
     judge: ({ subscriptions }) =>
@@ -91,7 +91,7 @@ export const updateChecks: readonly Check[] = [
     area: 'updates',
     severity: 'warning',
     what: 'Enterprise repository without a subscription',
-    why: 'every update fails there with error 401',
+    why: 'every update from that repository fails with error 401',
     command: 'web interface: node, Updates, Repositories',
     needs: ['repositories', 'subscriptions'],
     judge: ({ repositories, subscriptions }) =>
