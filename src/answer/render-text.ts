@@ -18,8 +18,10 @@ import {
 import { formatCell, isAbsent } from './units.ts';
 import { cutWords, redactedWords, unfinishedWords } from './words.ts';
 
+/** Longer cells are truncated. */
+export const MAX_CELL_CHARS = 200;
 /** Length limits for the cells of a table, longest first. The first one that makes the row short enough is used. */
-const CELL_CAPS = [200, 100, 50, 25, 12, 6] as const;
+const CELL_CAPS = [MAX_CELL_CHARS, 100, 50, 25, 12, 6] as const;
 /** The same for a table of one column, which is a list of lines. */
 const LINE_CAPS = [600, ...CELL_CAPS] as const;
 

@@ -101,7 +101,7 @@ function tlsLines({ tls, failure }: TargetReport, options: ReportOptions): reado
   if (tls.state === 'pinned')
     lines.push(paint.good(`TLS: pinned by PROXMOX_TLS_FINGERPRINT${tls.by === 'ca' ? ' and verified by PROXMOX_CA_FILE' : ''}`));
   if (tls.state === 'unchecked')
-    lines.push(paint.warn('TLS: NOT verified (PROXMOX_VERIFY_TLS=false): anyone in between can take the token'));
+    lines.push(paint.warn('TLS: NOT verified (PROXMOX_VERIFY_TLS=false): anyone in between can steal the token'));
   if (tls.state === 'untrusted') {
     const why =
       TRUST_WORDS[tls.why ?? ''] ??
@@ -128,7 +128,7 @@ function trustAdvice(options: ReportOptions): readonly string[] {
       'Compare this fingerprint with the one the node itself shows (Node > System > Certificates, or on its console: openssl x509 -in /etc/pve/local/pve-ssl.pem -noout -fingerprint -sha256). If they are the same, pin it:',
       options,
     ),
-    `${INDENT}PROXMOX_TLS_FINGERPRINT=<the fingerprint above; for several nodes, separate them by commas>`,
+    `${INDENT}PROXMOX_TLS_FINGERPRINT=<the fingerprint above; for several nodes, separate them with commas>`,
     ...paragraph(
       "or, for all nodes at once, copy the cluster's own CA (/etc/pve/pve-root-ca.pem of any node) and give its path:",
       options,
@@ -204,7 +204,7 @@ function ownerText(owner: OwnerFacts | undefined, now: number): string {
 
 function separationText(privsep: boolean | undefined): string {
   if (privsep === undefined) return 'not reported';
-  return privsep ? 'yes: it holds what both it and its user hold' : 'no: it holds all that its user holds';
+  return privsep ? 'yes: it has only privileges granted to both token and user' : 'no: it has all the privileges of its user';
 }
 
 function areaLines(access: TokenAccess, options: ReportOptions): readonly string[] {
@@ -306,7 +306,7 @@ function writeLines(writes: readonly ProbeResult[], options: ReportOptions): rea
     ...(count('not asked') === 0 ? [] : [`${count('not asked')} not asked`]),
   ];
   const explained =
-    'The requests could change nothing: each had an unknown parameter and lacked the required ones. 403 means denied, 400 means that the token may write.';
+    'The requests could change nothing: each had an unknown parameter and lacked the required ones. 403 means denied, 400 means that the token can write.';
   return [...lines, '', ...paragraph(`${summary.join(', ')}. ${explained}`, options)];
 }
 

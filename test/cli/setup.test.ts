@@ -49,7 +49,7 @@ async function pinIt(t: TerminalSession): Promise<void> {
 
 async function giveToken(t: TerminalSession, role: DemoRole): Promise<void> {
   const { id, secret } = demo.token(role);
-  await t.expect('Id of the API token');
+  await t.expect('API token ID');
   // Deletes the text that is already there.
   t.type(`\u0015${id}${ENTER}`);
   await t.expect("The token's secret");
@@ -167,7 +167,7 @@ describe.runIf(hasTerminal)('setup at a terminal', () => {
     await t.expect('has a character that no base URL has');
     t.type(`\u0015${demo.url}${ENTER}`);
     await pinIt(t);
-    await t.expect('Id of the API token');
+    await t.expect('API token ID');
     t.type(ENTER);
     await t.expect("The token's secret");
     t.type(`a password${ENTER}`);

@@ -64,7 +64,7 @@ async function answerSetup(command: string): Promise<void> {
     t.type(ENTER);
     await t.expect('Is it the same?');
     t.type('y');
-    await t.expect('Id of the API token');
+    await t.expect('API token ID');
     t.type(`\u0015${demo.token('auditor').id}${ENTER}`);
     await t.expect("The token's secret");
     t.type(demo.token('auditor').secret + ENTER);

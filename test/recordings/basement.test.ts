@@ -265,7 +265,7 @@ describe('as saver, who can see two guests and a storage', () => {
 
 describe('what an administrator sees is reported as hidden from an auditor', () => {
   it.each([
-    ['check_health', { deep: true }, /PVE-B11.*only 1041 B/, /^Hidden: data for check.* B11.*: needs VM\.Backup/m],
+    ['check_health', { deep: true }, /PVE-B11.*only 1041 B/, /^Hidden: data for checks B09-B11: needs VM\.Backup/m],
     ['get_guest', { vmid: 401 }, /only 1041 B/, /newest backup found: [^;]*size and verification hidden/],
     ['get_guest', { vmid: 305 }, /CAN'T START/, /^Hidden: whether its disks exist: needs VM\.Config\.Disk on \/vms\/305/m],
   ])('%s %j', (tool, args, found, hidden) => {
@@ -287,6 +287,7 @@ describe('a token with privileges on single guests', () => {
   });
 
   it('does not see backups of hidden guests as orphans', () => {
+    expect(answer('saver', 'check_backup_coverage')).toContain('backups of 2 VMIDs without a guest');
     expect(
       tableOf(answer('saver', 'check_backup_coverage'), 'orphans')
         .map((row) => row['vmid'])

@@ -11,12 +11,12 @@ export interface TokenAnswers {
 /** Asks for the token, and shows how to create one. */
 export async function askToken(ui: Dialog, earlier: string | undefined): Promise<TokenAnswers> {
   const id = await ui.text({
-    message: 'Id of the API token (an existing one, or one that you create now)',
+    message: 'API token ID (an existing one, or one that you create now)',
     initial: earlier ?? 'mcp@pve!assistant',
     fault: (text) => parseTokenId(text).fault?.what,
   });
-  if (id.startsWith('root@pam!')) ui.warn('A token of root can do far more than read. One of a separate user is safer.');
-  ui.show('To create it in a root shell of any node (the third line prints the secret, once):', pveumLines(id));
+  if (id.startsWith('root@pam!')) ui.warn('A root token can do far more than read. A token for a separate user is safer.');
+  ui.show('To create it in a root shell on any node (the third line prints the secret, once):', pveumLines(id));
   ui.show('or in the web interface:', webSteps(id));
   return { id, secret: await askSecret(ui) };
 }

@@ -35,7 +35,7 @@ async function lead(ui: Dialog): Promise<ExitCode> {
   for (;;) {
     const { exit, reasons } = await verify(ui, variablesOf(connection, token));
     if (exit === EXIT.ok) {
-      ui.success('The token is right: it sees all that it should, and has no privilege that it does not need.');
+      ui.success('The token is right: it sees everything it should, and has no extra privileges.');
       break;
     }
     ui.warn(reasons.join('; '));

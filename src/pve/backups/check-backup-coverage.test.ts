@@ -140,7 +140,7 @@ describe('check_backup_coverage', () => {
       const { text } = await other.call('check_backup_coverage', { vmid: 122 });
       expect(guestsOf(text)[0]).toMatchObject({
         state: 'unreachable',
-        issues: expect.stringMatching(/^backup storage pbs-main can't be reached/),
+        issues: expect.stringMatching(/^backup storage pbs-main can't be read for guests on pve2/),
       });
       expect(text).toContain('Problem:');
     } finally {

@@ -95,7 +95,7 @@ export const checkBackupCoverage = defineTool({
         protected: int(),
         guest: text(),
       },
-      'backups without a visible guest',
+      'backups without a guest',
     ),
   },
   async run(args, call, page) {
@@ -147,7 +147,7 @@ export const checkBackupCoverage = defineTool({
         visible: visibleWord(guests),
         asked: args.state,
         soFar: scan.unfinished !== undefined || scan.continued,
-        orphans: new Set(orphans.map(({ vmid }) => vmid)).size,
+        orphans,
       }),
       sections: {
         guests: {
@@ -255,8 +255,7 @@ interface Whole {
   /** The `state` that the caller asked for. */
   readonly asked: CoverageState | undefined;
   readonly soFar: boolean;
-  /** Number of VMIDs that have backups but no visible guest. */
-  readonly orphans: number;
+  readonly orphans: readonly LabelledOrphan[];
 }
 
 function headlineOf({ covered, visible, asked, soFar, orphans }: Whole): string {
@@ -267,7 +266,11 @@ function headlineOf({ covered, visible, asked, soFar, orphans }: Whole): string 
     .map(({ state, count }) => `${count} ${state === 'hidden' ? 'not checkable' : state}`);
   const excluded = judged.filter((c) => c.excluded.length > 0 && (c.jobs?.length ?? 0) > 0).length;
   const disks = excluded === 0 ? '' : `; ${excluded} with volumes excluded`;
-  const left = orphans === 0 ? '' : `; backups of ${counted(orphans, 'VMID')} without a ${visible}guest`;
+  const vmids = new Set(orphans.map(({ vmid }) => vmid)).size;
+  const whose = orphans.some(({ label }) => label === '(deleted or hidden)')
+    ? 'whose guest is deleted or hidden'
+    : 'without a guest';
+  const left = vmids === 0 ? '' : `; backups of ${counted(vmids, 'VMID')} ${whose}`;
   const states = counts.length === 0 ? '' : `: ${counts.join(', ')}`;
   return `${soFar ? 'On this page: ' : ''}${counted(judged.length, `${visible}guest`)}${states}${disks}${left}`;
 }

@@ -130,7 +130,7 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       excluded: (volumes?.excluded ?? []).map((v) => v.key),
       retention: rules.length === 0 ? undefined : [...new Set(rules)].join('; '),
       issues: [
-        ...new Set((targets ?? []).flatMap(targetIssue)),
+        ...new Set((targets ?? []).flatMap((target) => targetIssue(target, guest))),
         ...(poolHidden ? ["can't see whether a job selects its pool: needs Pool.Audit on /pool"] : []),
         ...(volumes?.none === true ? ['its backups hold its configuration but no disks'] : []),
         ...runIssues(facts.runs?.get(guest.vmid) ?? [], backups, (storage) => isAllRead(guest, facts, storage)),
@@ -261,9 +261,9 @@ function isAllRead(guest: Guest, { allStorages, server, everywhere }: BackupFact
   return places.length > 0 && places.every(isRead);
 }
 
-function targetIssue({ storage, state, needs }: Target): readonly string[] {
+function targetIssue({ storage, state, needs }: Target, { node }: Guest): readonly string[] {
   if (state === 'hidden') return [`backups on ${storage} not visible${needs === undefined ? '' : `: needs ${needs}`}`];
-  if (state === 'unreachable') return [`backup storage ${storage} can't be reached`];
+  if (state === 'unreachable') return [`backup storage ${storage} can't be read for guests on ${node}`];
   if (state === 'unasked') return [`${storage} was not checked`];
   if (state === 'disabled') return [`backup storage ${storage} is disabled`];
   return state === 'missing' ? [`backup storage ${storage} does not exist`] : [];

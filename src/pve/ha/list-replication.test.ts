@@ -137,3 +137,15 @@ test('says "No replication jobs" if that is certain', async () => {
   expect((await h.call('list_replication')).text).toBe('No replication jobs');
   await h.close();
 });
+
+test.each([
+  [3, 'late'],
+  [200, 'ok'],
+])('with a threshold of %i intervals, all tools call a job %s that synced a day ago', async (intervals, state) => {
+  const h = await openHarness({ settings: { health: { ignore: [], thresholds: { 'replication-intervals': intervals } } } });
+  const says = new RegExp(`^203-0\\t.*\\t${state}\\b`, 'm');
+  expect((await h.call('list_replication')).text).toMatch(says);
+  expect((await h.call('get_guest', { vmid: 203 })).text).toMatch(says);
+  expect((await h.call('check_health', { check: ['R02'] })).text.includes('203-0')).toBe(state === 'late');
+  await h.close();
+});

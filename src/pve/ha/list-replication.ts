@@ -3,16 +3,14 @@ import { duration, int, prose, table, text, time } from '../../answer/spec.ts';
 import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { attempt, type Gaps, mergeGaps, NO_GAPS, visibleWord } from '../../api/reading.ts';
+import { thresholdOf } from '../../config/health-thresholds.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { node } from '../../tool/params.ts';
 import { guestCoverage, type Inventory, readInventory } from '../inventory/read-inventory.ts';
 import { requireNode } from '../inventory/resolve.ts';
 import { tellsOfFailure } from '../tasks/task-failure.ts';
 import { neverSynced, type Replication, readReplication, readReplicationLog } from './read-replication.ts';
-
-/** States of jobs, in the order in which jobs are listed. */
-const STATES = ['failing', 'unknown', 'late', 'never ran', 'running', 'ok', 'disabled'] as const;
-type State = (typeof STATES)[number];
+import { isFailing, REPLICATION_STATUSES, replicationStatus } from './replication-status.ts';
 
 export const listReplication = defineTool({
   name: 'list_replication',
@@ -36,7 +34,7 @@ export const listReplication = defineTool({
       guest: text(),
       source: text(),
       target: text(),
-      state: text(`${STATES.join(', ')}; unknown: the source doesn't answer`),
+      state: text(`${REPLICATION_STATUSES.join(', ')}; unknown: the source doesn't answer`),
       lag: duration('age of the copy on the target'),
       interval: duration('longest interval of the schedule'),
       last_sync: time(),
@@ -59,8 +57,9 @@ export const listReplication = defineTool({
     if (args.job !== undefined && wanted.length === 0) throw noSuchJob(args.job, reading.data.jobs, mergeGaps(reading, coverage));
     const failing = wanted.filter((r) => isFailing(r) || r.job.id === args.job).slice(0, MAX_LOGS);
     const logs = new Map(await Promise.all(failing.map(async (r) => [r, await readLog(call, r)] as const)));
+    const intervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
     const rows = wanted.map((r) => ({
-      ...toRow(r, inventory, now),
+      ...toRow(r, inventory, now, intervals),
       why: isFailing(r) ? causeIn(logs.get(r)?.lines ?? []) : undefined,
     }));
     const never = wanted.filter(({ job, state }) => !job.disabled && neverSynced(state)).map(({ job }) => job.id);
@@ -70,7 +69,7 @@ export const listReplication = defineTool({
       sections: {
         jobs: {
           rows,
-          key: (row: JobRow) => [STATES.indexOf(row.state), -(row.lag ?? 0), row.job],
+          key: (row: JobRow) => [REPLICATION_STATUSES.indexOf(row.state), -(row.lag ?? 0), row.job],
         },
         log: log === undefined || log.lines.length === 0 ? undefined : log.lines.join('\n'),
       },
@@ -79,7 +78,9 @@ export const listReplication = defineTool({
         ...(log?.lines.length === 0 && log.gaps.problems.length === 0 ? ['The source node has no log for this job.'] : []),
         ...(never.length === 0 ? [] : [`No copy on the target yet: ${never.join(', ')}.`]),
         ...(rows.some((r) => r.state === 'late')
-          ? ['Late means that the last sync is older than two intervals of the schedule plus the duration of the last run.']
+          ? [
+              `Late means that the last sync is older than ${intervals} intervals of the schedule plus the duration of the last run.`,
+            ]
           : []),
       ],
     };
@@ -89,10 +90,6 @@ export const listReplication = defineTool({
 const LOG_LINES = 50;
 /** Maximum number of logs to read: those of failing jobs, or of the requested job. */
 const MAX_LOGS = 5;
-
-function isFailing({ job, state }: Replication): boolean {
-  return !job.disabled && state !== undefined && (state.failCount > 0 || state.error !== undefined);
-}
 
 /** The newest log line that describes a failure, without its timestamp and job id. `lines` are newest first. */
 function causeIn(lines: readonly string[]): string | undefined {
@@ -129,14 +126,14 @@ function noSuchJob(id: string, jobs: readonly Replication[], gaps: Gaps): ApiErr
 
 type JobRow = ReturnType<typeof toRow>;
 
-function toRow({ job, state, interval }: Replication, inventory: Inventory, now: number) {
+function toRow({ job, state, interval }: Replication, inventory: Inventory, now: number, intervals: number) {
   const name = inventory.guests.find((g) => g.vmid === job.vmid)?.name;
   const lag = state?.lastSync === undefined ? undefined : Math.max(0, now - state.lastSync);
   return {
     ...job,
     job: job.id,
     guest: [job.vmid, name].filter((part) => part !== undefined).join(' '),
-    state: stateOf({ job, state, interval }, lag),
+    state: replicationStatus({ job, state, interval }, now, intervals),
     lag,
     interval,
     last_sync: state?.lastSync,
@@ -147,22 +144,11 @@ function toRow({ job, state, interval }: Replication, inventory: Inventory, now:
   };
 }
 
-/** The state of a job in one word. A disabled job is always `disabled`, however old its copy is. */
-function stateOf({ job, state, interval }: Replication, lag: number | undefined): State {
-  if (job.disabled) return 'disabled';
-  if (state === undefined) return 'unknown';
-  if (isFailing({ job, state, interval })) return 'failing';
-  if (state.running) return 'running';
-  if (lag === undefined) return 'never ran';
-  if (interval !== undefined && lag > 2 * interval + (state.duration ?? 0)) return 'late';
-  return 'ok';
-}
-
 function headline(rows: readonly JobRow[], visible: string, source: string | undefined, failed: boolean): string {
   const where = source === undefined ? '' : ` with source ${source}`;
   if (rows.length === 0)
     return failed ? `No replication job${where} seen, but not everything could be read` : `No ${visible}replication jobs${where}`;
-  const counts = STATES.flatMap((state) => {
+  const counts = REPLICATION_STATUSES.flatMap((state) => {
     const count = rows.filter((row) => row.state === state).length;
     return count === 0 ? [] : [`${count} ${state}`];
   });

@@ -1,3 +1,4 @@
+import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { bytes, duration, extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
 import { counted, formatDuration, shareOf } from '../../answer/units.ts';
 import { brokenIn } from '../../api/broken.ts';
@@ -20,8 +21,6 @@ import { verdictOf } from './priority.ts';
 import { type Briefing, readBriefing } from './read-briefing.ts';
 import { gapsOf } from './unchecked.ts';
 
-/** Table cells longer than this are truncated in the text output. */
-const CELL = 200;
 /** Maximum number of nodes in the answer. */
 const MAX_NODES = 5;
 /** Maximum number of names in a list. */
@@ -122,7 +121,12 @@ function fitting(groups: readonly FindingGroup[]) {
   });
   let left = MAX_CHARS;
   const end = rows.findIndex(({ severity, what, on, evidence }) => {
-    left -= severity.length + what.length + Math.min(CELL, on.join(', ').length) + Math.min(CELL, evidence?.length ?? 0) + 4;
+    left -=
+      severity.length +
+      what.length +
+      Math.min(MAX_CELL_CHARS, on.join(', ').length) +
+      Math.min(MAX_CELL_CHARS, evidence?.length ?? 0) +
+      4;
     return left < 0;
   });
   return end < 0 ? rows : rows.slice(0, end);

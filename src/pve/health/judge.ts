@@ -1,3 +1,4 @@
+import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import type { ErrorKind } from '../../api/errors.ts';
 import type { HealthIgnore } from '../../config/settings.ts';
 import type { Inventory, Node } from '../inventory/read-inventory.ts';
@@ -157,9 +158,6 @@ function grouped<F extends Found>(
   );
 }
 
-/** Table cells longer than this are truncated in the text output. */
-const CELL = 200;
-
 function groupOf(
   check: Check,
   severity: Severity,
@@ -174,7 +172,7 @@ function groupOf(
   const labels = findings.map((finding) => label(finding.on));
   const detailed = findings.map((finding) => `${label(finding.on)} (${finding.evidence})`);
   // If names and evidence don't fit in one cell, move the evidence to its own column so that no name is truncated.
-  const isLong = another !== undefined && detailed.join(', ').length > CELL;
+  const isLong = another !== undefined && detailed.join(', ').length > MAX_CELL_CHARS;
   return {
     check,
     severity,

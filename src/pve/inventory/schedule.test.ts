@@ -86,6 +86,7 @@ test.each([
   ['10:00', 'mon..fri 06:00-20:00', 'sometimes'],
   ['hourly', '06:00-20:00', 'sometimes'],
   ['whenever', '06:00-20:00', undefined],
+  ['02:00', '22:00-06:00', undefined],
   ['02:00', 'at night', undefined],
 ])('runs at %s within %s: %s', (schedule, hours, expected) => {
   expect(runsWithin(schedule, hours)).toBe(expected);

@@ -72,7 +72,7 @@ export function runsWithin(schedule: string, hours: string): Coverage | undefine
   const [begin] = timesOf(from ?? '') ?? [];
   const [end] = timesOf(to ?? '') ?? [];
   const days = names === undefined ? numbersOf('*', 0, 6) : weekdaysOf(names);
-  if (pattern === undefined || begin === undefined || end === undefined || days === undefined) return undefined;
+  if (pattern === undefined || begin === undefined || end === undefined || end < begin || days === undefined) return undefined;
   const runs = [...pattern.weekdays].flatMap((day) => pattern.times.map((time) => days.has(day) && time >= begin && time <= end));
   return runs.every(Boolean) ? 'always' : runs.some(Boolean) ? 'sometimes' : 'never';
 }

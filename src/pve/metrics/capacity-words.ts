@@ -106,6 +106,8 @@ export function overviewNotes(
       notes.push('Only visible guests are counted. Hidden ones may need memory, too, so if_node_fails can be "unknown".');
   }
   if (forecasts.some((f) => f.forecast !== undefined))
-    notes.push("Forecasts extrapolate the last month's trend. full_in is empty if usage is flat, falling or erratic.");
+    notes.push(
+      "Forecasts extrapolate the last month's trend; storages on one file system share the earliest forecast. full_in is empty if usage is flat, falling or erratic.",
+    );
   return notes;
 }

@@ -3,6 +3,7 @@ import { bool, bytes, duration, int, list, number, percent, prose, record, table
 import { counted, formatDuration } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { thresholdOf } from '../../config/health-thresholds.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { guest } from '../../tool/params.ts';
@@ -15,6 +16,7 @@ import { snapshotWords } from '../guests/list-snapshots.ts';
 import { fullness } from '../guests/read-agent.ts';
 import { hasCloudInit } from '../guests/read-cloud-init.ts';
 import { networkNotes } from '../guests/read-guest-network.ts';
+import { isFailing } from '../ha/replication-status.ts';
 import { isActive } from '../inventory/guest-state.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
 import { resolveGuest } from '../inventory/resolve.ts';
@@ -165,6 +167,7 @@ export const getGuest = defineTool({
     const start = args.sections === undefined ? await readStart(call, target, inventory, dossier) : undefined;
     const gaps = mergeGaps(reading, moving ?? NO_GAPS, start ?? NO_GAPS);
     const wants = (section: DossierSection): boolean => args.sections?.includes(section) ?? true;
+    const intervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
     const more = new More(target.vmid);
     const { config, network, agent, pending } = dossier;
     const headline = `${guestTitle(target)}: ${headlineWords(target, dossier, isOffline(inventory, target.node), call.now(), migration, start?.data)}`;
@@ -197,7 +200,12 @@ export const getGuest = defineTool({
         ),
         possible: possibleRow(dossier),
         backups: more.cut(backupRows(dossier), MOST.backups, 'storages'),
-        replication: more.cut(replicationRows(dossier), MOST.replication, 'replication jobs', 'list_replication'),
+        replication: more.cut(
+          replicationRows(dossier, inventory.readAt, intervals),
+          MOST.replication,
+          'replication jobs',
+          'list_replication',
+        ),
         firewall: wants('firewall') ? firewallRow(dossier) : undefined,
         pending: wants('pending')
           ? more.cut(pending?.changes.map(pendingCells), MOST.pending, 'pending changes', 'get_guest_config')
@@ -307,7 +315,7 @@ function headlineWords(
   if (backups !== undefined) parts.push(backupWords(dossier, nowMs));
   if (snapshots !== undefined) parts.push(snapshotWords(snapshots, nowMs));
   if (pending !== undefined && pending.changes.length > 0) parts.push(counted(pending.changes.length, 'pending change'));
-  const failing = replication?.filter(({ state }) => state.failCount > 0).length ?? 0;
+  const failing = replication?.filter(isFailing).length ?? 0;
   if (failing > 0) parts.push(`${counted(failing, 'replication job')} failing`);
   const failed = openTasks(tasks ?? []).filter((task) => task.state === 'failed');
   const [newest] = failed;

@@ -195,3 +195,14 @@ test("the CPU load comes from the cluster, not from the node's own status", asyn
   expect(headline).toContain('CPU 74% of 2 CPUs');
   expect(sections['status']).toMatchObject({ cpu: 0.74 });
 });
+
+test('for an offline node, hidden backups and unread replication jobs are not reported as missing', async () => {
+  const h = await openHarness();
+  const pve3 = { node: 'pve3' };
+  expect((await h.as('scoped').call('get_node_status', pve3)).text).toContain('of 130 found on the storages that could be read');
+  h.demo.faults.add({ kind: 'status-500', match: '/cluster/replication' });
+  const { text } = await h.call('get_node_status', pve3);
+  expect(text).toContain('131, 230 may have a replica');
+  expect(text).toMatch(/^Hidden: backup size/m);
+  await h.close();
+});

@@ -7,8 +7,9 @@ import type { FileSystem } from '../guests/read-agent.ts';
 import { summarizeConfig } from '../guests/read-guest-config.ts';
 import type { PendingChange } from '../guests/read-pending.ts';
 import type { Snapshot } from '../guests/read-snapshots.ts';
-import { neverSynced } from '../ha/read-replication.ts';
+import { replicationStatus } from '../ha/replication-status.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
+import { longestPause } from '../inventory/schedule.ts';
 import type { Task } from '../tasks/read-tasks.ts';
 import type { Dossier } from './read-dossier.ts';
 
@@ -89,21 +90,13 @@ export function backupRows({ backups }: Dossier) {
     }));
 }
 
-export function replicationRows({ replication }: Dossier) {
+export function replicationRows({ replication }: Dossier, now: number, intervals: number) {
   return replication?.map(({ job, state }) => ({
     ...job,
     job: job.id,
     last_sync: state.lastSync,
     next: job.disabled ? undefined : state.nextSync,
-    state: job.disabled
-      ? 'disabled'
-      : state.failCount > 0 || state.error !== undefined
-        ? 'failing'
-        : state.running
-          ? 'running'
-          : neverSynced(state)
-            ? 'never ran'
-            : 'ok',
+    state: replicationStatus({ job, state, interval: longestPause(job.schedule) }, now, intervals),
     failures: state.failCount === 0 ? undefined : state.failCount,
     error: state.error,
   }));

@@ -89,7 +89,7 @@ function snapshotFindings(facts: MigrationFacts, config: GuestConfig, add: Add):
   const { snapshots, storages, inventory } = facts;
   const { local } = diskTies(config, storages, inventory);
   if (snapshots === undefined) {
-    if (local.length > 0) add('unknown', 'snapshots', 'could not be read, and with local disks they can block it');
+    if (local.length > 0) add('unknown', 'snapshots', 'could not be read, and with local disks they can block the migration');
     return;
   }
   const held = local.filter((d) => facts.snapshotVolumes.has(d.volume));

@@ -19,7 +19,7 @@ export function offlineAnswer(
   const copy = lost.data.some(({ disks }) => disks === undefined) ? 'replica' : 'copy';
   // Errors from the offline node itself would only repeat that it is down.
   const problems = lost.problems.filter(({ where }) => where.node !== name);
-  const searched = problems.length === 0 ? 'elsewhere' : 'on the storages that could be read';
+  const searched = problems.length === 0 && lost.hidden.length === 0 ? 'elsewhere' : 'on the storages that could be read';
   return {
     headline: [
       `Node ${name} is ${known?.status ?? 'unknown'}: its current state can't be read`,
@@ -53,7 +53,7 @@ function isWithoutCopy({ backup, unasked, disks }: LostGuest): boolean {
 
 /** True if the guest has no backup or disk elsewhere, and no replication job. */
 function isGone(lost: LostGuest): boolean {
-  return isWithoutCopy(lost) && lost.replication.length === 0;
+  return isWithoutCopy(lost) && lost.replication?.length === 0;
 }
 
 function lostRow({ guest, backup, unasked, disks, replication }: LostGuest) {
@@ -63,7 +63,7 @@ function lostRow({ guest, backup, unasked, disks, replication }: LostGuest) {
     last_backup: backup?.time,
     backup_on: backup?.storage ?? (unasked ? 'not checked' : undefined),
     replication:
-      replication.length === 0 ? undefined : replication.map((job) => `replication to ${job.target ?? '?'}, last sync unknown`),
+      replication?.length === 0 ? undefined : replication?.map((job) => `replication to ${job.target ?? '?'}, last sync unknown`),
     disks_on: disks?.map(({ storage, node: home }) => (home === undefined ? storage : `${storage} (${home})`)),
   };
 }

@@ -1,11 +1,11 @@
 import type { Call } from '../../api/call.ts';
-import { cutGaps, mergeGaps, nameRefused, type Reading, whole } from '../../api/reading.ts';
+import { attempt, cutGaps, mergeGaps, nameRefused, type Reading, whole } from '../../api/reading.ts';
 import { backupsByGuest } from '../backups/coverage.ts';
 import { readBackupsEverywhere, readServerBackups } from '../backups/read-coverage.ts';
 import { type Replication, readReplication } from '../ha/read-replication.ts';
 import { type Guest, type Inventory, storageCoverage } from '../inventory/read-inventory.ts';
 import { flawOf } from '../storage/backup-flaws.ts';
-import { type Backup, newestFirst } from '../storage/read-backups.ts';
+import { type Backup, hiddenDetails, newestFirst } from '../storage/read-backups.ts';
 import { type GuestVolumes, readGuestVolumes } from '../storage/read-guest-volumes.ts';
 
 /** What remains of a guest while its node is down. */
@@ -17,8 +17,8 @@ export interface LostGuest {
   readonly unasked: boolean;
   /** Where its disks or copies of them are; undefined if that is hidden. */
   readonly disks: ReturnType<GuestVolumes['of']> | undefined;
-  /** Replication jobs to other nodes. Only the guest's own node knows whether they ever ran. */
-  readonly replication: readonly Replication['job'][];
+  /** Replication jobs to other nodes; undefined if unread. Only the guest's own node knows whether they ever ran. */
+  readonly replication: readonly Replication['job'][] | undefined;
 }
 
 /** Maximum number of guests looked up individually on a backup server where the token can't list all backups. */
@@ -39,19 +39,27 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
   const server = await readServerBackups(call, guests, everywhere.data.byGuest, MAX_SERVER_READS);
   const backups = newestFirst([...everywhere.data.backups, ...server.backups]).filter((b) => flawOf(b) === undefined);
   const backupsOf = backupsByGuest(backups);
+  const jobs = replication.problems.every(({ where }) => where.node === node) ? replication.data?.jobs : undefined;
   const data = guests.map((guest) => ({
     guest,
     backup: backupsOf(guest)[0],
     unasked: everywhere.data.byGuest.length > 0 && (!server.asked.has(guest.vmid) || server.failed.has(guest.vmid)),
     disks: volumes.data?.of(guest.vmid),
-    replication: (replication.data?.jobs ?? []).flatMap(({ job }) => (job.vmid === guest.vmid && !job.disabled ? [job] : [])),
+    replication: jobs?.flatMap(({ job }) => (job.vmid === guest.vmid && !job.disabled ? [job] : [])),
   }));
+  const details = await attempt({}, () =>
+    hiddenDetails(
+      call,
+      data.flatMap(({ backup }) => backup ?? []),
+    ),
+  );
   return {
     data,
     ...mergeGaps(
       storages,
       everywhere,
       server.gaps,
+      details.data ?? details,
       cutGaps(
         server.stoppedAfter !== undefined,
         `${guests.length - server.asked.size} guests were not checked on backup servers; use check_backup_coverage node=${node}`,

@@ -78,7 +78,7 @@ test('reads fabrics with their members in both formats', () => {
       { nodes: ['a 10.0.0.1'], fabric: expect.objectContaining({ id: 'f', pending: 'applied' }) },
     ]);
   }
-  expect(() => parseSdnFabrics(null)).toThrow('no object');
+  expect(() => parseSdnFabrics(null)).toThrow('not an object');
 });
 
 test('an unapplied fabric is new, and one with edits is changed', () => {

@@ -117,7 +117,7 @@ describe('list_recent_tasks and get_task', () => {
   test('since accepts an age, and refuses a value that is not a time', async () => {
     const recent = await rowsFor({ since: '24h', limit: 500 });
     const floor = h.demo.world.now / 1000 - 86_400;
-    expect(recent.length).toBe(all().filter((t) => t.starttime >= floor).length);
+    expect(recent.length).toBe(all().filter((t) => (t.endtime ?? Number.POSITIVE_INFINITY) >= floor).length);
     const wrong = await h.call('list_recent_tasks', { since: 'yesterdayish' });
     expect(wrong.isError).toBe(true);
     expect(wrong.text).toContain('24h, 7d');

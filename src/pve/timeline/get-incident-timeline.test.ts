@@ -145,3 +145,13 @@ describe('get_incident_timeline', () => {
     expect(text).toMatch(words);
   });
 });
+
+test('says so if the cluster log does not reach back far enough', async () => {
+  const h = await openHarness({ role: 'full' });
+  const now = Math.floor(Date.now() / 1000);
+  const data = Array.from({ length: 1_000 }, (_, uid) => ({ uid, time: now - uid, node: 'pve1', pri: 6, msg: 'login' }));
+  h.demo.faults.add({ kind: 'changed', match: '/cluster/log', change: () => ({ body: JSON.stringify({ data }) }) });
+  expect((await h.call('get_incident_timeline', { since: '24h' })).text).toContain('cluster log only goes back to');
+  expect((await h.call('get_incident_timeline', { since: '10m' })).text).not.toContain('cluster log only goes back to');
+  await h.close();
+});

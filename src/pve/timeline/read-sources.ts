@@ -1,3 +1,4 @@
+import { isoTime } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { attempt, cutGaps, mergeGaps, NO_GAPS, nameRefused, type Reading, whole, withGaps } from '../../api/reading.ts';
@@ -58,7 +59,7 @@ export async function readTimelineSources(
         perNode: TASKS_PER_NODE,
       }),
     ),
-    guest === undefined ? readLog(call) : undefined,
+    guest === undefined ? readLog(call, from) : undefined,
     guest === undefined || guest.haState !== undefined ? attempt({}, () => readHaStatus(call)) : undefined,
     whole(() => readReplication(call, inventory, query.node ?? guest?.node)),
     readAllMetrics(call, inventory, query),
@@ -86,12 +87,14 @@ export async function readTimelineSources(
   };
 }
 
-async function readLog(call: Call): Promise<Reading<readonly ClusterLogEntry[] | undefined>> {
+async function readLog(call: Call, from: number): Promise<Reading<readonly ClusterLogEntry[] | undefined>> {
   const [log, coverage] = await Promise.all([
     attempt({}, async () => parseClusterLog((await call.get('/cluster/log', {}, { max: LOG_ENTRIES })).data)),
     clusterLogCoverage(call),
   ]);
-  return withGaps(log.data, log, coverage);
+  const times = (log.data ?? []).flatMap(({ time }) => time ?? []);
+  const oldest = times.length < LOG_ENTRIES ? from : Math.min(...times);
+  return withGaps(log.data, log, coverage, cutGaps(oldest > from, `the cluster log only goes back to ${isoTime(oldest)}`));
 }
 
 /** The highest-resolution RRD timeframe that reaches back far enough. */

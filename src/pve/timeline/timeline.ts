@@ -2,6 +2,7 @@ import { counted, formatBytes, formatDuration } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { type HaStatus, silentFor } from '../ha/read-ha.ts';
 import type { Replication } from '../ha/read-replication.ts';
+import { isFailing } from '../ha/replication-status.ts';
 import type { Guest, Node } from '../inventory/read-inventory.ts';
 import type { ClusterLogEntry } from '../logs/read-node-log.ts';
 import { holesOf } from '../metrics/metrics-digest.ts';
@@ -200,7 +201,7 @@ export function haNow(status: HaStatus, vmid?: number): readonly string[] {
 /** Last runs of failing replication jobs. */
 export function replicationEvents(jobs: readonly Replication[]): readonly TimelineEvent[] {
   return jobs.flatMap(({ job, state }): TimelineEvent[] => {
-    if (job.disabled || state?.lastTry === undefined || (state.failCount === 0 && state.error === undefined)) return [];
+    if (state?.lastTry === undefined || !isFailing({ job, state })) return [];
     const since =
       state.lastSync === undefined ? 'never succeeded' : `${counted(state.failCount, 'failure')} since it last succeeded`;
     return [

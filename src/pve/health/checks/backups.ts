@@ -159,6 +159,7 @@ export const backupChecks: readonly Check[] = [
     why: 'its backup job should have made a newer one',
     command: 'check_backup_coverage; ssh <node> pvenode task list --typefilter vzdump --errors 1',
     needs: ['jobs', 'guests', 'nodes', 'backups', 'definitions'],
+    also: ['backupDetails'],
     uses: ['allStorages'],
     judge: (facts, by) =>
       judged(facts, by).flatMap((c) =>
@@ -180,6 +181,7 @@ export const backupChecks: readonly Check[] = [
     why: "its job's storage holds nothing to restore it from",
     command: 'ssh <node> vzdump <vmid> --storage STORAGE',
     needs: ['jobs', 'guests', 'nodes', 'backups', 'definitions'],
+    also: ['backupDetails'],
     uses: ['allStorages'],
     judge: (facts, by) =>
       judged(facts, by).flatMap((c) =>

@@ -1,5 +1,6 @@
 import { counted, formatDuration } from '../../../answer/units.ts';
 import type { Replication, ReplicationReading } from '../../ha/read-replication.ts';
+import { isFailing, type ReplicationStatus, replicationStatus } from '../../ha/replication-status.ts';
 import { isOnline } from '../../inventory/read-inventory.ts';
 import { type Check, defineCheck, type Judging, onThing, type Target } from '../check.ts';
 
@@ -35,10 +36,9 @@ export const replicationChecks: readonly Check[] = [
     judge: ({ replication }, by) =>
       active(replication.jobs).flatMap((r) => {
         const last = r.state?.lastSync;
-        if (last === undefined || r.interval === undefined || isFailing(r)) return [];
+        if (last === undefined || r.interval === undefined) return [];
         const age = ageOf(last, replication, by);
-        const allowed = r.interval * by.threshold('replication-intervals') + (r.state?.duration ?? 0);
-        return age > allowed
+        return statusOf(r, replication, by) === 'late'
           ? [{ on: onJob(r), evidence: `last sync ${formatDuration(age)} ago, due every ${formatDuration(r.interval)}` }]
           : [];
       }),
@@ -51,9 +51,9 @@ export const replicationChecks: readonly Check[] = [
     why: 'there is no copy yet',
     command: 'ssh <node> pvesr schedule-now <name>',
     needs: ['replication'],
-    judge: ({ replication }) =>
-      active(replication.jobs).flatMap((r) =>
-        r.state !== undefined && r.state.lastSync === undefined && !isFailing(r) && !r.state.running
+    judge: ({ replication }, by) =>
+      replication.jobs.flatMap((r) =>
+        statusOf(r, replication, by) === 'never ran'
           ? [{ on: onJob(r), evidence: `to ${r.job.target ?? 'another node'}, ${r.job.schedule}` }]
           : [],
       ),
@@ -106,8 +106,8 @@ function active(jobs: readonly Replication[]): readonly Replication[] {
   return jobs.filter((r) => !r.job.disabled);
 }
 
-function isFailing(r: Replication): boolean {
-  return (r.state?.failCount ?? 0) > 0 || r.state?.error !== undefined;
+function statusOf(r: Replication, { clockOffset }: ReplicationReading, by: Judging): ReplicationStatus {
+  return replicationStatus(r, by.now + clockOffset / 1000, by.threshold('replication-intervals'));
 }
 
 function onJob(r: Replication): Target {

@@ -1,0 +1,22 @@
+import type { Replication } from './read-replication.ts';
+
+/** Most severe first. */
+export const REPLICATION_STATUSES = ['failing', 'unknown', 'late', 'never ran', 'running', 'ok', 'disabled'] as const;
+export type ReplicationStatus = (typeof REPLICATION_STATUSES)[number];
+
+export function isFailing({ job, state }: Omit<Replication, 'interval'>): boolean {
+  return !job.disabled && state !== undefined && (state.failCount > 0 || state.error !== undefined);
+}
+
+/**
+ * @param now seconds since the epoch, by the cluster's clock
+ * @param intervals the threshold `replication-intervals`
+ */
+export function replicationStatus({ job, state, interval }: Replication, now: number, intervals: number): ReplicationStatus {
+  if (job.disabled) return 'disabled';
+  if (state === undefined) return 'unknown';
+  if (isFailing({ job, state })) return 'failing';
+  if (state.lastSync === undefined) return state.running ? 'running' : 'never ran';
+  if (interval !== undefined && now - state.lastSync > intervals * interval + (state.duration ?? 0)) return 'late';
+  return state.running ? 'running' : 'ok';
+}
