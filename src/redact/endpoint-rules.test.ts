@@ -11,6 +11,8 @@ const ANSWERS: readonly (readonly [path: string, data: unknown])[] = [
   ['/nodes/{node}/qemu/{vmid}/agent/exec-status', { 'err-data': SECRET }],
   ['/nodes/{node}/qemu/{vmid}/cloudinit/dump', `users:\n  - passwd: ${SECRET}`],
   ['/nodes/{node}/vzdump/extractconfig', `cipassword: ${SECRET}`],
+  ['/nodes/{node}/tasks/{upid}/status', { exitstatus: `command 'ipmitool -P ${SECRET}' failed` }],
+  ['/nodes/{node}/ceph/config', `key = ${SECRET}`],
   ['/storage', [{ key: SECRET }]],
   ['/storage', [{ options: `username=x,password=${SECRET}` }]],
   ['/storage/{storage}', { key: SECRET }],

@@ -379,3 +379,30 @@ describe('scrubFreeText keeps', () => {
     expect(scrubFreeText(input)).toEqual({ text: input, redacted: 0 });
   });
 });
+
+it.each([
+  ['a value', { a: UUID }],
+  ['a key', { [UUID]: 1 }],
+  ['two encoded copies', [`${base64(UUID)} ${base64(UUID)}`]],
+])('the own secret is hidden in %s of structured data', (_where, data) => {
+  const shown = JSON.stringify(createScrubber([UUID]).value(data).value);
+  expect(shown).not.toContain(UUID);
+  expect(shown).not.toContain(base64(UUID).slice(4, 40));
+});
+
+it('structured data that is nested too deeply is hidden unread', () => {
+  let data: unknown = 'sunflower';
+  for (let depth = 0; depth < 60; depth += 1) data = { a: [data] };
+  expect(JSON.stringify(createScrubber([]).value(data).value)).not.toContain('sunflower');
+});
+
+it.each(['Authorization: Digest username=bob, response=sunflower', 'Authorization: sunflower7'])(
+  'hides the credentials in %s',
+  (line) => {
+    expect(scrubFreeText(line).text).not.toContain('sunflower');
+  },
+);
+
+it('an API token is hidden even if its secret is not a UUID', () => {
+  expect(createScrubber([]).text('PVEAPIToken=a@pve!ci=sunflower7sunflower').text).not.toContain('sunflower');
+});
