@@ -132,7 +132,7 @@ export const TABLE: readonly Row[] = [
   {
     outage: 'pvestatd-stopped',
     entries: ['pve1'],
-    culprit: /figures of pve2 are (?:2|3)[.\d]* min old/,
+    culprit: /usage data from pve2 are (?:2|3)[.\d]* min old/,
     lines: [[...OVERVIEW, /^status and usage data from pve2 are (?:2|3)[.\d]* min old;/]],
   },
   {

@@ -217,7 +217,12 @@ function enabledText(
   if (!levelEnabled(level.scope, options)) return WITHOUT[level.scope];
   if (level.scope === 'cluster') return 'on';
   if (datacenter === undefined) return 'on, but it is unknown whether the datacenter firewall is on';
-  const on = level.scope === 'vnet' ? 'on, but only for nodes that use nftables' : 'on';
+  const on =
+    level.scope === 'vnet'
+      ? 'on, but only for nodes that use nftables'
+      : level.scope === 'guest'
+        ? 'on for interfaces with firewall=1'
+        : 'on';
   return levelEnabled('cluster', datacenter) ? on : 'on, but without effect because the datacenter firewall is off';
 }
 

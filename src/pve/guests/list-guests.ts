@@ -9,7 +9,7 @@ import { defineTool } from '../../tool/define-tool.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { guestType, node, query } from '../../tool/params.ts';
 import { valueMeant } from '../../tool/synonyms.ts';
-import { runningText, statusOf } from '../inventory/guest-state.ts';
+import { HALTED, runningText, statusOf } from '../inventory/guest-state.ts';
 import { isInPool, requirePool } from '../inventory/pools.ts';
 import {
   type Guest,
@@ -24,9 +24,6 @@ import { readInside } from './read-inside.ts';
 
 /** Values of `status`. A guest in any of the other states can also be `locked`. */
 const STATUSES = ['running', 'stopped', 'paused', 'suspended', 'prelaunch', 'unknown', 'template', 'locked'];
-
-/** States between running and off. Filtering by any of them matches all of them, as well as guests suspended to disk. */
-const HALTED: ReadonlySet<string> = new Set(['paused', 'suspended', 'prelaunch']);
 
 const SORTS = ['vmid', 'name', 'cpu', 'mem', 'uptime'] as const;
 

@@ -34,7 +34,7 @@ describe('list_snapshots', () => {
 
   test('without a guest: snapshots of all guests, oldest first, in one request per guest', async () => {
     const { text, stats } = await h.call('list_snapshots');
-    expect(text).toMatch(/^\d+ guests: \d+ snapshots, the oldest 610 d old; 2 STUCK/);
+    expect(text).toMatch(/^\d+ guests: \d+ snapshots, the oldest 610 d old; 2 UNFINISHED/);
     expect(text).toContain('pve3 (node-unreachable)');
     const rows = tableOf(text);
     const made = [...worldOf(h.demo).guests.values()].filter((g) => g.node !== 'pve3').flatMap((g) => g.detail.snapshots);
@@ -67,7 +67,7 @@ describe('list_snapshots', () => {
 
   test('stuck snapshots are reported in the first line', async () => {
     const { text } = await h.call('list_snapshots', { vmid: 109 });
-    expect(text.split('\n')[0]).toContain('2 STUCK (no-time: delete, half-done: prepare)');
+    expect(text.split('\n')[0]).toContain('2 UNFINISHED (no-time: delete, half-done: prepare)');
     expect(text).toContain('locked (snapshot)');
     expect(tableOf(text).find((r) => r['name'] === 'no-time')?.['time']).toBe('');
   });

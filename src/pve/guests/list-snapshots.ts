@@ -19,7 +19,7 @@ const snapshotColumns = {
   depth: int('levels below the first of its branch'),
   time: time(),
   vmstate: bool('with saved memory'),
-  stuck: text('prepare or delete: never finished'),
+  unfinished: text('prepare or delete: interrupted or still running'),
   description: text(),
 };
 type SnapshotRow = RowOf<typeof snapshotColumns>;
@@ -42,7 +42,7 @@ export const listSnapshots = defineTool({
     const { guest: target, inventory, notes } = await resolveGuest(call, args);
     requireOnlineNode(inventory, target.node);
     const tree = await readSnapshots(call, target);
-    const stuck = tree.snapshots.filter((s) => s.state !== undefined);
+    const unfinished = tree.snapshots.filter((s) => s.state !== undefined);
     const position = new Map(tree.snapshots.map((snapshot, index) => [snapshot.name, index]));
     return {
       headline: `${guestTitle(target)}: ${snapshotWords(tree, call.now())}`,
@@ -57,13 +57,13 @@ export const listSnapshots = defineTool({
                 ? 'The current state is based on none of them.'
                 : `The current state is based on ${tree.parentOfCurrent}.`,
             ]),
-        ...(stuck.length > 0
+        ...(unfinished.length > 0
           ? [
-              `Stuck: creating, deleting or rolling back snapshot ${stuck.map((s) => s.name).join(', ')} was interrupted or is still running${target.lock === undefined ? '' : `; the guest is locked (${target.lock})`}.`,
+              `Creating or deleting snapshot ${unfinished.map((s) => s.name).join(', ')} was interrupted or is still running${target.lock === undefined ? '' : `; the guest is locked (${target.lock})`}.`,
             ]
           : []),
       ],
-      next: stuck.length > 0 ? [`list_recent_tasks vmid=${target.vmid}`] : undefined,
+      next: unfinished.length > 0 ? [`list_recent_tasks vmid=${target.vmid}`] : undefined,
     };
   },
 });
@@ -90,7 +90,11 @@ async function ofAll(
     sections: {
       snapshots: {
         // Parent and depth only make sense in the tree of a single guest.
-        rows: all.map(({ parent: _, depth: __, ...row }) => ({ ...row, vmstate: row.vmState || undefined, stuck: row.state })),
+        rows: all.map(({ parent: _, depth: __, ...row }) => ({
+          ...row,
+          vmstate: row.vmState || undefined,
+          unfinished: row.state,
+        })),
         key: ({ time: made, vmid, name }: SnapshotRow): SortKey => [made ?? 0, vmid ?? 0, name ?? ''],
       },
     },
@@ -103,7 +107,7 @@ async function ofAll(
   };
 }
 
-/** `3 snapshots, the oldest 52 d old; 1 STUCK (half-done: prepare)` */
+/** `3 snapshots, the oldest 52 d old; 1 UNFINISHED (half-done: prepare)` */
 export function snapshotWords(tree: Pick<SnapshotTree, 'snapshots'>, nowMs: number): string {
   const { snapshots } = tree;
   if (snapshots.length === 0) return 'no snapshots';
@@ -112,16 +116,18 @@ export function snapshotWords(tree: Pick<SnapshotTree, 'snapshots'>, nowMs: numb
     times.length === 0
       ? ''
       : `, ${snapshots.length === 1 ? '' : 'the oldest '}${formatDuration(Math.max(0, nowMs / 1000 - Math.min(...times)))} old`;
-  const stuck = snapshots.filter((s) => s.state !== undefined);
-  const stuckWords =
-    stuck.length === 0 ? '' : `; ${stuck.length} STUCK (${stuck.map((s) => `${s.name}: ${s.state}`).join(', ')})`;
-  return `${counted(snapshots.length, 'snapshot')}${oldest}${stuckWords}`;
+  const unfinished = snapshots.filter((s) => s.state !== undefined);
+  const unfinishedWords =
+    unfinished.length === 0
+      ? ''
+      : `; ${unfinished.length} UNFINISHED (${unfinished.map((s) => `${s.name}: ${s.state}`).join(', ')})`;
+  return `${counted(snapshots.length, 'snapshot')}${oldest}${unfinishedWords}`;
 }
 
 function snapshotRow(snapshot: Snapshot) {
   return {
     ...snapshot,
     vmstate: snapshot.vmState,
-    stuck: snapshot.state,
+    unfinished: snapshot.state,
   };
 }

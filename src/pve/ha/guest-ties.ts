@@ -44,7 +44,7 @@ export function diskTies(
 }
 
 /** Whether this is a bind mount that is neither on shared storage nor marked `shared=1`. */
-function isOwnBind(disk: GuestDisk, definitions: readonly StorageDefinition[]): boolean {
+export function isOwnBind(disk: GuestDisk, definitions: readonly StorageDefinition[]): boolean {
   return disk.kind === 'bind' && !disk.options.includes('shared=1') && storageAt(disk.volume, definitions)?.shared !== true;
 }
 
@@ -88,4 +88,15 @@ export function diskNames(disks: readonly GuestDisk[]): string {
 
 function short(text: string): string {
   return text.length <= 40 ? text : `${text.slice(0, 39)}…`;
+}
+
+/** Mounted ISO images that are on a local storage. */
+export function localIsos(
+  config: GuestConfig,
+  definitions: readonly StorageDefinition[] | undefined,
+  inventory: Inventory,
+): readonly GuestDisk[] {
+  return config.disks.filter(
+    (d) => d.kind === 'cdrom' && d.storage !== undefined && reachOf(d.storage, definitions, inventory) === 'local',
+  );
 }

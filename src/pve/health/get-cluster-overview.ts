@@ -28,8 +28,10 @@ const MAX_NAMES = 12;
 /** A list longer than MAX_NAMES is truncated to this many names. */
 const FEW_NAMES = 4;
 const MAX_UNREAD = 4;
-/** Characters available for findings. If they don't all fit, the least severe are left out. */
-const MAX_CHARS = 2_035;
+/** Characters available for findings and nodes. If they don't all fit, the least severe findings are left out. */
+const MAX_CHARS = 2_215;
+/** Each node in the answer takes about this many of them. */
+const NODE_CHARS = 60;
 
 export const getClusterOverview = defineTool({
   name: 'get_cluster_overview',
@@ -95,7 +97,7 @@ export const getClusterOverview = defineTool({
     const gaps = mergeGaps(briefing.gaps, { ...NO_GAPS, problems: gapsOf(verdict.unchecked).problems });
     const met = brokenIn([...Object.values(facts).flatMap(({ lacks }) => lacks), ...gaps.problems]);
     const status = facts.membership.data;
-    const shown = fitting(verdict.groups);
+    const shown = fitting(verdict.groups, MAX_CHARS - NODE_CHARS * Math.min(MAX_NODES, inventory.nodes.length));
     const broken = outageOf(inventory, status?.quorate, met);
     const outages = broken.map(({ what }) => what);
     return {
@@ -115,11 +117,11 @@ export const getClusterOverview = defineTool({
 });
 
 /** As many findings as there is room for. */
-function fitting(groups: readonly FindingGroup[]) {
+function fitting(groups: readonly FindingGroup[], room: number) {
   const rows = groups.map(({ check, severity, targets, on, evidence, command }) => {
     return { ...check, severity, names: targets.map((t) => t.name), on: firstOf(on) ?? [], evidence, command };
   });
-  let left = MAX_CHARS;
+  let left = room;
   const end = rows.findIndex(({ severity, what, on, evidence }) => {
     left -=
       severity.length +

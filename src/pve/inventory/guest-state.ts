@@ -1,12 +1,19 @@
 import type { Gaps } from '../../api/reading.ts';
 import type { Guest, Inventory } from './read-inventory.ts';
 
-/** Guests in these states occupy host memory. */
-const ACTIVE: ReadonlySet<string> = new Set(['running', 'paused', 'prelaunch', 'suspended']);
+/** States between running and off: the VM occupies host memory, but its CPUs are stopped. */
+export const HALTED: ReadonlySet<string> = new Set([
+  'paused',
+  'prelaunch',
+  'suspended',
+  'io-error',
+  'internal-error',
+  'guest-panicked',
+]);
 
 /** Whether a guest is running, starting, paused or suspended: it then occupies host memory, and stops if its node does. */
 export function isActive(guest: Pick<Guest, 'status' | 'template'>): boolean {
-  return !guest.template && ACTIVE.has(guest.status);
+  return !guest.template && (guest.status === 'running' || HALTED.has(guest.status));
 }
 
 /** The state that lists show: a template is a `template`, not a stopped guest. */

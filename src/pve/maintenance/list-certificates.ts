@@ -98,14 +98,14 @@ interface Row {
 function headline(rows: readonly Row[], nodes: number): string {
   const expired = rows.filter((r) => r.days_left !== undefined && r.days_left < 0);
   const soon = rows
-    .filter((r) => r.days_left !== undefined && r.days_left >= 0 && r.days_left < SOON_DAYS)
+    .filter((r) => r.days_left !== undefined && r.days_left >= 0 && r.days_left <= SOON_DAYS)
     .sort((a, b) => (a.days_left ?? 0) - (b.days_left ?? 0));
   const name = (r: Row): string => `${r.file} on ${r.nodes.join(', ')}`;
   const parts = [`${rows.length} certificates on ${nodes} ${nodes === 1 ? 'node' : 'nodes'}`];
   if (expired.length > 0) parts.push(`${expired.length} EXPIRED (${expired.slice(0, 3).map(name).join('; ')})`);
   if (soon.length > 0)
     parts.push(
-      `${soon.length} with less than ${SOON_DAYS} days left (${soon
+      `${soon.length} with at most ${SOON_DAYS} days left (${soon
         .slice(0, 3)
         .map((r) => `${name(r)}: ${r.days_left} d`)
         .join('; ')})`,

@@ -236,7 +236,7 @@ describe('get_guest', () => {
   });
 
   test('stuck snapshots, failing replication and failed tasks are in the first line', async () => {
-    expect((await h.call('get_guest', { vmid: 109 })).text.split('\n')[0]).toContain('2 STUCK');
+    expect((await h.call('get_guest', { vmid: 109 })).text.split('\n')[0]).toContain('2 UNFINISHED');
     const replicated = await h.call('get_guest', { vmid: 112 });
     expect(replicated.text.split('\n')[0]).toContain('1 replication job failing');
     expect(tableOf(replicated.text, 'replication')).toMatchObject([

@@ -109,7 +109,7 @@ export const getGuest = defineTool({
     nics: table({ nic: text(), model: text(), mac: text(), bridge: text(), vlan: int(), firewall: bool(), link: text() }),
     addresses: table({ address: text(), nic: text(), interface: text(), source: text() }),
     users: table({ user: text(), domain: text(), since: time() }),
-    snapshots: table({ name: text(), time: time(), vmstate: bool(), stuck: text() }, 'newest first'),
+    snapshots: table({ name: text(), time: time(), vmstate: bool(), unfinished: text() }, 'newest first'),
     possible: record(
       { can_snapshot: bool(), can_clone_linked: bool(), can_clone_full: bool() },
       'what the storages of its disks allow in its current state',

@@ -61,14 +61,14 @@ export function fileSystemRow(system: FileSystem) {
 }
 
 export function newestFirst(snapshots: readonly Snapshot[] | undefined): readonly Snapshot[] | undefined {
-  // Stuck snapshots come first, because they need attention.
+  // Unfinished snapshots come first, because they need attention.
   return snapshots?.toSorted(
     (a, b) => Number(b.state !== undefined) - Number(a.state !== undefined) || (b.time ?? 0) - (a.time ?? 0),
   );
 }
 
 export function snapshotCells(snapshot: Snapshot) {
-  return { ...snapshot, vmstate: snapshot.vmState, stuck: snapshot.state };
+  return { ...snapshot, vmstate: snapshot.vmState, unfinished: snapshot.state };
 }
 
 export function possibleRow({ possible }: Dossier) {

@@ -1,7 +1,7 @@
 import { formatBytes } from '../../answer/units.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
-import { deviceTies, diskNames, diskTies, reachOf } from '../ha/guest-ties.ts';
+import { deviceTies, diskNames, diskTies, localIsos, reachOf } from '../ha/guest-ties.ts';
 import { isActive } from '../inventory/guest-state.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { volumeName } from '../storage/read-guest-volumes.ts';
@@ -141,7 +141,7 @@ function deviceFindings(config: GuestConfig, add: Add): void {
 
 function driveFindings({ storages, inventory }: MigrationFacts, config: GuestConfig, add: Add): void {
   const drives = config.disks.filter((d) => d.kind === 'cdrom');
-  const isos = drives.filter((d) => d.storage !== undefined && reachOf(d.storage, storages, inventory) === 'local');
+  const isos = localIsos(config, storages, inventory);
   const unseen = drives.filter((d) => d.storage !== undefined && reachOf(d.storage, storages, inventory) === 'unknown');
   if (isos.length > 0) {
     const names = isos.map((d) => `${d.key}: ${volumeName(d.volume)}`).join(', ');

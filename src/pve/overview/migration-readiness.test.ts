@@ -20,7 +20,7 @@ const inventory = parseInventory([
   { type: 'node', node: 'n2', status: 'online', mem: 8 * GIB, maxmem: 64 * GIB },
   ...['n1', 'n2'].flatMap((node) => [
     { type: 'storage', storage: 'nas', node, status: 'available', shared: 1 },
-    { type: 'storage', storage: 'lvm', node, status: 'available', disk: 10 * GIB, maxdisk: 100 * GIB },
+    { type: 'storage', storage: 'lvm', plugintype: 'lvmthin', node, status: 'available', disk: 10 * GIB, maxdisk: 100 * GIB },
     { type: 'storage', storage: 'zfs', node, status: 'available', disk: 10 * GIB, maxdisk: 100 * GIB },
     { type: 'sdn', sdn: 'z', node, status: node === 'n1' ? 'available' : 'error' },
     { type: 'sdn', sdn: 'good', node, status: 'ok' },
@@ -107,7 +107,7 @@ describe('the guest itself', () => {
     ["the node's own drive", facts(vm({ ide2: 'cdrom,media=cdrom' })), 'no no no', ['blocks: host drive']],
     ['a device without mapping', facts(vm({ hostpci0: '0000:01:00.0' })), 'no no no', ['blocks: host devices']],
     ['a serial socket is not a device', facts(vm({ serial0: 'socket', usb0: 'spice' })), 'yes yes yes', []],
-    ['a device of a container', facts(ct({ dev0: '/dev/ttyUSB0' })), 'no yes yes', ['blocks live: container', 'note: devices']],
+    ['a device of a container', facts(ct({ dev0: '/dev/ttyUSB0' })), 'no yes no', ['blocks live: container', 'note: devices']],
     ['raw arguments', facts(vm({ args: '-x' })), 'yes yes yes', ['note: args']],
     ['a hook script on a local storage', facts(vm({ hookscript: 'lvm:snippets/h.pl' })), 'yes yes yes', ['note: snippets']],
     ['a hook script on a shared storage', facts(vm({ hookscript: 'nas:snippets/h.pl' })), 'yes yes yes', []],
@@ -259,6 +259,11 @@ describe('the target', () => {
       'yes yes yes: replicated there: only changes are copied',
     ],
     ['has a replica without one of the disks', facts(vm({ scsi1: 'zfs:b,replicate=0' }), { replication: job }), 'yes yes no: '],
+    [
+      'has a replica of all but the cloud-init drive',
+      facts(vm({ scsi1: 'zfs:b', ide0: 'lvm:vm-100-cloudinit,media=cdrom' }), { replication: job }),
+      'yes yes yes: ',
+    ],
     ['has a disabled replication job', facts(vm({ scsi1: 'zfs:b' }), { replication: off }), 'yes yes no: '],
     [
       'has a replication job, but not the storage',

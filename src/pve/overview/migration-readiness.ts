@@ -86,7 +86,7 @@ const EFFECTS: readonly Effect[] = ['blocks', 'blocks live', 'unknown', 'copies'
 
 /** HA has to start the guest on another node without the lost node's disks and devices. */
 function recoveryInGeneral(facts: MigrationFacts, findings: readonly MigrationFinding[]): Verdict {
-  const fatal = ['host paths', 'linked clone', 'host devices', 'local ISO', 'host drive'];
+  const fatal = ['host paths', 'linked clone', 'host devices', 'devices', 'local ISO', 'host drive'];
   if (findings.some((f) => fatal.includes(f.what))) return 'no';
   // Local disks are checked per target node, because a target may have replicas of them.
   if (facts.config === undefined || findings.some((f) => f.effect === 'unknown' && f.what !== 'snapshots')) return 'unknown';

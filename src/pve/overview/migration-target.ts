@@ -1,7 +1,8 @@
 import { formatBytes } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
+import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
-import { deviceTies, isReplicated, reachOf } from '../ha/guest-ties.ts';
+import { deviceTies, isNeeded, isReplicated, reachOf } from '../ha/guest-ties.ts';
 import { isManaged } from '../inventory/guest-state.ts';
 import { zoneNodes } from '../sdn/read-sdn.ts';
 import { copiedDisks, total } from './migration-obstacles.ts';
@@ -84,9 +85,10 @@ function judgeStorages(facts: MigrationFacts, config: GuestConfig, target: Targe
   const { node } = target;
   const used = config.disks.filter((d) => d.kind !== 'bind' && d.storage !== undefined);
   const copied = copiedDisks(facts, config);
-  const replicated =
+  const hasReplica = (d: GuestDisk) =>
     (facts.replication ?? []).some((job) => job.target === node && !job.disabled) &&
-    copied.every((d) => isReplicated(d, [node], (storage) => storageAt(facts, storage, node) === 'yes', inventory.storages));
+    isReplicated(d, [node], (storage) => storageAt(facts, storage, node) === 'yes', inventory.storages);
+  const replicated = copied.every(hasReplica);
   for (const name of [...new Set(used.flatMap((d) => d.storage ?? []))].sort(byText)) {
     const there = storageAt(facts, name, node);
     const reach = reachOf(name, storages, inventory);
@@ -105,8 +107,7 @@ function judgeStorages(facts: MigrationFacts, config: GuestConfig, target: Targe
   if (replicated) remark(judged, 'yes', 'replicated there: only changes are copied');
   const snapshots = copied.some((d) => facts.snapshotVolumes.has(d.volume));
   if (snapshots && config.type === 'qemu' && !replicated) judged.live = 'no';
-  const needed = copied.some((d) => d.kind !== 'unused' && d.kind !== 'cloud-init' && d.kind !== 'state');
-  if (needed && !replicated) judged.recovery = 'no';
+  if (!copied.filter(isNeeded).every(hasReplica)) judged.recovery = 'no';
 }
 
 const STORAGE_VERDICT = { available: 'yes', inactive: 'no', unknown: 'unknown' } as const;

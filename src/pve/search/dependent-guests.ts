@@ -2,7 +2,7 @@ import { formatBytes } from '../../answer/units.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestNic } from '../guests/guest-nics.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
-import { deviceTies, diskNames, diskTies, isNeeded, isOnNode, isReplicated } from '../ha/guest-ties.ts';
+import { deviceTies, diskNames, diskTies, isNeeded, isOnNode, isReplicated, localIsos } from '../ha/guest-ties.ts';
 import { neverSynced, type ReplicationState } from '../ha/read-replication.ts';
 import { isActive, isManaged, statusOf } from '../inventory/guest-state.ts';
 import { keepsQuorum } from '../inventory/read-cluster-status.ts';
@@ -168,8 +168,10 @@ function effectWithoutNode(
   const devices = deviceTies(config).filter((tie) => tie.mapping === undefined);
   const has = (storage: string, node: string): boolean => isOnNode(storage, node, facts.storages, facts.inventory);
   const tied = [...ties.paths, ...ties.local.filter((disk) => !isReplicated(disk, replicas, has, facts.inventory.storages))];
+  const isos = localIsos(config, facts.storages, facts.inventory);
   const reasons = [
     ...(tied.length > 0 ? [`disks only on this node: ${diskNames(tied)}`] : []),
+    ...(isos.length > 0 ? [`local ISO: ${diskNames(isos)}`] : []),
     ...(devices.length > 0 ? [`host devices: ${devices.map((d) => d.key).join(', ')}`] : []),
   ];
   if (managed && pinned) return `${stops}; HA can't start it elsewhere`;

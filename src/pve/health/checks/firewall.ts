@@ -146,7 +146,7 @@ export const firewallChecks: readonly Check[] = [
     judge: ({ guestFirewalls }) =>
       eachGuest(guestFirewalls, (d) => {
         if (d.firewall === undefined || !guestOn(d) || policies('guest', d.firewall.options).in !== 'ACCEPT') return undefined;
-        return active(d.firewall.rules).some((r) => r.type === 'in' && r.action !== 'ACCEPT') ? undefined : `policy_in ACCEPT`;
+        return acceptsAll(d.firewall.rules);
       }),
   }),
   defineCheck({
@@ -157,12 +157,11 @@ export const firewallChecks: readonly Check[] = [
     why: 'nodes are open to anyone who can reach them',
     command: 'pvesh set /cluster/firewall/options --policy_in DROP',
     needs: ['clusterFirewall'],
-    judge: ({ clusterFirewall: { options, rules } }) =>
-      levelEnabled('cluster', options) &&
-      policies('cluster', options).in === 'ACCEPT' &&
-      !active(rules).some((r) => r.type === 'in' && r.action !== 'ACCEPT')
-        ? [{ on: CLUSTER, evidence: 'policy_in ACCEPT' }]
-        : [],
+    judge: ({ clusterFirewall: { options, rules } }) => {
+      const evidence =
+        levelEnabled('cluster', options) && policies('cluster', options).in === 'ACCEPT' ? acceptsAll(rules) : undefined;
+      return evidence === undefined ? [] : [{ on: CLUSTER, evidence }];
+    },
   }),
   defineCheck({
     id: 'PVE-F08',
@@ -305,4 +304,11 @@ function openPorts(r: FirewallRule): readonly string[] {
     .split(',')
     .filter((port) => ADMIN_PORTS.has(port))
     .map((port) => `port ${port}`);
+}
+
+/** The evidence for a level whose policy is ACCEPT; undefined if one of its own rules drops something. */
+function acceptsAll(rules: readonly FirewallRule[]): string | undefined {
+  if (active(rules).some((r) => r.type === 'in' && r.action !== 'ACCEPT')) return undefined;
+  const groups = active(rules).flatMap((r) => (r.type === 'group' ? [r.action] : []));
+  return `policy_in ACCEPT${groups.length === 0 ? '' : `, except for what group ${groups.join(' or ')} drops`}`;
 }

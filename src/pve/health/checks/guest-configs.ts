@@ -1,9 +1,10 @@
 import { formatBytes, formatDuration } from '../../../answer/units.ts';
 import { fullness } from '../../guests/read-agent.ts';
 import { agentEnabled, type GuestConfig } from '../../guests/read-guest-config.ts';
-import { isNeeded, isReplicated } from '../../ha/guest-ties.ts';
+import { deviceTies, isNeeded, isOwnBind, isReplicated } from '../../ha/guest-ties.ts';
 import type { Storage } from '../../storage/read-storage.ts';
 import { unusableStorage } from '../../storage/unusable-storage.ts';
+import { taskVmid } from '../../tasks/read-tasks.ts';
 import { type Check, defineCheck, type Finding, limitCheck, onGuest, some } from '../check.ts';
 import type { FactData } from '../facts.ts';
 import type { GuestDetail } from '../read-guests.ts';
@@ -57,8 +58,10 @@ export const guestConfigChecks: readonly Check[] = [
     why: 'creating or deleting it never finished, and it blocks other snapshots',
     command: 'ssh <node> <qm> delsnapshot <vmid> SNAPSHOT --force 1',
     needs: ['snapshots'],
-    judge: ({ snapshots: guests }) =>
-      each(guests, ({ snapshots }) => {
+    also: ['running'],
+    judge: ({ snapshots: guests, running = [] }) =>
+      each(guests, ({ snapshots }, { vmid }) => {
+        if (running.some((task) => taskVmid(task) === vmid && task.type.endsWith('snapshot'))) return undefined;
         const stuck = (snapshots?.snapshots ?? []).filter((s) => s.state !== undefined);
         return stuck.length === 0 ? undefined : some(stuck.map((s) => `${s.name} (${s.state})`));
       }),
@@ -96,9 +99,10 @@ export const guestConfigChecks: readonly Check[] = [
     why: "HA can't start it on another node",
     command: 'ha-manager remove <vmid> (or use a mapping that exists on every node)',
     needs: ['details', 'ha'],
-    judge: ({ details, ha }) =>
+    uses: ['definitions'],
+    judge: ({ details, ha, definitions }) =>
       underHa(details, ha, ({ config }) => {
-        const bound = config === undefined ? [] : hostDevices(config);
+        const bound = config === undefined ? [] : hostDevices(config, definitions);
         return bound.length === 0 ? undefined : some(bound);
       }),
   }),
@@ -372,14 +376,9 @@ function underHa(
 }
 
 /** Devices and directories that tie the guest to its node. A mapping doesn't, because it can name a device on each node. */
-function hostDevices(config: GuestConfig): readonly string[] {
-  const bound = [...config.values].flatMap(([key, value]) => {
-    if (/^(?:hostpci|usb)\d+$/.test(key)) return value.includes('mapping=') || /^spice\b/.test(value) ? [] : [key];
-    if (/^dev\d+$/.test(key)) return [key];
-    return [];
-  });
-  const mounts = config.disks.filter((d) => d.kind === 'bind' && !d.options.includes('shared=1')).map((d) => d.key);
-  return [...bound, ...mounts].sort();
+function hostDevices(config: GuestConfig, definitions: FactData['definitions'] = []): readonly string[] {
+  const devices = deviceTies(config).filter(({ mapping }) => mapping === undefined);
+  return [...devices, ...config.disks.filter((disk) => isOwnBind(disk, definitions))].map(({ key }) => key).sort();
 }
 
 /** True only if the storage is known to be local on every node. */

@@ -1,4 +1,5 @@
 import { counted } from '../../../answer/units.ts';
+import { HALTED } from '../../inventory/guest-state.ts';
 import type { Guest } from '../../inventory/read-inventory.ts';
 import { hasLeftOverLock } from '../../tasks/left-over-lock.ts';
 import { bytesUsed, type Check, defineCheck, limitCheck, onGuest, some } from '../check.ts';
@@ -26,9 +27,7 @@ export const guestChecks: readonly Check[] = [
     needs: ['guestStates'],
     judge: ({ guestStates }) =>
       guestStates.flatMap((g) =>
-        ['paused', 'prelaunch', 'io-error', 'internal-error', 'guest-panicked'].includes(g.status)
-          ? [{ on: onGuest(g), evidence: g.status }]
-          : [],
+        HALTED.has(g.status) && g.status !== 'suspended' ? [{ on: onGuest(g), evidence: g.status }] : [],
       ),
   }),
   limitCheck({

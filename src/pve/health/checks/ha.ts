@@ -1,5 +1,6 @@
 import { formatDuration } from '../../../answer/units.ts';
 import { type HaGroup, type HaManager, type HaRule, type HaStatus, silentFor } from '../../ha/read-ha.ts';
+import { isManaged } from '../../inventory/guest-state.ts';
 import { isOnline } from '../../inventory/read-inventory.ts';
 import { type Check, CLUSTER, defineCheck, type Finding, type Judging, onNode, onThing, some, type Target } from '../check.ts';
 
@@ -55,7 +56,7 @@ export const haChecks: readonly Check[] = [
     needs: ['ha'],
     judge: ({ ha: { status } }, by) => {
       const masters = managers(status, 'master');
-      if (status.resources.length === 0) return [];
+      if (managedCount(status) === 0) return [];
       if (masters.length === 0) return [{ on: CLUSTER, evidence: 'none elected' }];
       return masters.flatMap((m) => silent(m, status, by));
     },
@@ -69,7 +70,7 @@ export const haChecks: readonly Check[] = [
     command: 'ha-manager status',
     needs: ['ha'],
     judge: ({ ha: { status } }) =>
-      status.armed === undefined || status.armed === 'armed' || status.resources.length === 0
+      status.armed === undefined || status.armed === 'armed' || managedCount(status) === 0
         ? []
         : [{ on: CLUSTER, evidence: status.armedText ?? status.armed }],
   }),
@@ -154,8 +155,8 @@ export const haChecks: readonly Check[] = [
     command: 'pvecm qdevice setup ADDRESS (of a host outside the cluster)',
     needs: ['ha', 'quorum'],
     judge: ({ ha: { status }, quorum: { votes } }) =>
-      status.resources.length > 0 && votes !== undefined && votes.expected > 0 && votes.expected < 3
-        ? [{ on: CLUSTER, evidence: `${votes.expected} votes, ${status.resources.length} resources` }]
+      managedCount(status) > 0 && votes !== undefined && votes.expected > 0 && votes.expected < 3
+        ? [{ on: CLUSTER, evidence: `${votes.expected} votes, ${managedCount(status)} resources` }]
         : [],
   }),
 ];
@@ -210,4 +211,8 @@ function strandedGroup(group: HaGroup, status: HaStatus, online: readonly string
 /** `pve1:2` becomes `pve1`. */
 function withoutPriority(node: string): string {
   return node.split(':')[0] ?? node;
+}
+
+function managedCount({ resources }: HaStatus): number {
+  return resources.filter(({ state }) => isManaged(state)).length;
 }

@@ -1,0 +1,74 @@
+/** States that the demo cluster doesn't have, and on which several tools give a verdict. They must all give the same one. */
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { AT_NOON, type Harness, openHarness } from '../support/harness.ts';
+import { tableOf } from '../support/read-answer.ts';
+
+type Row = Record<string, unknown>;
+
+let h: Harness;
+beforeEach(async () => {
+  h = await openHarness({ ...AT_NOON, role: 'full' });
+});
+afterEach(() => h.close());
+
+function change<T = Row[]>(match: RegExp, edit: (data: T) => unknown): void {
+  h.demo.faults.add({
+    kind: 'changed',
+    match,
+    change: ({ body = '' }) => ({ body: JSON.stringify({ data: edit(JSON.parse(body).data) }) }),
+  });
+}
+
+const ask = async (tool: string, args: Row = {}) => (await h.call(tool, args)).text;
+const findings = (...check: string[]) => ask('check_health', { check });
+
+test.each([
+  [116, { scsi0: 'ceph-rbd:a', usb0: 'host=spice' }, true],
+  [116, { scsi0: 'ceph-rbd:a', usb0: 'host=1-2' }, false],
+  [116, { scsi0: 'ceph-rbd:a', ide2: 'local:iso/a.iso,media=cdrom' }, false],
+  [200, { rootfs: 'ceph-rbd:a', mp0: '/mnt/pve/nas-backup/x,mp=/x' }, true],
+  [200, { rootfs: 'ceph-rbd:a', dev0: '/dev/ttyUSB0' }, false],
+])('HA can recover guest %i with %j: %s', async (vmid, config, can) => {
+  change(new RegExp(`/${vmid}/config$`), () => config);
+  change(new RegExp(`/${vmid}/pending$`), () => Object.entries(config).map(([key, value]) => ({ key, value })));
+  change(/\/ha\/rules$/, () => []);
+  const [target] = tableOf(await ask('get_guest', { vmid, sections: ['migration'] }), 'targets');
+  expect(target?.['ha_recovery']).toMatch(can ? /^(?:yes|risky)$/ : /^no$/);
+  const dependents = await ask('search_inventory', { depends_on: 'node:pve1' });
+  expect(dependents).toMatch(new RegExp(`\\t${vmid}\\t.*HA ${can ? 'can' : "can't"} start it`));
+  expect((await ask('check_health', { vmid, check: ['G16', 'G19'] })).includes('PVE-G')).toBe(!can);
+});
+
+test.each(['io-error', 'internal-error', 'guest-panicked'])('a VM in state %s counts as paused', async (status) => {
+  change(/\/cluster\/resources$/, (rows) => rows.map((row) => (row['vmid'] === 115 ? { ...row, status } : row)));
+  expect(await findings('G02')).toContain('115 oversized');
+  expect(await ask('list_guests', { status: 'paused' })).toMatch(/^115\t/m);
+  expect(await ask('search_inventory', { depends_on: 'node:pve1' })).toMatch(/\t115\t.*\tstops/);
+});
+
+test('a snapshot is not stuck while its task is running', async () => {
+  expect(await findings('G13')).toContain('109 stuck-snapshot');
+  const upid = 'UPID:pve1:00000001:00000001:6B0D6000:qmsnapshot:109:root@pam:';
+  change(/\/cluster\/tasks$/, (rows) => [{ upid, node: 'pve1', type: 'qmsnapshot', id: '109', starttime: 0x6b0d6000 }, ...rows]);
+  expect(await findings('G01', 'G13')).not.toContain('109 stuck-snapshot');
+  expect(await ask('list_snapshots', { vmid: 109 })).toContain('2 UNFINISHED');
+});
+
+test('a security group may drop what the policy accepts', async () => {
+  change(/\/cluster\/firewall\/options$/, () => ({ enable: 1, policy_in: 'ACCEPT' }));
+  change(/\/cluster\/firewall\/rules$/, () => [{ pos: 0, enable: 1, type: 'group', action: 'strict' }]);
+  expect(await findings('F07')).toContain('except for what group strict drops');
+});
+
+test('a certificate with 29.8 days left expires within 30 days', async () => {
+  const notafter = Math.round(h.demo.world.now / 1000 + 29.8 * 86_400);
+  change(/\/certificates\/info$/, (rows) => rows.map((row) => ({ ...row, notafter })));
+  expect(await findings('C01')).toContain('PVE-C01');
+  expect(await ask('list_certificates')).toMatch(/; \d+ with at most 30 days left/);
+});
+
+test('HA that ignores all its resources needs no master', async () => {
+  change(/\/ha\/status\/current$/, () => [{ type: 'service', sid: 'vm:100', node: 'pve1', state: 'ignored' }]);
+  expect(await ask('get_ha_status')).toContain('HA is not used');
+  expect(await findings('H05', 'H06', 'H12')).not.toContain('PVE-H');
+});
