@@ -2,7 +2,9 @@
  * Measures how long each answer takes, compared with its floor: the time to send the same requests and parse the replies.
  * bench.mjs starts this program with a cluster, and reads the measurements that it prints as JSON.
  */
+import { subscribe } from 'node:diagnostics_channel';
 import { Agent, get } from 'node:https';
+import { z } from 'zod';
 import { Secret } from '../src/redact/secret.ts';
 import { createRuntime } from '../src/server/runtime.ts';
 import { runTool } from '../src/tool/run-tool.ts';
@@ -20,26 +22,21 @@ const cluster: Cluster = JSON.parse(given);
 /** A VM that runs in every demo cluster. */
 const [vmid, node] = [100, 'pve1'];
 
+type Rounds = readonly (readonly string[])[];
+
 const ALL = '/cluster/resources';
 /** The program reads these so that its lists can say what is hidden from the token. */
 const RIGHTS = ['/access/permissions', '/access/acl'];
 const GUEST = `/nodes/${node}/qemu/${vmid}`;
 /** Each tool call, with the bare requests that it needs. The requests in each inner list are sent in parallel. */
-const QUESTIONS: readonly (readonly [tool: string, args: Record<string, unknown>, floor: readonly (readonly string[])[]])[] = [
+const QUESTIONS: readonly (readonly [tool: string, args: Record<string, unknown>, floor: Rounds | undefined])[] = [
   ['list_nodes', {}, [[ALL, ...RIGHTS]]],
   ['list_guests', {}, [[ALL, ...RIGHTS]]],
   ['search_inventory', { query: String(vmid) }, [[ALL, ...RIGHTS]]],
   ['get_guest_status', { vmid }, [[ALL], [`${GUEST}/status/current`, `${GUEST}/pending`]]],
   ['get_guest_config', { vmid }, [[ALL], [`${GUEST}/config`, `${GUEST}/pending`, `${GUEST}/cloudinit`]]],
   ['check_backup_coverage', { state: 'no-job' }, [[ALL], ['/cluster/backup', ...RIGHTS]]],
-  [
-    'get_cluster_overview',
-    {},
-    [
-      [ALL, ...RIGHTS, '/cluster/status', '/cluster/tasks', '/cluster/backup', '/cluster/ha/status/current'],
-      ['/cluster/config/nodes', '/cluster/config/qdevice'],
-    ],
-  ],
+  ['get_cluster_overview', {}, undefined],
 ];
 
 const agent = new Agent({ keepAlive: true, timeout: 3_000, ca: cluster.ca });
@@ -54,11 +51,24 @@ function bare(path: string): Promise<unknown> {
       response.setEncoding('utf8').on('data', (chunk: string) => {
         text += chunk;
       });
-      response.on('end', () => (response.statusCode === 200 ? resolve(JSON.parse(text)) : reject(new Error(`${path}: ${text}`))));
+      // A node without Ceph answers with an error.
+      const isExpected = response.statusCode === 200 || path === '/cluster/ceph/status';
+      response.on('end', () => (isExpected ? resolve(JSON.parse(text)) : reject(new Error(`${path}: ${text}`))));
     });
     // If the server has closed the idle connection in the meantime, the request is sent again.
     question.on('error', (error) => (question.reusedSocket ? resolve(bare(path)) : reject(error)));
   });
+}
+
+/** The paths requested since this list was last emptied. */
+const sent: string[] = [];
+const Started = z.object({ request: z.object({ path: z.string() }) });
+subscribe('http.client.request.start', (message) => sent.push(Started.parse(message).request.path.replace('/api2/json', '')));
+
+/** The floor of a call whose requests depend on what it finds: the cluster's lists, then the nodes, then the logs of tasks. */
+function inFewestRounds(paths: readonly string[]): Rounds {
+  const roundOf = (path: string) => (path.includes('/tasks/UPID') ? 2 : path.startsWith('/nodes/') ? 1 : 0);
+  return [0, 1, 2].map((round) => paths.filter((path) => roundOf(path) === round));
 }
 
 async function timed(work: () => Promise<unknown>): Promise<number> {
@@ -86,9 +96,7 @@ for (const [name, args, floor] of QUESTIONS) {
   let said = { text: '', requests: 0 };
   // The first run only warms up and isn't counted.
   for (let run = 0; run <= Number(runs); run += 1) {
-    const least = await timed(async () => {
-      for (const round of floor) await Promise.all(round.map(bare));
-    });
+    sent.length = 0;
     // Moves the clock forward by a minute, so that only what hardly ever changes is still cached.
     ahead += 60_000;
     const ours = await timed(async () => {
@@ -98,6 +106,10 @@ for (const [name, args, floor] of QUESTIONS) {
       });
       if (isError) throw new Error(text);
       said = { text, requests: stats.requests };
+    });
+    const rounds = floor ?? inFewestRounds(sent);
+    const least = await timed(async () => {
+      for (const round of rounds) await Promise.all(round.map(bare));
     });
     if (run > 0) ratios.push(ours / least);
   }

@@ -270,8 +270,10 @@ async function main() {
   console.log(
     `time of a call: median ${percentile(sorted, 0.5).toFixed(0)} ms, p95 ${percentile(sorted, 0.95).toFixed(0)} ms, p99 ${percentile(sorted, 0.99).toFixed(0)} ms, longest ${(sorted.at(-1) ?? 0).toFixed(0)} ms`,
   );
-  console.log(`CPU of the server: ${(cpu / times.length).toFixed(1)} ms a call`);
-  console.log(`upstream requests ${upstream}: ${(upstream / took).toFixed(1)}/s, ${(upstream / times.length).toFixed(2)} a call`);
+  console.log(`CPU of the server: ${(cpu / times.length).toFixed(1)} ms per call`);
+  console.log(
+    `upstream requests ${upstream}: ${(upstream / took).toFixed(1)}/s, ${(upstream / times.length).toFixed(2)} per call`,
+  );
   for (const [path, count] of after.paths.sort((a, b) => b[1] - a[1]).slice(0, 6))
     console.log(`  ${String(count).padStart(6)} ${path}`);
   console.log(

@@ -19,6 +19,6 @@ it('many callers at once get no wrong answer', async () => {
   expect(code, said).toBe(0);
   expect(said).toMatch(/wrong or failed 0$/m);
   // Thanks to shared requests and the short cache, a call needs less than one request to the cluster on average.
-  const perCall = Number(/([\d.]+) a call/.exec(said)?.[1]);
+  const perCall = Number(/([\d.]+) per call/.exec(said)?.[1]);
   expect(perCall, said).toBeLessThan(1);
 }, 90_000);
