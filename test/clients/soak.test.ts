@@ -65,6 +65,7 @@ it.skipIf(process.platform === 'win32')(
     const said = `${rounds * calls.length} calls: ${JSON.stringify(before)}, then ${JSON.stringify(after)}`;
     if (MINUTES > 0) console.log(said);
     expect(after.mib - before.mib, said).toBeLessThan(5);
+    expect(after.sockets, said).toBeGreaterThan(0);
     expect(after.sockets, said).toBeLessThanOrEqual(MOST_SOCKETS);
     expect(after.others, said).toBeLessThanOrEqual(before.others + 2);
   },

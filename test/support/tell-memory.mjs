@@ -10,7 +10,10 @@ const collect = runInNewContext('gc');
 process.on('SIGUSR2', () => {
   collect();
   const { heapUsed, external } = process.memoryUsage();
-  const sockets = process.getActiveResourcesInfo().filter((name) => name === 'TCPSocketWrap').length;
-  const others = process.getActiveResourcesInfo().length - sockets;
+  // The report also lists idle connections, which don't count as active resources.
+  const handles = process.report.getReport().libuv;
+  const sockets = handles.filter(({ type }) => type === 'tcp').length;
+  const timers = process.getActiveResourcesInfo().filter((name) => name === 'Timeout').length;
+  const others = handles.length - sockets + timers;
   process.stderr.write(`HOLDS ${JSON.stringify({ mib: (heapUsed + external) / 2 ** 20, sockets, others })}\n`);
 });
