@@ -2,7 +2,7 @@ import { oneLine } from '../redact/plain-text.ts';
 import { ApiError } from './errors.ts';
 
 /**
- * Strict patterns for path segments. The API decodes the whole path before it splits it, so encoding alone doesn't protect: a
+ * Strict patterns for path segments. The API decodes the whole path before it splits it, so encoding alone isn't enough: a
  * `%2F` becomes a separator. A segment that doesn't match is refused before anything is sent.
  */
 const SAFE_ID = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;

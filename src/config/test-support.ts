@@ -29,7 +29,7 @@ export function load(options: LoadOptions): Promise<Settings> {
   return loadSettings({ readFile: filesOf({}), cwd: '/home/me', ...options });
 }
 
-/** The problems of a configuration that must not load. */
+/** Loads a configuration that is expected to fail, and returns its problems. */
 export async function failure(options: LoadOptions): Promise<ConfigErrors> {
   try {
     await load(options);

@@ -11,7 +11,7 @@ const STEP = 5;
 /** The backup states of a guest, from best to worst. */
 export const KINDS = [
   { kind: 'f', words: 'fresh' },
-  { kind: 'p', words: 'without a disk' },
+  { kind: 'p', words: 'with a disk excluded' },
   { kind: 'u', words: "can't be seen" },
   { kind: 's', words: 'too old' },
   { kind: 'x', words: 'none found' },

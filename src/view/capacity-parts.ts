@@ -58,7 +58,8 @@ export function storagePart(place: Place, reply: Replies[string], levels: Readon
         MOST,
       ),
       away.length > 0 && h('p.aw', h('b', `${away.length} not reachable`), h('i.bar.u'), h('small', named(away))),
-      all.length > soon.length && h('p.m', `${count(all.length - soon.length, 'storage')} more take longer, or don't fill.`),
+      all.length > soon.length &&
+        h('p.m', `Filling more slowly, or not at all: ${count(all.length - soon.length, 'other storage')}.`),
     ];
     return part(place, 'Storage', heading, body, small);
   });
@@ -71,7 +72,7 @@ function fullIn(row: Row): string {
 
 const IF_DOWN: Readonly<Record<string, string>> = {
   fits: 'all guests fit elsewhere',
-  'fits-by-use': 'guests fit only if they use no more',
+  'fits-by-use': 'guests fit only at their current usage',
   'nothing-runs': 'nothing runs on it',
   'no-other-node': 'no other node',
 };

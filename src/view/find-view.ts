@@ -34,7 +34,7 @@ export function drawFound(place: Place, replies: Replies, query: string): readon
       : h(
           'div',
           table(columns, found.slice(0, MOST)),
-          found.length > MOST && h('p.m', `The first ${MOST}. Search for more of the name to see the others.`),
+          found.length > MOST && h('p.m', `The first ${MOST}. Type more of the name to narrow the search.`),
         ),
   ];
 }

@@ -116,7 +116,7 @@ function backups(place: Place, reply: Replies[string]): Child {
 function load(place: Place, replies: Replies, vmid: number): Child {
   const panels = seriesPanels(replies, ['cpu', 'mem']);
   if (panels.length === 0) return undefined;
-  const more = h('p.m', link(place, route('metrics', 'guest', vmid, 'week'), 'More metrics, and longer times ›'));
+  const more = h('p.m', link(place, route('metrics', 'guest', vmid, 'week'), 'More metrics and longer periods ›'));
   return part(place, 'Load', 'last 24 h', [panels, more]);
 }
 

@@ -10,7 +10,7 @@ describe('mcp-proxmox demo', () => {
     expect(ms).toBeLessThan(20_000);
     expect(stdout.match(/^> .*\?/gm)).toHaveLength(6);
     expect(stdout.match(/^ {2}\d+ ms, about \d+ tokens$/gm)).toHaveLength(6);
-    // Real figures of the embedded cluster.
+    // These figures come from the demo cluster.
     expect(stdout).toMatch(/17 of 35 guests: 17 running/);
     expect(stdout).toMatch(/pve3.*offline/);
     expect(stdout).toMatch(/116 +mail-gw +failed +qmp command 'backup' failed - got timeout/);

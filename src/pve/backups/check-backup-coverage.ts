@@ -79,7 +79,7 @@ export const checkBackupCoverage = defineTool({
     node: node.optional(),
     pool: z.string().min(1).max(200).optional(),
     vmid: vmid.optional(),
-    max_age: z.string().min(2).max(12).describe('Such as 36h; default: by schedule').optional(),
+    max_age: z.string().min(2).max(12).describe('Age such as 36h; default: from the job schedule').optional(),
   },
   paged: true,
   output: {

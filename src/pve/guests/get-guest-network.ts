@@ -40,7 +40,7 @@ export const getGuestNetwork = defineTool({
   },
 });
 
-/** `3 addresses (agent), 1 more in its configuration`; never "none" if the guest could not be asked. */
+/** `3 addresses (from the agent), 1 more in its configuration`; never "none" if the guest could not be asked. */
 export function addressWords(network: GuestNetwork): string {
   const live = network.addresses.filter((a) => a.source !== 'config').length;
   const configured = network.addresses.length - live;
@@ -48,5 +48,5 @@ export function addressWords(network: GuestNetwork): string {
     if (configured > 0) return counted(configured, 'configured address', 'configured addresses');
     return network.nicsKnown && network.nics.length === 0 ? 'no network interface configured' : 'no address known';
   }
-  return `${counted(live, 'address', 'addresses')} (${network.liveSource})${configured === 0 ? '' : `, ${configured} more in its configuration`}`;
+  return `${counted(live, 'address', 'addresses')} (from the ${network.liveSource})${configured === 0 ? '' : `, ${configured} more in its configuration`}`;
 }

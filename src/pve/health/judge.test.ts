@@ -132,7 +132,7 @@ describe('evidence', () => {
       nodeFirewalls: new Map([['n1', { options: { enable: 0 }, rules: [] }]]),
       clusterFirewall: { options: { enable: 1 }, rules: [] },
     };
-    expect(evidence('PVE-F02', facts)).toEqual(["the datacenter's rules and policy"]);
+    expect(evidence('PVE-F02', facts)).toEqual(["not applied: the datacenter's rules and policy"]);
     expect(check('PVE-F02').what).not.toContain('it has');
   });
 

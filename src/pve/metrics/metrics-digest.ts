@@ -57,7 +57,7 @@ function joined(resolutions: readonly Resolution[]): readonly Resolution[] {
   return real.length === 0 ? resolutions : real;
 }
 
-/** Gaps: consecutive points that have no value in any of the given series; by default, no values at all. */
+/** Gaps: runs of points with no value in any of the given series (default: all series). */
 export function holesOf(points: readonly Point[], series?: readonly SeriesSpec[]): readonly Hole[] {
   const holes: { from: number; to: number }[] = [];
   let open = false;

@@ -81,7 +81,7 @@ describe('get_guest', () => {
     const guest = world.guests.get(100);
     const facts = guest?.detail.agent.kind === 'answers' ? guest.detail.agent.facts : undefined;
     const { text } = await h.call('get_guest', { name: 'web-01' });
-    expect(text.split('\n')[0]).toContain('web-01 (VM 100) on pve1: running; 3 addresses (agent); newest backup found:');
+    expect(text.split('\n')[0]).toContain('web-01 (VM 100) on pve1: running; 3 addresses (from the agent); newest backup found:');
     expect(recordOf(text, 'guest')).toMatchObject({
       status: 'running',
       cpus: String(guest?.cpus),

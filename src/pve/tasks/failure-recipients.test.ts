@@ -23,9 +23,9 @@ test.each<[string, object, string]>([
   [
     'except for backups on working days',
     { 'match-field': ['exact:type=vzdump'], 'match-calendar': ['mon..fri 00:00-06:00'], 'invert-match': 1 },
-    'chat unless mon..fri 00:00-06:00',
+    'chat except mon..fri 00:00-06:00',
   ],
-  ['except at night', { 'match-calendar': ['00:00-06:00'], 'invert-match': 1 }, 'nobody; chat unless 00:00-06:00'],
+  ['except at night', { 'match-calendar': ['00:00-06:00'], 'invert-match': 1 }, 'nobody; chat except 00:00-06:00'],
   ['that inverts nothing', { 'invert-match': 1 }, 'chat'],
   ['for some hosts', { 'match-field': ['regex:hostname=^pve'] }, 'chat only regex:hostname=^pve'],
   ['that is disabled', { disable: 1 }, 'nobody'],

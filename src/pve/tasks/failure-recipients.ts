@@ -37,7 +37,7 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
 function conditionText({ conditions, mode, inverted }: NotificationMatcher, job: FailingJob): string {
   const open = conditions.filter((condition) => holds(condition, job) === 'sometimes');
   const words = open.map((condition) => condition.replace(/^(?:calendar|field) (?:exact:)?/, ''));
-  return `${inverted ? 'unless' : 'only'} ${words.join(mode === 'any' ? ' or ' : ' and ')}`;
+  return `${inverted ? 'except' : 'only'} ${words.join(mode === 'any' ? ' or ' : ' and ')}`;
 }
 
 /** Whether a matcher sends the notification when the job fails. Its mode (`all` or `any`) combines the conditions. */

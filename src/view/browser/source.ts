@@ -3,7 +3,7 @@ import type { Question, Reply } from '../answers.ts';
 /** How a view gets its answers. */
 export type Ask = (question: Question) => Promise<Reply>;
 
-const ENDED = 'The program behind this page has ended: start mcp-proxmox view again.';
+const ENDED = 'The server for this page has stopped: start mcp-proxmox view again.';
 
 /** Sends the tool call to the server that served the page. */
 export const askProgram: Ask = async ({ tool, args }) => {

@@ -1,5 +1,5 @@
 /**
- * Compares the demo cluster's answers during most outages with those of a real Proxmox VE 9.2.11 cluster. Both have two nodes
+ * For most outages, compares the demo cluster's answers with those of a real Proxmox VE 9.2.11 cluster. Both have two nodes
  * online and a third powered off.
  */
 import { expect, test } from 'vitest';

@@ -1,6 +1,6 @@
 import type { DemoRelease } from '../types.ts';
 
-/** Privileges on guests that every supported release has. */
+/** Guest privileges common to all supported releases. */
 const VM_COMMON = [
   'VM.Allocate',
   'VM.Audit',

@@ -80,7 +80,7 @@ export const firewallChecks: readonly Check[] = [
             ? ["the datacenter's rules and policy"]
             : []),
         ];
-        return rules.length === 0 ? [] : [{ on: onNode(node), evidence: rules.join(' and ') }];
+        return rules.length === 0 ? [] : [{ on: onNode(node), evidence: `not applied: ${rules.join(' and ')}` }];
       }),
   }),
   defineCheck({
