@@ -3,6 +3,8 @@ import { embedView } from './scripts/embed-view.ts';
 
 /** Long tests, for example of faults, hostile input and load. Only CI runs them, so that `npm test` stays quick. */
 const ONLY_IN_CI = [
+  'src/answer/render.property.test.ts',
+  'src/redact/redact-answer.fuzz.test.ts',
   'test/canary/process.test.ts',
   'test/cli/completion.test.ts',
   'test/cli/look.test.ts',
@@ -15,6 +17,8 @@ const ONLY_IN_CI = [
   'test/http/attacks.test.ts',
   'test/http/limited-callers.test.ts',
   'test/http/load.test.ts',
+  'test/http/own-tokens.test.ts',
+  'test/packaging/package.test.ts',
   'test/clients/official-client.test.ts',
   'test/clients/soak.test.ts',
   'test/view/**',
