@@ -181,11 +181,7 @@ function storageTruth(row: Row, { storages, free, nodes }: Raw, asked: unknown):
   const good = here.filter((s) => s['status'] === 'available');
   const online = here.some((s) => isUp(s['node']));
   const [best] = good;
-  const sources =
-    Number(best?.['shared']) === 1
-      ? storages.filter((s) => s['storage'] === row['storage'] && s['status'] === 'available')
-      : good;
-  const avail = sources.flatMap((s) => free.get(s['node'])?.find((f) => f['storage'] === s['storage'])?.['avail'] ?? []);
+  const avail = good.flatMap((s) => free.get(s['node'])?.find((f) => f['storage'] === s['storage'])?.['avail'] ?? []);
   return {
     state: best !== undefined ? 'available' : online ? 'inactive' : 'unknown',
     total_bytes: best?.['maxdisk'],

@@ -159,6 +159,7 @@ describe('review_access', () => {
       level: 'can make changes',
       through: 'pool prod: group operators on /pool/prod',
     });
+    expect(of('carla@pve')).not.toHaveProperty('propagates');
     expect(of('erik@pve!script')).toMatchObject({ blocked: 'user disabled' });
     expect(of('mcp@pve!auditor')).toMatchObject({ level: 'read-only', can: 'view' });
     expect(of('mcp@pve!noacl')).toBeUndefined();

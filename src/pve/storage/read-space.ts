@@ -22,7 +22,7 @@ export async function readFreeSpace(
   const places = available.flatMap((storage) => {
     const reached = storage.nodes.filter((n) => online.has(n) && !storage.unreachableFrom.includes(n));
     // If possible, a shared storage is read from a node that is asked anyway.
-    const node = reached.find((n) => nodes.has(n)) ?? reached[0];
+    const node = [...nodes].find((n) => reached.includes(n)) ?? reached[0];
     if (node === undefined) return [];
     nodes.add(node);
     return [{ storage, node }];
