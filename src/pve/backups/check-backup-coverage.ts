@@ -3,7 +3,7 @@ import { bool, bytes, duration, extra, int, list, type RowOf, type SortKey, tabl
 import { counted, formatDuration } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { attempt, type Gaps, mergeGaps, NO_GAPS, visibleWord } from '../../api/reading.ts';
+import { attempt, type Gaps, mergeGaps, visibleWord } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { goesOn, leftOf } from '../../tool/guest-by-guest.ts';
 import { node, vmid } from '../../tool/params.ts';
@@ -138,8 +138,7 @@ export const checkBackupCoverage = defineTool({
     const filtered = args.state !== undefined || args.node !== undefined || args.pool !== undefined || args.vmid !== undefined;
     const orphans =
       filtered || scan.continued ? [] : await labelled(call, orphansOf(everywhere.data.backups, inventory.guests), guests);
-    // The scan may use up the time budget. If privileges can't be read afterwards, that is a gap in the answer, not an error.
-    const bare = await attempt({}, () => hiddenDetails(call, [...everywhere.data.backups, ...scan.server.backups]));
+    const bare = await hiddenDetails(call, [...everywhere.data.backups, ...scan.server.backups]);
     const templates = chosen.length - judged.length;
     return {
       headline: headlineOf({
@@ -171,7 +170,6 @@ export const checkBackupCoverage = defineTool({
         runs,
         offlineGaps(inventory, new Set(chosen.map((g) => g.node))),
         bare,
-        bare.data ?? NO_GAPS,
       ),
       notes: notesOf({ templates, everywhere: everywhere.data, scan, orphans, maxAge }),
     };

@@ -4,7 +4,7 @@
  */
 
 import type { Call } from '../../api/call.ts';
-import { attempt, complete, NO_GAPS, withGaps } from '../../api/reading.ts';
+import { complete, NO_GAPS, withGaps } from '../../api/reading.ts';
 import { readBackupJobs } from '../backups/read-jobs.ts';
 import { readRulesOfLevel, readSecurityGroups } from '../firewall/read-rules.ts';
 import { agentRight, mayAskAgent, readAgentState } from '../guests/read-agent.ts';
@@ -238,8 +238,8 @@ export const FACTS = {
       const { data, lacks } = await context.once(backups.read);
       if (data === undefined) return { data, lacks };
       const all = [...data.backups, ...data.server.backups];
-      const hidden = await attempt({}, () => hiddenDetails(context.call, all));
-      const missing = lacksOf(hidden.data ?? hidden).map((lack) => ({
+      const hidden = await hiddenDetails(context.call, all);
+      const missing = lacksOf(hidden).map((lack) => ({
         ...lack,
         why: "backup sizes and verification can't be read",
       }));

@@ -1,5 +1,5 @@
 import type { Call } from '../../api/call.ts';
-import { attempt, cutGaps, mergeGaps, nameRefused, type Reading, whole } from '../../api/reading.ts';
+import { cutGaps, mergeGaps, nameRefused, type Reading, whole } from '../../api/reading.ts';
 import { backupsByGuest } from '../backups/coverage.ts';
 import { readBackupsEverywhere, readServerBackups } from '../backups/read-coverage.ts';
 import { type Replication, readReplication } from '../ha/read-replication.ts';
@@ -47,11 +47,9 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
     disks: volumes.data?.of(guest.vmid),
     replication: jobs?.flatMap(({ job }) => (job.vmid === guest.vmid && !job.disabled ? [job] : [])),
   }));
-  const details = await attempt({}, () =>
-    hiddenDetails(
-      call,
-      data.flatMap(({ backup }) => backup ?? []),
-    ),
+  const details = await hiddenDetails(
+    call,
+    data.flatMap(({ backup }) => backup ?? []),
   );
   return {
     data,
@@ -59,7 +57,7 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
       storages,
       everywhere,
       server.gaps,
-      details.data ?? details,
+      details,
       cutGaps(
         server.stoppedAfter !== undefined,
         `${guests.length - server.asked.size} guests were not checked on backup servers; use check_backup_coverage node=${node}`,

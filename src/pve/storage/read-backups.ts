@@ -109,6 +109,12 @@ export function ofGuest(backups: readonly Backup[], guest: Pick<Guest, 'vmid' | 
 
 /** The privileges that would show what the dry run leaves out. The backups themselves are listed without these privileges. */
 export async function hiddenDetails(call: Call, backups: readonly Backup[]): Promise<Gaps> {
+  // Reading the backups may use up the time. If privileges can't be read afterwards, that is a gap, not an error.
+  const { data, ...failure } = await attempt({}, () => missingForDetails(call, backups));
+  return data ?? failure;
+}
+
+async function missingForDetails(call: Call, backups: readonly Backup[]): Promise<Gaps> {
   const storages = new Set(backups.filter(({ source }) => source === 'dry-run').map(({ storage }) => storage));
   if (storages.size === 0) return NO_GAPS;
   const what = 'backup size, verification, encryption and notes';
