@@ -75,8 +75,8 @@ describe('a cursor is refused', () => {
 
   it.each([
     ['another tool', { tool: 'list_tasks' }, /belongs to list_guests, not to list_tasks/],
-    ['other arguments', { args: { node: 'pve2' } }, /other arguments/],
-    ['fewer arguments', { args: {} }, /other arguments/],
+    ['other arguments', { args: { node: 'pve2' } }, /different arguments/],
+    ['fewer arguments', { args: {} }, /different arguments/],
     ['another identity', { identity: 'lab other' }, /not created for this cluster and token/],
   ])('for %s', (_, other, words) => {
     const error = refusal(cursor, other);

@@ -102,6 +102,6 @@ export function decodeCursor(text: string, scope: CursorScope): Position {
   const [tool, args, asked, before, after] = content;
   if (tool !== scope.tool) throw refuse(`it belongs to ${tool}, not to ${scope.tool}`);
   if (args !== boundArgs(scope.args))
-    throw refuse('it belongs to other arguments; only limit and fields may change between pages');
+    throw refuse('it was created with different arguments; only limit and fields can change between pages');
   return { after, before, asked };
 }

@@ -163,7 +163,5 @@ export function coverageWhy(gaps: Gaps): string | undefined {
   if (gaps.coverage === 'complete') return undefined;
   if (gaps.why !== undefined) return unstopped(gaps.why);
   if (gaps.problems.length > 0 || gaps.hidden.length > 0) return undefined;
-  return gaps.coverage === 'partial'
-    ? 'something is missing, but it is not known what'
-    : "perhaps this token can't see everything";
+  return gaps.coverage === 'partial' ? 'some data is missing, for an unknown reason' : 'some data may be hidden from this token';
 }

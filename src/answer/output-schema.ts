@@ -62,9 +62,9 @@ export function outputSchema(output: OutputSpec): z.ZodObject {
   );
   return z.looseObject({
     summary: z.string(),
-    shown: z.object({}).catchall(shown).optional().describe('Keys that are not shown completely'),
+    shown: z.object({}).catchall(shown).optional().describe('Keys whose values are truncated'),
     ...Object.fromEntries(sections),
-    coverage: z.enum(['complete', 'partial', 'unknown']).describe('Whether this is everything'),
+    coverage: z.enum(['complete', 'partial', 'unknown']).describe('Whether the answer is complete'),
     coverage_why: z.string().optional(),
     problems: z
       .array(
@@ -88,7 +88,7 @@ export function outputSchema(output: OutputSpec): z.ZodObject {
         }),
       )
       .describe("What the token can't see"),
-    redacted: z.number().describe('Secret values in what was read; [redacted] means a value is set'),
+    redacted: z.number().describe('Number of secret values hidden; [redacted] means a value is set'),
     notes: z.array(z.string()).optional(),
     next: z.array(z.string()).optional(),
     cursor: z.string().optional().describe('Pass this to the next call to get the rest'),

@@ -27,7 +27,7 @@ describe('renderError', () => {
   it('reports a bug in this program without its own text', () => {
     vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     expect(render(new TypeError("Cannot find module '/srv/app/dist/chunk-a1.mjs'"))).toBe(
-      'Error (internal): An internal error of this program. Please report it.\nNext: Other tools may still work; the details are in the log of this server.',
+      "Error (internal): Internal error in mcp-proxmox. Please report it.\nNext: Other tools may still work; the details are in this server's log.",
     );
   });
 

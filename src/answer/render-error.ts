@@ -5,10 +5,10 @@ import { shorten } from './cut.ts';
 
 /** The default next step for each kind of error, used unless the error has its own. */
 const NEXT: Readonly<Record<ErrorKind, string | undefined>> = {
-  unauthenticated: 'Check the token id and its secret in the configuration; the token may be expired or deleted.',
+  unauthenticated: 'Check the token id and its secret in the configuration; the token may have expired or been deleted.',
   forbidden: 'Use check_token_access to see what this token lacks and the command that grants it.',
   'not-found': 'Use search_inventory to find what exists.',
-  'wrong-node': 'Leave out node: the server finds the guest.',
+  'wrong-node': 'Omit node=; the guest is located automatically.',
   'node-unreachable': 'Use get_cluster_overview to see which nodes are online.',
   unreachable: 'Check the configured URL and that the API port (8006) can be reached from here.',
   timeout: 'Try again in half a minute, or ask for less.',
@@ -16,12 +16,12 @@ const NEXT: Readonly<Record<ErrorKind, string | undefined>> = {
   'bad-argument': 'Correct the arguments and repeat the call.',
   'unsupported-by-this-release': 'Use get_cluster_overview to see which releases are running.',
   'not-configured': undefined,
-  'malformed-answer': 'Check that PROXMOX_URL leads to a Proxmox VE node, not to a proxy or another product.',
+  'malformed-answer': 'Check that PROXMOX_URL points to a Proxmox VE node, not to a proxy or another product.',
   'too-large': 'Ask for less: a narrower filter or a smaller limit.',
   tls: 'Set PROXMOX_CA_FILE or PROXMOX_TLS_FINGERPRINT.',
   cancelled: undefined,
-  upstream: 'Repeat the call once; if it fails again, look at the logs of the node.',
-  internal: 'Other tools may still work; the details are in the log of this server.',
+  upstream: "Repeat the call once; if it fails again, check the node's logs.",
+  internal: "Other tools may still work; the details are in this server's log.",
 };
 
 /**

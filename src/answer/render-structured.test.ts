@@ -127,7 +127,7 @@ describe('the structured form', () => {
 
   it('explains an incomplete coverage if no problem or hidden item does', () => {
     const { structured } = renderAnswer(output, { ...answer, gaps: { ...NO_GAPS, coverage: 'unknown' } }, options);
-    expect(structured).toMatchObject({ coverage: 'unknown', coverage_why: "perhaps this token can't see everything" });
+    expect(structured).toMatchObject({ coverage: 'unknown', coverage_why: 'some data may be hidden from this token' });
   });
 
   it('leaves out values of the wrong type, so that it always matches its schema', () => {

@@ -212,7 +212,7 @@ describe('several sections', () => {
     const gaps: Gaps = { problems: [], hidden: [], coverage: 'unknown' };
     const answer = render(output, { headline: 'x', gaps, sections: { snapshots: [], status: {} } });
     expect(answer).toBe(
-      "x\n## status\n(empty)\n## snapshots (0 visible)\nCoverage: unknown - perhaps this token can't see everything",
+      'x\n## status\n(empty)\n## snapshots (0 visible)\nCoverage: unknown - some data may be hidden from this token',
     );
   });
 
@@ -238,7 +238,7 @@ describe('several sections', () => {
     expect(answer).toContain(`... ${counts[1]} of 300 shown`);
     expect(answer).toContain(`... ${counts[2]} of 300 lines shown`);
     expect(answer).toContain(`(guests: ${counts[3]} of 300 shown)`);
-    expect(answer).toContain('Note: cut to 3000 characters; ask for fewer sections');
+    expect(answer).toContain('Note: truncated to 3000 characters; ask for fewer sections');
     expect(answer).toMatch(/\nNext: \d+ more with cursor="/);
   });
 });
@@ -256,8 +256,8 @@ describe('what is missing', () => {
     const gaps: Gaps = {
       coverage: 'partial',
       problems: [
-        problem('pve3', 'node pve3 did not answer within 10 s.'),
-        problem('pve10', 'node pve10 did not answer within 10 s.'),
+        problem('pve3', 'node pve3 did not respond within 10 s.'),
+        problem('pve10', 'node pve10 did not respond within 10 s.'),
         {
           where: { node: 'pve1', vmid: 100 },
           kind: 'forbidden',
@@ -293,7 +293,7 @@ describe('what is missing', () => {
         '0 guests seen',
         'Problem: guest 100 on pve1, guest 101 on pve1 (forbidden): the configuration may not be read; needs VM.Audit on /vms/<vmid>',
         'Problem (not-configured): there is no Ceph here',
-        'Problem: pve10, pve3 (timeout): node <node> did not answer within 10 s',
+        'Problem: pve10, pve3 (timeout): node <node> did not respond within 10 s',
         'Problem: pve1/a, pve1/b (upstream): pve1 lost <storage>',
         'Problem: pve1/nfs (upstream): mount error',
         'Hidden: backups of guests: needs VM.Backup on /vms/100, /vms/101',
@@ -314,8 +314,8 @@ describe('what is missing', () => {
   });
 
   it.each([
-    ['partial', undefined, 'Coverage: partial - something is missing, but it is not known what'],
-    ['unknown', undefined, "Coverage: unknown - perhaps this token can't see everything"],
+    ['partial', undefined, 'Coverage: partial - some data is missing, for an unknown reason'],
+    ['unknown', undefined, 'Coverage: unknown - some data may be hidden from this token'],
     ['unknown', 'the ACL cannot be read.', 'Coverage: unknown - the ACL cannot be read'],
   ] as const)('is always mentioned: %s %s', (coverage, why, line) => {
     expect(render(guests, { headline: 'x', sections, gaps: { coverage, why, problems: [], hidden: [] } })).toContain(line);
@@ -389,7 +389,7 @@ describe('free text', () => {
     const first = lines.findIndex((line) => line.startsWith('line 0'));
     expect(first).toBeGreaterThan(1);
     expect(whole).toMatch(/\n\.\.\. \d+ of 5000 lines shown\n/);
-    expect(whole).toContain('Note: cut to 2000 characters');
+    expect(whole).toContain('Note: truncated to 2000 characters');
   });
 
   it('that is empty says so', () =>

@@ -119,7 +119,7 @@ export function resolveSections<O extends OutputSpec>(output: O, answer: Answer<
     }
   }
   if (!paged && options.fields !== undefined && options.fields.length > 0) {
-    throw new ApiError('bad-argument', 'fields: this answer has no table to choose fields from', { hint: 'Leave out fields.' });
+    throw new ApiError('bad-argument', 'fields: this answer has no table to choose fields from', { hint: 'Omit fields=.' });
   }
   return sections;
 }

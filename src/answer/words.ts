@@ -10,7 +10,7 @@ export function unfinishedWords(why: string, max: number): string {
 
 /** The truncation notice for sections without paging; it says how to see the rest. */
 export function cutWords(maxChars: number): string {
-  return `cut to ${maxChars} characters; ask for fewer sections or a narrower filter to see the rest`;
+  return `truncated to ${maxChars} characters; ask for fewer sections or a narrower filter to see the rest`;
 }
 
 /** How many values were hidden, and what the marker means if the answer contains it. */

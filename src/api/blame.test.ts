@@ -22,7 +22,7 @@ test.each<[string, Outcome, own: string, relayed: string]>([
   ['401 from an entry node that always refuses the token', answered(401, '', { entry: 'refuses the token' }), 'entry', 'entry'],
   ['401, although the entry node accepts the token', answered(401, '', { entry: 'accepts' }), 'entry', 'node'],
   ['595: the node cannot be reached', answered(595, 'Connection refused'), 'entry', 'node'],
-  ['596: the node does not answer', answered(596, 'Connection timed out'), 'part', 'node'],
+  ['596: the node is not responding', answered(596, 'Connection timed out'), 'part', 'node'],
   ['596, but the node answers other requests', answered(596, 'Broken pipe', { node: 'accepts' }), 'part', 'part'],
   ['500 without the cluster file system', answered(500, 'ipcc_send_rec[1] failed: Connection refused'), 'entry', 'node'],
   ['another error', answered(500, 'got no such thing'), 'nobody', 'nobody'],

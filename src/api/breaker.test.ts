@@ -46,10 +46,10 @@ test('a silent node is not asked for a while, then exactly one probe is let thro
   expect(breaker.check(NODE)).toBeUndefined();
   breaker.trip(NODE, 'node');
   clock += 4_000;
-  expect(refusal(NODE)).toContain('node pve1 did not answer 4 s ago; not asked again for 4 s.');
+  expect(refusal(NODE)).toContain('node pve1 did not respond 4 s ago; next retry in 4 s.');
   clock += SILENCE_MS;
   expect(breaker.check(NODE)).toBe('node pve1');
-  expect(refusal(NODE)).toContain('it is being asked again');
+  expect(refusal(NODE)).toContain('retrying now');
   breaker.reset(NODE);
   expect(refusal(NODE)).toBeUndefined();
 });
@@ -66,14 +66,14 @@ test('if a probe ends without a result, the next request becomes the probe', () 
 
 test('a silent part does not block its node, nor a silent node the cluster', () => {
   breaker.trip(storage('nfs'), 'part');
-  expect(refusal(storage('nfs'))).toContain('storage nfs on node pve1 did not answer');
+  expect(refusal(storage('nfs'))).toContain('storage nfs on node pve1 did not respond');
   expect(refusal(storage('local'))).toBeUndefined();
   expect(refusal(NODE)).toBeUndefined();
   breaker.trip(NODE, 'node');
-  expect(refusal(storage('local'))).toContain('node pve1 did not answer');
+  expect(refusal(storage('local'))).toContain('node pve1 did not respond');
   expect(refusal(dependencies('/nodes/{node}/status', { node: 'pve2' }))).toBeUndefined();
   breaker.trip(NODE, 'entry');
-  expect(refusal(dependencies('/nodes/{node}/status', { node: 'pve2' }))).toContain('the cluster did not answer');
+  expect(refusal(dependencies('/nodes/{node}/status', { node: 'pve2' }))).toContain('the cluster did not respond');
 });
 
 test('after two silent storages in a row, no other storage of that node is tried until one answers', () => {
@@ -85,7 +85,7 @@ test('after two silent storages in a row, no other storage of that node is tried
   inARow('c');
   expect(refusal(storage('d'))).toBeUndefined();
   inARow('e');
-  expect(refusal(storage('d'))).toContain('the storages of node pve1 did not answer');
+  expect(refusal(storage('d'))).toContain('the storages of node pve1 did not respond');
   expect(refusal(NODE)).toBeUndefined();
 });
 

@@ -102,9 +102,9 @@ export function createBreaker(now: () => number): Breaker {
       for (const { name, silence: entry } of concerned) {
         if (t >= entry.until) continue;
         const ago = Math.max(1, Math.round((t - entry.since) / 1000));
-        const next = entry.probing ? 'it is being asked again' : `not asked again for ${Math.ceil((entry.until - t) / 1000)} s`;
+        const next = entry.probing ? 'retrying now' : `next retry in ${Math.ceil((entry.until - t) / 1000)} s`;
         const broken = silentNodeIn(name, on);
-        throw new ApiError('timeout', `${name} did not answer ${ago} s ago; ${next}.`, {
+        throw new ApiError('timeout', `${name} did not respond ${ago} s ago; ${next}.`, {
           hint: broken?.next ?? hintFor(name),
           broken,
         });

@@ -11,7 +11,7 @@ export interface Broken {
 export function silentNode(node: string): Broken {
   return {
     node,
-    what: `${node} does not answer`,
+    what: `${node} is not responding`,
     next: `If ${node} is up, run systemctl restart pveproxy on it. The other nodes can still be read.`,
   };
 }
@@ -19,7 +19,7 @@ export function silentNode(node: string): Broken {
 /** @param node the node's name, or its address if the name is unknown */
 export function daemonDown(node: string): Broken {
   return {
-    what: `pvedaemon on ${node} does not answer`,
+    what: `pvedaemon on ${node} is not responding`,
     next: `On ${node}: systemctl restart pvedaemon. Everything else on this node can still be read.`,
   };
 }

@@ -69,7 +69,7 @@ export const endpoints = {
   '/cluster/resources': {
     needs: 'any-user',
     cost: 'kvstore',
-    rows: 'VM.Audit on /vms/{vmid}, Datastore.Audit on /storage/{storage}, Pool.Audit on /pool/{pool}; node figures: Sys.Audit on /nodes/{node}',
+    rows: 'VM.Audit on /vms/{vmid}, Datastore.Audit on /storage/{storage}, Pool.Audit on /pool/{pool}; node metrics: Sys.Audit on /nodes/{node}',
   },
   '/cluster/status': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'kvstore' },
   '/cluster/tasks': { needs: 'any-user', cost: 'kvstore', rows: "Sys.Audit on / for other users' tasks" },

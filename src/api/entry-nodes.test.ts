@@ -143,7 +143,7 @@ test('if no entry node can be used, each is named with its reason', async () => 
   );
   expect(await both('tls', 'connect')).toBe('No entry node of the cluster can be reached (a:8006: tls; b:8006: connect).');
   expect(await both('tls', 'tls')).toBe('No entry node of the cluster can be trusted (a:8006: tls; b:8006: tls).');
-  expect(await both('connect', 'timeout')).toContain('The cluster was reached, but did not answer (');
+  expect(await both('connect', 'timeout')).toContain('The cluster was reached, but did not respond (');
   expect((await ask(OWN, { own: 'connect' }, { own: 401 })).said).toBe('401 from b');
 });
 

@@ -234,8 +234,8 @@ function allFailedError(failures: readonly Failure[]): ApiError {
   const phases = new Set(silent.map(({ error }) => error.phase));
   const hint = silent.find(({ error }) => error.hint !== undefined)?.error.hint;
   if (phases.has('lost') || phases.has('timeout')) {
-    return new ApiError('unreachable', `The cluster was reached, but did not answer ${each}.`, {
-      hint: 'Try again in a minute: the API service (pveproxy) of the node may be restarting. Otherwise check its log, and any proxy in between.',
+    return new ApiError('unreachable', `The cluster was reached, but did not respond ${each}.`, {
+      hint: "Try again in a minute: the node's API service (pveproxy) may be restarting. Otherwise check its log, and any proxy in between.",
     });
   }
   return phases.has('connect')

@@ -32,7 +32,7 @@ test('a bug in a reader becomes a problem without its own text, which is logged 
       {
         where: { node: 'pve1', vmid: 100 },
         kind: 'internal',
-        message: 'An internal error of this program while reading guest 100, node pve1. Please report it.',
+        message: 'Internal error in mcp-proxmox while reading guest 100, node pve1. Please report it.',
         needs: undefined,
       },
     ],
@@ -48,6 +48,6 @@ test("a request that can't be sent names what was asked", async () => {
   const call = stubCall(() => undefined);
   await expect(call.get('/cluster/resources', {})).rejects.toMatchObject({
     kind: 'internal',
-    message: 'An internal error of this program while reading /cluster/resources. Please report it.',
+    message: 'Internal error in mcp-proxmox while reading /cluster/resources. Please report it.',
   });
 });

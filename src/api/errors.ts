@@ -69,5 +69,5 @@ export function toApiError(thrown: unknown, reading?: string): ApiError {
   if (thrown instanceof ApiError) return thrown;
   reportFault(thrown);
   const where = reading === undefined ? '' : ` while reading ${reading}`;
-  return new ApiError('internal', `An internal error of this program${where}. Please report it.`, { cause: thrown });
+  return new ApiError('internal', `Internal error in mcp-proxmox${where}. Please report it.`, { cause: thrown });
 }

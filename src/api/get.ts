@@ -74,7 +74,7 @@ class VerifiedAgent extends Agent {
     const socket = super.createConnection(options);
     if (!(socket instanceof TLSSocket)) throw new Error('a connection without TLS');
     const { stop } = options;
-    const end = (): void => void socket.destroy(new Error('nobody waits for the connection'));
+    const end = (): void => void socket.destroy(new Error('the connection is no longer needed'));
     const decide = (failure?: Error): void => {
       stop.removeEventListener('abort', end);
       socket.removeListener('error', decide);
@@ -186,7 +186,7 @@ async function readBounded(body: AsyncIterable<Buffer>): Promise<Buffer> {
 }
 
 function tooLarge(): ApiError {
-  return new ApiError('too-large', `The API's answer is larger than ${MAX_ANSWER_BYTES / 1024 / 1024} MiB and was cut off.`, {
+  return new ApiError('too-large', `The API response is larger than ${MAX_ANSWER_BYTES / 1024 / 1024} MiB and was cut off.`, {
     hint: 'Ask for less: a filter, a shorter time span or one guest.',
   });
 }
@@ -198,7 +198,7 @@ function decode(body: Buffer, encoding: string): string {
     if (encoding === 'deflate') return inflateSync(body, { maxOutputLength: MAX_ANSWER_BYTES }).toString('utf8');
   } catch (cause) {
     if (cause instanceof RangeError) throw tooLarge();
-    throw new ApiError('malformed-answer', `The API's answer could not be decompressed.`, { cause });
+    throw new ApiError('malformed-answer', `The API response could not be decompressed.`, { cause });
   }
   return body.toString('utf8');
 }

@@ -48,7 +48,7 @@ export function errorFromAnswer(path: EndpointPath, params: Params, answer: Answ
   if (status === 400) return badParameter(errors, said, detail);
   if (status === 404) return new ApiError('not-found', said || 'Not found.', detail);
   if (status >= 300 && status < 400) {
-    return new ApiError('unreachable', 'The server redirects; redirects are never followed.', {
+    return new ApiError('unreachable', 'The server sent a redirect; redirects are never followed.', {
       ...detail,
       hint: 'Check scheme, host and port in PROXMOX_URL.',
     });
@@ -76,14 +76,14 @@ function businessError(said: string, node: string | undefined, detail: { status:
   // known errors.
   const agent = /^Agent error: (.*)$/.exec(said)?.[1];
   if (agent !== undefined)
-    return new ApiError('upstream', `The guest agent answered with an error: ${JSON.stringify(oneLine(agent, 100))}.`, detail);
+    return new ApiError('upstream', `The guest agent returned an error: ${JSON.stringify(oneLine(agent, 100))}.`, detail);
   for (const { pattern, text } of NOT_CONFIGURED) {
     if (pattern.test(said)) return new ApiError('not-configured', `${text} (${said}).`, detail);
   }
   if (/no quorum/i.test(said))
     return new ApiError('upstream', `The cluster has no quorum (${said}).`, { ...detail, broken: NO_QUORUM });
   // Ceph is set up here, but doesn't answer.
-  if (/rados_\w+ failed/.test(said)) return new ApiError('timeout', `Ceph does not answer (${said}).`, detail);
+  if (/rados_\w+ failed/.test(said)) return new ApiError('timeout', `Ceph is not responding (${said}).`, detail);
   if (/hostname lookup '.*' failed|address lookup for '.*' did not find/.test(said)) {
     return new ApiError('wrong-node', `There is no node ${node ?? ''} in this cluster.`, {
       ...detail,
@@ -92,11 +92,11 @@ function businessError(said: string, node: string | undefined, detail: { status:
   }
   if (/No QEMU guest agent configured/i.test(said))
     return new ApiError('not-configured', 'The guest agent is not enabled for this guest.', detail);
-  if (/guest agent is not running/i.test(said)) return new ApiError('timeout', 'The guest agent does not answer.', detail);
+  if (/guest agent is not running/i.test(said)) return new ApiError('timeout', 'The guest agent is not responding.', detail);
   if (/\b(?:VM|CT|guest|container)\b.*not running/i.test(said))
     return new ApiError('not-configured', `The guest is not running (${said}).`, detail);
   if (NOT_FOUND.test(said)) return new ApiError('not-found', said, detail);
-  return new ApiError('upstream', said === '' ? `Proxmox VE answered ${detail.status} without a message.` : said, detail);
+  return new ApiError('upstream', said === '' ? `Proxmox VE returned ${detail.status} without a message.` : said, detail);
 }
 
 /**
@@ -124,7 +124,7 @@ function nobodyAnswered(
   if (/\bSSL\b/.test(said)) return unreachable(`Node ${node} does not speak TLS on its API port${why}.`, lookAt(node));
   if (/refused/i.test(said)) return unreachable(`Node ${node} refuses connections: its pveproxy is down${why}.`, lookAt(node));
   if (detail.status === 595) return unreachable(`Node ${node} can't be reached from ${host}${why}.`);
-  return new ApiError('timeout', `Node ${node} did not answer in time (via ${host})${why}.`, detail);
+  return new ApiError('timeout', `Node ${node} did not respond in time (via ${host})${why}.`, detail);
 }
 
 function lookAt(node: string): string {
@@ -138,7 +138,7 @@ function badParameter(errors: Readonly<Record<string, string>>, said: string, de
     return new ApiError('not-found', text, detail);
   return new ApiError(
     'bad-parameter',
-    text === '' ? said || 'Proxmox VE refused a parameter.' : `Proxmox VE refused a parameter: ${text}`,
+    text === '' ? said || 'Proxmox VE rejected a parameter.' : `Proxmox VE rejected a parameter: ${text}`,
     detail,
   );
 }

@@ -6,7 +6,7 @@ test("an answer that isn't a list doesn't count as an empty one", () => {
   expect(listOf([], 'tasks')).toEqual([]);
   for (const data of [null, undefined, {}, 'x', 0])
     expect(() => listOf(data, 'tasks')).toThrow(
-      expect.objectContaining({ kind: 'malformed-answer', message: "The API's answer for tasks is not a list." }),
+      expect.objectContaining({ kind: 'malformed-answer', message: 'The API response for tasks is not a list.' }),
     );
 });
 

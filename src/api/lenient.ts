@@ -32,7 +32,7 @@ const MAX_COMPARED = 2_000;
  * @throws ApiError `malformed-answer` if the value isn't a list
  */
 export function listOf(value: unknown, what: string): readonly Raw[] {
-  if (!Array.isArray(value)) throw new ApiError('malformed-answer', `The API's answer for ${what} is not a list.`);
+  if (!Array.isArray(value)) throw new ApiError('malformed-answer', `The API response for ${what} is not a list.`);
   const rows = value.filter(isRaw);
   return rows.length > MAX_COMPARED ? rows : [...new Map(rows.map((row) => [JSON.stringify(row), row])).values()];
 }

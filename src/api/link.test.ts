@@ -55,7 +55,7 @@ test('a connection that breaks twice is not blamed on the address', async () => 
   const { kind, message } = await failed(createCall(sessionAt([breaking.url])).get('/version', {}));
   expect(kind).toBe('unreachable');
   expect(message).toBe(
-    `The cluster was reached, but did not answer (${new URL(breaking.url).host}: the connection broke, twice).`,
+    `The cluster was reached, but did not respond (${new URL(breaking.url).host}: the connection was lost, twice).`,
   );
   expect(breaking.connections()).toBe(2);
 });
@@ -78,7 +78,7 @@ describe('an entry node that cannot be connected to', () => {
     expect(first).toMatchObject({ kind: 'unreachable', message: expect.stringContaining('no connection within 2 s') });
     expect(first.tookMs).toBeLessThan(3_500);
     const second = await failed(createCall(session).get('/cluster/resources', {}));
-    expect(second).toMatchObject({ kind: 'timeout', message: expect.stringContaining('the cluster did not answer') });
+    expect(second).toMatchObject({ kind: 'timeout', message: expect.stringContaining('the cluster did not respond') });
     expect(second.tookMs).toBeLessThan(500);
   });
 

@@ -66,7 +66,7 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
       // The probe keeps running after the call stops waiting, so that a slow response still resets the breaker.
       const quick = await within(PROBE_MS, answer);
       if (quick === LATE) {
-        throw new ApiError('timeout', `${probed} still does not answer.`, { broken: silentNodeIn(probed, on) });
+        throw new ApiError('timeout', `${probed} is still not responding.`, { broken: silentNodeIn(probed, on) });
       }
       return quick;
     });
@@ -108,7 +108,8 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
 
 function silentError(what: string, cause: TransportError, broken: Broken | undefined): ApiError {
   return new ApiError('timeout', `${what}: ${cause.message}.`, {
-    hint: broken?.next ?? `It won't be tried again for ${SILENCE_MS / 1000} s. PROXMOX_TIMEOUT sets the time limit of a request.`,
+    hint:
+      broken?.next ?? `It won't be tried again for ${SILENCE_MS / 1000} s. PROXMOX_TIMEOUT sets the timeout for each request.`,
     broken,
     cause,
   });

@@ -288,7 +288,7 @@ function cancelled(): ApiError {
 }
 
 function outOfTime(): ApiError {
-  return new ApiError('timeout', "The call's time budget is used up.");
+  return new ApiError('timeout', 'The call ran out of time.');
 }
 
 /** Waits for a shared answer. The request itself is cancelled only when nobody waits for it any more. */
@@ -343,7 +343,7 @@ function encodeQuery(path: EndpointPath, query: Query): string {
     if (value === undefined) continue;
     if (!Object.hasOwn(declared, key)) throw new Error(`query parameter ${key} is not declared for ${path}`);
     const text = typeof value === 'boolean' ? (value ? '1' : '0') : String(value);
-    if (!mayHold(declared[key], text)) throw new Error(`query parameter ${key} of ${path} may not be ${JSON.stringify(text)}`);
+    if (!mayHold(declared[key], text)) throw new Error(`query parameter ${key} of ${path} must not be ${JSON.stringify(text)}`);
     parts.push(`${encodeURIComponent(key)}=${encodeURIComponent(wellFormed(text))}`);
   }
   return parts.length === 0 ? '' : `?${parts.join('&')}`;
@@ -363,8 +363,8 @@ function wellFormed(text: string): string {
 
 function parseBody(raw: Answered): { data: unknown } & Record<string, unknown> {
   const wrong = (why: string): ApiError =>
-    new ApiError('malformed-answer', `The answer is not what Proxmox VE sends: ${why}.`, {
-      hint: 'Check that PROXMOX_URL leads to a Proxmox VE node (port 8006) and not to a proxy or login page.',
+    new ApiError('malformed-answer', `This is not a Proxmox VE API response: ${why}.`, {
+      hint: 'Check that PROXMOX_URL points to a Proxmox VE node (port 8006) and not to a proxy or login page.',
     });
   let parsed: unknown;
   try {

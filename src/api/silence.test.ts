@@ -47,8 +47,8 @@ function clusterWith(node: { takesMs: number }) {
 test('a node that hangs costs one call several seconds, and each further call at most one', async () => {
   const ask = clusterWith({ takesMs: 60_000 });
   expect(await ask(0)).toBe('node pve2: no answer within 7 s. (7 s)');
-  expect(await ask(0)).toBe('node pve2 did not answer 4 s ago; not asked again for 4 s. (0 s)');
-  expect(await ask(0)).toBe('node pve2 still does not answer. (1 s)');
+  expect(await ask(0)).toBe('node pve2 did not respond 4 s ago; next retry in 4 s. (0 s)');
+  expect(await ask(0)).toBe('node pve2 is still not responding. (1 s)');
 });
 
 test('after 10 s, a recovered node is used by the next call, a slow one by the call after it', async () => {
@@ -61,7 +61,7 @@ test('after 10 s, a recovered node is used by the next call, a slow one by the c
   node.takesMs = 60_000;
   await ask(0);
   node.takesMs = 3_000;
-  expect(await ask(10_000)).toBe('node pve2 still does not answer. (1 s)');
+  expect(await ask(10_000)).toBe('node pve2 is still not responding. (1 s)');
   expect(await ask(0)).toBe('answers (3 s)');
 });
 
@@ -79,5 +79,5 @@ test('a part that hangs is remembered even if its entry node is slow to prove th
   await Promise.all([first, other]);
   const second = ask();
   await vi.advanceTimersByTimeAsync(10);
-  expect(await Promise.race([second, Promise.resolve('waits')])).toMatch(/did not answer .* not asked again/);
+  expect(await Promise.race([second, Promise.resolve('waits')])).toMatch(/did not respond .* next retry in/);
 });

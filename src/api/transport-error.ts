@@ -46,7 +46,7 @@ export function transportError(thrown: unknown): ApiError | TransportError {
   const code = errorCode(cause);
   const unconnected = CONNECT_CODES[code];
   if (unconnected !== undefined) return new TransportError('connect', unconnected, { cause: thrown });
-  if (LOST_CODES.has(code)) return new TransportError('lost', 'the connection broke', { cause: thrown });
+  if (LOST_CODES.has(code)) return new TransportError('lost', 'the connection was lost', { cause: thrown });
   if (isTlsCode(code)) return tlsError(code, cause, thrown);
   return new TransportError('lost', cause instanceof Error ? cause.message : String(cause), { cause: thrown });
 }
@@ -71,8 +71,8 @@ function tlsError(code: string, error: unknown, cause: unknown): TransportError 
   const refused = (message: string, hint: string): TransportError => new TransportError('tls', message, { hint, cause });
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
     return refused(
-      'its certificate is for another name than the one in PROXMOX_URL',
-      `Use the name in the certificate, or give it in PROXMOX_TLS_SERVERNAME. ${HOW_TO_TRUST}`,
+      'its certificate does not match the host name in PROXMOX_URL',
+      `Use the name in the certificate, or set PROXMOX_TLS_SERVERNAME to it. ${HOW_TO_TRUST}`,
     );
   }
   if (code === 'EPROTO' || code === 'ERR_SSL_WRONG_VERSION_NUMBER') {

@@ -63,7 +63,7 @@ export interface CheckOptions {
 
 /** Checks one cluster. Failures are part of the report, never thrown. */
 export async function checkCluster(settings: ClusterSettings, options: CheckOptions): Promise<ClusterReport> {
-  options.progress(`asking ${settings.urls.map((url) => new URL(url).host).join(', ')}`);
+  options.progress(`connecting to ${settings.urls.map((url) => new URL(url).host).join(', ')}`);
   const targets = await Promise.all(settings.urls.map((url) => checkTarget(url, settings)));
   const answering = targets.filter((t) => t.failure === undefined).map((t) => t.url);
   const empty: ClusterReport = {
@@ -85,7 +85,7 @@ export async function checkCluster(settings: ClusterSettings, options: CheckOpti
   try {
     const call = createCall(createSession(link, settings.tokenId, settings.tokenSecret.reveal()), { budgetMs: BUDGET_MS });
     const { timings, inventory, version, clockOffset } = await timeRequests(call);
-    options.progress("reading the token's rights");
+    options.progress("reading the token's privileges");
     const access = await readAccess(call);
     const known = {
       ...empty,
@@ -95,7 +95,7 @@ export async function checkCluster(settings: ClusterSettings, options: CheckOpti
       nodes: inventory?.nodes.map(({ node, status }) => ({ node, status })),
     };
     if (!options.writeProbe) return { ...known, ...access };
-    options.progress('probing that writes are denied');
+    options.progress('checking that writes are denied');
     // Loaded only on request, because it is the only module that sends the cluster anything but GETs.
     const { probeWrites } = await import('./write-probe.ts');
     const writes = await probeWrites(first, settings, probeTargets(inventory));

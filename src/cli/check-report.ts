@@ -79,9 +79,9 @@ function failureLines({ message, hint }: Failure, options: ReportOptions): reado
 
 /** Why a certificate isn't trusted, by error code. Any other code means that no known authority signed it. */
 const TRUST_WORDS: Readonly<Record<string, string>> = {
-  pin: 'it is not one of those in PROXMOX_TLS_FINGERPRINT',
+  pin: 'it does not match PROXMOX_TLS_FINGERPRINT',
   ERR_TLS_CERT_ALTNAME_INVALID:
-    'it is for another name; use a name from it in PROXMOX_URL, or give one in PROXMOX_TLS_SERVERNAME',
+    'it was issued for a different host name; use one of its names in PROXMOX_URL or PROXMOX_TLS_SERVERNAME',
   CERT_HAS_EXPIRED: 'it has expired; renew it on the node',
   CERT_NOT_YET_VALID: 'it is not valid yet; compare the clocks of the node and of this machine',
 };
@@ -105,7 +105,7 @@ function tlsLines({ tls, failure }: TargetReport, options: ReportOptions): reado
   if (tls.state === 'untrusted') {
     const why =
       TRUST_WORDS[tls.why ?? ''] ??
-      `no certificate authority known ${tls.by === 'ca' ? 'from PROXMOX_CA_FILE' : 'to this machine'} has signed it (${tls.why ?? ''})`;
+      `it is not signed by a certificate authority ${tls.by === 'ca' ? 'in PROXMOX_CA_FILE' : 'that this machine trusts'} (${tls.why ?? ''})`;
     lines.push(...wrapWords(`TLS: not trusted: ${why}`, options.width - 6).map((line) => paint.bad(line)));
   }
   if (tls.leaf === undefined) return lines;
@@ -130,7 +130,7 @@ function trustAdvice(options: ReportOptions): readonly string[] {
     ),
     `${INDENT}PROXMOX_TLS_FINGERPRINT=<the fingerprint above; for several nodes, separate them with commas>`,
     ...paragraph(
-      "or, for all nodes at once, copy the cluster's own CA (/etc/pve/pve-root-ca.pem of any node) and give its path:",
+      "or, for all nodes at once, copy the cluster's own CA (/etc/pve/pve-root-ca.pem on any node) and give its path:",
       options,
     ),
     `${INDENT}PROXMOX_CA_FILE=/path/to/pve-root-ca.pem`,
@@ -176,8 +176,8 @@ function outcome(failure: Failure | undefined, needs: string | undefined): strin
 function accessBlocks(access: TokenAccess, options: ReportOptions): readonly (readonly string[])[] {
   return [
     titled('Token', tokenLines(access, options), options),
-    titled('Sees (of what PVEAuditor shows)', areaLines(access, options), options),
-    titled('Can it write? (judged by its privileges; nothing was sent)', excessLines(access, options), options),
+    titled('What it can see (compared with PVEAuditor)', areaLines(access, options), options),
+    titled('Can it write? (based on its privileges; nothing was sent)', excessLines(access, options), options),
     ...(access.grants.length === 0 ? [] : [grantLines(access, options)]),
   ];
 }
@@ -253,7 +253,7 @@ function excessLines(access: TokenAccess, options: ReportOptions): readonly stri
 
 function justification({ opens, justified }: Excess): string {
   if (opens.length === 0) return 'no tool needs it';
-  return justified ? `opens ${opens.join(', ')}` : `opens ${opens.join(', ')}, but also allows far more`;
+  return justified ? `shows ${opens.join(', ')}` : `shows ${opens.join(', ')}, but also allows far more`;
 }
 
 const KIND_WORDS: Readonly<Record<Grant['kind'], string>> = { core: 'missing', optional: 'optional', discouraged: 'discouraged' };
@@ -264,7 +264,7 @@ function grantLines(access: TokenAccess, options: ReportOptions): readonly strin
   const lines = access.grants.flatMap((g) => {
     const narrower = everything && !g.everything && g.kind === 'core';
     const head = g.everything
-      ? `all that is missing: ${g.opens.join(', ')}`
+      ? `everything that is missing: ${g.opens.join(', ')}`
       : `${g.areas.join(', ')}, ${narrower ? 'this alone' : KIND_WORDS[g.kind]}: ${g.opens.join(', ')}`;
     return [...paragraph(head, options), ...g.lines.map((line) => `${INDENT}${paint.strong(line)}`)];
   });
@@ -306,7 +306,7 @@ function writeLines(writes: readonly ProbeResult[], options: ReportOptions): rea
     ...(count('not asked') === 0 ? [] : [`${count('not asked')} not asked`]),
   ];
   const explained =
-    'The requests could change nothing: each had an unknown parameter and lacked the required ones. 403 means denied, 400 means that the token can write.';
+    'These requests could not have changed anything: each had an unknown parameter and lacked the required ones. 403 means denied, 400 means that the token can write.';
   return [...lines, '', ...paragraph(`${summary.join(', ')}. ${explained}`, options)];
 }
 
@@ -316,5 +316,5 @@ function verdictLines(report: ClusterReport, options: ReportOptions): readonly s
   if (exit === EXIT.ok) return [paint.good('All good.')];
   if (exit === EXIT.unreachable)
     return wrapWords(`The cluster could not be checked: ${reasons.join('; ')}`, options.width).map((line) => paint.bad(line));
-  return wrapWords(`Not all good: ${reasons.join('; ')}.`, options.width).map((line) => paint.warn(line));
+  return wrapWords(`Problems found: ${reasons.join('; ')}.`, options.width).map((line) => paint.warn(line));
 }

@@ -20,7 +20,7 @@ export function verdictOf(report: ClusterReport): Verdict {
   if (report.failure !== undefined) return { exit: EXIT.unreachable, reasons: [report.failure.message] };
   const reasons: string[] = [];
   for (const { url, failure } of report.targets) {
-    if (failure !== undefined) reasons.push(`${new URL(url).host} does not answer`);
+    if (failure !== undefined) reasons.push(`${new URL(url).host} is not responding`);
   }
   // Permission errors are left out here: missing privileges are reported below, by area.
   const failed = report.timings.filter((t) => t.failure !== undefined && t.failure.kind !== 'forbidden');

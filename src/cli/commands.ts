@@ -23,7 +23,7 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
   program
     .command('check')
     .description('Check the connection, the certificate, and what the token can see. Changes nothing.')
-    .option('--check-write-denied', "prove that writes are denied, with ten requests that can't do anything")
+    .option('--check-write-denied', "prove that writes are denied, with ten requests that can't change anything")
     .option('--json', 'print the report as JSON')
     .option('--settings <path>', 'read the settings from this file (also: --env-file); without it, no settings file is read')
     .addOption(new Option('--env-file <path>').hideHelp())
@@ -33,7 +33,7 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
     .option('--fault <name>', 'with --demo: simulate an outage; --fault list shows all names')
     .addHelpText(
       'after',
-      '\nExit codes: 0 all good; 1 the token sees too little or can do too much, or a request failed; 2 wrong settings; 3 no answer, or the token was refused.',
+      '\nExit codes: 0 all good; 1 the token sees too little or can do too much, or a request failed; 2 invalid settings; 3 no answer, or the token was refused.',
     )
     .action(async (flags: CheckFlags & { settings?: string }) => {
       const { runCheck } = await import('./check.ts');
@@ -53,8 +53,8 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
   program
     .command('http-token <name>')
     .description('Create a bearer token for a caller of `serve --http`, and its entry for the --auth-file.')
-    .option('--clusters <list>', 'clusters that it may ask, separated by commas')
-    .option('--toolsets <list>', 'toolsets that it may use, separated by commas')
+    .option('--clusters <list>', 'clusters the caller can query, separated by commas')
+    .option('--toolsets <list>', 'toolsets the caller can use, separated by commas')
     .option('--expires <when>', 'date such as 2027-01-31, or days such as 90d')
     .action(async (name: string, flags: HttpTokenFlags) => {
       const { runHttpToken } = await import('./http-token.ts');

@@ -92,11 +92,11 @@ function pieceOf(client: ClientDefinition, flags: ClientConfigFlags): ClientPiec
   if (demo && (given || file !== undefined || flags.secret !== undefined)) {
     return '--demo uses the demo cluster and takes no settings';
   }
-  if (file !== undefined && (flags.secret ?? 'file') !== 'file') return `--settings contradicts --secret ${flags.secret}`;
+  if (file !== undefined && (flags.secret ?? 'file') !== 'file') return `--settings conflicts with --secret ${flags.secret}`;
   const [byDefault = 'file'] = client.secretBy;
   const secretBy = flags.secret ?? (file === undefined ? byDefault : 'file');
   if (!client.secretBy.includes(secretBy)) {
-    return `--secret: ${client.title} can't do ${secretBy}; use ${client.secretBy.join(' or ')}`;
+    return `--secret: ${client.title} does not support ${secretBy}; use ${client.secretBy.join(' or ')}`;
   }
   if (given && secretBy === 'file')
     return '--url, --token-id, --ca-file and --fingerprint belong in the settings file (or use --secret env)';
@@ -158,7 +158,7 @@ async function writeClientFile(client: ClientDefinition, piece: ClientPiece, fil
     return EXIT.ok;
   }
   const backup = await change.write();
-  tell(backup === undefined ? 'Written.' : `Written. The old file: ${backup}`);
+  tell(backup === undefined ? 'Written.' : `Written. Backup: ${backup}`);
   tell(client.after);
   return EXIT.ok;
 }

@@ -52,11 +52,11 @@ export function runHttpToken(name: string, flags: HttpTokenFlags): ExitCode {
   }
   process.stdout.write(
     [
-      `Token for ${name}, shown this once (the client sends it as "Authorization: Bearer ..."):`,
+      `Token for ${name}, shown only once (the client sends it as "Authorization: Bearer ..."):`,
       '',
       `  ${made.token}`,
       '',
-      'Entry for the list "callers" of the --auth-file:',
+      'Add this to the "callers" list in the --auth-file:',
       '',
       `  ${JSON.stringify(made.entry)}`,
       '',

@@ -16,7 +16,7 @@ function ofOneCluster(command: Command): Command {
 export function addLookCommands(program: Command, done: (code: ExitCode) => void): void {
   ofOneCluster(program.command('view'))
     .description('Show the cluster in a browser on this machine.')
-    .option('--port <number>', 'port on 127.0.0.1; 0 is any free one', '0')
+    .option('--port <number>', 'port on 127.0.0.1; 0 picks a free port', '0')
     .option('--no-open', 'only print the address')
     .action(async (flags: ViewFlags) => {
       const { runView } = await import('./view.ts');
@@ -27,7 +27,10 @@ export function addLookCommands(program: Command, done: (code: ExitCode) => void
     .description('Write the state of the cluster as one HTML page, for cron and mail.')
     .option('--out <file>', 'write the page to this file, and a summary to standard output')
     .option('--previous <file>', 'compare with an earlier report: what is new and what is resolved')
-    .addHelpText('after', '\nExit codes: 0 written; 4 written, with a critical finding; 1 failed; 2 wrong settings; 3 no answer.')
+    .addHelpText(
+      'after',
+      '\nExit codes: 0 written; 4 written, with a critical finding; 1 failed; 2 invalid settings; 3 no answer.',
+    )
     .action(async (flags: ReportFlags) => {
       const { runReport } = await import('./report.ts');
       done(await runReport(flags));

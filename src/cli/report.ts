@@ -38,7 +38,7 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
     else {
       // The report names guests, nodes and their problems, so a new file is readable by its owner only.
       await writeFile(flags.out, report.html, { mode: 0o600 }).catch((thrown: unknown) => {
-        throw unusable('--out', thrown, 'a file that can be written');
+        throw unusable('--out', thrown, 'a writable file');
       });
       process.stdout.write(`${report.text}\n\n${flags.out}\n`);
     }
@@ -56,6 +56,7 @@ async function readPrevious(path: string): Promise<Remembered | undefined> {
     throw unusable('--previous', thrown, 'an earlier report');
   });
   const known = html === undefined ? undefined : remembered(html);
-  if (known === undefined) tell(`${path} ${html === undefined ? 'is not there yet' : 'is not a report'}: nothing is compared`);
+  if (known === undefined)
+    tell(`${path} ${html === undefined ? 'does not exist yet' : 'is not a report'}: skipping the comparison`);
   return known;
 }

@@ -12,7 +12,7 @@ export async function runHttp(settings: Settings, flags: HttpFlags, tell: (line:
   const options = httpOptions(flags);
   for (const warning of options.warnings) tell(`warning: ${warning}`);
   const server = await serveHttp({ settings, options, tell });
-  const who = { none: 'anybody may ask (--no-auth)', bearer: 'bearer tokens', proxy: 'callers named by a proxy' };
+  const who = { none: 'no authentication (--no-auth)', bearer: 'bearer tokens', proxy: 'callers identified by a proxy' };
   tell(
     `serving MCP at ${server.url}, ${settings.clusters.size === 1 ? '1 cluster' : `${settings.clusters.size} clusters`}; ${who[options.auth.kind]}`,
   );

@@ -52,7 +52,7 @@ export function addShellCommands(program: Command, done: (code: ExitCode) => voi
     .option('--settings <path>', 'the settings file (default: ~/.config/mcp-proxmox.env)')
     .addOption(new Option('--env-file <path>').hideHelp())
     .addOption(
-      new Option('--secret <how>', 'where the client takes the settings from: a file, its environment, or a question').choices([
+      new Option('--secret <how>', 'where the client takes the settings from: a file, its environment, or a prompt').choices([
         'file',
         'env',
         'prompt',
@@ -75,7 +75,7 @@ export function addShellCommands(program: Command, done: (code: ExitCode) => voi
 
   program
     .command('completion')
-    .description("Print a shell's completion script.")
+    .description('Print a shell completion script.')
     .addArgument(new Argument('<shell>').choices(SHELLS))
     .action(async (shell: Shell) => {
       const { COMPLETION_SCRIPTS } = await import('./shell/completion-scripts.ts');

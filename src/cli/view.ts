@@ -28,7 +28,7 @@ export async function openOneCluster(flags: ClusterFlags, tell: (line: string) =
   const cluster = name === undefined ? undefined : clusters.get(name);
   if (cluster !== undefined) return { ...opened, settings: { ...opened.settings, clusters: new Map([[cluster.name, cluster]]) } };
   await opened.close();
-  const what = name === undefined ? 'is missing, and several are configured' : 'names no configured cluster';
+  const what = name === undefined ? 'is missing, and several are configured' : 'is not a configured cluster';
   throw new ConfigErrors([new ConfigError('--cluster', { what, accepts: names.join(', ') })]);
 }
 
@@ -45,7 +45,7 @@ function tell(line: string): void {
 export async function runView(flags: ViewFlags): Promise<ExitCode> {
   const port = Number(flags.port);
   if (!/^\d{1,5}$/.test(flags.port) || port > 65_535)
-    throw new ConfigErrors([new ConfigError('--port', { what: 'is not a port', accepts: '0 (any free one) to 65535' })]);
+    throw new ConfigErrors([new ConfigError('--port', { what: 'is not a port', accepts: '0 (any free port) to 65535' })]);
   const { settings, close } = await openOneCluster(flags, tell);
   const runtime = createRuntime(settings);
   try {

@@ -60,7 +60,7 @@ describe('a URL that is refused', () => {
     ['https://pve1:65536', 'port'],
     ['https://pve1:port', 'malformed host or port'],
     ['https://999.1.1.1', 'malformed host or port'],
-    ['https://pve1/api2/json/nodes', 'one API call'],
+    ['https://pve1/api2/json/nodes', 'an API endpoint'],
     ['https://pve1/a/../b', 'path'],
     ['https://pve1/a%2fb', 'path'],
     ['https://pve1/a//b', 'path'],

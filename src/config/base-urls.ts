@@ -31,11 +31,11 @@ export function parseBaseUrls(list: string): Parsed<readonly string[]> {
 export function parseBaseUrl(text: string): Parsed<string> {
   const fault = (what: string, accepts = ACCEPTS): Parsed<string> => ({ fault: { what, accepts } });
   if (text === '') return fault('is empty');
-  if (/[^\x21-\x7e]|[\\"'<>`{}|^]/.test(text)) return fault('has a character that no base URL has');
+  if (/[^\x21-\x7e]|[\\"'<>`{}|^]/.test(text)) return fault('contains a character that is not allowed in a base URL');
   const scheme = /^(https?):\/\//i.exec(text);
   if (scheme === null) return fault('does not start with https://');
   const rest = text.slice(scheme[0].length);
-  if (rest.includes('#')) return fault('has a "#" part: that is the address of a page of the web interface');
+  if (rest.includes('#')) return fault('has a "#" part: it looks like a link to a page in the web interface');
   if (rest.includes('?')) return fault('has a "?" part');
   const slash = rest.indexOf('/');
   const authority = slash === -1 ? rest : rest.slice(0, slash);
@@ -56,7 +56,7 @@ export function parseBaseUrl(text: string): Parsed<string> {
   if (!URL.canParse(text)) return fault('has a malformed host or port');
   const url = new URL(text);
   if (url.protocol === 'http:' && !isLoopback(url.hostname)) {
-    return fault('is plain http, which would show the token to the network (only loopback may use http)');
+    return fault('is plain http, which would expose the token on the network (http is allowed only on loopback)');
   }
   const prefix = pathPrefix(slash === -1 ? '' : rest.slice(slash));
   if (prefix.fault !== undefined) return prefix;
@@ -72,7 +72,7 @@ function pathPrefix(path: string): Parsed<string> {
     .replace(/\/api2(\/(json|extjs))?$/, '')
     .replace(/\/+$/, '');
   if (/\/api2(\/|$)/.test(prefix)) {
-    return { fault: { what: 'is the address of one API call', accepts: `${ACCEPTS}, without /api2/json and the rest` } };
+    return { fault: { what: 'points to an API endpoint', accepts: `${ACCEPTS}, without /api2/json and the rest` } };
   }
   const segments = prefix.split('/').slice(1);
   const plain = segments.every((segment) => /^[A-Za-z0-9._~-]+$/.test(segment) && segment !== '.' && segment !== '..');

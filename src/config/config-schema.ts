@@ -24,7 +24,7 @@ export const clusterSchema = z
     caFile: text.optional().describe('PEM file with the CA certificate; relative to this file.'),
     fingerprints: z.array(text).min(1).max(256).optional().describe("SHA-256 fingerprints of the nodes' own certificates."),
     servername: text.optional().describe('Host name to look for in the certificate instead of the one in the URL.'),
-    verifyTls: z.boolean().optional().describe('False switches the certificate check off for this cluster.'),
+    verifyTls: z.boolean().optional().describe('False disables certificate verification for this cluster.'),
     timeoutSeconds: z
       .number()
       .min(TIMEOUT_SECONDS.min)
@@ -47,7 +47,7 @@ export const ignoreSchema = z.strictObject({
     .string()
     .regex(/^PVE-[A-Z]{1,3}[0-9]{2,3}$/)
     .describe('The check, for example PVE-Q01.'),
-  on: z.string().trim().min(1).max(200).optional().describe('Node, guest or storage; everywhere if left out.'),
+  on: z.string().trim().min(1).max(200).optional().describe('Node, guest or storage; applies everywhere if omitted.'),
   reason: z.string().trim().min(1).max(500).describe('Why the finding is accepted; shown in answers.'),
 });
 
@@ -71,7 +71,7 @@ export const fileSchema = z.strictObject({
     )
     .refine((clusters) => Object.keys(clusters).length > 0)
     .meta({ minProperties: 1, description: 'Clusters by name: lower-case letters, digits and dashes; not "all".' }),
-  toolsets: toolsets.optional().describe('Toolsets that are on; "default" if left out.'),
+  toolsets: toolsets.optional().describe('Enabled toolsets; "default" if omitted.'),
   output: z.enum(['text', 'structured']).optional().describe('Answer format: text (default) or structured.'),
   maxAnswerChars: z
     .int()

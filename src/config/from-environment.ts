@@ -80,7 +80,7 @@ export function clusterFromEnvironment(
 function outputFromFlags(flags: ConfigFlags, problems: Problems): OutputForm | undefined {
   const output = flags.output === undefined ? undefined : problems.take('--output', parseOutput(flags.output));
   if (flags.structured !== true) return output;
-  if (output === 'text') problems.add('--structured', { what: 'contradicts --output text', accepts: 'one of the two' });
+  if (output === 'text') problems.add('--structured', { what: 'conflicts with --output text', accepts: 'one of the two' });
   return 'structured';
 }
 

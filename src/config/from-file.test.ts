@@ -113,7 +113,7 @@ describe('a valid configuration file', () => {
     const fromFile = await load({ ...options, flags: { ...options.flags, envFile: '/e.env' } });
     expect(fromFile.clusters.get('a')?.tokenSecret.reveal()).toBe(OTHER_SECRET);
     const error = await failure({ ...options, flags: { ...options.flags, envFile: '/empty.env' } });
-    expect(error.message).toContain('clusters.a.tokenSecretEnv: names a variable that is not set');
+    expect(error.message).toContain('clusters.a.tokenSecretEnv: refers to a variable that is not set');
   });
 
   test('causes a warning if it contains a secret and others can read it', async () => {
@@ -123,7 +123,7 @@ describe('a valid configuration file', () => {
       flags: { config: '/c.json' },
       readFile: filesOf({ '/c.json': { text, mode: 0o100644 } }),
     });
-    expect(settings.warnings).toEqual([expect.stringContaining('--config: "/c.json" holds a secret')]);
+    expect(settings.warnings).toEqual([expect.stringContaining('--config: "/c.json" contains a secret')]);
   });
 });
 
@@ -169,7 +169,7 @@ describe('an invalid configuration file', () => {
     [
       cluster({ verifyTls: false, fingerprints: [PIN] }),
       'clusters.main.verifyTls',
-      /clusters\.main\.fingerprints asks to verify/,
+      /clusters\.main\.fingerprints requires verification/,
     ],
     [cluster({ timeoutSeconds: 0 }), 'clusters.main.timeoutSeconds', /"0".*from 1 to 120/],
     [cluster({ timeoutSeconds: '10' }), 'clusters.main.timeoutSeconds', /from 1 to 120/],
@@ -188,7 +188,7 @@ describe('an invalid configuration file', () => {
       'health.thresholds.storage-warnin',
       /not a threshold; did you mean storage-warning/,
     ],
-    [{ ...cluster({}), health: { thresholds: { 'storage-warning': -1 } } }, 'health.thresholds.storage-warning', /below zero/],
+    [{ ...cluster({}), health: { thresholds: { 'storage-warning': -1 } } }, 'health.thresholds.storage-warning', /is negative/],
     [
       { ...cluster({}), health: { thresholds: { 'storage-warning': 96 } } },
       'health.thresholds.storage-warning',

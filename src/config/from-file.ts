@@ -104,7 +104,7 @@ function checkThresholds(thresholds: Readonly<Record<string, number>>, problems:
         what: `is not a threshold${near === undefined ? '' : `; did you mean ${near}?`}`,
         accepts: THRESHOLD_NAMES.join(', '),
       });
-    } else if (value < 0) problems.add(path, { what: 'is below zero', accepts: 'a number from 0 up' });
+    } else if (value < 0) problems.add(path, { what: 'is negative', accepts: 'zero or more' });
   }
   for (const { warning, critical } of thresholdPairs()) {
     const set = [warning, critical].find((name) => Object.hasOwn(thresholds, name));
@@ -187,7 +187,7 @@ function readSecret(
   const value = sources.secrets[variable];
   if (value === undefined || value.trim() === '') {
     problems.add(at('tokenSecretEnv'), {
-      what: 'names a variable that is not set',
+      what: 'refers to a variable that is not set',
       accepts: 'the name of a variable that holds the secret',
     });
     return undefined;

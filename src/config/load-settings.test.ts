@@ -135,14 +135,14 @@ describe('the error for an invalid value names its variable and what it accepts'
     ['PROXMOX_TIMEOUT', '1e1', /not a number/, /1 to 120/],
     ['PROXMOX_TIMEOUT', 'Infinity', /not a number/, /1 to 120/],
     ['PROXMOX_CA_FILE', '/none/ca.pem', /"\/none\/ca\.pem" does not exist/, /PEM/],
-    ['PROXMOX_CA_FILE', '/x/html.pem', /no certificate/, /PEM/],
+    ['PROXMOX_CA_FILE', '/x/html.pem', /no PEM certificate/, /PEM/],
     ['PROXMOX_CA_FILE', '/x/leaf.pem', /only a server certificate/, /fingerprint/],
     ['PROXMOX_CA_FILE', '/x/key.pem', /private key/, /PEM/],
     ['PROXMOX_TLS_FINGERPRINT', PIN.slice(0, 59), /SHA-1/, /SHA-256/],
     ['PROXMOX_TLS_FINGERPRINT', `${PIN},`, /entry 2 of 2 is empty/, /SHA-256/],
     ['PROXMOX_TLS_SERVERNAME', '10.0.0.1', /address/, /host name/],
     ['PROXMOX_TOOLSETS', 'frewall', /did you mean firewall/, /comma-separated list/],
-    ['PROXMOX_OUTPUT', 'json', /"json" is not a form/, /text or structured/],
+    ['PROXMOX_OUTPUT', 'json', /"json" is not an output format/, /text or structured/],
     ['PROXMOX_MAX_ANSWER_CHARS', '999', /"999"/, /1000 to 40000/],
     ['PROXMOX_MAX_ANSWER_CHARS', '40001', /"40001"/, /1000 to 40000/],
     ['PROXMOX_MAX_ANSWER_CHARS', '10k', /"10k"/, /1000 to 40000/],
@@ -230,13 +230,13 @@ describe('settings that contradict each other', () => {
       'no verification, but a CA',
       { PROXMOX_VERIFY_TLS: 'false', PROXMOX_CA_FILE: '/ca.pem' },
       'PROXMOX_VERIFY_TLS',
-      /PROXMOX_CA_FILE asks to verify/,
+      /PROXMOX_CA_FILE requires verification/,
     ],
     [
       'no verification, but a pin',
       { PROXMOX_VERIFY_TLS: '0', PROXMOX_TLS_FINGERPRINT: PIN },
       'PROXMOX_VERIFY_TLS',
-      /PROXMOX_TLS_FINGERPRINT asks/,
+      /PROXMOX_TLS_FINGERPRINT requires/,
     ],
     [
       'a pin over http',
@@ -314,7 +314,7 @@ describe('--settings', () => {
       tls: { verify: true },
     });
     expect(settings.warnings).toEqual([
-      '--settings gives the connection: PROXMOX_URL, PROXMOX_TOKEN_ID, PROXMOX_TOKEN_SECRET, PROXMOX_VERIFY_TLS, PROXMOX_CONFIG from the environment are not used',
+      '--settings defines the connection: PROXMOX_URL, PROXMOX_TOKEN_ID, PROXMOX_TOKEN_SECRET, PROXMOX_VERIFY_TLS, PROXMOX_CONFIG from the environment are not used',
     ]);
   });
 

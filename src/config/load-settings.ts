@@ -81,6 +81,6 @@ function refuseTwoConnections(
   const own = new Set<string>(secretVariables).add('PROXMOX_CONFIG');
   for (const name of secretVariables === undefined ? (['PROXMOX_URL'] as const) : CONNECTION_VARIABLES) {
     if (!sources.given.has(name) || own.has(name)) continue;
-    problems.add(name, { what: `is set together with ${config}, which names the clusters`, accepts: 'one of the two' });
+    problems.add(name, { what: `is set together with ${config}, which defines the clusters`, accepts: 'one of the two' });
   }
 }

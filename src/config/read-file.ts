@@ -69,7 +69,7 @@ export interface NamedFile extends FileText {
 
 /** Reads the file that a setting names. An error gives the file's name and the reason, never its content. */
 export function readNamedFile(readFile: ReadFile, given: Given, accepts: string): Parsed<NamedFile> {
-  if (given.text.includes('\0')) return { fault: { what: 'the file name holds a NUL character', accepts } };
+  if (given.text.includes('\0')) return { fault: { what: 'the file name contains a NUL character', accepts } };
   const path = resolvePath(given.text, given.base);
   // A value that doesn't look like a path may be a misplaced secret. This checks the value as given, without the folder.
   const shown = mayBeShown(given.text) ? `"${path}"` : 'the file';
@@ -84,7 +84,7 @@ export function readNamedFile(readFile: ReadFile, given: Given, accepts: string)
 export function permissionWarning(variable: string, file: NamedFile): string | undefined {
   if (file.mode === undefined || (file.mode & 0o044) === 0) return undefined;
   const bits = (file.mode & 0o777).toString(8).padStart(3, '0');
-  return `${variable}: ${file.shown} holds a secret and can be read by other users (mode ${bits}); chmod 600 it`;
+  return `${variable}: ${file.shown} contains a secret and can be read by other users (mode ${bits}); chmod 600 it`;
 }
 
 /** True for text that looks like a path and contains nothing like a token or part of its secret. */

@@ -49,5 +49,5 @@ export function parseMaxAnswerChars(text: string): Parsed<number> {
 export function parseOutput(text: string): Parsed<OutputForm> {
   const word = text.toLowerCase();
   if (word === 'text' || word === 'structured') return { value: word };
-  return { fault: { what: `${quoted(text)} is not a form of output`, accepts: 'text or structured' } };
+  return { fault: { what: `${quoted(text)} is not an output format`, accepts: 'text or structured' } };
 }

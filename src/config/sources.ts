@@ -53,7 +53,7 @@ export function gatherSources(options: SourceOptions, problems: Problems): Sourc
   const ignored = options.connection ? fromFileOnly.filter((name) => isSet(env[name])) : [];
   if (ignored.length > 0) {
     warnings.push(
-      `--settings gives the connection: ${ignored.join(', ')} from the environment ${ignored.length === 1 ? 'is' : 'are'} not used`,
+      `--settings defines the connection: ${ignored.join(', ')} from the environment ${ignored.length === 1 ? 'is' : 'are'} not used`,
     );
   }
 
@@ -64,7 +64,7 @@ export function gatherSources(options: SourceOptions, problems: Problems): Sourc
     for (const { written, meant } of misspeltVariables(origin)) {
       if (!wanted.includes(meant)) continue;
       refused.add(meant);
-      problems.add(written, { what: 'is not a variable of this program', accepts: meant });
+      problems.add(written, { what: 'is not a known variable', accepts: meant });
     }
   };
   refuse(
@@ -113,7 +113,7 @@ function isSet(value: string | undefined): boolean {
 
 /** Detects unexpanded placeholders and stray quotation marks left by the program that set the variable. */
 function unusable(text: string): string | undefined {
-  if (/\$\{[^}]*\}/.test(text)) return 'holds a placeholder that was not replaced';
+  if (/\$\{[^}]*\}/.test(text)) return 'contains a placeholder that was not replaced';
   if (/^["'`]|["'`]$/.test(text)) return 'has quotation marks around the value';
   return undefined;
 }

@@ -37,7 +37,7 @@ export async function failure(options: LoadOptions): Promise<ConfigErrors> {
     if (error instanceof ConfigErrors) return error;
     throw error;
   }
-  throw new Error('the configuration loaded, but must not');
+  throw new Error('expected the configuration to be rejected');
 }
 
 /** A CA, a server certificate that it signed, and a self-signed one; generated on each run, so that they never expire. */

@@ -30,7 +30,7 @@ export function readTls(
     for (const key of ['caFile', 'fingerprints'] as const) {
       if (input[key] === undefined) continue;
       const accepts = `true, or leave it out, to verify with ${names[key]}`;
-      problems.add(names.verify, { what: `is false, but ${names[key]} asks to verify`, accepts });
+      problems.add(names.verify, { what: `is false, but ${names[key]} requires verification`, accepts });
     }
   }
   if (urls?.every((url) => url.startsWith('http:'))) {

@@ -26,13 +26,13 @@ describe('CA file', () => {
   });
 
   test.each<[string, () => string, string]>([
-    ['empty', () => '', 'no certificate'],
-    ['HTML', () => '<html>', 'no certificate'],
+    ['empty', () => '', 'no PEM certificate'],
+    ['HTML', () => '<html>', 'no PEM certificate'],
     ['a key', () => made.key, 'private key'],
     ['a certificate and its key', () => made.ca + made.key, 'private key'],
     ['a server certificate', () => made.leaf, 'only a server certificate'],
     ['a broken certificate', () => made.ca.replace(/\n.{20}/, '\nAAAAAAAAAAAAAAAAAAAA'), "can't be read (number 1)"],
-    ['a truncated certificate', () => made.ca.slice(0, 200), 'no certificate'],
+    ['a truncated certificate', () => made.ca.slice(0, 200), 'no PEM certificate'],
     [
       'a broken second certificate',
       () => `${made.ca}\n-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----`,

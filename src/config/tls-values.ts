@@ -13,19 +13,19 @@ const MAX_PINS = 256;
  */
 export function parseCaPem(text: string): Parsed<string> {
   const fault = (what: string): Parsed<string> => ({ fault: { what, accepts: CA_ACCEPTS } });
-  if (/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text)) return fault('holds a private key');
+  if (/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(text)) return fault('contains a private key');
   const blocks = text.match(/-----BEGIN (TRUSTED )?CERTIFICATE-----[^-]*-----END (TRUSTED )?CERTIFICATE-----/g) ?? [];
-  if (blocks.length === 0) return fault('holds no certificate in PEM form');
+  if (blocks.length === 0) return fault('contains no PEM certificate');
   let anchors = 0;
   for (const [index, block] of blocks.entries()) {
     const certificate = readCertificate(block);
-    if (certificate === undefined) return fault(`holds a certificate that can't be read (number ${index + 1})`);
+    if (certificate === undefined) return fault(`contains a certificate that can't be read (number ${index + 1})`);
     if (certificate.ca || certificate.issuer === certificate.subject) anchors += 1;
   }
   if (anchors === 0) {
     return {
       fault: {
-        what: 'holds only a server certificate, not the CA that signed it',
+        what: 'contains only a server certificate, not the CA that signed it',
         accepts: `${CA_ACCEPTS}; or pin the certificate by its fingerprint`,
       },
     };
@@ -57,7 +57,7 @@ export function parseFingerprints(entries: readonly string[]): Parsed<readonly s
     const digits = /^[0-9a-f]{2}(:[0-9a-f]{2})+$/i.test(hex) ? hex.replaceAll(':', '') : hex;
     if (!/^[0-9a-f]+$/i.test(digits)) return fault(`${where}is not a fingerprint`);
     if (digits.length === 40) return fault(`${where}is a SHA-1 fingerprint, which can be forged`);
-    if (digits.length !== 64) return fault(`${where}has ${digits.length} hex digits where SHA-256 has 64`);
+    if (digits.length !== 64) return fault(`${where}has ${digits.length} hex digits, but SHA-256 has 64`);
     pins.add((digits.toUpperCase().match(/../g) ?? []).join(':'));
   }
   return { value: [...pins] };

@@ -15,11 +15,11 @@ const SECRET_ACCEPTS = 'the UUID that Proxmox VE showed once, when the token was
  */
 export function parseTokenId(text: string): Parsed<string> {
   const fault = (what: string): Parsed<string> => ({ fault: { what, accepts: ID_ACCEPTS } });
-  if (/^PVEAPIToken[= ]/i.test(text)) return fault('holds a whole Authorization header, with the secret');
-  if (SECRET.test(text)) return fault('holds a token secret instead of the token id');
+  if (/^PVEAPIToken[= ]/i.test(text)) return fault('contains a whole Authorization header, with the secret');
+  if (SECRET.test(text)) return fault('contains a token secret instead of the token id');
   const bang = text.lastIndexOf('!');
   if (text.slice(bang + 1).includes('=')) {
-    return fault('holds "=" after the token name (the secret belongs in its own setting, not after the id)');
+    return fault('contains "=" after the token name (the secret belongs in its own setting, not after the id)');
   }
   if (bang === -1)
     return fault(
@@ -36,7 +36,7 @@ export function parseTokenId(text: string): Parsed<string> {
 export function parseTokenSecret(text: string): Parsed<string> {
   if (SECRET.test(text)) return { value: text };
   const what = text.includes('!')
-    ? 'holds more than the secret (the token id belongs in its own setting)'
+    ? 'contains more than the secret (the token id belongs in its own setting)'
     : 'is not a token secret (a password does not work here)';
   return { fault: { what, accepts: SECRET_ACCEPTS } };
 }

@@ -50,7 +50,7 @@ export function selectToolsets(words: readonly string[]): Parsed<readonly Toolse
     if (names === undefined) return { fault: { what: unknownToolset(word), accepts: ACCEPTS } };
     for (const name of names) chosen.add(name);
   }
-  if (chosen.size === 0) return { fault: { what: 'names no toolset', accepts: ACCEPTS } };
+  if (chosen.size === 0) return { fault: { what: 'lists no toolsets', accepts: ACCEPTS } };
   return { value: TOOLSETS.filter((name) => chosen.has(name)) };
 }
 

@@ -117,7 +117,7 @@ export async function openAuditLog(path: string, { clusters }: Settings, tell: (
   try {
     await (await open(path, 'a', 0o600)).close();
   } catch (thrown) {
-    throw unusable('--audit-log', thrown, 'a file that can be written, or - for standard error');
+    throw unusable('--audit-log', thrown, 'a writable file, or - for standard error');
   }
   const stream = createWriteStream(path, { flags: 'a', mode: 0o600 });
   let failed = false;

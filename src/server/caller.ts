@@ -44,7 +44,7 @@ export function scopeRuntime(runtime: Runtime, caller: Caller): Runtime {
       const token = caller.tokens?.get(cluster.name);
       if (token !== undefined) return runtime.sessionFor(cluster.name, token.id, token.secret.reveal(), caller.name);
       if (own || caller.ownTokensOnly === true) {
-        throw new ApiError('unauthenticated', `No Proxmox token came with this request for cluster ${cluster.name}.`, {
+        throw new ApiError('unauthenticated', `This request has no Proxmox token for cluster ${cluster.name}.`, {
           hint: `Send it in the header ${ownTokenHeader(settings.clusters.size > 1 ? cluster.name : undefined)}: user@realm!name=secret`,
         });
       }
@@ -72,8 +72,8 @@ function pickCluster(clusters: ReadonlyMap<string, ClusterSettings>, name: strin
 /** The error if a call names no cluster or an unknown one. A cluster that this caller can't query counts as unknown. */
 export function whichCluster(names: readonly string[], wanted: string | undefined): ApiError {
   const what = wanted === undefined ? 'Which cluster?' : `There is no cluster ${JSON.stringify(wanted.slice(0, 40))} here.`;
-  if (names.length === 0) return new ApiError('forbidden', "This caller can't ask any cluster.");
+  if (names.length === 0) return new ApiError('forbidden', 'This caller has no access to any cluster.');
   return new ApiError('bad-argument', `${what} There ${names.length === 1 ? 'is' : 'are'}: ${names.join(', ')}.`, {
-    hint: `Give cluster=${names[0] ?? ''}${names.length > 1 ? ' or another of them' : ''}; list tools and search_inventory take cluster=all.`,
+    hint: `Give cluster=${names[0] ?? ''}${names.length > 1 ? ' or one of the others' : ''}; list tools and search_inventory take cluster=all.`,
   });
 }

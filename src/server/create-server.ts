@@ -68,7 +68,7 @@ export function createMcpServer({
         views: views(),
       });
       if (result !== undefined) return result;
-      const what = `There is no tool ${JSON.stringify(name.slice(0, 60))}; tools/list names all tools.`;
+      const what = `There is no tool ${JSON.stringify(name.slice(0, 60))}; tools/list shows all tools.`;
       throw new ProtocolError(ProtocolErrorCode.InvalidParams, what);
     }),
   );

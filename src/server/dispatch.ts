@@ -70,7 +70,7 @@ export async function dispatch(tool: Tool, raw: unknown, runtime: Runtime, optio
   const run = async (): Promise<ToolOutcome> => {
     if (!runtime.settings.toolsets.includes(tool.toolset)) {
       throw new ApiError('forbidden', `This caller can't use the ${tool.toolset} tools.`, {
-        hint: "The server's configuration decides which toolsets a caller may use, and on which clusters.",
+        hint: "The server's configuration decides which toolsets a caller can use, and on which clusters.",
       });
     }
     const { target, args } = targetOf(tool, raw, runtime, options.configured);
@@ -122,7 +122,7 @@ function openSession(tool: Tool, runtime: Runtime, name: string): Session {
   const session = runtime.session(name);
   if (runtime.settings.clusters.get(name)?.toolsets?.includes(tool.toolset) ?? true) return session;
   throw new ApiError('forbidden', `The configuration of cluster ${name} does not allow the ${tool.toolset} tools.`, {
-    hint: `The server's configuration file lists those that it allows in clusters.${name}.toolsets.`,
+    hint: `The server's configuration file lists the allowed toolsets in clusters.${name}.toolsets.`,
   });
 }
 
@@ -210,7 +210,7 @@ function withLimits(answer: Answer, limited: boolean): Answer {
   if (!limited) return answer;
   return {
     ...answer,
-    notes: ['This covers only the clusters that this caller may ask; there are others.', ...(answer.notes ?? [])],
+    notes: ['This covers only the clusters that this caller can access; there are others.', ...(answer.notes ?? [])],
   };
 }
 

@@ -179,7 +179,7 @@ function createListener(
       tell('--tls-cert: reloaded');
     } catch (thrown) {
       tell(
-        `--tls-cert: the new files can't be used; the old certificate stays: ${thrown instanceof Error ? thrown.message : String(thrown)}`,
+        `--tls-cert: the new files can't be used; keeping the old certificate: ${thrown instanceof Error ? thrown.message : String(thrown)}`,
       );
     }
   };
@@ -210,7 +210,7 @@ function createMetricsServer(metrics: Metrics): Server {
 /** Resolves with `host:port` once it listens. */
 function listen(server: Server | TlsServer, { host, port }: ListenAddress, flag: string): Promise<string> {
   return new Promise((resolve, reject) => {
-    server.once('error', (error) => reject(unusable(flag, error, 'a free address of this machine')));
+    server.once('error', (error) => reject(unusable(flag, error, 'an unused address on this machine')));
     server.listen(port, host, () => {
       const bound = server.address();
       if (typeof bound !== 'object' || bound === null) return resolve(`${urlHost(host)}:${port}`);

@@ -61,11 +61,16 @@ export function createMetrics(): Metrics {
       const lines = [
         ...family('mcp_proxmox_calls_total', 'counter', 'Tool calls by tool and outcome.', calls),
         ...family('mcp_proxmox_upstream_requests_total', 'counter', 'Requests sent to Proxmox VE.', upstream),
-        ...family('mcp_proxmox_http_answers_total', 'counter', 'Answers of the MCP endpoint by status.', answers),
+        ...family('mcp_proxmox_http_answers_total', 'counter', 'MCP endpoint responses by status.', answers),
         ...family('mcp_proxmox_http_refused_total', 'counter', 'Requests refused before they reached MCP.', refusals),
-        ...family('mcp_proxmox_http_in_flight', 'gauge', 'Running requests.', new Map([['', underWay]])),
+        ...family('mcp_proxmox_http_in_flight', 'gauge', 'Requests in progress.', new Map([['', underWay]])),
         ...family('process_resident_memory_bytes', 'gauge', 'Resident memory.', new Map([['', process.memoryUsage.rss()]])),
-        ...family('process_uptime_seconds', 'gauge', 'Time since the start.', new Map([['', Math.round(process.uptime())]])),
+        ...family(
+          'process_uptime_seconds',
+          'gauge',
+          'Time since the server started.',
+          new Map([['', Math.round(process.uptime())]]),
+        ),
         ...histogram('mcp_proxmox_call_duration_seconds', 'Duration of tool calls.', durations),
       ];
       return `${lines.join('\n')}\n`;

@@ -28,7 +28,7 @@ const PROMPTS: readonly PromptDefinition[] = [
   {
     name: 'triage_guest',
     title: 'Incident triage for a guest',
-    description: 'Why a virtual machine or container misbehaves',
+    description: 'Why a virtual machine or container is misbehaving',
     arguments: [{ name: 'guest', description: 'vmid or name', required: true }],
     uses: ['get_guest', 'list_recent_tasks', 'get_task', 'get_metrics', 'get_node_status'],
     text: ({ guest = '' }) =>
@@ -41,21 +41,21 @@ const PROMPTS: readonly PromptDefinition[] = [
     arguments: [],
     uses: ['check_backup_coverage', 'list_backup_jobs', 'list_storage'],
     text: () =>
-      `Audit the backups. Call check_backup_coverage and follow its cursor to the end before you judge, then list_backup_jobs and list_storage with content "backup". Report: guests without any backup, guests whose last good backup is too old, failed verifications, disks left out, jobs that are disabled or select nothing, backup storages that are full or unreachable, and guests whose backups can't be seen with this token. ${HONESTY}`,
+      `Audit the backups. Call check_backup_coverage and follow its cursor to the end before drawing conclusions, then list_backup_jobs and list_storage with content "backup". Report: guests without any backup, guests whose last good backup is too old, failed verifications, disks left out, jobs that are disabled or select nothing, backup storages that are full or unreachable, and guests whose backups can't be seen with this token. ${HONESTY}`,
   },
   {
     name: 'review_capacity',
     title: 'Capacity review',
-    description: 'When storage is full, and whether a node may fail',
+    description: 'When storage will be full, and whether the cluster can survive a node failure',
     arguments: [],
     uses: ['check_capacity', 'list_nodes', 'list_storage', 'get_metrics'],
     text: () =>
-      `Review the capacity. Call check_capacity, list_nodes and list_storage; use get_metrics for the storages and nodes that stand out. Say when storages will be full and how sure that is, whether the cluster can lose any one node, how far CPU and memory are overcommitted, and which few changes would help most. ${HONESTY}`,
+      `Review the capacity. Call check_capacity, list_nodes and list_storage; use get_metrics for the storages and nodes that stand out. Say when storages will be full and how reliable the forecast is, whether the cluster can lose any one node, how far CPU and memory are overcommitted, and which few changes would help most. ${HONESTY}`,
   },
   {
     name: 'review_rights',
     title: 'Access review',
-    description: 'Who may do what, and which permissions to remove',
+    description: 'Who can do what, and which permissions to remove',
     arguments: [{ name: 'on', description: 'ACL path such as /vms/100; default /', required: false }],
     uses: ['review_access', 'check_token_access'],
     text: ({ on = '/' }) =>
@@ -64,11 +64,11 @@ const PROMPTS: readonly PromptDefinition[] = [
   {
     name: 'check_before_upgrade',
     title: 'Before an upgrade',
-    description: 'What to settle before upgrading the cluster',
+    description: 'What to fix before upgrading the cluster',
     arguments: [{ name: 'release', description: 'Target release, such as 9.2', required: false }],
     uses: ['get_cluster_overview', 'check_health', 'get_node_status', 'check_backup_coverage', 'get_ha_status'],
     text: ({ release }) =>
-      `I plan to upgrade this cluster${release === undefined ? '' : ` to Proxmox VE ${quoted(release)}`}. Call get_cluster_overview, check_health, get_ha_status, check_backup_coverage, and get_node_status with section "versions" for each node. Say what to settle first (quorum, failed services, version drift between nodes, full root disks, missing backups, guests that can't move away), in which order to upgrade the nodes, and what you could not check. ${HONESTY}`,
+      `I plan to upgrade this cluster${release === undefined ? '' : ` to Proxmox VE ${quoted(release)}`}. Call get_cluster_overview, check_health, get_ha_status, check_backup_coverage, and get_node_status with section "versions" for each node. Say what to fix first (quorum, failed services, version drift between nodes, full root disks, missing backups, guests that can't migrate), in which order to upgrade the nodes, and what you could not check. ${HONESTY}`,
   },
 ];
 
@@ -95,7 +95,7 @@ export function listPrompts(runtime: Runtime): Prompt[] {
 export function getPrompt(runtime: Runtime, name: string, args: Readonly<Record<string, string>>): GetPromptResult {
   const prompt = available(runtime).find((p) => p.name === name);
   if (prompt === undefined)
-    throw new ApiError('bad-argument', `There is no prompt ${quoted(name)}; prompts/list names all prompts.`);
+    throw new ApiError('bad-argument', `There is no prompt ${quoted(name)}; prompts/list shows all prompts.`);
   const missing = prompt.arguments.find((a) => a.required && (args[a.name] ?? '') === '');
   if (missing !== undefined)
     throw new ApiError('bad-argument', `The prompt ${name} needs the argument ${missing.name} (${missing.description}).`);

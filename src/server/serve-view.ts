@@ -16,7 +16,7 @@ const MAX_TEXT = 1_000;
 /** Calls a tool as a client would, but returns its whole answer instead of text. */
 export async function askWhole(runtime: Runtime, { tool: name, args }: Question, signal?: AbortSignal): Promise<Reply> {
   const tool = toolsOf(runtime.settings.toolsets).find((each) => each.name === name);
-  if (tool === undefined) return { error: `The tool ${name} is switched off or doesn't exist.` };
+  if (tool === undefined) return { error: `The tool ${name} is disabled or doesn't exist.` };
   const outcome = await dispatch(tool, args, scopeRuntime(runtime, { name: 'view' }), {
     form: 'text',
     maxChars: MAX_TEXT,
@@ -55,7 +55,7 @@ export async function serveView(runtime: Runtime, port: number): Promise<ViewSer
     if (method === 'GET' && url === `/${key}/`) return send(response, 200, 'text/html', livePage(cluster));
     if (method === 'POST' && url === `/${key}/call`) {
       const question = questionIn((await readJson(request)).json);
-      if (question === undefined) return send(response, 400, 'text/plain', 'not a question\n');
+      if (question === undefined) return send(response, 400, 'text/plain', 'invalid request\n');
       const gone = new AbortController();
       response.once('close', () => gone.abort());
       return send(response, 200, 'application/json', JSON.stringify(await askWhole(runtime, question, gone.signal)));

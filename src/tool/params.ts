@@ -21,7 +21,7 @@ export const guest = {
 };
 
 /** Replaces `vmid` in tools that can answer about several guests. */
-export const vmids = z.array(guestId).min(1).max(30).describe('One or more').optional();
+export const vmids = z.array(guestId).min(1).max(30).describe('One or more ids').optional();
 
 /** Parameters of every list, besides its filters. */
 export const paging = {

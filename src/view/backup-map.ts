@@ -109,7 +109,7 @@ export function backupMap(place: Place, guests: readonly Row[]): readonly Elemen
 function cell(place: Place, row: Row): Child {
   const kind = backupKind(row);
   const vmid = number(row, 'vmid') ?? 0;
-  const name = text(row, 'name') ?? 'name not known';
+  const name = text(row, 'name') ?? 'name unknown';
   const words = KINDS.find((each) => each.kind === kind)?.words;
   const attributes = { title: `${name}: ${words}`, 'aria-label': `${vmid} ${name}: ${words}` };
   return place.live

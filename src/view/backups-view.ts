@@ -180,7 +180,7 @@ function byNode(place: Place, guests: readonly Row[], now: number): readonly Chi
     ),
     h(
       'p.m',
-      `The stronger the red, the more of the node's guests have no fresh backup.${rest > 0 ? ` ${count(rest, 'more node')} not shown.` : ''}`,
+      `The deeper the red, the more of the node's guests have no fresh backup.${rest > 0 ? ` ${count(rest, 'more node')} not shown.` : ''}`,
     ),
   ];
 }

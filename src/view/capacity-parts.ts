@@ -67,7 +67,7 @@ export function storagePart(place: Place, reply: Replies[string], levels: Readon
 
 function fullIn(row: Row): string {
   const seconds = number(row, 'full_in_s') ?? 0;
-  return seconds <= 0 ? ' is full' : ` is full in ${roughly(seconds)}`;
+  return seconds <= 0 ? ' is full' : ` will be full in ${roughly(seconds)}`;
 }
 
 const IF_DOWN: Readonly<Record<string, string>> = {

@@ -34,7 +34,7 @@ export function drawFound(place: Place, replies: Replies, query: string): readon
       : h(
           'div',
           table(columns, found.slice(0, MOST)),
-          found.length > MOST && h('p.m', `The first ${MOST}. Type more of the name to narrow the search.`),
+          found.length > MOST && h('p.m', `Showing the first ${MOST}. Type more of the name to narrow the search.`),
         ),
   ];
 }
@@ -87,7 +87,7 @@ export function drawGuestList(place: Place, replies: Replies, node: string | und
             guests.slice(0, MOST),
           ),
           guests.length > MOST &&
-            h('p.m', `The first ${MOST} of ${thousands(guests.length)}. Find the others by name, or node by node.`),
+            h('p.m', `Showing the first ${MOST} of ${thousands(guests.length)}. Find the others by name, or node by node.`),
         ),
   ];
 }

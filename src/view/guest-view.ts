@@ -80,7 +80,7 @@ function disks(place: Place, answer: Answer): Child {
   const all = rows(answer, 'disks').filter((row) => text(row, 'kind') !== 'cdrom');
   const out = all.filter((row) => row['backup'] === false);
   if (all.length === 0) return undefined;
-  const heading = out.length === 0 ? count(all.length, 'disk') : `${out.map((row) => text(row, 'key')).join(', ')} in no backup`;
+  const heading = out.length === 0 ? count(all.length, 'disk') : `${out.map((row) => text(row, 'key')).join(', ')} not backed up`;
   return part(
     place,
     'Disks',
@@ -126,7 +126,7 @@ function pending(place: Place, answer: Answer): Child {
   return part(
     place,
     'Pending',
-    `${count(all.length, 'change waits', 'changes wait')} for a restart`,
+    `${count(all.length, 'change is waiting', 'changes are waiting')} for a restart`,
     table(
       [
         ['', (row) => text(row, 'key')],
@@ -148,7 +148,7 @@ function network(place: Place, answer: Answer): Child {
   return part(
     place,
     'Network',
-    addresses.length === 0 ? 'no address is known' : count(addresses.length, 'address', 'addresses'),
+    addresses.length === 0 ? 'no known address' : count(addresses.length, 'address', 'addresses'),
     table(
       [
         ['', (row) => text(row, 'nic')],

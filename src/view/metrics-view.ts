@@ -181,7 +181,7 @@ function tasksPanel(reply: Replies[string], from: number | undefined, to: number
   const words = failed.length === 0 ? noneOf(answer, 'none failed') : `${failed.length} failed`;
   return h(
     'div.pn',
-    h('p', h('span.m', 'Tasks'), ' ', h('b', words), ' ', h('small', `${tasks.length} in all`)),
+    h('p', h('span.m', 'Tasks'), ' ', h('b', words), ' ', h('small', `${tasks.length} in total`)),
     h(
       'svg',
       { width: '100%', height: 12, role: 'img', 'aria-label': `${tasks.length} tasks, ${words}` },

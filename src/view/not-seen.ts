@@ -29,7 +29,7 @@ function ofHidden(hidden: Row): Unseen {
 /** Checks that were not run at all, or not everywhere. */
 function ofChecks(row: Row): Unseen {
   const nodes = texts(row, 'nodes');
-  const part = text(row, 'run') === 'partly' ? 'run in part: ' : '';
+  const part = text(row, 'run') === 'partly' ? 'partly run: ' : '';
   const names = [`checks ${text(row, 'checks') ?? ''}${nodes.length === 0 ? '' : ` on ${named(nodes)}`}`];
   return { kind: 'other', names, why: `${part}${text(row, 'why') ?? ''}` };
 }

@@ -56,7 +56,7 @@ export function link(place: Place, route: string, ...children: readonly Child[])
 /** A guest's vmid and name, linked to its view. */
 export function guestLink(place: Place, row: Row): Child {
   const vmid = number(row, 'vmid');
-  return link(place, `guest/${vmid}`, h('small', vmid), ' ', text(row, 'name') ?? h('small', 'name not known'));
+  return link(place, `guest/${vmid}`, h('small', vmid), ' ', text(row, 'name') ?? h('small', 'name unknown'));
 }
 
 /** A usage bar; hatched if the usage is unknown. */

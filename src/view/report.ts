@@ -118,7 +118,7 @@ function changesSince(previous: Remembered, replies: Replies, findings: readonly
 }
 
 function changeWords({ asOf }: Remembered, { fresh, over, unsure }: Comparison): string {
-  const left = unsure.length === 0 ? '' : `, ${unsure.length} can't be judged now`;
+  const left = unsure.length === 0 ? '' : `, ${unsure.length} can't be checked now`;
   return `Since ${dateTime(asOf)}: ${fresh.length} new, ${over.length} resolved${left}`;
 }
 
@@ -128,10 +128,10 @@ function changesPart(place: Place, previous: Remembered, { fresh, over, unsure }
       h('h3.day', name),
       findings.map(({ severity, what, on }) => h('p', severityMark(severity), ' ', h('b', what), ` ${on}`)),
     ];
-  const heading = fresh.length + over.length === 0 ? 'nothing' : `${count(fresh.length, 'finding')} new, ${over.length} resolved`;
+  const heading = fresh.length + over.length === 0 ? 'nothing' : `${count(fresh.length, 'new finding')}, ${over.length} resolved`;
   return part(place, `Changed since ${dateTime(previous.asOf)}`, heading, [
     list('New', fresh),
     list('Resolved', over),
-    list("Can't be judged now", unsure),
+    list("Can't be checked now", unsure),
   ]);
 }

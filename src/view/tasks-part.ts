@@ -10,9 +10,9 @@ const MOST = 6;
 const NAMES: Readonly<Record<string, string>> = {
   aptupdate: 'Package lists',
   config: 'Configuration',
-  delsnapshot: 'Removal of a snapshot',
+  delsnapshot: 'Snapshot removal',
   migrate: 'Migration',
-  move: 'Moving a disk',
+  move: 'Disk move',
   vncproxy: 'Console',
   vzdump: 'Backup',
 };

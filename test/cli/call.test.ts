@@ -114,10 +114,10 @@ describe('call', () => {
     ['a parameter that does not exist', ['list_guests', '--nod', 'x'], 'did you mean --node?'],
     ['a value of the wrong kind', ['list_guests', '--limit', 'abc'], 'limit: "abc" is not a number'],
     ['invalid JSON', ['get_guest', '--json', '{vmid}'], '--json needs a JSON object'],
-    ['parameters beside JSON', ['get_guest', '--json', '{}', '--vmid', '1'], '--json holds all parameters'],
+    ['parameters beside JSON', ['get_guest', '--json', '{}', '--vmid', '1'], "--json can't be combined"],
     ['an unknown output format', ['list_nodes', '--output', 'xml'], '--output: use text or json'],
     ['a tool of a toolset that is off', ['get_ceph_status'], '--toolsets default,ceph'],
-    ['no tool', [], 'name the tool'],
+    ['no tool', [], 'specify a tool'],
   ])('%s: exit 2, with the reason on standard error', async (_, words, message) => {
     const { code, stdout, stderr } = await call(...words);
     expect(stdout).toBe('');

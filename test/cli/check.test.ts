@@ -40,9 +40,9 @@ async function check(env: Readonly<Record<string, string>>, ...args: string[]): 
   return result;
 }
 
-/** The line of an area under "Sees", together with its continuation lines. */
+/** The line of an area under "What it can see", together with its continuation lines. */
 function area(stdout: string, name: string): string {
-  const lines = stdout.slice(stdout.indexOf('\nSees')).split('\n');
+  const lines = stdout.slice(stdout.indexOf('\nWhat it can see')).split('\n');
   const start = lines.findIndex((line) => line.startsWith(`  ${name} `));
   expect(start, `area ${name}`).toBeGreaterThan(0);
   const end = lines.findIndex((line, i) => i > start && !line.startsWith('          '));
@@ -111,7 +111,7 @@ describe('check, as each token of the embedded cluster', () => {
       "pveum acl modify / --tokens 'mcp@pve!noacl' --roles PVEAuditor\n    pveum acl modify / --users 'mcp@pve' --roles PVEAuditor",
     );
     expect(stdout).toMatch(/privsep +hidden: needs/);
-    expect(stdout).toContain("Not all good: the token can't see all of: guests, ");
+    expect(stdout).toContain("Problems found: the token can't see all of: guests, ");
   });
 
   it('scoped: partly visible areas are marked "some"', async () => {
@@ -129,13 +129,13 @@ describe('check, as each token of the embedded cluster', () => {
     for (const privilege of demo.world.roles['Administrator'] ?? []) {
       if (!privilege.endsWith('.Audit')) expect(stdout).toContain(privilege);
     }
-    expect(stdout).toContain('Not all good: the token holds 33 privileges that no tool needs.');
+    expect(stdout).toContain('Problems found: the token holds 33 privileges that no tool needs.');
   });
 
   it('backup-one: additional privileges with their paths and what they show', async () => {
     const { code, stdout } = await check(envOf('backup-one'));
     expect(area(stdout, 'backups')).toMatch(/^backups all only \/vms\/\d+; only \/storage\/\S+; optional: VM\.Backup/);
-    expect(stdout).toMatch(/changes +on \/storage\/\S+, \/vms\/\d+ +Datastore\.AllocateSpace, VM\.Backup \(opens/);
+    expect(stdout).toMatch(/changes +on \/storage\/\S+, \/vms\/\d+ +Datastore\.AllocateSpace, VM\.Backup \(shows/);
     expect(code).toBe(0);
   });
 
@@ -144,7 +144,7 @@ describe('check, as each token of the embedded cluster', () => {
     expect(area(stdout, 'logs')).toBe('logs all');
     expect(area(stdout, 'backups')).toBe('backups all');
     expect(stdout).not.toContain('MCPLogView');
-    expect(stdout).toMatch(/reads +on \/ +Sys\.Syslog \(opens/);
+    expect(stdout).toMatch(/reads +on \/ +Sys\.Syslog \(shows/);
     expect(code).toBe(0);
   });
 
@@ -210,7 +210,7 @@ describe('check, when it cannot ask', () => {
     const { PROXMOX_CA_FILE: _, ...env } = envOf('auditor');
     const { code, stdout } = await check(env);
     expect(code).toBe(3);
-    expect(stdout).toContain('TLS: not trusted: no certificate authority known to this machine has signed it');
+    expect(stdout).toContain('TLS: not trusted: it is not signed by a certificate authority that this machine trusts');
     expect(stdout).toContain(`SHA-256      ${demo.fingerprint}`);
     expect(stdout).toContain('PROXMOX_TLS_FINGERPRINT=');
     expect(stdout).toContain('PROXMOX_CA_FILE=');
@@ -223,7 +223,7 @@ describe('check, when it cannot ask', () => {
     const { PROXMOX_CA_FILE: _, ...env } = envOf('auditor', { PROXMOX_TLS_FINGERPRINT: Array(32).fill('AB').join(':') });
     const { code, stdout } = await check(env);
     expect(code).toBe(3);
-    expect(stdout).toContain('TLS: not trusted: it is not one of those in PROXMOX_TLS_FINGERPRINT');
+    expect(stdout).toContain('TLS: not trusted: it does not match PROXMOX_TLS_FINGERPRINT');
     expect(stdout).toContain(`SHA-256      ${demo.fingerprint}`);
     expect(demo.requests).toEqual([]);
   });
@@ -247,7 +247,7 @@ describe('check, when it cannot ask', () => {
     const { code, stdout } = await check(envOf('auditor', { PROXMOX_URL: `https://127.0.0.1:9,${demo.url}` }));
     expect(stdout).toMatch(/https:\/\/127\.0\.0\.1:9 +no answer\n.*connection refused/);
     expect(area(stdout, 'guests')).toBe('guests all');
-    expect(stdout).toContain('Not all good: 127.0.0.1:9 does not answer.');
+    expect(stdout).toContain('Problems found: 127.0.0.1:9 is not responding.');
     expect(code).toBe(1);
   });
 
@@ -320,7 +320,7 @@ describe('other options of check', () => {
   it('a failed request is reported and fails the check', async () => {
     demo.faults.add({ kind: 'broken-json', match: /^\/cluster\/tasks$/ });
     const { code, stdout } = await check(envOf('auditor'));
-    expect(stdout).toMatch(/\/cluster\/tasks +The answer is not what Proxmox VE sends/);
+    expect(stdout).toMatch(/\/cluster\/tasks +This is not a Proxmox VE API response/);
     expect(stdout).toContain('/cluster/tasks failed');
     expect(code).toBe(1);
   });

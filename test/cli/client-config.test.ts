@@ -97,9 +97,9 @@ describe('client-config', () => {
 
   it.each([
     ['an unknown client', ['nope'], 'claude-desktop, claude-code'],
-    ['a way to pass the secret that the client does not support', ['zed', '--secret', 'env'], "Zed can't do env"],
+    ['a way to pass the secret that the client does not support', ['zed', '--secret', 'env'], 'Zed does not support env'],
     ['settings for the embedded cluster', ['cursor', '--demo', '--settings', 'x'], '--demo uses the demo cluster'],
-    ['two places for the settings', ['cursor', '--secret', 'env', '--settings', 'x'], '--settings contradicts'],
+    ['two places for the settings', ['cursor', '--secret', 'env', '--settings', 'x'], '--settings conflicts with'],
     ['values beside the env file', ['cursor', '--url', 'https://x'], 'belong in the settings file'],
     ['an invalid name', ['cursor', '--name', 'a b'], '--name: use letters'],
   ])('%s: exit 2', async (_, args, message) => {

@@ -14,7 +14,7 @@ test('report: a page, a summary for a mail, and an exit code for critical findin
   const out = join(folder, 'report.html');
   const first = await runHere(['report', '--demo', '--out', out, '--previous', out]);
   expect(first).toMatchObject({ code: 4, stdout: expect.stringMatching(/^demo: pve3 is offline.*\n\d+ critical /) });
-  expect(first.stderr).toContain('is not there yet: nothing is compared');
+  expect(first.stderr).toContain('does not exist yet: skipping the comparison');
   expect((await readFile(out, 'utf8')).startsWith('<!doctype html>')).toBe(true);
   if (process.platform !== 'win32') expect((await stat(out)).mode & 0o777).toBe(0o600);
   const second = await runHere(['report', '--demo', '--out', out, '--previous', out]);
@@ -30,5 +30,5 @@ test('report: without an answer it exits with 3 and writes nothing', async () =>
 
 test('view: an unknown --cluster is refused, with the configured ones', async () => {
   const { code, stderr } = await runHere(['view', '--demo', '--cluster', 'prod', '--no-open']);
-  expect([code, stderr]).toEqual([2, expect.stringContaining('--cluster: names no configured cluster; use demo')]);
+  expect([code, stderr]).toEqual([2, expect.stringContaining('--cluster: is not a configured cluster; use demo')]);
 });

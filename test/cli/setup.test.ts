@@ -72,8 +72,8 @@ describe.runIf(hasTerminal)('setup at a terminal', () => {
     await t.expect(`SHA-256      ${demo.fingerprint}`);
     await pinIt(t);
     await giveToken(t, 'auditor');
-    await t.expect('The token is right');
-    await t.expect('File to keep the settings in');
+    await t.expect('The token is set up correctly');
+    await t.expect('Where should the settings be saved?');
     expect(existsSync(join(home, '.config'))).toBe(false);
     t.type(ENTER);
     await t.expect('PROXMOX_TOKEN_SECRET=***');
@@ -89,7 +89,7 @@ describe.runIf(hasTerminal)('setup at a terminal', () => {
     await t.expect('Write it?');
     expect(readFileSync(gemini, 'utf8')).toBe(before);
     t.type(ENTER);
-    await t.expect('Written. The old file:');
+    await t.expect('Written. Backup:');
     await t.expect('Another one?');
     t.type(DOWN.repeat(9) + ENTER);
     await t.expect('Done.');
@@ -136,9 +136,9 @@ describe.runIf(hasTerminal)('setup at a terminal', () => {
     t.type(`\u0015~/ca.pem${ENTER}`);
     await t.expect('signed by this CA');
     await giveToken(t, 'scoped');
-    await t.expect('It works, but something is not right');
+    await t.expect('It works, but the check found problems');
     t.type(ENTER);
-    await t.expect('File to keep the settings in');
+    await t.expect('Where should the settings be saved?');
     t.type(`\u0015~/.config${ENTER}`);
     await t.expect('is a directory');
     t.type(ENTER);
@@ -164,7 +164,7 @@ describe.runIf(hasTerminal)('setup at a terminal', () => {
     await t.expect('No connection');
     t.type(ENTER);
     await giveUrl(t, '\u0015not a url');
-    await t.expect('has a character that no base URL has');
+    await t.expect('contains a character that is not allowed in a base URL');
     t.type(`\u0015${demo.url}${ENTER}`);
     await pinIt(t);
     await t.expect('API token ID');
@@ -173,10 +173,10 @@ describe.runIf(hasTerminal)('setup at a terminal', () => {
     t.type(`a password${ENTER}`);
     await t.expect('is not a token secret');
     t.type(`0badc0de-0000-4000-8000-00000badc0de${ENTER}`);
-    await t.expect('This does not work');
+    await t.expect('The check failed');
     t.type(DOWN + ENTER);
     await giveToken(t, 'auditor');
-    await t.expect('File to keep the settings in');
+    await t.expect('Where should the settings be saved?');
     t.type(ENTER);
     await t.expect('Write it?');
     t.type('n');

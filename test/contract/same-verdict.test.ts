@@ -69,6 +69,6 @@ test('a certificate with 29.8 days left expires within 30 days', async () => {
 
 test('HA that ignores all its resources needs no master', async () => {
   change(/\/ha\/status\/current$/, () => [{ type: 'service', sid: 'vm:100', node: 'pve1', state: 'ignored' }]);
-  expect(await ask('get_ha_status')).toContain('HA is not used');
+  expect(await ask('get_ha_status')).toContain('HA is not in use');
   expect(await findings('H05', 'H06', 'H12')).not.toContain('PVE-H');
 });

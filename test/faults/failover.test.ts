@@ -63,7 +63,7 @@ it('a node that dies under load: no call fails', async () => {
     }
   };
   await Promise.all([0, 1, 2, 3, 4, 5].map(worker));
-  const failed = outcomes.filter(({ isError, text }) => isError || /\(unreachable\)|connection broke/.test(text));
+  const failed = outcomes.filter(({ isError, text }) => isError || /\(unreachable\)|connection was lost/.test(text));
   expect(failed.map(({ text }) => text.slice(0, 300))).toEqual([]);
   expect(outcomes).toHaveLength(120);
   expect(askedOf('pve1')).toBeGreaterThan(20);

@@ -51,7 +51,7 @@ export const KINDS: readonly Question[] = [
   ['get_ha_status', {}],
 ];
 
-const SILENT = /pve2 does not answer/;
+const SILENT = /pve2 is not responding/;
 const OFFLINE = /pve2 and pve3 are offline, so the state of their 10 guests is unknown/;
 const NO_QUORUM = /^No quorum, so nothing can be changed or started;/;
 const ALL_GUESTS = /^35 guests: 17 running, 3 unknown \(on pve3\)/;
@@ -62,9 +62,9 @@ export const TABLE: readonly Row[] = [
     entries: ['pve1'],
     culprit: SILENT,
     lines: [
-      [...OVERVIEW, /pve2 does not answer, so its 7 guests can't be checked;/],
-      [...HEALTH, /pve2 does not answer, so its 7 guests can't be checked;/],
-      [...STATUS, /^pve2 does not answer; ci-node/, /pve1/],
+      [...OVERVIEW, /pve2 is not responding, so its 7 guests can't be checked;/],
+      [...HEALTH, /pve2 is not responding, so its 7 guests can't be checked;/],
+      [...STATUS, /^pve2 is not responding; ci-node/, /pve1/],
       [...HISTORY, /^Metrics for guest 124 ci-node on pve2/],
       [...GUESTS, ALL_GUESTS],
       [...SHARED, /^\d+ .*volumes/],
@@ -91,7 +91,7 @@ export const TABLE: readonly Row[] = [
     outage: 'node-refuses',
     entries: ['pve1'],
     culprit: SILENT,
-    lines: [[...STATUS, /^pve2 does not answer; .*Node pve2 refuses connections/s]],
+    lines: [[...STATUS, /^pve2 is not responding; .*Node pve2 refuses connections/s]],
   },
   {
     outage: 'node-without-tls',
@@ -100,11 +100,11 @@ export const TABLE: readonly Row[] = [
     lines: [[...STATUS, /Node pve2 does not speak TLS/, /timeout/]],
   },
   { outage: 'node-without-tls', entries: ['pve2', 'pve1'], culprit: SILENT, lines: [[...GUESTS, ALL_GUESTS]] },
-  { outage: 'entry-node-dies', entries: ['pve1'], culprit: /127\.0\.0\.1:\d+: (?:the connection broke|connection refused)/ },
+  { outage: 'entry-node-dies', entries: ['pve1'], culprit: /127\.0\.0\.1:\d+: (?:the connection was lost|connection refused)/ },
   {
     outage: 'entry-node-dies',
     entries: ['pve1', 'pve2'],
-    culprit: /pve1 does not answer/,
+    culprit: /pve1 is not responding/,
     lines: [
       [...GUESTS, ALL_GUESTS],
       [...STATUS, /^ci-node \(VM 124\) on pve2: running/],
@@ -113,17 +113,17 @@ export const TABLE: readonly Row[] = [
   {
     outage: 'pvedaemon-stopped',
     entries: ['pve1'],
-    culprit: /pvedaemon on pve1 does not answer/,
+    culprit: /pvedaemon on pve1 is not responding/,
     lines: [
-      [...OVERVIEW, /^pvedaemon on pve1 does not answer; /, /pve2 (?:does not|can't|refuses)/],
-      [...HISTORY, /pvedaemon on pve1 does not answer/, /pve2 (?:does not|can't|refuses)/],
+      [...OVERVIEW, /^pvedaemon on pve1 is not responding; /, /pve2 (?:does not|can't|refuses)/],
+      [...HISTORY, /pvedaemon on pve1 is not responding/, /pve2 (?:does not|can't|refuses)/],
       [...STATUS, /^ci-node \(VM 124\) on pve2: running/],
     ],
   },
   {
     outage: 'pvedaemon-stopped',
     entries: ['pve1', 'pve2'],
-    culprit: /pvedaemon on pve1 does not answer/,
+    culprit: /pvedaemon on pve1 is not responding/,
     lines: [
       [...OVERVIEW, /: quorate, 2 of 3 nodes online/],
       [...HISTORY, /^Metrics for guest 124/],
@@ -183,8 +183,8 @@ export const TABLE: readonly Row[] = [
       [...OVERVIEW, NO_QUORUM],
       [...OVERVIEW, OFFLINE],
       [...HEALTH, NO_QUORUM],
-      [...REPLICATION, /^No quorum/, /pve1 did not answer/],
-      ['list_recent_tasks', {}, /^\d+ tasks on the nodes that answered/],
+      [...REPLICATION, /^No quorum/, /pve1 did not respond/],
+      ['list_recent_tasks', {}, /^\d+ tasks on the nodes that responded/],
     ],
   },
   {

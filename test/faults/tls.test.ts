@@ -83,7 +83,7 @@ describe('verification', () => {
   });
 
   it('names a certificate for another host as the reason', async () => {
-    expectRefused(await askWith({ caPem: demo.ca, servername: 'elsewhere.example' }), /for another name/);
+    expectRefused(await askWith({ caPem: demo.ca, servername: 'elsewhere.example' }), /does not match the host name/);
     expect((await askWith({ caPem: demo.ca, servername: 'localhost' })).isError).toBe(false);
   });
 });

@@ -14,7 +14,7 @@ afterAll(() => h.close());
 
 const ask = async (tool: string, args: Readonly<Record<string, unknown>> = {}) => (await h.call(tool, args)).text;
 
-const WHY = /^Problem: pve2 \(timeout\): Online, but it reports nothing/m;
+const WHY = /^Problem: pve2 \(timeout\): Online, but not reporting/m;
 
 it.each([
   ['list_guests', /^pve2 reports no status or usage data; 35 guests: 11 running, 11 unknown \(on pve2, pve3\)/],

@@ -107,7 +107,7 @@ describe('T25 instructions', () => {
   });
 
   it('mention the cluster argument only if there are several clusters', () => {
-    expect(instructionsFor(1)).not.toMatch(/its cluster/);
-    expect(instructionsFor(2)).toMatch(/needs its cluster= \(search_inventory shows it\)/);
+    expect(instructionsFor(1)).not.toMatch(/cluster=/);
+    expect(instructionsFor(2)).toMatch(/need cluster= \(see search_inventory\)/);
   });
 });

@@ -26,7 +26,7 @@ async function until(condition: () => boolean | Promise<boolean>): Promise<void>
     if (await condition()) return;
     await sleep(25);
   }
-  throw new Error('it did not come to pass');
+  throw new Error('the condition was never met');
 }
 
 describe('the file of callers', () => {
@@ -41,7 +41,7 @@ describe('the file of callers', () => {
     expect(await statusOf(alice)).toBe(401);
 
     writeFileSync(path, '{"callers": [ {"name": "alice"');
-    await until(() => server.lines.some((line) => line.includes("can't be used")));
+    await until(() => server.lines.some((line) => line.includes('the new file is invalid')));
     expect([await statusOf(alice), await statusOf(bob)]).toEqual([401, 200]);
 
     authFile([], path);
@@ -65,7 +65,7 @@ describe('the file of callers', () => {
         { name: 'a', sha256: alice.sha256 },
         { name: 'a', sha256: bob.sha256 },
       ],
-      /is there twice/,
+      /appears twice/,
     ],
     [
       'the same token twice',
@@ -73,7 +73,7 @@ describe('the file of callers', () => {
         { name: 'a', sha256: alice.sha256 },
         { name: 'b', sha256: alice.sha256 },
       ],
-      /is there twice/,
+      /appears twice/,
     ],
     [
       'an unknown cluster',
@@ -129,7 +129,7 @@ describe('callers of several clusters', () => {
         },
         alice.headers,
       );
-    expect((await hello(all.url)).text).toMatch(/Several clusters: .* needs its cluster/);
+    expect((await hello(all.url)).text).toMatch(/Several clusters: .* need cluster=/);
     expect((await post(all.url, list, alice.headers)).text).toMatch(/"enum":\["lab","prod","all"\]/);
     await all.close();
 

@@ -13,7 +13,7 @@ const PROGRAM = fileURLToPath(new URL('../../dist/mcp-proxmox.mjs', import.meta.
 
 describe('serve --http as a process', () => {
   it.each<[string, string[], RegExp]>([
-    ['no way to tell callers apart', ['serve', '--http', '--demo'], /--http: needs to know who may ask/],
+    ['no way to tell callers apart', ['serve', '--http', '--demo'], /--http: needs an authentication method/],
     [
       '--no-auth beyond loopback',
       ['--http', '0.0.0.0:0', '--demo', '--no-auth', '--allowed-host', 'x'],

@@ -27,7 +27,7 @@ function refusal(flags: HttpFlags): string {
 
 describe('the flags of serve --http', () => {
   it('refuse to start without authentication', () => {
-    expect(refusal({ http: '' })).toMatch(/--http: needs to know who may ask; use --auth-file/);
+    expect(refusal({ http: '' })).toMatch(/--http: needs an authentication method; use --auth-file/);
   });
 
   it('accept --no-auth on this machine', () => {
@@ -40,7 +40,7 @@ describe('the flags of serve --http', () => {
   });
 
   it('refuse --no-auth together with other authentication', () => {
-    expect(refusal({ http: '', noAuth: true, authFile: 'x' })).toMatch(/contradicts/);
+    expect(refusal({ http: '', noAuth: true, authFile: 'x' })).toMatch(/conflicts with/);
   });
 
   it('refuse to listen on every interface without an allowed host name', () => {
@@ -53,7 +53,7 @@ describe('the flags of serve --http', () => {
   });
 
   it.each<[string, Partial<HttpFlags>, RegExp]>([
-    ['half of TLS', { tlsCert: 'c' }, /--tls-cert: stands alone/],
+    ['half of TLS', { tlsCert: 'c' }, /--tls-cert: can't be used on its own/],
     ['a header that means something else', { trustProxyHeader: 'Authorization' }, /--trust-proxy-header/],
     ['a peer that is no address', { trustProxyHeader: 'X-User', trustedProxy: ['proxy.example'] }, /--trusted-proxy/],
     ['an origin with a path', { noAuth: true, allowedOrigin: ['https://a.example/app'] }, /--allowed-origin/],

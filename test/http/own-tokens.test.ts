@@ -150,7 +150,7 @@ describe('own tokens, required or for several clusters', () => {
     const before = other.requests.length;
     const { text } = await callTool(both.url, 'list_nodes', {}, as('auditor', 'x-proxmox-token-lab'));
     expect(text).toMatch(/^1 of 2 clusters answered: lab: 3 nodes/);
-    expect(text).toMatch(/Problem: cluster prod \(unauthenticated\): No Proxmox token came with this request/);
+    expect(text).toMatch(/Problem: cluster prod \(unauthenticated\): This request has no Proxmox token/);
     expect(other.requests.length).toBe(before);
     await both.close();
     await other.close();

@@ -68,7 +68,7 @@ async function answerSetup(command: string): Promise<void> {
     t.type(`\u0015${demo.token('auditor').id}${ENTER}`);
     await t.expect("The token's secret");
     t.type(demo.token('auditor').secret + ENTER);
-    await t.expect('File to keep the settings in');
+    await t.expect('Where should the settings be saved?');
     t.type(ENTER);
     await t.expect('Write it?');
     t.type(ENTER);

@@ -122,7 +122,9 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('a successful backup that has since been deleted is reported as deleted', () => {
-    expect(answer(role, 'check_backup_coverage')).toMatch(/^302\t.*the successful backup of 2026-12-17T06:08Z has been deleted/m);
+    expect(answer(role, 'check_backup_coverage')).toMatch(
+      /^302\t.*the successful backup from 2026-12-17T06:08Z has been deleted/m,
+    );
   });
 
   it('a guest on the offline node is listed, with an unknown state', () => {

@@ -38,7 +38,7 @@ describe.skipIf(CHROMIUM === undefined)('states of the view', { timeout: PATIENC
     const ignore = healthChecks.map(({ id }) => ({ id, reason: 'test' }));
     const options = { nodes: 1, guests: 3, settings: { health: { ignore, thresholds: {} } } };
     return inState({ options }, async ({ page }) => {
-      expect(await page.textContent('h1')).toBe('Nothing wrong in the data that could be read.');
+      expect(await page.textContent('h1')).toBe('No problems found in the available data.');
     });
   });
 
@@ -47,7 +47,7 @@ describe.skipIf(CHROMIUM === undefined)('states of the view', { timeout: PATIENC
       expect(await page.textContent('h1')).toBe('Guests: there are none.');
     });
     await inState({ options: { role: 'noacl' }, route: 'guests' }, async ({ page }) => {
-      expect(await page.textContent('h1')).toBe('Guests: none can be seen.');
+      expect(await page.textContent('h1')).toBe('Guests: none are visible.');
     });
   });
 
@@ -61,7 +61,7 @@ describe.skipIf(CHROMIUM === undefined)('states of the view', { timeout: PATIENC
 
   test('unreachable: a node that does not answer is hatched, not empty', () =>
     inState({ prepare: ({ demo }) => demo.faults.add('node-refuses') }, async ({ page }) => {
-      expect(await page.textContent('h1')).toContain('pve2 does not answer');
+      expect(await page.textContent('h1')).toContain('pve2 is not responding');
       expect(await page.textContent('.un summary')).toContain('pve2');
       expect(await page.locator('a.c.u').count()).toBeGreaterThan(2);
     }));
@@ -105,7 +105,7 @@ describe.skipIf(CHROMIUM === undefined)('states of the view', { timeout: PATIENC
     const { page } = await open(browser, view.url);
     await view.close();
     await page.click('nav a:has-text("Overview")');
-    await page.waitForSelector('main:has-text("These are the earlier answers.")');
+    await page.waitForSelector('main:has-text("Showing the previous data.")');
     expect(await page.textContent('h1')).toContain('pve3 is offline');
     expect(await page.textContent('header')).toMatch(/\d\d:\d\d UTC/);
     await page.close();

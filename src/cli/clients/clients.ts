@@ -83,7 +83,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     secretBy: ['file', 'env'],
     reference: (variable) => `\${env:${variable}}`,
     file: (place) => below(place, place.home, '.cursor', 'mcp.json'),
-    after: 'Switch the server on under Settings > MCP.',
+    after: 'Enable the server under Settings > MCP.',
   },
   {
     id: 'vscode',
@@ -155,7 +155,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     alwaysEnv: false,
     secretBy: ['file'],
     file: (place) => below(place, place.home, '.lmstudio', 'mcp.json'),
-    after: 'Switch the server on in the Program tab.',
+    after: 'Enable the server in the Program tab.',
   },
 ];
 

@@ -50,7 +50,7 @@ export interface ClientPiece {
 const NEEDED = [
   { variable: 'PROXMOX_URL', id: 'proxmox-url', description: 'Proxmox VE URL, such as https://pve1.example.com:8006' },
   { variable: 'PROXMOX_TOKEN_ID', id: 'proxmox-token-id', description: 'API token id, such as mcp@pve!assistant' },
-  { variable: 'PROXMOX_TOKEN_SECRET', id: 'proxmox-token-secret', description: 'Secret of the API token' },
+  { variable: 'PROXMOX_TOKEN_SECRET', id: 'proxmox-token-secret', description: 'API token secret' },
 ] as const;
 
 /** The entry that starts this server in a client. It never contains a secret. */

@@ -36,7 +36,7 @@ export async function planChange(client: ClientDefinition, piece: ClientPiece, f
     lines: renderFile(client, piece).trimEnd().split('\n'),
     write: async () => {
       if ((await readIfThere(file)) !== before)
-        throw new UnusableFile(file, 'was changed by another program meanwhile; nothing was written');
+        throw new UnusableFile(file, 'was changed by another program in the meantime; nothing was written');
       return backupAndWrite(file, merged.text);
     },
   };

@@ -63,7 +63,7 @@ async function trust(ui: Dialog, urls: readonly string[], now: () => number): Pr
     }
     if (doubtful.length === 0) return {};
     for (const { url, tls } of doubtful) {
-      if (tls.leaf !== undefined) ui.show(`${new URL(url).host} shows this certificate:`, certificateLines(tls.leaf, now()));
+      if (tls.leaf !== undefined) ui.show(`${new URL(url).host} presents this certificate:`, certificateLines(tls.leaf, now()));
     }
     const way = await ui.choose('How do you want to trust it?', [
       { value: 'pin', label: 'Pin it', hint: 'if the node itself shows the same fingerprint' },
@@ -92,7 +92,7 @@ function certificateLines(leaf: Leaf, now: number): readonly string[] {
 
 /** Without a CA file, pins replace all other checks, so every node has to be pinned, even one with a trusted certificate. */
 async function pin(ui: Dialog, seen: readonly Seen[]): Promise<TlsAnswers | undefined> {
-  ui.show('Compare the SHA-256 fingerprint with the one that each node shows itself:', [
+  ui.show('Compare the SHA-256 fingerprint with the one shown on each node:', [
     'on its console   openssl x509 -in /etc/pve/local/pve-ssl.pem -noout -fingerprint -sha256',
     '                 (pveproxy-ssl.pem in the same folder, if there is one)',
     'web interface    Node > System > Certificates',

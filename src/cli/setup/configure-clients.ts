@@ -49,7 +49,7 @@ export async function configureClients(ui: Dialog, envFile: string): Promise<voi
       ui.show(`${file} (${change.what}):`, change.lines);
       if (!(await ui.confirm('Write it?'))) continue;
       const backup = await change.write();
-      ui.success(`Written.${backup === undefined ? '' : ` The old file: ${backup}`}`);
+      ui.success(`Written.${backup === undefined ? '' : ` Backup: ${backup}`}`);
       ui.info(client.after);
     }
   }

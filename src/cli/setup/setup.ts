@@ -13,7 +13,7 @@ import { writeEnvFile } from './write-env-file.ts';
 export async function runSetup(): Promise<ExitCode> {
   if (process.stdin.isTTY !== true || process.stdout.isTTY !== true) {
     process.stderr.write(
-      'mcp-proxmox setup: it asks questions and needs a terminal. Without one, write the settings file yourself (see .env.example), then:\n' +
+      'mcp-proxmox setup: this command is interactive and needs a terminal. Without one, write the settings file yourself (see .env.example), then:\n' +
         '  mcp-proxmox check --settings FILE\n  mcp-proxmox client-config CLIENT --settings FILE --write\n',
     );
     return EXIT.usage;
@@ -35,12 +35,12 @@ async function lead(ui: Dialog): Promise<ExitCode> {
   for (;;) {
     const { exit, reasons } = await verify(ui, variablesOf(connection, token));
     if (exit === EXIT.ok) {
-      ui.success('The token is right: it sees everything it should, and has no extra privileges.');
+      ui.success('The token is set up correctly: it sees everything it should, and has no extra privileges.');
       break;
     }
     ui.warn(reasons.join('; '));
     const next = await ui.choose(
-      exit === EXIT.unreachable ? 'This does not work. What next?' : 'It works, but something is not right. What next?',
+      exit === EXIT.unreachable ? 'The check failed. What next?' : 'It works, but the check found problems. What next?',
       [
         { value: 'again', label: 'Check again', hint: 'after a change on the cluster' },
         { value: 'go', label: exit === EXIT.unreachable ? 'Keep the settings anyway' : 'Continue' },

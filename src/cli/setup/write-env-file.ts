@@ -8,7 +8,7 @@ import type { Dialog } from './dialog.ts';
 import { setVariables } from './env-file-text.ts';
 import { ownerOnly } from './protect-file.ts';
 
-const HEAD = '# Settings of mcp-proxmox. .env.example lists them all. Keep this file private.\n';
+const HEAD = '# Settings for mcp-proxmox. .env.example lists them all. Keep this file private.\n';
 const MODE = 0o600;
 
 /**
@@ -19,7 +19,7 @@ const MODE = 0o600;
 export async function writeEnvFile(ui: Dialog, variables: Readonly<Record<string, string>>): Promise<string | undefined> {
   for (;;) {
     const typed = await ui.text({
-      message: 'File to keep the settings in',
+      message: 'Where should the settings be saved?',
       initial: DEFAULT_ENV_FILE,
       fault: (text) => (text === '' ? 'enter the path of a file' : undefined),
     });
@@ -42,7 +42,7 @@ async function writeTo(ui: Dialog, path: string, wanted: Readonly<Record<string,
   if (after === before) {
     // The content is unchanged, but the file's permissions may still be too open.
     await ownerOnly(path);
-    ui.success(`${path} already holds these settings.`);
+    ui.success(`${path} already contains these settings.`);
     return true;
   }
   // Shows only these variables: anything else in the file may be secret.
@@ -53,7 +53,7 @@ async function writeTo(ui: Dialog, path: string, wanted: Readonly<Record<string,
   ]);
   if (!(await ui.confirm('Write it?'))) return false;
   const backup = await backupAndWrite(path, after, { mode: MODE, protect: ownerOnly });
-  ui.success(`Written to ${path}; only you can read it.${backup === undefined ? '' : ` The old file: ${backup}`}`);
+  ui.success(`Written to ${path}; only you can read it.${backup === undefined ? '' : ` Backup: ${backup}`}`);
   return true;
 }
 

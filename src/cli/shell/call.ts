@@ -26,7 +26,7 @@ export async function runCall(words: readonly string[]): Promise<ExitCode> {
     const typed = readCallWords(words, findTool);
     if (typed.tool === undefined) {
       if (typed.flags.help !== undefined) process.stdout.write(`${USAGE}\n`);
-      else tell('name the tool; mcp-proxmox tools lists them');
+      else tell('specify a tool; mcp-proxmox tools lists them');
       return typed.flags.help === undefined ? EXIT.usage : EXIT.ok;
     }
     const tool = findTool(typed.tool);
@@ -45,7 +45,7 @@ export async function runCall(words: readonly string[]): Promise<ExitCode> {
 export const USAGE = `Usage: mcp-proxmox call <tool> [--param value ... | --json '{...}'] [flags]
 
 mcp-proxmox tools               lists the tools
-mcp-proxmox call <tool> --help  shows what a tool takes
+mcp-proxmox call <tool> --help  shows a tool's parameters
 
 Flags:
   --json JSON        all parameters as one JSON object; - reads it from standard input
@@ -56,7 +56,7 @@ Flags:
   --settings PATH    read the settings from this file (also: --env-file)
   --config PATH      JSON file with one or more clusters
 
-Exit codes: 0 answered; 1 the tool failed; 2 wrong arguments or settings; 3 no answer, or the token was refused.`;
+Exit codes: 0 answered; 1 the tool failed; 2 invalid arguments or settings; 3 no answer, or the token was refused.`;
 
 function findTool(name: string): Tool {
   const wanted = name.replaceAll('-', '_').toLowerCase();
@@ -125,7 +125,7 @@ function forOutput(text: string, structured: Readonly<Record<string, unknown>> |
 }
 
 async function argumentsFromJson(given: string, params: CallWords['params']): Promise<unknown> {
-  if (Object.keys(params).length > 0) throw new WordError('--json holds all parameters; leave the others out');
+  if (Object.keys(params).length > 0) throw new WordError("--json can't be combined with individual parameters");
   const text = given === '-' ? await readStandardInput() : given;
   try {
     const value: unknown = JSON.parse(text);

@@ -7,7 +7,7 @@ export type Shell = (typeof SHELLS)[number];
  * first line `:file` makes the shell complete file names.
  */
 export const COMPLETION_SCRIPTS: Readonly<Record<Shell, string>> = {
-  bash: `# bash completion of mcp-proxmox; load with: source <(mcp-proxmox completion bash)
+  bash: `# bash completion for mcp-proxmox; load with: source <(mcp-proxmox completion bash)
 _mcp_proxmox() {
   local IFS=$'\\n' cur="\${COMP_WORDS[COMP_CWORD]}" reply
   COMPREPLY=()
@@ -22,7 +22,7 @@ _mcp_proxmox() {
 complete -F _mcp_proxmox mcp-proxmox
 `,
   zsh: `#compdef mcp-proxmox
-# zsh completion of mcp-proxmox; load with: source <(mcp-proxmox completion zsh)
+# zsh completion for mcp-proxmox; load with: source <(mcp-proxmox completion zsh)
 _mcp_proxmox() {
   local -a candidates
   candidates=("\${(@f)$("\${words[1]}" __complete -- "\${(@)words[2,CURRENT]}" 2>/dev/null)}")
@@ -34,7 +34,7 @@ _mcp_proxmox() {
 }
 compdef _mcp_proxmox mcp-proxmox
 `,
-  fish: `# fish completion of mcp-proxmox; load with: mcp-proxmox completion fish | source
+  fish: `# fish completion for mcp-proxmox; load with: mcp-proxmox completion fish | source
 function __mcp_proxmox_complete
     set -l before (commandline -opc)
     set -l current (commandline -ct)

@@ -49,7 +49,7 @@ describe('readCallWords', () => {
     [['get_guest', '100'], '"100" is not a parameter; write --name value'],
     [['get_guest', '-v', '100'], '"-v" is not a parameter'],
     [['get_guest', '--vmid'], '--vmid needs a value'],
-    [['--vmid=100'], 'name the tool'],
+    [['--vmid=100'], 'specify a tool'],
   ])('%j is refused with an explanation', (words, message) => {
     expect(() => read(...words)).toThrow(message);
   });

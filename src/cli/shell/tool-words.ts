@@ -152,7 +152,7 @@ function parameterFor(
   if (parameter !== undefined) return { parameter, negated: false };
   const positive = key.startsWith('no-') ? named(`--${key.slice(3)}`) : undefined;
   if (positive?.type === 'boolean') return { parameter: positive, negated: true };
-  if (tool === undefined) throw new WordError('name the tool; mcp-proxmox tools lists them');
+  if (tool === undefined) throw new WordError('specify a tool; mcp-proxmox tools lists them');
   const flags = known.map((p) => p.flag);
   const near = closest(`--${key}`, flags);
   throw new WordError(

@@ -11,15 +11,15 @@ export const ACCESS_TABLES = {
   users: table({
     user: text(),
     enabled: bool(),
-    expires: text('time or never'),
+    expires: text('a time, or "never"'),
     groups: list(),
     tokens: int(),
-    second_factors: list("enabled kinds; blank if they can't be read"),
+    second_factors: list("enabled types; blank if they can't be read"),
   }),
   tokens: table({
     token: text(),
     privilege_separated: bool('no: it can do everything its user can'),
-    expires: text('time or never'),
+    expires: text('a time, or "never"'),
   }),
   groups: table({ group: text(), members: list(), permissions: list('role on path') }),
   roles: table({ role: text(), built_in: bool(), privileges: list() }),
@@ -48,7 +48,7 @@ export function accessList(wanted: AccessList, data: AccessData) {
     case 'acl':
       return (
         data.acl && {
-          headline: `${counted(data.acl.length, 'entry', 'entries')} of the access control list`,
+          headline: `${counted(data.acl.length, 'entry', 'entries')} in the access control list`,
           sections: { acl: acl(data.acl) },
         }
       );

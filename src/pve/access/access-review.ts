@@ -94,7 +94,7 @@ function danglingEntries(facts: AccessFacts, known: KnownObjects): readonly Acce
         },
       ];
     if (isGone(row.path, known)) {
-      const why = `entry for an object that does not exist: ${entry}. An object that gets that name is affected`;
+      const why = `entry for an object that does not exist: ${entry}. It would apply to a new object with that name`;
       return [{ severity: 'info', code: 'dangling-path', subject: row.ugid, what: why, evidence: entry, fix }];
     }
     return [];
@@ -154,7 +154,7 @@ function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly Acc
           severity: 'warning',
           code: 'root-token',
           subject: token.id,
-          what: `token of root@pam${token.privsep ? '' : ' with full privileges'}: create one for a named user instead, with only the privileges it needs`,
+          what: `root@pam token${token.privsep ? '' : ' with full privileges'}: create one for a named user instead, with only the privileges it needs`,
           evidence: token.privsep ? 'privilege-separated' : 'with full privileges',
           fix: `pveum user token delete ${shellWord(user.user)} ${shellQuoted(name)}`,
         });

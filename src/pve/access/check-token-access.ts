@@ -11,14 +11,14 @@ export const checkTokenAccess = defineTool({
   title: 'What this token can see',
   toolset: 'access',
   description:
-    'Permission denied (403), or something hidden or missing? Shows what the API token of this MCP server can see, which privileges are missing, the command that grants them, and whether the token is read-only.',
+    "Permission denied (403), or something hidden or missing? Shows what this MCP server's API token can see, which privileges are missing, the command that grants them, and whether the token is read-only.",
   searchHint: 'permission permissions denied 403 forbidden hidden missing privilege privileges allowed read only see api',
   params: {},
   output: {
     token: record({
       token: text(),
       release: text(),
-      can_write: bool('judged by its privileges; this server never writes'),
+      can_write: bool('based on its privileges; this server never writes'),
       privilege_separated: bool(),
       expires: text(),
       owner_enabled: bool(),
@@ -26,14 +26,14 @@ export const checkTokenAccess = defineTool({
     }),
     areas: table({
       area: text(),
-      sees: text('of what PVEAuditor shows: all, except, some, none or unknown'),
+      sees: text('visibility compared with PVEAuditor: all, except, some, none or unknown'),
       missing: list('privileges that would show the rest'),
       optional: list('privileges beyond PVEAuditor that would show more'),
       why: text(),
     }),
     excess: table({
       privilege: text(),
-      allows: text('reads, uses (only with others) or changes'),
+      allows: text('reads, uses (only together with other privileges) or changes'),
       paths: list(),
       needed_for: list(),
     }),

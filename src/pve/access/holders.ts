@@ -137,7 +137,7 @@ function mayWords(held: readonly string[], all: readonly string[]): readonly str
   const rest = held.filter((p) => !whole.some(({ kind }) => p.startsWith(kind)));
   const words = [...whole.map(({ what }) => `fully manage ${what}`), ...verbsOf(rest)];
   const few = missing.length <= FEW && held.length > FEW * 3;
-  return few && words.length > 1 ? [`everything but: ${verbsOf(missing).join(', ')}`] : words;
+  return few && words.length > 1 ? [`everything except: ${verbsOf(missing).join(', ')}`] : words;
 }
 
 const WHOLES = [

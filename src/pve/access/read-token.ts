@@ -42,7 +42,7 @@ export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>>
     identity,
     release,
     permissions,
-    reach: (read) => reach.get(keyOf(read)) ?? { held: 'unknown', paths: [], why: 'it was not asked' },
+    reach: (read) => reach.get(keyOf(read)) ?? { held: 'unknown', paths: [], why: 'it was not requested' },
     owner: owner.data,
     ownerPermissions: ownerPermissions.data,
     acl: acl.data,

@@ -28,7 +28,7 @@ describe('review_access', () => {
     ],
     [
       'erik@pve',
-      /^erik@pve, in no group, disabled: can do nothing now; regains its rights when reactivated$/m,
+      /^erik@pve, in no group, disabled: currently has no access; regains its permissions when reactivated$/m,
       [
         ['erik@pve', 'PVEVMAdmin', 'permission on /vms'],
         ['erik@pve!script', 'PVEVMAdmin', 'permission on /vms'],
@@ -42,7 +42,7 @@ describe('review_access', () => {
         ['mcp@pve!scoped', 'PVEAuditor', 'permission on /storage/nas-media'],
       ],
     ],
-    ['hana', /^hana@pve, in no group, disabled: can do nothing now; no rights$/m, []],
+    ['hana', /^hana@pve, in no group, disabled: currently has no access; no permissions$/m, []],
   ])('shows what %s can do, and through which permission', async (user, headline, rights) => {
     const { text } = await h.call('review_access', { user });
     expect(text).toMatch(headline);
@@ -252,11 +252,11 @@ describe('review_access', () => {
     }
   });
 
-  test('if guests are hidden, the answer says that entries for deleted guests were not searched', async () => {
-    expect((await h.call('review_access')).text).not.toMatch(/were not searched|^Hidden/m);
+  test('if guests are hidden, the answer says that entries for deleted guests were not checked', async () => {
+    expect((await h.call('review_access')).text).not.toMatch(/were not checked|^Hidden/m);
     const { text } = await as('blind-one');
-    expect(text).toMatch(/^\d+ findings about access/);
-    expect(text).toContain('Entries for deleted guests were not searched');
+    expect(text).toMatch(/^\d+ access findings/);
+    expect(text).toContain('Entries for deleted guests were not checked');
     expect(text).toMatch(/^Hidden: guests at \/vms\/\d+/m);
   });
 

@@ -54,7 +54,7 @@ export const reviewAccess = defineTool({
       roles: list(),
       through: text(),
       can: list(),
-      guests: list('of a pool'),
+      guests: list('guests in the pool'),
       propagates: bool('also applies below the object'),
       blocked: text("why the privileges can't be used now"),
     }),
@@ -126,7 +126,7 @@ function userMeant(given: string, users: readonly AccessUser[]): Whose {
   const known = users.flatMap((u) => [u.user, ...u.tokens.map((t) => t.id)]);
   if (user === undefined) throw noSuch('user or token', given, known);
   if (others.length > 0)
-    throw new ApiError('bad-argument', `user: ${found.map((u) => u.user).join(' or ')}?`, { hint: 'Give one of them.' });
+    throw new ApiError('bad-argument', `user: ${found.map((u) => u.user).join(' or ')}?`, { hint: 'Use only one of them.' });
   const token = wanted.includes('!')
     ? user.tokens.find(({ id }) => id.toLowerCase().endsWith(wanted.slice(name.length)))?.id
     : undefined;
@@ -149,9 +149,13 @@ function ofUser(given: string, data: AccessData, gaps: Gaps, call: Call, invento
   const blocked = blockedUser(user, facts.now);
   const groups = user.groups.length === 0 ? 'in no group' : `in ${groupsText(user)}`;
   const rights =
-    holders.length === 0 ? 'no rights' : blocked === undefined ? strongest(holders) : 'regains its rights when reactivated';
+    holders.length === 0
+      ? 'no permissions'
+      : blocked === undefined
+        ? strongest(holders)
+        : 'regains its permissions when reactivated';
   return {
-    headline: `${token ?? user.user}, ${groups}${blocked === undefined ? '' : `, ${blocked.replace('user ', '')}: can do nothing now`}; ${rights}`,
+    headline: `${token ?? user.user}, ${groups}${blocked === undefined ? '' : `, ${blocked.replace('user ', '')}: currently has no access`}; ${rights}`,
     sections: {
       holders:
         holders.length === 0 ? undefined : holders.map((h) => ({ ...holderRow(h), guests: namesInPool(h.path, inventory) })),
@@ -172,7 +176,7 @@ const FEW_GUESTS = 10;
 
 async function listed(wanted: AccessList, args: { readonly on?: unknown; readonly privilege?: unknown }, call: Call) {
   if (args.on !== undefined || args.privilege !== undefined)
-    throw new ApiError('bad-argument', "list can't be combined with on or privilege.", { hint: 'Give either list= or on=.' });
+    throw new ApiError('bad-argument', "list= can't be combined with on= or privilege=.", { hint: 'Give either list= or on=.' });
   const { data, ...gaps } = await readAccess(call);
   const found = accessList(wanted, data);
   if (found !== undefined) return { ...found, gaps };
@@ -192,7 +196,7 @@ async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inven
   const warnings = findings.filter((f) => f.severity === 'warning').length;
   const unjudged = facts.users === undefined ? '; users, tokens and second factors could not be checked' : '';
   return {
-    headline: `${counted(findings.length, 'finding')} about access: ${counted(warnings, 'warning')}, ${findings.length - warnings} info${unjudged}`,
+    headline: `${counted(findings.length, 'access finding')}: ${counted(warnings, 'warning')}, ${findings.length - warnings} info${unjudged}`,
     sections: {
       summary: {
         users: facts.users?.length,
@@ -243,11 +247,11 @@ function reviewNotes(facts: AccessFacts, known: KnownObjects): readonly string[]
     ...(open.length === 0
       ? []
       : [
-          `The identity provider manages the second factors of realm ${open.map((r) => r.realm).join(', ')}, so they can't be checked here.`,
+          `The identity provider manages second factors for realm ${open.map((r) => r.realm).join(', ')}, so they can't be checked here.`,
         ]),
     ...(unsure.length === 0
       ? []
-      : [`Entries for deleted ${unsure.join(', ')} were not searched, because some may be hidden from this token.`]),
+      : [`Entries for deleted ${unsure.join(', ')} were not checked, because some may be hidden from this token.`]),
   ];
 }
 

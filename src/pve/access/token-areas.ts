@@ -71,7 +71,7 @@ export function areasOf(release: Release): readonly Area[] {
     {
       area: 'nodes',
       reads: [
-        core('node figures, status, services and metrics', 'Sys.Audit', '/nodes'),
+        core('node metrics, status, services and metrics', 'Sys.Audit', '/nodes'),
         core('disks, hardware and hosts file', 'Sys.Audit', '/', 'path'),
       ],
     },
@@ -85,7 +85,7 @@ export function areasOf(release: Release): readonly Area[] {
     {
       area: 'backups',
       reads: [
-        core('which backups there are and how old they are', 'Datastore.Audit', '/storage'),
+        core('backups and their age', 'Datastore.Audit', '/storage'),
         core('backup jobs and guests without one', 'Sys.Audit', '/', 'path'),
         further('optional', 'size, notes and verification of backups', 'VM.Backup', '/vms'),
         further('optional', 'size, notes and verification of backups', 'Datastore.AllocateSpace', '/storage'),
@@ -93,7 +93,7 @@ export function areasOf(release: Release): readonly Area[] {
     },
     {
       area: 'tasks',
-      reads: [core("all users' tasks", 'Sys.Audit', '/', 'path'), core('task history and logs of nodes', 'Sys.Audit', '/nodes')],
+      reads: [core("all users' tasks", 'Sys.Audit', '/', 'path'), core('node task history and task logs', 'Sys.Audit', '/nodes')],
     },
     {
       area: 'access',
@@ -114,7 +114,7 @@ export function areasOf(release: Release): readonly Area[] {
     {
       area: 'logs',
       reads: [
-        further('optional', 'system logs of nodes', 'Sys.Syslog', '/nodes'),
+        further('optional', 'node system logs', 'Sys.Syslog', '/nodes'),
         further('optional', "all users' entries in the cluster log", 'Sys.Syslog', '/', 'path'),
       ],
     },

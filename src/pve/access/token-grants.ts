@@ -32,19 +32,19 @@ const ROLES: readonly { readonly role: string; readonly privileges: readonly str
       role: 'MCPBackupView',
       privileges: ['VM.Backup', 'Datastore.AllocateSpace'],
       warning:
-        'VM.Backup with Datastore.AllocateSpace also allows making, restoring and deleting backups. Grant them only where you need backup details.',
+        'VM.Backup with Datastore.AllocateSpace also allows creating, restoring and deleting backups. Grant them only where you need backup details.',
     },
     { role: 'MCPDiskView', privileges: ['VM.Config.Disk'], warning: "VM.Config.Disk also allows changing guests' disks." },
     { role: 'MCPLogView', privileges: ['Sys.Syslog'], warning: undefined },
     {
       role: 'MCPUpdateView',
       privileges: ['Sys.Modify'],
-      warning: 'Sys.Modify also allows changing nodes and the cluster, so better leave it out.',
+      warning: 'Sys.Modify also allows changing nodes and the cluster, so it is best left out.',
     },
     {
       role: 'MCPAgentView',
       privileges: ['VM.Monitor'],
-      warning: 'VM.Monitor also opens the monitor of running guests and the files in them, so better leave it out.',
+      warning: 'VM.Monitor also gives access to the QEMU monitor and to files inside running guests, so it is best left out.',
     },
   ];
 

@@ -53,7 +53,7 @@ const guestColumns = {
   today: extra(text('whether it could be restored now: fresh, old, none (found) or unseen')),
   days: extra(text(DAYS_ABOUT)),
   reason: extra(text('why it is not fresh, or what is left out')),
-  last_backup: time('newest good one'),
+  last_backup: time('newest usable backup'),
   max_age: duration('maximum age according to the schedules'),
   backup_on: text(),
   size: extra(bytes()),
@@ -229,7 +229,11 @@ async function readServers(
     server,
     byNumber: several || server.stoppedAfter !== undefined,
     continued,
-    unfinished: goesOn(SCAN, server.stoppedAfter, `${servers.map((s) => s.storage).join(', ')} can only be read guest by guest`),
+    unfinished: goesOn(
+      SCAN,
+      server.stoppedAfter,
+      `${servers.map((s) => s.storage).join(', ')} can only be read one guest at a time`,
+    ),
     looksAt: (vmid) => vmid > from && vmid <= stoppedAfter,
   };
 }
@@ -323,7 +327,7 @@ function notesOf({ templates, everywhere, scan, orphans, maxAge }: NoteFacts): r
   if (templates > 0) notes.push(`${counted(templates, 'template')} not checked (state=template lists them).`);
   const servers = everywhere.byGuest.map((s) => s.storage).join(', ');
   if (everywhere.bare) notes.push('Backups whose size and verification are hidden count as usable.');
-  if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they take several pages.');
+  if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they span several pages.');
   if (servers !== '' && !scan.continued)
     notes.push(`On ${servers}, this token sees only the backups of visible guests, not those of deleted guests.`);
   const shared = orphans.some((o) => everywhere.places.some((p) => p.storage === o.storage && p.node === undefined));

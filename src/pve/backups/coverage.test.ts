@@ -73,7 +73,7 @@ const run = (ago: number, more: Partial<GuestRun> = {}): GuestRun => ({
 
 test.each<[string, readonly GuestRun[], readonly Backup[], readonly RegExp[]]>([
   ['the last backup exists', [run(5 * H)], [backup(4 * H)], []],
-  ['the last backup was deleted', [run(5 * H)], [backup(30 * H)], [/^the successful backup of 2033-.*Z has been deleted$/]],
+  ['the last backup was deleted', [run(5 * H)], [backup(30 * H)], [/^the successful backup from 2033-.*Z has been deleted$/]],
   ['the storage of the last backup is silent', [run(5 * H, { storage: 'usb' })], [], [/^some storages couldn't/]],
   ['the storage of the last backup is unknown', [run(5 * H, { storage: undefined })], [], [/^some storages couldn't/]],
   ['the last run failed', [run(H, { ok: false, why: 'full' }), run(30 * H)], [backup(30 * H)], [/^last run failed: full$/]],
@@ -109,7 +109,7 @@ describe('state', () => {
     ['hidden jobs, too old for max_age', { jobs: undefined, backups: [backup(95 * D)] }, 2 * H, 'stale'],
     ['hidden jobs and no visible backup', { jobs: undefined }, 2 * H, 'hidden'],
     ['a hidden target', { jobs: [job({ storage: 'far' })] }, undefined, 'hidden'],
-    ['a target that does not answer', { jobs: [job({ storage: 'usb' })], backups: [backup(9 * D)] }, undefined, 'unreachable'],
+    ['a target that is not responding', { jobs: [job({ storage: 'usb' })], backups: [backup(9 * D)] }, undefined, 'unreachable'],
     [
       'a hidden target, but a fresh backup elsewhere',
       { jobs: [job({ storage: 'far' })], backups: [backup(H)] },
@@ -167,7 +167,7 @@ describe('state', () => {
     expect(judge({ jobs, backups: [byHand, backup(9 * D)] })).toMatchObject({
       state: 'stale',
       last: byHand,
-      issues: ['the last backup by a job is 9 d old'],
+      issues: ['the last scheduled backup is 9 d old'],
     });
     expect(judge({ jobs, backups: [byHand] }).state).toBe('covered');
     expect(judge({ jobs, backups: [byHand, backup(9 * D)] }, 2 * H).state).toBe('covered');
@@ -241,7 +241,7 @@ describe('details', () => {
 
   test('backups that contain no disks are reported as such', () => {
     const out = { key: 'scsi0', reason: 'backup=no' };
-    const words = 'its backups hold its configuration but no disks';
+    const words = 'its backups contain its configuration but no disks';
     const issues = (volumes: JobVolumes) => judge({ backups: [backup(H)], volumes: new Map([[100, volumes]]) }).issues;
     expect(issues({ excluded: [out], none: true })).toEqual([words]);
     expect(issues({ excluded: [out], none: false })).toEqual([]);

@@ -132,14 +132,14 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       issues: [
         ...new Set((targets ?? []).flatMap((target) => targetIssue(target, guest))),
         ...(poolHidden ? ["can't see whether a job selects its pool: needs Pool.Audit on /pool"] : []),
-        ...(volumes?.none === true ? ['its backups hold its configuration but no disks'] : []),
+        ...(volumes?.none === true ? ['its backups contain its configuration but no disks'] : []),
         ...runIssues(facts.runs?.get(guest.vmid) ?? [], backups, (storage) => isAllRead(guest, facts, storage)),
         ...flawsOf(backups),
         ...(verdict.state === 'no-usable-backup-found' && !isAllRead(guest, facts)
           ? ["some storages couldn't be read; they may hold a backup"]
           : []),
         ...(verdict.state === 'stale' && judged !== good[0]
-          ? [`the last backup by a job is ${formatDuration(verdict.age ?? 0)} old`]
+          ? [`the last scheduled backup is ${formatDuration(verdict.age ?? 0)} old`]
           : []),
         ...(isOnline(facts.nodes, guest.node) || (targets ?? []).length === 0
           ? []
@@ -165,7 +165,7 @@ function runIssues(
   // The run's time is when its first backup started, so no backup from this run can be older.
   const isThere = good === undefined || backups.some(({ time = good.time }) => time >= good.time - MINUTE);
   if (isThere || !isRead(good.storage)) return failed;
-  return [...failed, `the successful backup of ${isoTime(good.time)?.slice(0, 16)}Z has been deleted`];
+  return [...failed, `the successful backup from ${isoTime(good.time)?.slice(0, 16)}Z has been deleted`];
 }
 
 /** Whether a guest could be restored from a recent backup. */

@@ -105,7 +105,7 @@ function retentionOf(job: BackupJob, definitions: readonly StorageDefinition[]):
 function recipientsOf(job: BackupJob, notifications: Notifications | undefined): string | undefined {
   if (!job.enabled) return undefined;
   const byMail = job.notifies === 'legacy-sendmail' || (job.notifies === 'auto' && job.mailto !== undefined);
-  if (byMail) return job.mailto === undefined ? 'nobody: no mail address is set' : `mail to ${job.mailto}`;
+  if (byMail) return job.mailto === undefined ? 'nobody: no email address is set' : `mail to ${job.mailto}`;
   return notifications && failureRecipients({ ...job, type: 'vzdump' }, notifications);
 }
 

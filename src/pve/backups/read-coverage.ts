@@ -63,7 +63,7 @@ export async function readJobFacts(call: Call, inventory: Inventory): Promise<Re
 /** The volumes that a job excludes, by vmid. Guests without excluded volumes are listed, too. */
 export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, JobVolumes> {
   const guests = new Map<number, JobVolumes>();
-  for (const row of listOf(rawOf(data)['children'], 'volumes of the job')) {
+  for (const row of listOf(rawOf(data)['children'], "the job's volumes")) {
     const vmid = vmidOf(row['id']);
     if (vmid === undefined) continue;
     const all = rowsOf(row['children']);

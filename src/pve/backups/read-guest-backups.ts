@@ -92,7 +92,7 @@ export async function readGuestBackups(
       notAsked.length > 0
         ? `backups on ${notAsked.join(', ')} were not read`
         : unsure
-          ? `backups on ${coverage.hidden.length > 0 ? 'hidden storages or on ' : ''}local storages of other nodes were not checked`
+          ? `backups on ${coverage.hidden.length > 0 ? 'hidden storages or on ' : ''}other nodes' local storages were not checked`
           : undefined,
   };
   return withGaps(

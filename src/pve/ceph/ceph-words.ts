@@ -7,7 +7,7 @@ export function absentAnswer({ why, asked }: CephAbsent, inventory: Inventory) {
   const rest = inventory.nodes.map((n) => n.node).filter((node) => !asked.includes(node));
   const named = rest.length > 6 ? `${rest.length} nodes` : rest.join(', ');
   const where = asked.length === 0 ? '' : ` on ${asked.join(', ')}`;
-  const unasked = asked.length === 0 || rest.length === 0 ? '' : `; not asked: ${named}`;
+  const unasked = asked.length === 0 || rest.length === 0 ? '' : `; not checked: ${named}`;
   // The API gives the reason in brackets: `Ceph is not set up here (binary not installed: /usr/bin/ceph-mon).`
   const reason = /\s\(.+\)/.exec(why)?.[0] ?? '';
   return {

@@ -120,7 +120,7 @@ test.each(['absent', 'bare'] as const)('Ceph %s: reports that it is not in use, 
   h.demo.world.areas.ceph.state = state;
   const { text, isError } = await h.call('get_ceph_status');
   expect(isError).toBe(false);
-  expect(text).toMatch(/^Ceph is not in use on pve1, pve2 \(.+\); not asked: pve3/);
+  expect(text).toMatch(/^Ceph is not in use on pve1, pve2 \(.+\); not checked: pve3/);
   expect(text).toContain('Problem: pve3');
   await h.close();
 });
@@ -135,7 +135,7 @@ test('pools that could not be read make the answer partial', async () => {
     FIRST_PAGE,
   );
   expect(answer.sections['pools']).toBeUndefined();
-  expect(answer.gaps).toMatchObject({ coverage: 'partial', why: 'pools not read, because no node that was asked has Ceph' });
+  expect(answer.gaps).toMatchObject({ coverage: 'partial', why: 'pools not read, because none of the nodes checked has Ceph' });
 });
 
 test.each(['8.4', '7.4'] as const)('works on release %s', async (release) => {

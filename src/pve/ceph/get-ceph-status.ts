@@ -40,8 +40,8 @@ export const getCephStatus = defineTool({
       mds: text(),
       osds: text(),
       pgs: text('placement groups by state'),
-      degraded: percent('of the copies'),
-      misplaced: percent('of the copies'),
+      degraded: percent('share of all object copies'),
+      misplaced: percent('share of all object copies'),
       used: bytes(),
       size: bytes(),
       full: percent(),
@@ -58,10 +58,10 @@ export const getCephStatus = defineTool({
     pools: table({
       pool: text(),
       used: bytes(),
-      full: percent('of its capacity'),
+      full: percent('share of its capacity in use'),
       copies: text('size and min_size'),
       pgs: int(),
-      pgs_optimal: int('for the autoscaler, if it differs'),
+      pgs_optimal: int('recommended by the autoscaler, if different'),
       autoscale: text(),
       rule: text(),
       application: list(),
@@ -73,7 +73,7 @@ export const getCephStatus = defineTool({
       host: text(),
       address: text(),
       state: text(),
-      in_quorum: bool('of monitors'),
+      in_quorum: bool('monitors only'),
       filesystem: text(),
     }),
     filesystems: table({ name: text(), metadata_pool: text(), data_pools: list() }),
@@ -153,7 +153,7 @@ function likelyNodes(monitors: readonly string[], inventory: Inventory): readonl
 /** Ceph is known to exist here, so a section that no node could report is missing, not empty. */
 async function present<T>(section: Section, read: () => Promise<CephReading<T>>): Promise<Reading<T | undefined>> {
   const { data, ...gaps } = await optional(read);
-  const unread = cutGaps(data?.state === 'absent', `${section} not read, because no node that was asked has Ceph`);
+  const unread = cutGaps(data?.state === 'absent', `${section} not read, because none of the nodes checked has Ceph`);
   return withGaps(data?.state === 'present' ? data.data : undefined, gaps, unread);
 }
 

@@ -66,7 +66,7 @@ describe('list_ceph_osds', () => {
     const { text } = await slow.call('list_ceph_osds');
     off();
     expect(tableOf(text)).toHaveLength(4);
-    expect(text).toContain('Note: pve1 did not answer; read from pve2.');
+    expect(text).toContain('Note: pve1 did not respond; read from pve2.');
     await slow.close();
   });
 

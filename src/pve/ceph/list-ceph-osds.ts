@@ -23,8 +23,8 @@ export const listCephOsds = defineTool({
   description: 'Which OSD is down, out or nearly full? All Ceph OSDs with host, weight, usage, latency and version.',
   searchHint: 'osd down out full weight latency tree',
   params: {
-    node: node.describe('Only OSDs of this host').optional(),
-    osd: z.number().int().min(0).max(999_999).describe('Only this one, with its devices').optional(),
+    node: node.describe('Only OSDs on this host').optional(),
+    osd: z.number().int().min(0).max(999_999).describe('Only this OSD, with its devices').optional(),
   },
   paged: true,
   output: {
@@ -37,8 +37,8 @@ export const listCephOsds = defineTool({
       full: percent(),
       size: bytes(),
       used: bytes(),
-      weight: number('by capacity'),
-      reweight: number('1 is its full share'),
+      weight: number('CRUSH weight, based on capacity'),
+      reweight: number('1 means its full share of data'),
       pgs: int(),
       apply_ms: number(),
       commit_ms: number(),

@@ -151,7 +151,7 @@ describe('finding a node with Ceph', () => {
       ),
     ).toMatchObject({
       state: 'present',
-      notes: ['a did not answer; read from b.'],
+      notes: ['a did not respond; read from b.'],
     });
     await expect(
       readCephOsds(

@@ -172,15 +172,12 @@ export async function firstWithCeph<T>(
   let why = 'Ceph is not set up here';
   for (const node of nodes.slice(0, MAX_TRIED)) {
     if (call.remaining() <= 0) {
-      failure ??= new ApiError(
-        'timeout',
-        `Time ran out before every node could be asked for Ceph: ${node} and later ones are left.`,
-      );
+      failure ??= new ApiError('timeout', `Time ran out before ${node} and the remaining nodes could be checked for Ceph.`);
       break;
     }
     try {
       const data = await read(node);
-      return { state: 'present', data, notes: silent.map((name) => `${name} did not answer; read from ${node}.`) };
+      return { state: 'present', data, notes: silent.map((name) => `${name} did not respond; read from ${node}.`) };
     } catch (thrown) {
       const error = toApiError(thrown);
       if (error.kind === 'cancelled' || error.kind === 'forbidden' || error.kind === 'unauthenticated') throw error;

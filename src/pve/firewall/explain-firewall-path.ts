@@ -66,7 +66,7 @@ export const explainFirewallPath = defineTool({
   async run(args, call) {
     const proto = protoName(args.protocol ?? 'tcp');
     if (!/^\d{1,3}$/.test(proto) && !PROTOCOL_NAMES.includes(proto)) throw noSuch('protocol', proto, PROTOCOL_NAMES);
-    if (WITH_PORTS.has(proto) && args.port === undefined) throw new ApiError('bad-argument', `Which port? ${proto} needs port.`);
+    if (WITH_PORTS.has(proto) && args.port === undefined) throw new ApiError('bad-argument', `Which port? ${proto} needs port=.`);
     const { guest: target, inventory } = await resolveGuest(call, { vmid: args.vmid, name: args.name });
     requireOnlineNode(inventory, target.node);
     const source = await sourceOf(args.source, call, inventory);
@@ -100,7 +100,7 @@ async function sourceOf(given: string, call: Call, inventory: Inventory): Promis
   if (range !== undefined) return { range };
   if (/^[\d.:/]+$/.test(wanted) && !/^\d+$/.test(wanted))
     throw new ApiError('bad-argument', `source: ${JSON.stringify(wanted.slice(0, 60))} is not an address or a guest.`, {
-      hint: 'Such as 192.0.2.7, 10.0.0.0/8 or 2001:db8::1.',
+      hint: 'For example 192.0.2.7, 10.0.0.0/8 or 2001:db8::1.',
     });
   const vmid = /^(?:(?:qemu|lxc|vm|ct)[/:])?(\d{3,9})$/i.exec(wanted)?.[1];
   const { guest: found } = await resolveGuest(call, vmid === undefined ? { name: wanted } : { vmid: Number(vmid) });
@@ -137,7 +137,7 @@ function overall(traces: readonly TracedNic[]): {
       by: `every interface lets it in: ${ways('allowed')} by its rules, ${ways('not filtered')} without a filter`,
     };
   const words = [...kinds].map((kind) => `${kind} through ${ways(kind)}`);
-  return { verdict: 'depends on the interface', by: `${words.join('; ')}. Give nic= for one of them` };
+  return { verdict: 'depends on the interface', by: `${words.join('; ')}. Use nic= to check one interface` };
 }
 
 function sourceText(given: string, source: PathQuestion['source'], path: TracedPath): string {

@@ -42,7 +42,7 @@ const ruleColumns = {
   iface: text(),
   log: text(),
   comment: text(),
-  errors: text("the API's complaint about the rule"),
+  errors: text('errors that the API reports for the rule'),
 };
 
 export const getFirewallRules = defineTool({
@@ -69,7 +69,10 @@ export const getFirewallRules = defineTool({
     group_rules: table({ group: text(), group_comment: text(), ...ruleColumns }, 'rules of security groups'),
     aliases: table({ name: text(), cidr: text(), comment: text() }),
     ipsets: table({ name: text(), entries: list('"!" excludes it'), comment: text() }),
-    macros: table({ macro: text(), ports: list('protocol/port, if known'), description: text() }, 'that rules may name'),
+    macros: table(
+      { macro: text(), ports: list('protocol/port, if known'), description: text() },
+      'names that rules can refer to',
+    ),
   },
   async run(args, call) {
     const { level, label, notes } = await locate(args, call);
@@ -162,7 +165,7 @@ async function locate(args: FirewallQuery, call: Call): Promise<Located> {
   if (scope === 'cluster')
     return { level: { scope }, label: DATACENTER, notes: unused(scope, args, ['node', 'vmid', 'name', 'vnet']) };
   if (scope === 'vnet') {
-    if (args.vnet === undefined) throw new ApiError('bad-argument', 'Which VNet? Give vnet.', { hint: VNETS_HINT });
+    if (args.vnet === undefined) throw new ApiError('bad-argument', 'Which VNet? Give vnet=.', { hint: VNETS_HINT });
     return {
       level: { scope, vnet: args.vnet },
       label: `VNet ${args.vnet}`,
@@ -170,7 +173,8 @@ async function locate(args: FirewallQuery, call: Call): Promise<Located> {
     };
   }
   if (scope === 'node') {
-    if (args.node === undefined) throw new ApiError('bad-argument', 'Which node? Give node.', { hint: 'list_nodes shows them.' });
+    if (args.node === undefined)
+      throw new ApiError('bad-argument', 'Which node? Give node=.', { hint: 'list_nodes shows them.' });
     const target = requireOnlineNode(await readInventory(call), args.node);
     return { level: { scope, node: target }, label: `node ${target}`, notes: unused(scope, args, ['vmid', 'name', 'vnet']) };
   }
@@ -223,7 +227,7 @@ function enabledText(
       : level.scope === 'guest'
         ? 'on for interfaces with firewall=1'
         : 'on';
-  return levelEnabled('cluster', datacenter) ? on : 'on, but without effect because the datacenter firewall is off';
+  return levelEnabled('cluster', datacenter) ? on : 'on, but has no effect because the datacenter firewall is off';
 }
 
 /** The protocols and ports of a macro, such as `["tcp/80,443"]`; undefined if it is unknown. */

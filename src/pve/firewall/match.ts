@@ -94,7 +94,7 @@ function trafficOf(rule: FirewallRule, packet: Packet): RuleMatch {
   };
   if (rule.macro === undefined) return patternOf(own, packet);
   const patterns = macroPatterns(rule.macro, packet.family);
-  if (patterns === undefined) return { result: 'unknown', why: `the ports of macro ${rule.macro} are not known here` };
+  if (patterns === undefined) return { result: 'unknown', why: `the ports of macro ${rule.macro} are unknown to this server` };
   const results = patterns.map((pattern) => patternOf({ ...pattern, ...own }, packet));
   return (
     results.find((r) => r.result === 'match') ??
@@ -124,7 +124,7 @@ function patternOf(pattern: Partial<MacroPattern>, packet: Packet): RuleMatch {
   if (type === 'outside') return { result: 'no-match', why: `only ICMP ${icmpType}` };
   if (port === 'partly') return { result: 'unknown', why: `port ${dport} is an unknown name or list` };
   if (client === 'partly') return { result: 'unknown', why: `it depends on the source port (${sport})` };
-  return type === 'partly' ? { result: 'unknown', why: `ICMP type ${icmpType} is not known here` } : MATCH;
+  return type === 'partly' ? { result: 'unknown', why: `ICMP type ${icmpType} is unknown to this server` } : MATCH;
 }
 
 /** Common protocols and their numbers. */

@@ -85,7 +85,7 @@ export function tracePath(facts: PathFacts): PathResult {
   ];
   const verdict = verdictOf(levels);
   if (facts.datacenterOn === undefined && verdict.verdict === 'blocked') {
-    const by = `it can't be read whether the datacenter firewall is on; if it is: ${verdict.by}`;
+    const by = `can't tell whether the datacenter firewall is on; if it is: ${verdict.by}`;
     return { verdict: 'unknown', by, levels };
   }
   return { ...verdict, levels };
@@ -118,7 +118,7 @@ function guestLevel(side: GuestSide, direction: 'in' | 'out', facts: PathFacts):
   const result = guestRules(side, direction, facts);
   const some = direction === 'in' && side.nicFirewall !== false && isPartlyListed(facts);
   if (!some || result.outcome === 'drop' || result.outcome === 'reject') return result;
-  return { ...result, by: `${result.by}; but packets from addresses in the datacenter's IP set blacklist are dropped` };
+  return { ...result, by: `${result.by}; but packets from addresses in the datacenter's blacklist IP set are dropped` };
 }
 
 /** Whether the blacklist may apply, depending on the exact source address. */
@@ -138,14 +138,14 @@ function guestRules(side: GuestSide, direction: 'in' | 'out', facts: PathFacts):
   if (on === false) {
     const off = single(level, 'enable option', 'unfiltered', "the guest's firewall is off");
     if (direction === 'out' || before === undefined) return off;
-    const by = side.nicFirewall === undefined ? `${before.by}, which counts if the interface has firewall=1` : before.by;
+    const by = side.nicFirewall === undefined ? `${before.by}, which applies if the interface has firewall=1` : before.by;
     return { ...before, outcome: 'unknown', by: `${off.by}; ${by}`, steps: [...before.steps, ...off.steps].map(undecided) };
   }
   if (on === undefined || options === undefined)
     return single(level, 'enable option', 'unknown', "the guest's firewall options can't be read");
   if (side.nicFirewall === undefined)
     return single(level, "interface's firewall flag", 'unknown', "the guest's configuration can't be read");
-  if (dhcp(options, direction, facts.packet)) return single(level, 'option dhcp', 'accept', 'the option dhcp allows DHCP');
+  if (dhcp(options, direction, facts.packet)) return single(level, 'dhcp option', 'accept', 'the dhcp option allows DHCP');
   if (before !== undefined && before.outcome !== 'unknown') return before;
   if (side.rules === undefined) return single(level, 'rules', 'unknown', "the guest's rules can't be read");
   const policy = policyOf(options, direction === 'in' ? 'policy_in' : 'policy_out', direction === 'in' ? 'DROP' : 'ACCEPT');
@@ -164,19 +164,19 @@ function undecided(step: PathStep): PathStep {
 function beforeIn(level: string, facts: PathFacts): LevelResult | undefined {
   if (isPartlyListed(facts)) return undefined;
   const listed = sourceInSet(facts.packet, 'dc', 'blacklist', facts.names);
-  const what = 'datacenter IP set blacklist';
-  if (listed === 'yes') return single(level, what, 'drop', "the source is in the datacenter's IP set blacklist");
+  const what = 'datacenter blacklist IP set';
+  if (listed === 'yes') return single(level, what, 'drop', "the source is in the datacenter's blacklist IP set");
   return listed === 'unknown'
-    ? single(level, what, 'unknown', "it is not known whether the source is in the datacenter's IP set blacklist")
+    ? single(level, what, 'unknown', "it is not known whether the source is in the datacenter's blacklist IP set")
     : undefined;
 }
 
 /** With an IP filter, a guest can send only from its own addresses. */
 function beforeOut(level: string, side: GuestSide): LevelResult | undefined {
   if (side.ipfilter === 'no')
-    return single(level, 'IP filter', 'drop', `the IP filter of ${side.nic} does not allow its address`);
+    return single(level, 'IP filter', 'drop', `the IP filter on ${side.nic} does not allow its address`);
   if (side.ipfilter !== 'unknown') return undefined;
-  return single(level, 'IP filter', 'unknown', `it is not known whether the IP filter of ${side.nic} allows its address`);
+  return single(level, 'IP filter', 'unknown', `it is not known whether the IP filter on ${side.nic} allows its address`);
 }
 
 function dhcp(options: FirewallOptions, direction: 'in' | 'out', packet: Packet): boolean {

@@ -74,7 +74,7 @@ export const getGuestConfig = defineTool({
   output: {
     config: record({
       name: text(),
-      taken: time('of the snapshot'),
+      taken: time('when the snapshot was taken'),
       os: text('ostype'),
       cpus: number(),
       topology: text(),
@@ -95,8 +95,8 @@ export const getGuestConfig = defineTool({
       lock: text(),
       tags: list(),
       created: time(),
-      boot_disk: bytes("or root file system; only if the configuration can't be read"),
-      not_set: list('these have their default'),
+      boot_disk: bytes("size of the boot disk or root file system; only if the configuration can't be read"),
+      not_set: list('options left at their default'),
     }),
     disks: table({
       key: text(),
@@ -112,7 +112,7 @@ export const getGuestConfig = defineTool({
     nics: table(nicColumns),
     ssh_keys: table({ type: text(), fingerprint: text(), comment: text() }),
     other: entries(),
-    pending: table({ key: text(), now: text(), after: text('from the next start on'), applies: text() }),
+    pending: table({ key: text(), now: text(), after: text('value after the next start'), applies: text() }),
     notes: prose(),
   },
   async run(args, call, { amongOthers }) {
@@ -134,8 +134,7 @@ export const getGuestConfig = defineTool({
     const image = hasCloudInit(target, config) ? cloudInit : undefined;
     const changes = pending?.data?.changes ?? [];
     const waiting = pendingRows(changes, image?.data ?? []);
-    const state =
-      args.snapshot !== undefined ? `as of snapshot ${args.snapshot}` : args.current === true ? 'as it is running' : '';
+    const state = args.snapshot !== undefined ? `as of snapshot ${args.snapshot}` : args.current === true ? 'current values' : '';
     const disks = config.disks.filter((d) => !NO_DISKS.has(d.kind)).length;
     return {
       headline: `${guestTitle(target)}${state === '' ? '' : `, ${state}`}: ${counted(disks, 'disk')}, ${counted(config.nics.length, 'network interface')}${waiting.length === 0 ? '' : `; ${counted(waiting.length, 'pending change')}${args.current === true ? '' : ' (shown as if applied)'}`}`,
@@ -163,8 +162,8 @@ export const getGuestConfig = defineTool({
 
 function checkSnapshotName(name: string): void {
   if (name === 'current') {
-    throw new ApiError('bad-argument', 'snapshot: "current" is not a snapshot but the present state.', {
-      hint: 'Leave out snapshot, or use current=true for the running values.',
+    throw new ApiError('bad-argument', 'snapshot: "current" is the live state, not a snapshot.', {
+      hint: 'Omit snapshot=, or use current=true for the running values.',
     });
   }
   if (!/^[A-Za-z][\w-]{1,39}$/.test(name))

@@ -20,7 +20,7 @@ describe('get_guest_network', () => {
     ]);
     // net1 will be removed at the next start, so it is still listed.
     expect(tableOf(text, 'nics').map((n) => n['nic'])).toEqual(['net0', 'net1']);
-    expect(text).toContain('3 loopback and link-local addresses left out');
+    expect(text).toContain('3 loopback and link-local addresses omitted');
     expect(stats.requests).toBeLessThanOrEqual(3);
   });
 
@@ -66,7 +66,7 @@ describe('get_guest_network', () => {
   });
 
   test.each([
-    [122, 'The guest agent does not answer'],
+    [122, 'The guest agent is not responding'],
     [111, 'guest-network-get-interfaces'],
   ])('guest %i: if the agent fails, its NICs are still listed', async (vmid, message) => {
     const { text, isError } = await h.call('get_guest_network', { vmid });

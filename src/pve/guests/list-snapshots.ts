@@ -16,7 +16,7 @@ const snapshotColumns = {
   guest: text(),
   name: text(),
   parent: text(),
-  depth: int('levels below the first of its branch'),
+  depth: int('depth in the snapshot tree'),
   time: time(),
   vmstate: bool('with saved memory'),
   unfinished: text('prepare or delete: interrupted or still running'),
@@ -54,7 +54,7 @@ export const listSnapshots = defineTool({
           ? []
           : [
               tree.parentOfCurrent === undefined
-                ? 'The current state is based on none of them.'
+                ? 'The current state is not based on any snapshot.'
                 : `The current state is based on ${tree.parentOfCurrent}.`,
             ]),
         ...(unfinished.length > 0

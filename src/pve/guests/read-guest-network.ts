@@ -210,10 +210,10 @@ export function networkNotes(network: GuestNetwork, guest: Guest): readonly stri
     notes.push(
       network.liveSource === undefined
         ? `${names}: DHCP, address unknown${guest.status === 'running' ? '' : ' while the guest is not running'}.`
-        : `${names}: DHCP, no address now.`,
+        : `${names}: DHCP, currently no address.`,
     );
   }
   if (network.leftOut > 0)
-    notes.push(`${counted(network.leftOut, 'loopback or link-local address', 'loopback and link-local addresses')} left out.`);
+    notes.push(`${counted(network.leftOut, 'loopback or link-local address', 'loopback and link-local addresses')} omitted.`);
   return notes;
 }

@@ -53,7 +53,7 @@ export async function readInside(
       leftOut(scan.stoppedAfter, asked),
       scan.gaps,
       right?.held === false ? barred(right.privilege, running.length) : NO_GAPS,
-      unseenGaps('agent does not answer', unseen('silent')),
+      unseenGaps('agent is not responding', unseen('silent')),
       unseenGaps('no agent', unseen('none')),
       unseenGaps('paused or suspended', resting),
     ),

@@ -147,7 +147,7 @@ function resourceProblem(resource: HaResource, inventory: Inventory | undefined)
   const { state, requested, node } = resource;
   if (state === 'error') return 'in error: HA ignores it until you set it to disabled, then to started';
   if (state === 'fence') return 'its node is being fenced';
-  if (state === 'recovery') return 'no node found for it yet';
+  if (state === 'recovery') return 'waiting for a node to recover to';
   if (BAD_STATES.has(state)) return `state ${state}`;
   if (node === undefined) return 'no such guest';
   const where = inventory?.nodes.find((n) => n.node === node);
@@ -168,7 +168,11 @@ function managerRow(manager: HaManager, status: HaStatus, nowMs: number) {
     ...manager,
     heartbeat_age: age,
     problem:
-      age === undefined ? 'no heartbeat known' : silent === undefined ? undefined : `no heartbeat for ${formatDuration(silent)}`,
+      age === undefined
+        ? 'no heartbeat recorded'
+        : silent === undefined
+          ? undefined
+          : `no heartbeat for ${formatDuration(silent)}`,
   };
 }
 
@@ -213,7 +217,7 @@ function headline(
   const quorum = status.quorate === undefined ? '' : status.quorate ? ', quorate' : ', NO QUORUM';
   const managed = resources.filter((r) => isManaged(r.state)).length;
   const ignored = resources.length === managed ? '' : ` and ${resources.length - managed} ignored`;
-  if (managed === 0) return `HA is not used: no guest is managed${ignored}${quorum}`;
+  if (managed === 0) return `HA is not in use: no guest is managed${ignored}${quorum}`;
   const faulty = resources.filter((r) => r.problem !== undefined).length;
   const silent = managers.filter((m) => m.problem !== undefined);
   const broken = (rules ?? []).filter((r) => r.enabled && r.errors.length > 0).length;

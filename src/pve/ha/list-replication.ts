@@ -39,14 +39,14 @@ export const listReplication = defineTool({
       interval: duration('longest interval of the schedule'),
       last_sync: time(),
       took: duration(),
-      failures: int('in a row'),
+      failures: int('consecutive failures'),
       error: text(),
-      why: text('the last line of the log about a failure, before its end'),
+      why: text('last error in the log before the job ended'),
       next: time(),
       schedule: text(),
       comment: text(),
     }),
-    log: prose('of the last run, newest line first'),
+    log: prose('log of the last run, newest line first'),
   },
   async run(args, call) {
     const [inventory, coverage] = await Promise.all([readInventory(call), guestCoverage(call)]);
@@ -78,9 +78,7 @@ export const listReplication = defineTool({
         ...(log?.lines.length === 0 && log.gaps.problems.length === 0 ? ['The source node has no log for this job.'] : []),
         ...(never.length === 0 ? [] : [`No copy on the target yet: ${never.join(', ')}.`]),
         ...(rows.some((r) => r.state === 'late')
-          ? [
-              `Late means that the last sync is older than ${intervals} intervals of the schedule plus the duration of the last run.`,
-            ]
+          ? [`A job is late if its last sync is older than ${intervals} schedule intervals plus the duration of the last run.`]
           : []),
       ],
     };

@@ -107,7 +107,7 @@ describe('list_hardware', () => {
     const old = await openHarness({ release: '7.4' });
     const { text } = await old.call('list_hardware', { node: 'pve1', sections: ['pci', 'mappings', 'mdev'] });
     expect(text).not.toContain('Problem');
-    expect(text).toContain('types of virtual devices from 8.0 on');
+    expect(text).toContain('mediated device types need Proxmox VE 8.0 or later');
     await old.close();
   });
 });

@@ -60,7 +60,7 @@ export const listHardware = defineTool({
       vendor: text(),
       device: text(),
       ids: extra(text()),
-      iommu_group: int('devices of a group can only be passed through together'),
+      iommu_group: int('devices in the same group can only be passed through together'),
       mapping: list('resource mappings that contain it'),
       mediated: bool('can be split'),
     }),
@@ -138,7 +138,7 @@ export const listHardware = defineTool({
       gaps,
       notes: [
         ...groupNotes(devices, wanted),
-        ...(wanted.has('mdev') && !hasMdev ? ['mdev: Proxmox VE reports the types of virtual devices from 8.0 on.'] : []),
+        ...(wanted.has('mdev') && !hasMdev ? ['mdev: mediated device types need Proxmox VE 8.0 or later.'] : []),
       ],
       next:
         wanted.has('guests') || entries.length === 0
@@ -269,7 +269,7 @@ async function readClaims(call: Call, inventory: Inventory, name: string | undef
   const unread: Gaps =
     scan.stoppedAfter === undefined
       ? NO_GAPS
-      : { ...NO_GAPS, coverage: 'partial', why: `time ran out before the guests after ${scan.stoppedAfter}` };
+      : { ...NO_GAPS, coverage: 'partial', why: `time ran out after guest ${scan.stoppedAfter}` };
   const claims = scan.configs.flatMap(({ guest, config }) => claimedDevices(config).map((tie) => ({ guest, tie })));
   const all = inventory.guests.filter((g) => name === undefined || g.node === name).length;
   return { data: { claims, unread: all - scan.configs.length }, ...mergeGaps(scan.gaps, coverage, unread) };

@@ -46,15 +46,16 @@ export function askedChecks(args: Asked): readonly Check[] {
   if (node === undefined && vmid === undefined) return chosen;
   const narrow = chosen.filter((c) => !isClusterWide(c));
   if (narrow.length > 0) return narrow;
-  throw new ApiError('bad-argument', `${idList(chosen)}: about the whole cluster, not one node or guest.`, {
-    hint: 'Leave out node and vmid.',
+  throw new ApiError('bad-argument', `${idList(chosen)}: only available for the whole cluster, not for one node or guest.`, {
+    hint: 'Leave out node= and vmid=.',
   });
 }
 
 function chosenChecks({ area = [], check = [], vmid }: Asked): readonly Check[] {
   const named = check.map(checkOf);
   if (named.length > 0) {
-    if (area.length > 0) throw new ApiError('bad-argument', 'area and check both select checks.', { hint: 'Give one of them.' });
+    if (area.length > 0)
+      throw new ApiError('bad-argument', "area= and check= can't be combined.", { hint: 'Use only one of them.' });
     return healthChecks.filter((c) => named.includes(c));
   }
   if (area.length > 0) return healthChecks.filter((c) => area.includes(c.area));
@@ -68,7 +69,7 @@ function checkOf(given: string): Check {
   if (found !== undefined) return found;
   const ids = healthChecks.map((c) => c.id);
   throw new ApiError('bad-argument', `check: ${JSON.stringify(given)} is not a check.`, {
-    hint: `For example ${closest(id, ids) ?? ids[0]}; check_health without it shows their ids.`,
+    hint: `For example ${closest(id, ids) ?? ids[0]}; check_health without check= shows the id of each finding.`,
   });
 }
 

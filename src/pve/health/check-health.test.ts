@@ -450,7 +450,7 @@ describe('faults', () => {
       const silent = answer.problems
         .filter(({ where }) => where.some(({ node }) => node === 'pve2'))
         .map(({ message }) => message);
-      expect(silent.join()).toMatch(/did not answer|not asked again|no answer/);
+      expect(silent.join()).toMatch(/did not respond|not asked again|no answer/);
     } finally {
       off();
       await harness.close();
@@ -598,8 +598,8 @@ describe('5 nodes and 500 guests', () => {
     expect(answer.summary).toContain('2 of 3 checks run');
     expect(answer.incomplete_checks).toEqual(
       expect.arrayContaining([
-        { checks: 'G20', run: 'partly', why: 'these checks compare nodes: leave out node and vmid' },
-        { checks: 'F10', run: 'no', why: 'needs the rules of all guests; leave out node and vmid' },
+        { checks: 'G20', run: 'partly', why: 'these checks compare nodes: leave out node= and vmid=' },
+        { checks: 'F10', run: 'no', why: 'needs the rules of all guests; leave out node= and vmid=' },
       ]),
     );
     // S07 compares thin pools with guests on the same node, so only guest 200 is missing: this token can't read it.
@@ -630,7 +630,7 @@ describe('single checks', () => {
 
   test.each([
     [{ check: ['G99'] }, /"G99" is not a check.*For example PVE-G/s],
-    [{ check: ['G20'], area: ['guests'] }, /Give one of them/],
+    [{ check: ['G20'], area: ['guests'] }, /Use only one of them/],
   ])('%j is refused with a hint', async (args, words) => {
     const { isError, text } = await auditor.call('check_health', args);
     expect(isError).toBe(true);
@@ -650,7 +650,7 @@ test('checks that compare nodes are not run for a single node, nor counted as ru
   expect(left(answer, 'V01')).toEqual({
     checks: 'N12, N14, V01, V02, V05',
     run: 'no',
-    why: 'these checks compare nodes: leave out node and vmid',
+    why: 'these checks compare nodes: leave out node= and vmid=',
   });
   // V04 and C03 are about the whole cluster, so they are not among the 22 checks.
   expect(answer.summary).toContain('17 of 22 checks run');
@@ -683,7 +683,7 @@ test('one guest is also looked up on servers that must be asked guest by guest',
 test('a check of the whole cluster is refused for a single node', async () => {
   const { text, isError } = await auditor.call('check_health', { check: ['Q08', 'H12'], node: 'pve1' });
   expect(isError).toBe(true);
-  expect(text).toContain('Q08,H12: about the whole cluster');
+  expect(text).toContain('Q08,H12: only available for the whole cluster');
 });
 
 test('a standalone node is not missing other nodes to compare with', async () => {
@@ -698,7 +698,7 @@ test('a standalone node is not missing other nodes to compare with', async () =>
 });
 
 test('an answer about one node or guest says that it covers only that', async () => {
-  const but = /^Note: Only findings about (\S+(?: \d+)?)\. Without node and vmid/m;
+  const but = /^Note: Showing only findings for (\S+(?: \d+)?)\. Without node= and vmid=/m;
   expect(but.exec((await auditor.call('check_health', { node: 'pve2' })).text)?.[1]).toBe('pve2');
   expect(but.exec((await auditor.call('check_health', { vmid: 100 })).text)?.[1]).toBe('guest 100');
   expect((await auditor.call('check_health', {})).text).not.toMatch(but);

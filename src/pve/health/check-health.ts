@@ -34,8 +34,8 @@ const findingColumns = {
   priority: extra(int('fix the lowest numbers first')),
   id: text(),
   what: text(),
-  names: extra(list('what it is on')),
-  on: list('each with its own evidence where that differs'),
+  names: extra(list('affected objects')),
+  on: list('affected objects, with their evidence where it differs'),
   evidence: text(),
   why: extra(text('why it matters')),
   command: extra(text('for a person to run, or a tool to call')),
@@ -45,12 +45,12 @@ const output = {
   verdict: record({
     says: extra(text()),
     checks: extra(int()),
-    run: extra(int('of them, at least in part')),
+    run: extra(int('checks that ran, at least partly')),
     cluster: extra(text()),
   }),
   findings: table(findingColumns),
   incomplete_checks: table({ checks: text(), nodes: list(), run: text('no or partly'), why: text() }),
-  not_judged: table({ check: extra(text()), nodes: extra(list()) }, 'for comparing'),
+  not_judged: table({ check: extra(text()), nodes: extra(list()) }, 'for comparing one answer with another'),
   ignored: table({ id: text(), on: list(), what: text(), reason: text() }, 'accepted in the configuration'),
 };
 
@@ -278,7 +278,7 @@ function notesOf(call: Call, { verdict, deep, asked, guests, from, only }: Said)
   }
   if (only !== undefined)
     notes.push(
-      `Only findings about ${only}. Without node and vmid, the answer also covers the cluster as a whole and compares nodes and guests.`,
+      `Showing only findings for ${only}. Without node= and vmid=, the answer also covers the cluster as a whole and compares nodes and guests.`,
     );
   if (from > 0) {
     const left =

@@ -99,7 +99,7 @@ export const FACTS = {
       .filter((n) => !n.hasFigures)
       .map(({ node, reports }): Lack => {
         const needs = `Sys.Audit on /nodes/${node}`;
-        return reports ? { why: `needs ${needs}`, nodes: [node], needs } : { why: `${node} reports nothing`, nodes: [node] };
+        return reports ? { why: `needs ${needs}`, nodes: [node], needs } : { why: `${node} reports no data`, nodes: [node] };
       });
     return { data: asked.filter((n) => n.hasFigures), lacks: [...offlineLacks(scope), ...blind] };
   }),
@@ -121,7 +121,7 @@ export const FACTS = {
       ? { data: true, lacks: [] }
       : {
           data: undefined,
-          lacks: [{ why: 'these checks compare nodes: leave out node and vmid', skipped: 'asked' }],
+          lacks: [{ why: 'these checks compare nodes: leave out node= and vmid=', skipped: 'asked' }],
         },
   ),
   membership,

@@ -30,13 +30,13 @@ describe('get_cluster_overview', () => {
     says(/^Disk failing: pve1 \/dev\/sdb/);
     // Which guests are not backed up, and why.
     says(/^Backup job failing: backup-nightly 12 failures in a row .*122 dc01: not running after guest-agent freeze/);
-    says(/^Guest in no backup job: 102 WIN11-desktop, 106 broken, .*205 samba/);
+    says(/^Guest not in any backup job: 102 WIN11-desktop, 106 broken, .*205 samba/);
     // What is full, and what soon will be.
     says(
       /^Storage full or nearly full: nas-backup \(95% .*nothing can be written\)[,;] pve2\/local-lvm \(96% .*full in [\d.]+ d\)/,
     );
     // Which guests are locked, paused or off.
-    says(/^Guest locked without a running task: 109 .*110 .*202/);
+    says(/^Guest with a stale lock: 109 .*110 .*202/);
     says(/^VM paused or stuck while starting: 102 .*114/);
     const guests = recordOf(text, 'guests');
     expect(guests['off']).toContain('205 samba');
@@ -191,7 +191,7 @@ test('describes a healthy cluster in under 800 characters', async () => {
   await runtime.close();
   expect(isError, text).toBe(false);
   expect(text).toMatch(
-    /^Cluster home \(Proxmox VE 9\.2\.11\): quorate, 3 of 3 nodes online; 12 guests, 12 running; .*nothing wrong in the data read/,
+    /^Cluster home \(Proxmox VE 9\.2\.11\): quorate, 3 of 3 nodes online; 12 guests, 12 running; .*no problems found in the available data/,
   );
   expect(text).not.toMatch(/## findings|\(empty\)|Problem|Hidden|Coverage/);
   expect(text.length, text).toBeLessThan(800);

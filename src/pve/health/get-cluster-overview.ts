@@ -47,8 +47,8 @@ export const getClusterOverview = defineTool({
       severity: text(SEVERITIES.join(', ')),
       id: extra(text()),
       what: text(),
-      names: extra(list('what it is on')),
-      on: list('each with its own evidence where that differs'),
+      names: extra(list('affected objects')),
+      on: list('affected objects, with their evidence where it differs'),
       evidence: text(),
       why: extra(text()),
       command: extra(text()),
@@ -58,11 +58,11 @@ export const getClusterOverview = defineTool({
       status: text(),
       cpu: percent(),
       mem: percent(),
-      root: percent('of the root file system'),
+      root: percent('root file system usage'),
       uptime: extra(duration()),
       running: int('guests'),
       ha: extra(text()),
-      if_node_fails: text('or is rebooted, by votes, HA and memory; also counts paused guests'),
+      if_node_fails: text('effect of a failure or reboot, based on votes, HA and memory; includes paused guests'),
     }),
     guests: record({
       off: list(),
@@ -73,15 +73,15 @@ export const getClusterOverview = defineTool({
     cluster: record({
       quorum: text(),
       qdevice: text('external tie-breaker'),
-      cpu: percent('of all CPUs'),
+      cpu: percent('usage across all CPUs'),
       mem: percent(),
-      mem_allocated: percent('of memory, to guests that run or are paused'),
-      storage_used: percent('available storages, each file system once'),
+      mem_allocated: percent('share of memory assigned to running or paused guests'),
+      storage_used: percent('available storages, counting each file system once'),
       name: extra(text()),
       release: extra(text()),
-      cpus: extra(int('of online nodes')),
-      vcpus: extra(number('to guests that run or are paused')),
-      memory: extra(bytes('of online nodes')),
+      cpus: extra(int('total for online nodes')),
+      vcpus: extra(number('assigned to running or paused guests')),
+      memory: extra(bytes('total for online nodes')),
       storage: extra(bytes()),
       guests: extra(int()),
       running: extra(int()),
@@ -174,7 +174,7 @@ function headline({ base, inventory, facts, isCut, unread }: Briefing, { groups 
   const count = (severity: Severity) => groups.filter((g) => g.severity === severity).length;
   parts.push(
     groups.length === 0
-      ? 'nothing wrong in the data read'
+      ? 'no problems found in the available data'
       : `${unread.length === 0 ? '' : 'at least '}${count('critical')} critical, ${counted(count('warning'), 'warning')}`,
   );
   return parts.join('; ');
@@ -298,7 +298,7 @@ function firstOf(items: readonly string[]): readonly string[] | undefined {
 
 function notes({ inventory: { nodes }, unread }: Briefing, more: number): readonly string[] {
   const said: string[] = [];
-  if (nodes.length > MAX_NODES) said.push(`${MAX_NODES} of ${nodes.length} nodes shown; list_nodes has all.`);
+  if (nodes.length > MAX_NODES) said.push(`${MAX_NODES} of ${nodes.length} nodes shown; list_nodes shows them all.`);
   const rest = more > 0 ? `lists ${counted(more, 'finding')} omitted here, and also covers` : 'also covers';
   said.push(`check_health ${rest} ${[...unread, 'firewalls', 'users', 'updates'].slice(0, MAX_UNREAD).join(', ')}.`);
   return said;

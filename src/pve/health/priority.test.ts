@@ -26,5 +26,5 @@ test('the verdict on a guest is what is wrong with it', () => {
 test('info findings do not count as wrong, and the verdict covers only the data that was read', () => {
   const notes = [found('PVE-Q06', 'Node with an unusual number of votes', ['pve1'], 'info')];
   for (const verdict of [verdictOf(notes), verdictOf([]), guestVerdictOf([])])
-    expect(verdict).toBe('Nothing wrong in the data that could be read.');
+    expect(verdict).toBe('No problems found in the available data.');
 });

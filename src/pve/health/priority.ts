@@ -38,7 +38,7 @@ export function verdictOf(found: readonly Found[], broken: readonly string[] = [
   const [first] = found;
   const lastVote = found.some(({ check }) => check.id === LAST_VOTE) ? ['If one more node fails, the cluster loses quorum'] : [];
   if (broken.length > 0) return sentences([...broken.slice(0, 2), ...lastVote]);
-  if (first === undefined || first.severity === 'info') return 'Nothing wrong in the data that could be read.';
+  if (first === undefined || first.severity === 'info') return 'No problems found in the available data.';
   const names = first.targets.map(({ name }) => name);
   const more = names.length - MAX_NAMED;
   const on = more > 0 ? `${names.slice(0, MAX_NAMED).join(', ')} and ${more} more` : names.join(', ');
@@ -48,7 +48,7 @@ export function verdictOf(found: readonly Found[], broken: readonly string[] = [
 
 /** Like `verdictOf`, but for a single guest, which doesn't need to be named. */
 export function guestVerdictOf([first]: readonly Found[]): string {
-  if (first === undefined || first.severity === 'info') return 'Nothing wrong in the data that could be read.';
+  if (first === undefined || first.severity === 'info') return 'No problems found in the available data.';
   return sentences([`${first.check.what}: ${first.evidence ?? first.on.join('; ')}`]);
 }
 

@@ -55,7 +55,7 @@ export async function readCeph(context: ReadContext): Promise<Reading<CephFacts 
   const status = await attempt({}, () => readCephStatus(call, used ? nodes.slice(0, MAX_CEPH_NODES) : []));
   if (status.data === undefined) return { ...status, data: undefined };
   if (status.data.state === 'absent') {
-    const why = `only ${MAX_CEPH_NODES} of ${nodes.length} nodes were asked about Ceph, and Ceph storages may be hidden`;
+    const why = `only ${MAX_CEPH_NODES} of ${nodes.length} nodes were checked for Ceph, and Ceph storages may be hidden`;
     return { data: 'absent', ...cutGaps(hidden && nodes.length > MAX_CEPH_NODES, why) };
   }
   const [flags, versions] = await Promise.all([optional(() => readCephFlags(call)), optional(() => readCephVersions(call))]);

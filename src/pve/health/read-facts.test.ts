@@ -82,7 +82,7 @@ describe('if the entry node has no Ceph', () => {
   test('other nodes are asked if storages may be hidden, and those left out are reported', async () => {
     const { asked, lacks } = await read({ ...NO_GAPS, coverage: 'unknown' });
     expect(asked).toEqual(['a', 'b']);
-    expect(lacks).toContain('only 2 of 3 nodes were asked about Ceph');
+    expect(lacks).toContain('only 2 of 3 nodes were checked for Ceph');
   });
 });
 

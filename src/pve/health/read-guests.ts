@@ -162,7 +162,7 @@ async function readDetail(call: Call, guest: Guest, parts: ReadonlyMap<GuestFact
 /** Guests can only be compared if all readable guests of the cluster, or of the requested node, were read. */
 export async function readFullScan(context: ReadContext): Promise<Fact<true>> {
   if (context.vmid !== undefined)
-    return lacking({ why: 'only one guest was read; leave out vmid to compare guests', skipped: 'asked' });
+    return lacking({ why: 'only one guest was read; leave out vmid= to compare guests', skipped: 'asked' });
   const { cut } = await context.once(scanGuests);
   return cut === undefined ? { data: true, lacks: [] } : lacking({ why: `${cut}: ${context.advice.fullScan}` });
 }
@@ -179,7 +179,7 @@ export async function readEveryFirewall(
 ): Promise<Fact<{ readonly unreachable: readonly number[] }>> {
   const { node, vmid, base, advice } = context;
   if (node !== undefined || vmid !== undefined)
-    return lacking({ why: 'needs the rules of all guests; leave out node and vmid', skipped: 'asked' });
+    return lacking({ why: 'needs the rules of all guests; leave out node= and vmid=', skipped: 'asked' });
   const { cut, problemsOf } = await context.once(scanGuests);
   if (cut !== undefined) return lacking({ why: `${cut}: ${advice.everyFirewall}` });
   // `kind` is left out, because the `rules` fact already reports it.

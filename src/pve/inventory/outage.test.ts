@@ -16,8 +16,8 @@ const said = (...of: Parameters<typeof outageOf>): string[] => outageOf(...of).m
 test('lists outages with the guests they affect, and those the cluster has not noticed first', () => {
   expect(said(inventory, false, [NO_QUORUM, silentNode('a'), daemonDown('a')])).toEqual([
     'No quorum, so nothing can be changed or started',
-    "a does not answer, so its 1 guest can't be checked",
-    'pvedaemon on a does not answer',
+    "a is not responding, so its 1 guest can't be checked",
+    'pvedaemon on a is not responding',
     'b and c are offline, so the state of their 2 guests is unknown',
   ]);
 });
@@ -31,7 +31,7 @@ test('without quorum, names the nodes that HA may reset', () => {
     const guest = { type: 'qemu', vmid: 100, node, status: 'running', hastate };
     return outageOf(parseInventory([{ type: 'node', node: 'a', status: 'online' }, guest]), false, [])[0]?.next;
   };
-  expect(next('a', 'started')).toContain('HA may reset a any minute');
+  expect(next('a', 'started')).toContain('HA may reset a at any moment');
   expect(next('a', 'ignored')).toBe(NO_QUORUM.next);
   expect(next('b', 'started')).toBe(NO_QUORUM.next);
 });

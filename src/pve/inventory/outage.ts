@@ -49,7 +49,10 @@ export function outageOf(inventory: Inventory, quorate: boolean | undefined, met
 function noQuorum({ nodes, guests }: Inventory): Broken {
   const fenced = nodes.flatMap(({ node, status }) => (status === 'online' && isFencedWithoutQuorum(node, guests) ? [node] : []));
   if (fenced.length === 0) return NO_QUORUM;
-  return { ...NO_QUORUM, next: `${NO_QUORUM.next} HA may reset ${fenced.join(' and ')} any minute, with all guests there.` };
+  return {
+    ...NO_QUORUM,
+    next: `${NO_QUORUM.next} HA may reset ${fenced.join(' and ')} at any moment, which stops all guests there.`,
+  };
 }
 
 /** An offline node has no contact with the cluster, but the node and its guests may still be running. */

@@ -110,8 +110,8 @@ export async function readInventory(call: Call): Promise<Inventory> {
   const inventory = withAges(call.session, call.session.derive(got, inventoryIn));
   // Every token sees the nodes, so a list without any is incomplete.
   if (inventory.nodes.length === 0) {
-    throw new ApiError('malformed-answer', "The cluster's list of resources names no node, so it is incomplete.", {
-      hint: 'Ask again in a minute; the node may just be starting.',
+    throw new ApiError('malformed-answer', "The cluster's resource list contains no nodes, so it is incomplete.", {
+      hint: 'Try again in a minute; the node may still be starting.',
     });
   }
   return inventory;
@@ -339,7 +339,7 @@ export function offlineGaps(inventory: Inventory, only?: ReadonlySet<string>): G
 function mute(node: string, since?: string): Broken {
   return {
     what: since === undefined ? `${node} reports no status or usage data` : `status and usage data from ${node} are ${since} old`,
-    next: `get_node_status and get_guest_status ask the node itself. If it lasts, on ${node}: systemctl restart pvestatd.`,
+    next: `get_node_status and get_guest_status query the node directly. If this persists, run on ${node}: systemctl restart pvestatd.`,
   };
 }
 
@@ -349,11 +349,8 @@ export function reportGaps(inventory: Inventory, only?: ReadonlySet<string>): Ga
     if (status === 'offline' || (reports && reportedAgo === undefined) || only?.has(node) === false) return [];
     const [message, broken] =
       reportedAgo === undefined
-        ? ['Online, but it reports nothing: names, states and figures of its guests are missing.', mute(node)]
-        : [
-            `Its figures and the states of its guests are ${formatDuration(reportedAgo)} old.`,
-            mute(node, formatDuration(reportedAgo)),
-          ];
+        ? ["Online, but not reporting: its guests' names, status and usage are missing.", mute(node)]
+        : [`Its usage data and guest status are ${formatDuration(reportedAgo)} old.`, mute(node, formatDuration(reportedAgo))];
     return [{ where: { node }, kind: 'timeout', message, broken }];
   });
   return mergeGaps(offlineGaps(inventory, only), {

@@ -28,6 +28,6 @@ test.each([
 ])("if the vmid can't be checked ($kind), the guest is not reported as missing", async (failure) => {
   await expect(asking(failure)).rejects.toMatchObject({
     kind: 'upstream',
-    message: expect.stringContaining("can't be checked now"),
+    message: expect.stringContaining("can't be checked right now"),
   });
 });

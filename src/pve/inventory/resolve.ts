@@ -83,8 +83,8 @@ async function notFound(call: Call, inventory: Inventory, query: GuestQuery): Pr
     }
     const exists = await existsUnseen(call, query.vmid);
     if (exists === undefined) {
-      return new ApiError('upstream', `No guest ${query.vmid} is visible. It can't be checked now whether it exists.`, {
-        hint: 'list_guests shows all that this token can see.',
+      return new ApiError('upstream', `No guest ${query.vmid} is visible. It may exist, but that can't be checked right now.`, {
+        hint: 'list_guests shows every guest this token can see.',
       });
     }
     if (exists) {
@@ -93,7 +93,7 @@ async function notFound(call: Call, inventory: Inventory, query: GuestQuery): Pr
       });
     }
     return new ApiError('not-found', `There is no guest ${query.vmid} in this cluster.`, {
-      hint: 'list_guests shows all that this token can see.',
+      hint: 'list_guests shows every guest this token can see.',
     });
   }
   const names = inventory.guests.flatMap((g) => g.name ?? []);
@@ -170,6 +170,6 @@ export function requireOnlineNode(inventory: Inventory, node: string): string {
   const status = inventory.nodes.find((n) => n.node === node)?.status ?? 'unknown';
   if (status === 'online') return node;
   throw new ApiError('node-unreachable', `Node ${node} is ${status}, so this can't be read now.`, {
-    hint: `list_guests node=${node} shows its guests; get_metrics node=${node} timeframe=week shows its metrics until contact was lost.`,
+    hint: `list_guests node=${node} shows its guests; get_metrics node=${node} timeframe=week shows its metrics from before it went offline.`,
   });
 }

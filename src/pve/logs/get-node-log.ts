@@ -79,7 +79,9 @@ export const getNodeLog = defineTool({
           ? []
           : ["Times in the log are in the node's time zone."]),
         ...(args.grep !== undefined && part.total !== undefined && part.total > part.lines.length
-          ? [`Only the newest ${part.lines.length} of ${part.total} lines were searched. A shorter span covers the rest.`]
+          ? [
+              `Only the newest ${part.lines.length} of ${part.total} lines were searched. Use a shorter period to search the rest.`,
+            ]
           : []),
       ],
     };
@@ -99,7 +101,7 @@ async function read(
     return readClusterLog(call, { ...query, node: wantedNode });
   }
   if (wantedNode === undefined)
-    throw new ApiError('bad-argument', `The ${source} of which node?`, { hint: 'Give node; list_nodes shows them.' });
+    throw new ApiError('bad-argument', `Which node's ${source}?`, { hint: 'Give node=; list_nodes shows them.' });
   const name = requireOnlineNode(await readInventory(call), wantedNode);
   await requireSyslog(call, name);
   const readers = { journal: readJournal, syslog: readSyslog, firewall: readFirewallLog, ceph: readCephLog };

@@ -53,7 +53,7 @@ export async function readJournal(call: Call, query: LogQuery): Promise<LogPart>
 
 /** Lines of a journal answer, oldest first, without the cursors before and after them. */
 export function parseJournal(data: unknown): readonly string[] {
-  if (!Array.isArray(data)) throw new ApiError('malformed-answer', "The API's answer for the journal is not a list.");
+  if (!Array.isArray(data)) throw new ApiError('malformed-answer', 'The API response for the journal is not a list.');
   return data.flatMap((line) => textOf(line) ?? []).filter((line) => !/^s=[0-9a-f]+;i=[0-9a-f]+/.test(line));
 }
 
@@ -81,7 +81,7 @@ export async function readSyslog(call: Call, query: LogQuery): Promise<LogPart> 
   return {
     ...part,
     since,
-    notes: offset === undefined ? [`The time zone of ${node} could not be read, so the period is taken as UTC.`] : [],
+    notes: offset === undefined ? [`The time zone of ${node} could not be read, so UTC is assumed.`] : [],
   };
 }
 

@@ -79,7 +79,7 @@ describe('get_cluster_config', () => {
   test('a standalone node has no corosync configuration, which is not a problem', async () => {
     const alone = await openHarness({ standalone: true });
     const { text } = await alone.call('get_cluster_config');
-    expect(text).toContain('Note: This is a single node');
+    expect(text).toContain('Note: This is a standalone node');
     expect(text).not.toContain('Problem');
     expect(text).not.toContain('## corosync');
     await alone.close();

@@ -62,7 +62,10 @@ export const getClusterConfig = defineTool({
       qdevice: text(),
     }),
     members: table({ node: text(), id: int(), votes: int(), links: list('link: address') }),
-    targets: table({ target: text(), type: text(), enabled: bool(), destination: text(), comment: text() }, 'of notifications'),
+    targets: table(
+      { target: text(), type: text(), enabled: bool(), destination: text(), comment: text() },
+      'notification targets',
+    ),
     matchers: table(
       { matcher: text(), enabled: bool(), targets: list(), when: text(), comment: text() },
       'which notifications go where',
@@ -144,8 +147,7 @@ export const getClusterConfig = defineTool({
         notes: options.data === undefined || !wanted.has('notes') ? undefined : scrubFreeText(options.data.notes ?? '').text,
       },
       gaps,
-      notes:
-        corosync.data === 'standalone' ? ['This is a single node without a cluster, so there is no corosync configuration.'] : [],
+      notes: corosync.data === 'standalone' ? ['This is a standalone node, so there is no corosync configuration.'] : [],
     };
   },
 });

@@ -107,7 +107,7 @@ export const listUpdates = defineTool({
         args.node === undefined ? offlineGaps(inventory) : NO_GAPS,
       ),
       notes: [
-        ...(read > 0 ? ['Based on the package lists of each node, which may be old.'] : []),
+        ...(read > 0 ? ["Based on each node's package lists, which may be out of date."] : []),
         ...(hiddenOn === 0 || known.length === 0
           ? []
           : ["Where the update list is hidden, only Proxmox VE's own packages are checked; there may be more updates."]),

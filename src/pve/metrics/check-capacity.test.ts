@@ -192,7 +192,7 @@ describe('check_capacity', () => {
       expect(text).toMatch(/Problem: pve1\/tank/);
       other.demo.faults.add({ kind: 'status-500', match: /rrddata/ });
       const { text: sizes } = await other.call('check_capacity', { deep: true });
-      expect(sizes).toMatch(/^None of \d\d active guests could be judged$/m);
+      expect(sizes).toMatch(/^None of \d\d active guests could be assessed$/m);
     } finally {
       await other.close();
     }

@@ -38,12 +38,12 @@ const nodeColumns = {
   node: text(),
   status: text(),
   cpus: int(),
-  cpu: percent('of all its CPUs'),
-  vcpus: number('of active guests'),
+  cpu: percent('usage across all CPUs'),
+  vcpus: number('assigned to active guests'),
   vcpus_per_cpu: number(),
   memory: bytes(),
   mem: percent('used'),
-  mem_allocated: percent('of memory, for active guests'),
+  mem_allocated: percent('share of memory assigned to active guests'),
   active_guests: int('guests that hold memory: running, paused, starting'),
   if_node_fails: text('fits, fits-by-use, does-not-fit, nothing-runs, no-other-node or unknown'),
   no_room: list('guests that no other node has room for'),
@@ -52,7 +52,7 @@ const nodeColumns = {
 
 const storageColumns = {
   storage: text(),
-  node: text('of a local storage'),
+  node: text('local storages only'),
   type: text(),
   used: percent(),
   free: bytes('some of the unused space may be reserved'),
@@ -60,7 +60,7 @@ const storageColumns = {
   per_day: bytes('growth of its file system'),
   full_in: duration(),
   trend: text('growing, flat, shrinking, noisy or short-history'),
-  confidence: text('of full_in'),
+  confidence: text('how reliable full_in is'),
 };
 
 const sizingColumns = {
@@ -68,10 +68,10 @@ const sizingColumns = {
   name: text(),
   node: text(),
   cpus: number(),
-  cpu_p95: percent('of its CPUs'),
+  cpu_p95: percent('usage as a share of its CPUs'),
   cpu_p99: percent(),
   memory: bytes(),
-  mem_p99: percent('of its memory'),
+  mem_p99: percent('memory usage'),
   advice: list(),
 };
 
@@ -92,7 +92,7 @@ export const checkCapacity = defineTool({
   output: {
     cluster: record({
       cpus: int(),
-      vcpus_per_cpu: number('of active guests, online nodes'),
+      vcpus_per_cpu: number('counts active guests and online nodes'),
       memory: bytes(),
       mem: percent('used'),
       mem_allocated: percent('for active guests'),
@@ -307,7 +307,7 @@ async function rightSizing(call: Call, inventory: Inventory, onNode: string | un
   const active = `${visibleWord(guests)}active guests`;
   const found =
     looked.length === young && rest.length > 0
-      ? `None of ${rest.length} ${active} could be judged`
+      ? `None of ${rest.length} ${active} could be assessed`
       : `${wrong.length} of ${looked.length} ${active} look oversized or undersized${young === 0 ? '' : `; ${young} have too little history`}`;
   return {
     headline: `${scan.stoppedAfter !== undefined || continued ? 'On this page: ' : ''}${found}`,

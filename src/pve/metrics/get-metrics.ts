@@ -16,8 +16,8 @@ const MAX_POINTS = 60;
 
 /** Columns that every summary has, whatever the unit of its figures. */
 const WORDS = {
-  missing: percent('of the span without a value'),
-  spark: text('over the span, from zero'),
+  missing: percent('share of the period with no data'),
+  spark: text('trend over the period, scaled from zero'),
 };
 const WARN = { warn: extra(percent('share of the limit at which check_health warns')) };
 
@@ -76,7 +76,7 @@ export const getMetrics = defineTool({
       resolution: text(),
       gaps: text('times without measurements'),
     }),
-    percentages: table({ series: text(), ...figures(percent), ...WORDS, ...WARN }, 'CPU: of its own cores'),
+    percentages: table({ series: text(), ...figures(percent), ...WORDS, ...WARN }, 'CPU usage is relative to its own cores'),
     sizes: table({
       series: text(),
       last: bytes(),
@@ -99,11 +99,11 @@ export const getMetrics = defineTool({
     const timeframe = args.timeframe ?? 'day';
     if (timeframe === 'decade') {
       if (target.kind !== 'node')
-        throw new ApiError('bad-argument', 'timeframe decade exists only for nodes.', { hint: 'Use year.' });
+        throw new ApiError('bad-argument', 'timeframe=decade is only available for nodes.', { hint: 'Use timeframe=year.' });
       const release = await call.release();
       if (!atLeast(release, '9.0'))
         throw new ApiError('unsupported-by-this-release', `Proxmox VE ${release.text} keeps one year; decade needs 9.0.`, {
-          hint: 'Use year.',
+          hint: 'Use timeframe=year.',
         });
     }
     const wanted = chosen(args.series, target);

@@ -28,7 +28,7 @@ export interface ResolvedTarget {
 export async function resolveMetricsTarget(call: Call, query: MetricsQuery): Promise<ResolvedTarget> {
   const guestWanted = query.vmid !== undefined || query.name !== undefined;
   if (guestWanted && query.storage !== undefined) {
-    throw new ApiError('bad-argument', 'Give one of guest, storage and node, not several.', {
+    throw new ApiError('bad-argument', 'Give only one guest, storage or node.', {
       hint: 'Call it once for each.',
     });
   }

@@ -46,7 +46,7 @@ export async function readStorageHistories(
   const found = new Map(out.results.map((r) => [r.item.storage, r.data]));
   const left = cutGaps(
     measured.length > asked.length,
-    `only the history of the ${MAX_HISTORIES} fullest of ${measured.length} storages was read`,
+    `history was read only for the ${MAX_HISTORIES} fullest of ${measured.length} storages`,
   );
   return { data: storages.map((storage) => ({ storage, points: found.get(storage) })), ...mergeGaps(out.gaps, left) };
 }

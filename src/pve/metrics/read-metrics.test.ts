@@ -53,6 +53,6 @@ test('a storage that was never reached has no history, which is not an API failu
     throw new ApiError('not-found', "RRD error: opening '/var/lib/x/pve1/usbdisk': No such file or directory");
   });
   await expect(readMetrics(call, { kind: 'storage', node: 'pve1', storage: 'usbdisk' }, 'hour')).rejects.toThrow(
-    'Nothing was ever recorded of storage usbdisk on pve1.',
+    'No metrics have been recorded for storage usbdisk on pve1.',
   );
 });

@@ -93,7 +93,7 @@ export async function readMetrics(call: Call, target: MetricsTarget, timeframe: 
     } catch (thrown) {
       // A node creates the RRD file when it first reaches the storage.
       if (!/^RRD error: opening .*No such file/.test(toApiError(thrown).message)) throw thrown;
-      throw new ApiError('not-found', `Nothing was ever recorded of storage ${storage} on ${node}.`, {
+      throw new ApiError('not-found', `No metrics have been recorded for storage ${storage} on ${node}.`, {
         hint: 'list_storage shows whether the node can reach it.',
       });
     }

@@ -79,7 +79,7 @@ describe('list_node_disks', () => {
   test.each([
     [{ node: 'pve1', smart: 'sdz' }, /Did you mean \/dev\/sda\?/],
     [{ node: 'pve1', smart: '../../etc/shadow' }, /is not a disk/],
-    [{ smart: '/dev/sda' }, /Which node has \/dev\/sda\? Give node\.\nNext: pve1, pve2/],
+    [{ smart: '/dev/sda' }, /Which node has \/dev\/sda\? Give node=\.\nNext: pve1, pve2/],
     [{ node: 'pve9' }, /There is no node "pve9"/],
   ])('%j is refused with a hint', async (args, words) => {
     const { text, isError } = await h.call('list_node_disks', args);

@@ -51,8 +51,8 @@ export const listNodeDisks = defineTool({
       type: text(),
       use: text(),
       health: text(),
-      life_left: percent('of an SSD'),
-      errors: list('counted in its SMART values'),
+      life_left: percent('SSDs only'),
+      errors: list('SMART error counters'),
     }),
     lvm: table({ node: text(), group: text(), size: bytes(), free: bytes(), volumes: int(), devices: list() }),
     lvmthin: table({
@@ -107,7 +107,7 @@ export const listNodeDisks = defineTool({
     const [only, ...others] = nodes;
     if (path !== undefined && only !== undefined) {
       if (others.length > 0)
-        throw new ApiError('bad-argument', `Which node has ${path}? Give node.`, { hint: `${nodes.join(', ')}.` });
+        throw new ApiError('bad-argument', `Which node has ${path}? Give node=.`, { hint: `${nodes.join(', ')}.` });
       if (args.sections === undefined) return smartAnswer(call, only, path);
     }
     const health = args.health === true;

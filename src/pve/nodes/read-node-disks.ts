@@ -103,7 +103,7 @@ async function readDetails(
   );
   const cut = cutGaps(
     pools.length > MAX_POOL_DETAILS,
-    `device errors of ${pools.length - MAX_POOL_DETAILS} ZFS pools of ${node} were not read`,
+    `device errors were not read for ${pools.length - MAX_POOL_DETAILS} ZFS pools on ${node}`,
   );
   return { data: new Map(out.results.map((r) => [r.item.name, r.data])), ...mergeGaps(out.gaps, cut) };
 }
@@ -124,7 +124,7 @@ async function readCounters(
   );
   const cut: Gaps = cutGaps(
     telling.length > MAX_SMART,
-    `error counters of ${telling.length - MAX_SMART} disks of ${node} were not read`,
+    `error counters were not read for ${telling.length - MAX_SMART} disks on ${node}`,
   );
   return { data: new Map(out.results.map(({ item, data }) => [item.path, signsOf(data)])), ...mergeGaps(out.gaps, cut) };
 }

@@ -69,13 +69,13 @@ export const getNodeStatus = defineTool({
   output: {
     status: record({
       status: text(),
-      cpu: percent('of all CPUs'),
-      load: list('averages of 1, 5, 15 minutes'),
+      cpu: percent('usage across all CPUs'),
+      load: list('1, 5 and 15 minute averages'),
       cpu_model: text(),
       cpus: int('logical'),
       cores: int('physical'),
       sockets: int(),
-      mem: percent('of memory'),
+      mem: percent('memory usage'),
       mem_used: bytes(),
       memory: bytes(),
       swap_used: bytes(),
@@ -88,7 +88,7 @@ export const getNodeStatus = defineTool({
       pve_manager: text(),
       boot: text(),
       secure_boot: bool(),
-      guests: int('visible ones'),
+      guests: int('visible guests only'),
       running: int(),
     }),
     guests_on_node: table(
@@ -97,7 +97,7 @@ export const getNodeStatus = defineTool({
         type: text(),
         name: text(),
         ha: text(),
-        last_backup: time('the newest good one that can be reached'),
+        last_backup: time('newest usable backup that can be reached'),
         backup_on: text(),
         replication: list(),
         disks_on: list('other storages that hold its disks or copies of them'),
@@ -138,7 +138,7 @@ export const getNodeStatus = defineTool({
         sample: time(),
         cpu_some: percent('share of the last minute in which some tasks waited for a CPU'),
         memory_some: percent(),
-        memory_full: percent('in which all tasks waited'),
+        memory_full: percent('share of the last minute in which all tasks waited'),
         io_some: percent(),
         io_full: percent(),
       },
@@ -204,7 +204,7 @@ export const getNodeStatus = defineTool({
       ...(clock.data === undefined ? [] : clockNotes(clock.data)),
       ...(versions.data === undefined ? [] : versionNotes(versions.data)),
       ...(wanted.has('pressure') && pressure.data === undefined && pressure.problems.length === 0
-        ? ['Pressure: no samples; Proxmox VE records it since 9.0.']
+        ? ['Pressure: no samples; recorded only by Proxmox VE 9.0 and later.']
         : []),
     ];
     return {

@@ -36,7 +36,7 @@ export function findingsOf(facts: MigrationFacts): MigrationFinding[] {
   const files = ['hookscript', 'cicustom'].filter((key) => isLocalFile(facts, config.values.get(key)));
   if (files.length > 0) add('note', 'snippets', `${files.join(', ')} on a local storage: must exist on the target, too`);
   if (config.values.has('args'))
-    add('note', 'args', 'its raw QEMU arguments (args) may refer to things on this node; check them yourself');
+    add('note', 'args', 'its raw QEMU arguments (args) may refer to files or devices on this node; check them yourself');
   if (config.values.has('hugepages')) add('note', 'hugepages', 'the target needs enough free hugepages');
   if (facts.ha?.status?.resources.some((r) => r.vmid === guest.vmid && r.state === 'error') === true)
     add('note', 'HA', "in the error state: HA won't move it until that is cleared");

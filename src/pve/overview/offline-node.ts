@@ -35,7 +35,7 @@ export function offlineAnswer(
         lost.data.length === 0 ? undefined : lost.data.toSorted((a, b) => Number(isGone(b)) - Number(isGone(a))).map(lostRow),
     },
     gaps: mergeGaps(offlineGaps(inventory, new Set([name])), seen, { ...lost, problems }),
-    next: [`get_metrics node=${name} timeframe=week shows its metrics until contact was lost`],
+    next: [`get_metrics node=${name} timeframe=week shows its metrics from before it went offline`],
   };
 }
 

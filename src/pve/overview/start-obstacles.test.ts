@@ -38,7 +38,7 @@ test.each<[string, Partial<StartFacts>, string | undefined]>([
   ['no such storage', { definitions: [] }, "CAN'T START: scsi0 is on nas, which is not defined"],
   ['storages hidden from the token', { definitions: undefined }, undefined],
   [
-    'a storage that does not answer',
+    'a storage that is not responding',
     { storages: [storage('nas', { nodes: ['a'], state: 'inactive' })] },
     "CAN'T START: scsi0 is on nas, which is not reachable",
   ],

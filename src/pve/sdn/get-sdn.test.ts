@@ -162,7 +162,7 @@ describe('SDN that is unused, not installed or not loaded', () => {
       stubCall((path) => rights[path] ?? []),
       FIRST_PAGE,
     );
-    expect(answer.headline).toMatch(/^SDN is not used: 0 zones, 0 VNets/);
+    expect(answer.headline).toMatch(/^SDN is not in use: 0 zones, 0 VNets/);
     expect(answer.gaps.coverage).toBe('complete');
   });
 

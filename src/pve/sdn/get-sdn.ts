@@ -191,7 +191,7 @@ function headline(sdn: Sdn, complete: boolean, inventory: Inventory | undefined,
   const objects = objectsOf(sdn);
   const pending = objects.filter((o) => o.pending !== 'applied').length;
   if (complete && objects.length === 0 && sdn.zones !== undefined && sdn.vnets !== undefined)
-    return `SDN is not used: ${counts.join(', ')}`;
+    return `SDN is not in use: ${counts.join(', ')}`;
   const faults = sdn.zones === undefined ? '' : faultText(inventory);
   const applied = objects.length === 0 || faults !== '' ? '' : '; all applied';
   const state = pending === 0 ? applied : `; unapplied changes to ${counted(pending, 'object')}`;

@@ -227,7 +227,7 @@ function valueText(value: unknown): string | undefined {
  * applied yet, all its settings are in `pending`, even its name.
  */
 export function parseSdnFabrics(data: unknown): readonly SdnFabric[] {
-  if (!isRaw(data)) throw new ApiError('malformed-answer', "The API's answer for SDN fabrics is not an object.");
+  if (!isRaw(data)) throw new ApiError('malformed-answer', 'The API response for SDN fabrics is not an object.');
   const rows = [...unwrapped(data['fabrics']), ...unwrapped(data['nodes'])];
   const members = new Map<string, string[]>();
   const fabrics: Raw[] = [];

@@ -153,7 +153,7 @@ describe('duplicates', () => {
       'BC:24:11:00:00:03',
     ]);
     expect(duplicateWords(duplicates.slice(0, 1))).toEqual([
-      'Several have the same address: 192.0.2.10 at guest 100 (cloud-init net0) and guest 101 (cloud-init net0). A virtual IP that moves between guests looks the same.',
+      'Duplicate addresses: 192.0.2.10 used by guest 100 (cloud-init net0) and guest 101 (cloud-init net0). A virtual IP that moves between guests looks the same.',
     ]);
   });
   test('different notations of an address are the same address', () => {

@@ -261,7 +261,7 @@ const MAX_DUPLICATES = 6;
 export function duplicateWords(duplicates: readonly Duplicate[]): readonly string[] {
   const words = duplicates.slice(0, MAX_DUPLICATES).map(
     ({ value, holders }) =>
-      `${value} at ${holders
+      `${value} used by ${holders
         .slice(0, 6)
         .map(({ holder, sources }) => `${holderName(holder)} (${sources.join(', ')})`)
         .join(' and ')}${holders.length > 6 ? ` and ${holders.length - 6} more` : ''}`,
@@ -269,7 +269,7 @@ export function duplicateWords(duplicates: readonly Duplicate[]): readonly strin
   if (words.length === 0) return [];
   const rest = duplicates.length > MAX_DUPLICATES ? `; and ${duplicates.length - MAX_DUPLICATES} more addresses` : '';
   const shared = duplicates.some((d) => d.what === 'ip') ? ' A virtual IP that moves between guests looks the same.' : '';
-  return [`Several have the same address: ${words.join('; ')}${rest}.${shared}`];
+  return [`Duplicate addresses: ${words.join('; ')}${rest}.${shared}`];
 }
 
 /** Whether some interface has no address in the configuration, because it uses DHCP or is set up inside the guest. */

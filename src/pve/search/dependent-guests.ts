@@ -118,9 +118,9 @@ function wayOf({ target, vnets, zones }: ImpactFacts, nic: GuestNic): string | u
 }
 
 function effectWithoutNetwork({ target }: ImpactFacts, guest: Guest, config: GuestConfig, nics: readonly GuestNic[]): string {
-  if (guest.template) return 'no effect now, but new clones would use it';
+  if (guest.template) return 'no immediate effect, but new clones would use it';
   // A guest doesn't start without its bridge; a missing VLAN only stops its traffic.
-  if (!isActive(guest)) return target.kind === 'vlan' ? 'no effect now' : "can't start";
+  if (!isActive(guest)) return target.kind === 'vlan' ? 'no immediate effect' : "can't start";
   const up = nics.filter((nic) => !nic.linkDown);
   if (up.length === 0) return 'no effect: link down';
   const rest = config.nics.filter((nic) => !nic.linkDown && !nics.includes(nic));

@@ -125,7 +125,7 @@ export async function findThings(call: Call, text: string, deep: boolean, page: 
   const nameless = address === undefined ? namelessNote(inventory) : undefined;
   const unfinished =
     goesOn(1, scan?.stoppedAfter, 'time ran out before every guest configuration was read') ??
-    goesOn(2, asked?.stoppedAfter, 'time ran out before every running guest was asked');
+    goesOn(2, asked?.stoppedAfter, 'time ran out before every running guest was queried');
   return {
     headline: headlineOf(
       plan,

@@ -377,7 +377,7 @@ describe('networks', () => {
   test("a stopped guest can't start without its bridge", () => {
     const config = vm({ net0: 'virtio=A,bridge=vmbr0,tag=20' });
     expect(why('bridge:vmbr0', config, { status: 'stopped' })?.at(-1)).toBe("can't start");
-    expect(why('vlan:20', config, { status: 'stopped' })?.at(-1)).toBe('no effect now');
+    expect(why('vlan:20', config, { status: 'stopped' })?.at(-1)).toBe('no immediate effect');
   });
   test('lists affected node addresses, zones and VNets', () => {
     const objects = (on: string) =>

@@ -56,7 +56,7 @@ test('a silent agent affects only itself, disabled agents are not asked, and con
   const call = stubCall((path, params) => {
     paths.push(`${path} ${params['vmid']}`);
     if (path.endsWith('/config')) return { agent: 'enabled=1' };
-    if (params['vmid'] === 100) return new ApiError('timeout', 'The guest agent does not answer');
+    if (params['vmid'] === 100) return new ApiError('timeout', 'The guest agent is not responding');
     return { result: [{ name: 'eth0', 'ip-addresses': [{ 'ip-address': '10.0.0.1' }] }] };
   });
   const configs = new Map([

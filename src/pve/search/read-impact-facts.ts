@@ -23,7 +23,7 @@ export interface Target {
   readonly id: string;
 }
 
-const HINT = `Write kind:id, e.g. storage:local-lvm; kinds: ${TARGET_KINDS.join(', ')}.`;
+const HINT = `Use kind:id, e.g. storage:local-lvm; kinds: ${TARGET_KINDS.join(', ')}.`;
 const NAME = /^[A-Za-z][\w.-]{0,99}$/;
 
 /** Parses `storage:nas-media`, `node:pve2`, `bridge:vmbr1`, `vnet:lan1`, `vlan:20`, `mapping:gpu-a`. Throws `bad-argument`. */
@@ -32,7 +32,7 @@ export function parseTarget(text: string): Target {
   const kind = TARGET_KINDS.find((k) => k === word.toLowerCase());
   if (kind === undefined) {
     const said = JSON.stringify(text.slice(0, 60));
-    throw new ApiError('bad-argument', `depends_on: ${said} does not say what kind of thing it is.`, { hint: HINT });
+    throw new ApiError('bad-argument', `depends_on: ${said} does not specify a kind.`, { hint: HINT });
   }
   if (kind === 'node') checkSegment('node', id);
   const valid = kind === 'vlan' ? /^\d{1,4}$/.test(id) && Number(id) >= 1 && Number(id) <= 4094 : NAME.test(id);

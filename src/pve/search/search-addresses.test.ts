@@ -44,7 +44,7 @@ describe('search_inventory for addresses', () => {
       // An auditor can't read this container's configuration, but can read its addresses.
       'guest 200: 192.0.2.20/24: container eth0',
     ]);
-    expect(text).toContain('Problem: guest 113 on pve1, guest 122 on pve2 (timeout): The guest agent does not answer');
+    expect(text).toContain('Problem: guest 113 on pve1, guest 122 on pve2 (timeout): The guest agent is not responding');
     // Only running containers and running VMs with an enabled agent are queried.
     const world = worldOf(h.demo);
     const asked = requests.filter((r) => /\/agent\/|\/interfaces$/.test(r.path)).map((r) => Number(r.path.split('/')[4]));
@@ -97,19 +97,19 @@ describe('search_inventory for addresses', () => {
     const { text, rows } = await ask('bc-24-11-20-01-04');
     expect(rows.map((r) => r.split(':')[0])).toEqual(['guest 104', 'guest 115']);
     expect(text).toContain(
-      'Note: Several have the same address: BC:24:11:20:01:04 at guest 104 (config net0 on vmbr0) and guest 115 (config net0 on vmbr1).',
+      'Note: Duplicate addresses: BC:24:11:20:01:04 used by guest 104 (config net0 on vmbr0) and guest 115 (config net0 on vmbr1).',
     );
     // This query matches every guest, but only one address is a duplicate.
     const all = await ask('BC:24:11');
-    expect(all.text.match(/Several have the same address: [^\n]*/)?.[0]).toBe(
-      'Several have the same address: BC:24:11:20:01:04 at guest 104 (config net0 on vmbr0) and guest 115 (config net0 on vmbr1).',
+    expect(all.text.match(/Duplicate addresses: [^\n]*/)?.[0]).toBe(
+      'Duplicate addresses: BC:24:11:20:01:04 used by guest 104 (config net0 on vmbr0) and guest 115 (config net0 on vmbr1).',
     );
   });
 
   test('internal networks of two Docker hosts are not duplicates', async () => {
     const { rows, text } = await ask('172.17.0.1', { deep: true });
     expect(rows).toEqual(['guest 100: 172.17.0.1/16: agent docker0', 'guest 204: 172.17.0.1/16: container docker0']);
-    expect(text).not.toContain('have the same address');
+    expect(text).not.toContain('Duplicate addresses');
   });
 
   test('finds a VLAN in tags, trunks, VNets and nodes', async () => {

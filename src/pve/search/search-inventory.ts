@@ -42,7 +42,7 @@ export const searchInventoryTool = defineTool({
       id: text(),
       name: text(),
       node: text(),
-      why: list('how it depends'),
+      why: list('how it depends on the object'),
       effect: text('what happens without it'),
     }),
   },

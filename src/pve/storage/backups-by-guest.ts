@@ -10,7 +10,7 @@ export const backupColumns = {
   newest: time(),
   newest_size: bytes(),
   storages: list(),
-  flaws: list('of single backups, with their day'),
+  flaws: list('problems with individual backups, with their dates'),
 };
 
 /** One row per guest instead of hundreds of backups; guests with a flawed backup come first. */

@@ -180,7 +180,7 @@ describe('list_storage_content', () => {
     const first = await slow.call('list_storage_content', { storage: 'nas-backup', node: 'pve1', content: 'backup' });
     expect(first.text).toMatch(/no answer within 0\.4 s/);
     const again = await slow.call('list_storage_content', { storage: 'nas-backup', node: 'pve1', content: 'backup' });
-    expect(again.text).toContain('did not answer');
+    expect(again.text).toContain('did not respond');
     expect(tableOf((await slow.call('list_storage_content', { storage: 'local', node: 'pve1' })).text).length).toBeGreaterThan(0);
     await slow.close();
   });

@@ -33,7 +33,7 @@ const volumeColumns = {
 
 const kindColumns = {
   storage: text(),
-  node: text('of a local one'),
+  node: text('local storages only'),
   content: text(),
   volumes: int(),
   size: bytes(),

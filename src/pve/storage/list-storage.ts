@@ -36,7 +36,7 @@ export const listStorage = defineTool({
       total: bytes(),
       content: list(),
       location: extra(text('server, path or pool')),
-      retention: extra(text('of backups')),
+      retention: extra(text('backup retention')),
       unreachable_from: list("online nodes that can't reach it"),
     }),
   },

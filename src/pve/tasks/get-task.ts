@@ -222,12 +222,10 @@ function notesFor(
 ): string[] {
   const notes: string[] = [];
   const log = whole?.data ?? shown?.data;
-  if (log?.gone === true) notes.push('The log file is gone from the node (old logs are deleted).');
+  if (log?.gone === true) notes.push('The log file no longer exists on the node (old logs are deleted).');
   if (grep !== undefined && matches !== undefined) {
     notes.push(
-      matches === 0
-        ? 'No line has that text.'
-        : `${matches} lines have that text${matches > wanted ? `; the last ${wanted} are shown` : ''}.`,
+      matches === 0 ? 'No lines match.' : `${matches} lines match${matches > wanted ? `; the last ${wanted} are shown` : ''}.`,
     );
   }
   if (whole?.data !== undefined && whole.data.lines.length < whole.data.total)

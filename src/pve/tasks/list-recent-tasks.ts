@@ -65,14 +65,14 @@ export const listRecentTasks = defineTool({
       took: duration(),
       node: text(),
       type: text(),
-      id: text('what it was about: a vmid for guest tasks'),
+      id: text("the task's subject: a vmid for guest tasks"),
       guest: text(),
       user: text(),
       state: text(),
       status: text('only when it is not OK'),
       why: text('from the log'),
-      times: int('in a row'),
-      since: time('the first in the row'),
+      times: int('consecutive failures'),
+      since: time('when the consecutive failures began'),
       upid: text(),
     }),
   },
@@ -83,7 +83,7 @@ export const listRecentTasks = defineTool({
     const to = args.until === undefined ? undefined : parseTimeParam('until', args.until, page.asked);
     if (from !== undefined && to !== undefined && from >= to)
       throw new ApiError('bad-argument', 'since must be before until, so no task can match.', {
-        hint: 'since is the earlier one: since=48h until=24h.',
+        hint: 'since= is the earlier time, for example since=48h until=24h.',
       });
     // Repeated failures often began before the requested time span.
     const since = from === undefined || !isTrouble(args.state) ? from : from - ROW_SPAN;
@@ -106,7 +106,7 @@ export const listRecentTasks = defineTool({
     const names = new Map(inventory.guests.map((g) => [g.vmid, g.name]));
     const [adjective, rest] = state === undefined ? ['', ''] : STATE_WORDS[state];
     return {
-      headline: `${counted(tasks.length, `${visibleWord(reading)}${adjective}task`)}${rest}${reading.problems.length === 0 ? '' : ' on the nodes that answered'}${state === undefined || state === 'problem' ? summary(tasks) : ''}`,
+      headline: `${counted(tasks.length, `${visibleWord(reading)}${adjective}task`)}${rest}${reading.problems.length === 0 ? '' : ' on the nodes that responded'}${state === undefined || state === 'problem' ? summary(tasks) : ''}`,
       sections: {
         tasks: {
           rows: rows.map(({ last: t, count, since }) => ({

@@ -7,11 +7,11 @@ describe('why a task failed', () => {
   test.each([
     ['ERROR: vma_queue_write: write error - No space left on device', /target storage was full/],
     ["TASK ERROR: can't lock file '/var/lock/qemu-server/lock-101.conf' - got timeout", /held a lock/],
-    ["ERROR: VM 122 qmp command 'guest-fsfreeze-freeze' failed - got timeout", /guest agent did not answer/],
+    ["ERROR: VM 122 qmp command 'guest-fsfreeze-freeze' failed - got timeout", /guest agent did not respond/],
     ["ERROR: VM 116 qmp command 'backup' failed - got timeout", /did not respond in time/],
     ["storage 'nas' is not online", /not reachable from the node/],
     ["can't migrate local disk 'local-lvm:vm-100-disk-0'", /ties the guest to its node/],
-    ["can't connect to host 'pve2'", /host on the network did not answer/],
+    ["can't connect to host 'pve2'", /host on the network did not respond/],
     ["unable to open backup directory '/mnt/backup/dump'", /not reachable from the node/],
     ['TASK ERROR: timeout waiting on systemd', /timed out/],
     ['something entirely new', undefined],

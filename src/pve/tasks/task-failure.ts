@@ -44,7 +44,7 @@ const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = 
   },
   {
     pattern: /guest-fsfreeze|fsfreeze|guest-agent freeze|agent.*(not running|timeout|timed out)|qmp command 'guest-/i,
-    cause: 'The guest agent did not answer in time, which stalls the file system freeze when a running guest is backed up',
+    cause: 'The guest agent did not respond in time, which stalls the file system freeze when a running guest is backed up',
   },
   {
     pattern: /qmp command '(?!guest-).*timeout/i,
@@ -53,7 +53,7 @@ const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = 
   {
     pattern:
       /connection (refused|timed out|reset)|no route to host|network is unreachable|(could not|can't|cannot|unable to|failed to) (connect|resolve)|name or service not known/i,
-    cause: 'A host on the network did not answer: storage server, other node or download source',
+    cause: 'A host on the network did not respond: storage server, other node or download source',
   },
   {
     pattern:
@@ -85,7 +85,10 @@ const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = 
     cause:
       'Data could not be read correctly: a failing disk (list_node_disks shows disk health) or, when restoring, a damaged backup',
   },
-  { pattern: /received interrupt|interrupted by signal|got signal|terminated/i, cause: 'Someone, or a shutdown, interrupted it' },
+  {
+    pattern: /received interrupt|interrupted by signal|got signal|terminated/i,
+    cause: 'The task was interrupted by a user or a shutdown',
+  },
   {
     pattern: /start(up)? (for|of) .*failed|kvm: |qemu exited|failed to start/i,
     cause: 'The guest could not start; the log usually names the device or option',

@@ -25,14 +25,14 @@ describe('list_recent_tasks and get_task', () => {
 
   test('the headline names the state as an administrator would', async () => {
     const about = async (state: string) => (await h.call('list_recent_tasks', { state })).text.split('\n')[0];
-    expect(await about('failed')).toMatch(/^\d+ failed tasks on the nodes that answered$/);
-    expect(await about('warning')).toMatch(/^\d+ tasks? with warnings on the nodes that answered$/);
-    expect(await about('problem')).toMatch(/^\d+ tasks with problems on the nodes that answered: \d+ failed, \d+ unknown$/);
+    expect(await about('failed')).toMatch(/^\d+ failed tasks on the nodes that responded$/);
+    expect(await about('warning')).toMatch(/^\d+ tasks? with warnings on the nodes that responded$/);
+    expect(await about('problem')).toMatch(/^\d+ tasks with problems on the nodes that responded: \d+ failed, \d+ unknown$/);
   });
 
   test('with a node offline, the headline counts only tasks on the nodes that answered', async () => {
     const { text } = await h.call('list_recent_tasks', { type: 'no-such-type' });
-    expect(text).toMatch(/^0 tasks on the nodes that answered/);
+    expect(text).toMatch(/^0 tasks on the nodes that responded/);
     expect((await h.call('list_recent_tasks', { node: 'pve1', type: 'no-such-type' })).text).toMatch(/^0 tasks$/m);
   });
 
@@ -170,9 +170,7 @@ describe('list_recent_tasks and get_task', () => {
 
   test('grep says so if no line matches', async () => {
     const long = all().find((t) => (t.log()?.length ?? 0) > 1_000);
-    expect((await h.call('get_task', { upid: long?.upid, grep: 'no such text anywhere' })).text).toContain(
-      'No line has that text',
-    );
+    expect((await h.call('get_task', { upid: long?.upid, grep: 'no such text anywhere' })).text).toContain('No lines match');
   });
 
   test.each([

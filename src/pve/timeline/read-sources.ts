@@ -127,7 +127,7 @@ async function readAllMetrics(
   );
   const more = cutGaps(
     guest === undefined && nodes.length > MAX_METRICS,
-    `only the metrics of the first ${MAX_METRICS} of ${nodes.length} nodes were read (node=NAME reads any)`,
+    `only the metrics of the first ${MAX_METRICS} of ${nodes.length} nodes were read (use node= for the others)`,
   );
   const data = out.results.map(({ item, data: points }) => ({
     node: item.node,

@@ -26,7 +26,7 @@ export function parseListenAddress(text: string, fallback: ListenAddress): Parse
 
 function withPort(host: string, digits: string): Parsed<ListenAddress> {
   const port = Number(digits);
-  return port <= 65_535 ? { value: { host, port } } : { fault: { what: 'has a port beyond 65535', accepts: ACCEPTS } };
+  return port <= 65_535 ? { value: { host, port } } : { fault: { what: 'has a port above 65535', accepts: ACCEPTS } };
 }
 
 /** Whether only this machine can reach an address: `localhost`, 127.0.0.0/8, `::1`. */

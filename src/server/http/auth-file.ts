@@ -38,21 +38,24 @@ const callerSchema = z.strictObject({
     .union([sha256, z.array(sha256).min(1).max(8)])
     .optional()
     .describe('SHA-256 of the bearer token, in hex; several while a token is being replaced.'),
-  clusters: z.array(z.string().min(1).max(32)).min(1).optional().describe('The clusters that it may ask; all if left out.'),
+  clusters: z.array(z.string().min(1).max(32)).min(1).optional().describe('Clusters the caller can query; all if omitted.'),
   toolsets: z
     .array(z.enum(TOOLSET_WORDS))
     .min(1)
     .optional()
-    .describe('The toolsets that it may use; all that are on if left out.'),
+    .describe('Toolsets the caller can use; all enabled ones if omitted.'),
   expires: z.string().max(40).optional().describe('When its tokens expire: an ISO time, or a date (at 00:00 UTC).'),
   ratePerMinute: z.number().int().min(1).max(1_000_000).optional(),
   maxConcurrent: z.number().int().min(1).max(10_000).optional(),
-  ownProxmoxToken: z.boolean().optional().describe('True: it must send its own Proxmox token with every request.'),
+  ownProxmoxToken: z.boolean().optional().describe('If true, the caller must send its own Proxmox token with every request.'),
 });
 
 export const authFileSchema = z.strictObject({
   $schema: z.string().max(400).optional().describe('Address of this schema, for editors.'),
-  callers: z.array(callerSchema).max(10_000).describe('If the list becomes empty while the server runs, nobody may ask.'),
+  callers: z
+    .array(callerSchema)
+    .max(10_000)
+    .describe('If the list becomes empty while the server runs, all requests are refused.'),
 });
 
 /** JSON Schema (draft 2020-12) of `--auth-file`, for editors and for the documentation. */
@@ -99,7 +102,7 @@ export function openAuthFile(options: AuthFileOptions): AuthFile {
       options.tell(`--auth-file: reloaded, ${known.byName.size} callers`);
     } catch (thrown) {
       options.tell(
-        `--auth-file: the change can't be used; the old callers stay. ${thrown instanceof Error ? thrown.message : String(thrown)}`,
+        `--auth-file: the new file is invalid; keeping the previous callers. ${thrown instanceof Error ? thrown.message : String(thrown)}`,
       );
     }
   };
@@ -170,7 +173,7 @@ function parseCallers(text: string, options: AuthFileOptions): readonly Register
     for (const issue of checked.error.issues.slice(0, 10)) {
       add(
         issue.path.filter((part) => typeof part !== 'symbol'),
-        'has the wrong form',
+        'has the wrong format',
         describeField(issue),
       );
     }
@@ -180,12 +183,12 @@ function parseCallers(text: string, options: AuthFileOptions): readonly Register
   const hashes = new Set<string>();
   const callers = entries.map((entry, i) => {
     const at = (key: keyof Entry) => ['callers', i, key];
-    if (names.has(entry.name)) add(at('name'), 'is there twice', 'one entry per caller');
+    if (names.has(entry.name)) add(at('name'), 'appears twice', 'one entry per caller');
     names.add(entry.name);
     const own = entry.sha256 === undefined ? [] : [entry.sha256].flat().map((hash) => hash.toLowerCase());
     if (options.tokens && own.length === 0) add(at('sha256'), 'is missing', 'the hash that mcp-proxmox http-token printed');
     for (const hash of own) {
-      if (hashes.has(hash)) add(at('sha256'), 'is there twice', 'a different token for each caller');
+      if (hashes.has(hash)) add(at('sha256'), 'appears twice', 'a different token for each caller');
       hashes.add(hash);
     }
     const unknown = (entry.clusters ?? []).filter((name) => !options.clusters.includes(name));

@@ -40,7 +40,7 @@ export function authenticate(
       // If the proxy appends to the client's own header instead of replacing it, the first value may be forged.
       const [value = '', another] = request.headersDistinct[mode.header] ?? [];
       const name = value.trim();
-      if (another !== undefined || !PROXY_NAME.test(name)) return unknown('The proxy named no caller.');
+      if (another !== undefined || !PROXY_NAME.test(name)) return unknown('The proxy did not identify the caller.');
       if (file === undefined) return { who: { caller: { name }, limits } };
       return admitted(file.byName(name), limits, now);
     }
@@ -49,7 +49,7 @@ export function authenticate(
 
 function byToken(request: IncomingMessage, file: AuthFile | undefined, limits: CallerLimits, now: number): Authentication {
   const token = /^Bearer +([\x21-\x7e]+) *$/i.exec(request.headers.authorization ?? '')?.[1];
-  if (token === undefined) return unknown('A bearer token is needed.');
+  if (token === undefined) return unknown('A bearer token is required.');
   if (token.length < MIN_TOKEN_CHARS || token.length > MAX_TOKEN_CHARS) return invalid();
   const found = file?.byHash(createHash('sha256').update(token).digest());
   return admitted(found && { ...found, caller: { ...found.caller, secrets: [new Secret(token)] } }, limits, now);
@@ -74,7 +74,7 @@ function unknown(message: string): Authentication {
   return { refusal: { status: 401, reason: 'unauthenticated', message, headers } };
 }
 
-function invalid(reason = 'invalid-token', message = 'The token is not known.'): Authentication {
+function invalid(reason = 'invalid-token', message = 'Unknown token.'): Authentication {
   const headers = { 'www-authenticate': `Bearer realm="mcp-proxmox", error="invalid_token", error_description="${message}"` };
   return { refusal: { status: 401, reason, message, headers } };
 }

@@ -15,10 +15,10 @@ const NOT_JSON: Refusal = { status: 400, reason: 'json', message: 'Parse error: 
 const TOO_DEEP: Refusal = {
   status: 400,
   reason: 'json',
-  message: `The body may have at most ${MAX_DEPTH} levels.`,
+  message: `The body must not be nested more than ${MAX_DEPTH} levels deep.`,
   code: -32_600,
 };
-const TOO_LARGE: Refusal = { status: 413, reason: 'body', message: `The body may have at most ${MAX_BODY_BYTES} bytes.` };
+const TOO_LARGE: Refusal = { status: 413, reason: 'body', message: `The body must not exceed ${MAX_BODY_BYTES} bytes.` };
 
 /** Reads a JSON body of at most {@link MAX_BODY_BYTES}. Rejects if the client disconnects before sending all of it. */
 export async function readJson(request: IncomingMessage): Promise<Body> {
@@ -65,7 +65,7 @@ function readBytes(request: IncomingMessage): Promise<Buffer | undefined> {
     });
     request.on('end', () => resolve(Buffer.concat(chunks)));
     request.on('error', reject);
-    request.on('close', () => reject(new Error('the client left')));
+    request.on('close', () => reject(new Error('the client disconnected')));
   });
 }
 

@@ -182,7 +182,7 @@ function closeWithConnection({ socket }: IncomingMessage, response: ServerRespon
 
 function overLimit({ refused, retryAfterSeconds }: Overload): Refusal {
   if (refused === 'batch')
-    return { status: 400, reason: 'batch', message: 'The batch holds more messages than this caller can send at once.' };
-  const message = refused === 'rate' ? 'Too many requests.' : 'Too many requests at the same time.';
+    return { status: 400, reason: 'batch', message: 'The batch contains more messages than this caller can send at once.' };
+  const message = refused === 'rate' ? 'Too many requests.' : 'Too many concurrent requests.';
   return { status: 429, reason: refused, message, headers: { 'retry-after': String(retryAfterSeconds) } };
 }

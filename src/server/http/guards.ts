@@ -15,7 +15,7 @@ export function checkRepeated(request: IncomingMessage): Refusal | undefined {
 export function checkHost(request: IncomingMessage, { hosts }: Pick<HttpOptions, 'hosts'>): Refusal | undefined {
   const name = hostName(request.headers.host ?? '');
   if (name !== undefined && hosts.has(name)) return undefined;
-  return { status: 403, reason: 'host', message: "This server doesn't answer to that name (Host)." };
+  return { status: 403, reason: 'host', message: 'This host name is not allowed (Host header).' };
 }
 
 /** Browsers send the page's origin; other clients send none and pass. */
@@ -25,7 +25,7 @@ export function checkOrigin(
 ): Refusal | undefined {
   const { origin } = request.headers;
   if (origin === undefined || isAllowedOrigin(origin, options)) return undefined;
-  return { status: 403, reason: 'origin', message: "Web pages of that origin can't ask this server (Origin)." };
+  return { status: 403, reason: 'origin', message: 'This origin is not allowed (Origin header).' };
 }
 
 function isAllowedOrigin(origin: string, { origins, localOrigins }: Pick<HttpOptions, 'origins' | 'localOrigins'>): boolean {
@@ -40,7 +40,7 @@ export function checkQuery(request: IncomingMessage): Refusal | undefined {
   return {
     status: 400,
     reason: 'query',
-    message: 'The address takes no parameters; a token belongs in the Authorization header, never in an address.',
+    message: 'Query parameters are not allowed. Send the token in the Authorization header, never in the URL.',
   };
 }
 

@@ -95,7 +95,7 @@ export function httpOptions(flags: HttpFlags): HttpOptions {
       local || tls !== undefined
         ? []
         : [
-            '--http listens beyond this machine without TLS: tokens are sent unencrypted unless a proxy in front adds TLS (--tls-cert, --tls-key)',
+            '--http is reachable from other machines without TLS: tokens are sent unencrypted unless a proxy in front adds TLS (--tls-cert, --tls-key)',
           ],
   };
 }
@@ -105,7 +105,7 @@ function authMode(flags: HttpFlags, local: boolean, problems: Problems): AuthMod
   const { authFile, trustProxyHeader } = flags;
   if (flags.noAuth === true) {
     if (authFile !== undefined || trustProxyHeader !== undefined) {
-      problems.add('--no-auth', { what: 'contradicts the other flags about authentication', accepts: 'one of them' });
+      problems.add('--no-auth', { what: 'conflicts with another authentication flag', accepts: 'one of them' });
     }
     if (!local)
       problems.add('--no-auth', {
@@ -118,7 +118,7 @@ function authMode(flags: HttpFlags, local: boolean, problems: Problems): AuthMod
     const header = trustProxyHeader.trim().toLowerCase();
     if (!HEADER_NAME.test(header) || TAKEN_HEADERS.has(header)) {
       problems.add('--trust-proxy-header', {
-        what: 'is not a header that could name a caller',
+        what: 'is not a header that can identify a caller',
         accepts: 'a name such as X-Forwarded-User',
       });
     }
@@ -126,13 +126,13 @@ function authMode(flags: HttpFlags, local: boolean, problems: Problems): AuthMod
     return peers === undefined ? none : { kind: 'proxy', header, peers, file: authFile };
   }
   if (flags.trustedProxy !== undefined) {
-    problems.add('--trusted-proxy', { what: 'has no effect alone', accepts: 'it together with --trust-proxy-header' });
+    problems.add('--trusted-proxy', { what: 'has no effect on its own', accepts: 'it together with --trust-proxy-header' });
   }
   if (authFile !== undefined) return { kind: 'bearer', file: authFile };
   problems.add('--http', {
-    what: 'needs to know who may ask',
+    what: 'needs an authentication method',
     accepts:
-      '--auth-file FILE (mcp-proxmox http-token makes its entries), --trust-proxy-header NAME, or --no-auth on this machine',
+      '--auth-file FILE (mcp-proxmox http-token creates the entries), --trust-proxy-header NAME, or --no-auth on this machine',
   });
   return none;
 }
@@ -181,7 +181,7 @@ function tlsFiles({ tlsCert, tlsKey }: HttpFlags, problems: Problems): HttpOptio
   if (tlsCert !== undefined && tlsKey !== undefined) return { certFile: tlsCert, keyFile: tlsKey };
   if (tlsCert !== undefined || tlsKey !== undefined) {
     problems.add(tlsCert === undefined ? '--tls-key' : '--tls-cert', {
-      what: 'stands alone',
+      what: "can't be used on its own",
       accepts: '--tls-cert and --tls-key together',
     });
   }

@@ -66,7 +66,7 @@ async function readAgain(): Promise<void> {
     }),
   );
   const error = errors.find((each) => each !== undefined);
-  notice = error === undefined ? '' : `${error} These are the earlier answers.`;
+  notice = error === undefined ? '' : `${error} Showing the previous data.`;
   draw();
 }
 

@@ -28,7 +28,7 @@ const RULES: readonly AccessCheck[] = [
     id: 'PVE-A02',
     code: 'root-token',
     severity: 'warning',
-    what: 'Token of root@pam',
+    what: 'API token for root@pam',
     why: "it belongs to the most powerful user, and logs don't show which person used it",
   },
   {
@@ -43,7 +43,7 @@ const RULES: readonly AccessCheck[] = [
     code: 'token-never-expires',
     severity: 'warning',
     what: 'Token with more than read access and no expiry date',
-    why: 'a forgotten copy keeps working for ever',
+    why: 'a forgotten copy keeps working indefinitely',
   },
   {
     id: 'PVE-A05',

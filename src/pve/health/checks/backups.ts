@@ -20,7 +20,7 @@ export const backupChecks: readonly Check[] = [
     id: 'PVE-B01',
     area: 'backups',
     severity: 'warning',
-    what: 'Guest in no backup job',
+    what: 'Guest not in any backup job',
     why: 'nothing backs it up',
     command:
       "pvesh set /cluster/backup/JOB --vmid VMIDS (every guest the job should back up; or add the guest to the job's pool)",
@@ -178,7 +178,7 @@ export const backupChecks: readonly Check[] = [
     area: 'backups',
     severity: 'critical',
     what: 'No usable backup found despite a backup job',
-    why: "its job's storage holds nothing to restore it from",
+    why: "there is nothing to restore on the job's target storage",
     command: 'ssh <node> vzdump <vmid> --storage STORAGE',
     needs: ['jobs', 'guests', 'nodes', 'backups', 'definitions'],
     also: ['backupDetails'],
@@ -280,7 +280,7 @@ function onJob(job: BackupJob, guests: readonly Guest[] = []): Target {
 
 function disabledFor(jobs: readonly BackupJob[], guest: Guest): string | undefined {
   const off = jobs.filter((j) => !j.enabled && jobSelects(j, guest)).map((j) => j.id);
-  return off.length === 0 ? undefined : `only in disabled ${some(off, 2)}`;
+  return off.length === 0 ? undefined : `only in disabled job ${some(off, 2)}`;
 }
 
 /** How well each guest is backed up. */

@@ -104,8 +104,8 @@ export const clusterChecks: readonly Check[] = [
     id: 'PVE-Q07',
     area: 'cluster',
     severity: 'warning',
-    what: 'Node without a cluster link that others have',
-    why: 'if the shared link fails, only this node drops out',
+    what: 'Node missing a cluster link',
+    why: 'if its remaining link fails, this node drops out of the cluster',
     command: 'less /etc/pve/corosync.conf',
     needs: ['quorum'],
     judge: ({ quorum: { nodes } }) => {

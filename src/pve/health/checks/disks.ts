@@ -23,7 +23,7 @@ export const diskChecks: readonly Check[] = [
     area: 'disks',
     severity: 'critical',
     what: 'Disk worn out',
-    why: 'it has used up most of its rated write endurance, or all of it',
+    why: 'it has used up most or all of its rated write endurance',
     command: 'ssh <node> smartctl -a <name>',
     needs: ['disks'],
     limits: ['wear-warning', 'wear-critical'],

@@ -40,7 +40,7 @@ export const firewallChecks: readonly Check[] = [
     id: 'PVE-F01',
     area: 'firewall',
     severity: 'warning',
-    what: 'Datacenter firewall off although there are rules',
+    what: 'Datacenter firewall off, but rules are defined',
     why: 'no rule applies at any level, so nothing is filtered',
     command: 'pvesh set /cluster/firewall/options --enable 1 (first add a rule that lets you in)',
     needs: ['clusterFirewall'],
@@ -54,8 +54,8 @@ export const firewallChecks: readonly Check[] = [
         .map((d) => d.guest.vmid);
       const parts = [
         ...(own === 0 ? [] : [`${counted(own, 'datacenter rule')}`]),
-        ...(nodes.length === 0 ? [] : [`rules of ${some(nodes)}`]),
-        ...(guests.length === 0 ? [] : [`rules of ${counted(guests.length, 'guest')}`]),
+        ...(nodes.length === 0 ? [] : [`rules on ${some(nodes)}`]),
+        ...(guests.length === 0 ? [] : [`rules on ${counted(guests.length, 'guest')}`]),
       ];
       return parts.length === 0 ? [] : [{ on: CLUSTER, evidence: parts.join(', ') }];
     },
@@ -64,7 +64,7 @@ export const firewallChecks: readonly Check[] = [
     id: 'PVE-F02',
     area: 'firewall',
     severity: 'warning',
-    what: 'Node firewall off although there are rules for it',
+    what: 'Node firewall off, but rules are defined',
     why: "the rules don't apply, so anyone who can reach the node can reach all its services",
     command: 'pvesh set /nodes/<node>/firewall/options --enable 1',
     needs: ['nodeFirewalls'],
@@ -87,7 +87,7 @@ export const firewallChecks: readonly Check[] = [
     id: 'PVE-F03',
     area: 'firewall',
     severity: 'warning',
-    what: 'Guest firewall off although it has rules',
+    what: 'Guest firewall off, but rules are defined',
     why: "the rules don't apply",
     command: 'pvesh set /nodes/<node>/<type>/<vmid>/firewall/options --enable 1',
     needs: ['guestFirewalls'],
@@ -116,7 +116,7 @@ export const firewallChecks: readonly Check[] = [
     id: 'PVE-F05',
     area: 'firewall',
     severity: 'warning',
-    what: 'VNet rules that no node applies',
+    what: 'VNet rules not enforced on any node',
     why: 'they need the nftables firewall, which is off',
     command: 'pvesh set /nodes/NODE/firewall/options --nftables 1',
     needs: ['vnetFirewalls', 'nodeFirewalls', 'everyNode'],

@@ -124,7 +124,7 @@ export const haChecks: readonly Check[] = [
     id: 'PVE-H10',
     area: 'ha',
     severity: 'warning',
-    what: 'HA resource not running although it should be',
+    what: 'HA resource unexpectedly stopped',
     why: "its requested state is started, but it isn't running",
     command: 'ha-manager status; ha-manager set <name> --state started',
     needs: ['ha'],

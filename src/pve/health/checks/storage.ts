@@ -110,7 +110,7 @@ export const storageChecks: readonly Check[] = [
     id: 'PVE-S06',
     area: 'storage',
     severity: 'critical',
-    what: 'Thin pool outside any storage nearly full',
+    what: 'Thin pool nearly full (not configured as a storage)',
     why: 'once it is full, every volume in it stops at its next write',
     command: 'ssh <node> lvs -a',
     needs: ['thinPools', 'allStorages'],

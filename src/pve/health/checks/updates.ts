@@ -35,7 +35,7 @@ export const updateChecks: readonly Check[] = [
     id: 'PVE-U03',
     area: 'updates',
     severity: 'info',
-    what: 'Updates of Proxmox packages available',
+    what: 'Proxmox package updates available',
     why: "this token can't see the full list of updates, so there may be more",
     command: 'ssh <node> "apt update && apt dist-upgrade"',
     needs: ['versions'],
