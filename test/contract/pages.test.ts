@@ -8,11 +8,10 @@ import { cursorOf } from '../support/read-answer.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
-const NOW = Date.parse('2026-12-01T12:00:00Z');
 let harness: Harness;
 let examples: Examples;
 beforeAll(async () => {
-  harness = await openHarness({ now: NOW, frozenClock: true, clock: () => NOW });
+  harness = await openHarness({ frozenClock: true });
   examples = examplesFor(worldOf(harness.demo));
 });
 afterAll(() => harness.close());

@@ -1,13 +1,13 @@
 /** States that the demo cluster doesn't have, and on which several tools give a verdict. They must all give the same one. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { AT_NOON, type Harness, openHarness } from '../support/harness.ts';
+import { type Harness, openHarness } from '../support/harness.ts';
 import { tableOf } from '../support/read-answer.ts';
 
 type Row = Record<string, unknown>;
 
 let h: Harness;
 beforeEach(async () => {
-  h = await openHarness({ ...AT_NOON, role: 'full' });
+  h = await openHarness({ frozenClock: true, role: 'full' });
 });
 afterEach(() => h.close());
 

@@ -7,9 +7,6 @@ import { type Harness, openHarness } from '../support/harness.ts';
 import { keepFile } from './keep.ts';
 import { type Shown, toolIndex, toolPage } from './write-docs.ts';
 
-/** The demo cluster and the program use the same stopped clock, so that a page is always the same. */
-const NOW = Date.UTC(2026, 10, 30, 12, 0, 0);
-
 /** Arguments of the calls that a tool's page shows; by default, it shows one call without arguments. */
 const SHOWN: Readonly<Record<string, readonly Record<string, unknown>[]>> = {
   get_node_status: [{ node: 'pve1' }],
@@ -38,7 +35,7 @@ const AS: Readonly<Record<string, DemoRole>> = { get_node_log: 'logs' };
 
 let auditor: Harness;
 beforeAll(async () => {
-  auditor = await openHarness({ now: NOW, frozenClock: true, clock: () => NOW });
+  auditor = await openHarness({ frozenClock: true });
 });
 afterAll(() => auditor.close());
 

@@ -3,7 +3,6 @@ import { answerForTerminal } from '../../src/cli/demo-text.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
 import { keepPart } from './keep.ts';
 
-const NOW = Date.UTC(2026, 10, 30, 12, 0, 0);
 const WIDTH = 125;
 
 /** The first thing that a reader of the README sees; few fields, so that it fits. */
@@ -18,7 +17,7 @@ const CAPTURE = [
 
 let auditor: Harness;
 beforeAll(async () => {
-  auditor = await openHarness({ now: NOW, frozenClock: true, clock: () => NOW });
+  auditor = await openHarness({ frozenClock: true });
 });
 afterAll(() => auditor.close());
 

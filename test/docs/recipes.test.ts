@@ -6,7 +6,6 @@ import { type Harness, openHarness } from '../support/harness.ts';
 import { keepFile } from './keep.ts';
 import { type Recipe, recipes } from './recipe-list.ts';
 
-const NOW = Date.UTC(2026, 10, 30, 12, 0, 0);
 const WIDTH = 150;
 const LINES = 12;
 
@@ -14,7 +13,7 @@ let auditor: Harness;
 let failed: string;
 
 beforeAll(async () => {
-  auditor = await openHarness({ now: NOW, frozenClock: true, clock: () => NOW });
+  auditor = await openHarness({ frozenClock: true });
   failed = auditor.demo.world.tasks.get('pve1')?.find((t) => t.type === 'vzdump' && t.status === 'job errors')?.upid ?? '';
 });
 afterAll(() => auditor.close());

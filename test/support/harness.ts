@@ -16,13 +16,12 @@ export interface HarnessOptions extends DemoOptions {
   readonly demo?: DemoCluster | LocalCluster;
   readonly cluster?: Partial<ClusterSettings>;
   readonly settings?: Partial<Settings>;
-  /** The program's clock, epoch milliseconds; default the machine's. */
+  /** The program's clock, epoch milliseconds; defaults to the cluster's clock. */
   readonly clock?: () => number;
 }
 
+/** The cluster's clock starts here. Its backups run at night, so on the real clock results would depend on the time of day. */
 const NOON = Date.UTC(2026, 10, 30, 12);
-/** Freezes both clocks. Tests about "today" or "the last 24 h" need it, because the demo's backups run at night. */
-export const AT_NOON: HarnessOptions = { now: NOON, frozenClock: true, clock: () => NOON };
 
 export interface Harness {
   readonly demo: DemoCluster | LocalCluster;
@@ -53,11 +52,11 @@ export function settingsFor(cluster: ClusterSettings): Settings {
 
 /** A demo cluster called in this process, and a session with one of its tokens. */
 export async function openHarness(options: HarnessOptions = {}): Promise<Harness> {
-  return harnessAt(options.demo ?? (await createLocalCluster({ authDelayMs: 20, ...options })), options);
+  return harnessAt(options.demo ?? (await createLocalCluster({ authDelayMs: 20, now: NOON, ...options })), options);
 }
 
 function harnessAt(demo: Harness['demo'], options: HarnessOptions): Harness {
-  const { role, cluster, settings, clock } = options;
+  const { role, cluster, settings, clock = demo.now } = options;
   const own = demoClusterSettings({ entryNodes: [{ url: 'https://127.0.0.1:8006' }], ca: '', ...demo }, role);
   const open = 'url' in demo ? undefined : inProcess(demo);
   const runtime = createRuntime({ ...settingsFor({ ...own, ...cluster }), ...settings }, clock, open);

@@ -23,7 +23,7 @@ export interface Wait {
   readonly signal?: AbortSignal;
 }
 
-export interface InProcess extends Pick<Responder, 'faults' | 'requests'> {
+export interface InProcess extends Pick<Responder, 'faults' | 'requests' | 'now'> {
   /**
    * A GET for a target such as `/api2/json/nodes?x=1`. Undefined if a simulated delay exceeds the time limit or a fault prevents
    * the response. Real elapsed time is ignored, so machine load doesn't affect the result.
@@ -53,6 +53,7 @@ export function createInProcess(options: ResponderOptions): InProcess {
       },
     },
     requests,
+    now,
     async get(target, authorization, { timeoutMs, signal } = { timeoutMs: 30_000 }) {
       const { path, query } = parseTarget(target);
       // Like an answer from a socket, this one comes in a later turn of the event loop, so that timers can run before it.

@@ -26,6 +26,8 @@ export interface DemoServer {
   readonly faults: FaultSwitch;
   /** All requests, oldest first. */
   readonly requests: LoggedRequest[];
+  /** The cluster's clock, in epoch milliseconds. */
+  now(): number;
   close(): Promise<void>;
 }
 
@@ -54,6 +56,7 @@ export async function createDemoServer(options: DemoServerOptions): Promise<Demo
     entryNodes,
     faults: responder.faults,
     requests: responder.requests,
+    now: responder.now,
     close,
   };
 }

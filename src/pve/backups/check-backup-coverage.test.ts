@@ -1,7 +1,7 @@
 import type { DemoRole } from 'fake-proxmox/types.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { worldOf } from '../../../test/support/demo-world.ts';
-import { AT_NOON, callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
+import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { cursorOf, tableOf } from '../../../test/support/read-answer.ts';
 
 type Rows = Record<string, string>[];
@@ -46,7 +46,7 @@ describe('check_backup_coverage', () => {
   });
 
   test('days and reasons can be requested, and come from the logs of the runs', async () => {
-    const noon = await openHarness(AT_NOON);
+    const noon = await openHarness({ frozenClock: true });
     const rows = guestsOf((await noon.call('check_backup_coverage', { fields: ['vmid', 'days', 'reason'] })).text);
     await noon.close();
     const of = (vmid: number) => rows.find((row) => row['vmid'] === String(vmid));

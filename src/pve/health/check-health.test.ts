@@ -177,22 +177,17 @@ function bareName(on: string): string {
 
 const SEVERITIES = ['critical', 'warning', 'info'];
 const WHOLE = { form: 'structured', maxChars: 40_000 } as const;
-/** Some findings depend on the time of day, so the cluster and the MCP server share a clock that starts at noon. */
-const NOON = Date.UTC(2026, 10, 30, 12, 0, 0);
-let started = 0;
-const clock = (): number => NOON + Date.now() - started;
 
-/** A harness whose MCP server uses the cluster's clock. */
+/** Opens another session on the shared cluster. */
 function open(role: DemoRole, cluster: Partial<ClusterSettings> = {}): Promise<Harness> {
-  return openHarness({ ...(auditor === undefined ? { now: NOON } : { demo: auditor.demo }), role, cluster, clock });
+  return openHarness({ demo: auditor.demo, role, cluster });
 }
 
 let auditor: Harness;
 let full: Harness;
 
 beforeAll(async () => {
-  started = Date.now();
-  auditor = await open('auditor');
+  auditor = await openHarness();
   full = await open('full');
 });
 afterAll(async () => {
@@ -403,7 +398,7 @@ describe('filters', () => {
 
 describe("the administrator's own settings", () => {
   async function withHealth(health: HealthSettings, args: Readonly<Record<string, unknown>>): Promise<ToolOutcome> {
-    const harness = await openHarness({ demo: auditor.demo, settings: { health }, clock });
+    const harness = await openHarness({ demo: auditor.demo, settings: { health } });
     const outcome = await harness.call('check_health', args, WHOLE);
     await harness.close();
     return outcome;
@@ -496,7 +491,7 @@ describe('5 nodes and 500 guests', () => {
   let large: Harness;
   let late = 0;
   beforeAll(async () => {
-    large = await openHarness({ nodes: 5, guests: 500, clock: () => Date.now() + late });
+    large = await openHarness({ nodes: 5, guests: 500, clock: () => large.demo.now() + late });
   });
   afterAll(() => large.close());
   const READABLE = 396;
@@ -706,7 +701,7 @@ test('an answer about one node or guest says that it covers only that', async ()
 
 test('no findings are lost if the first page runs out of time and its rows are cut', async () => {
   let late = 0;
-  const harness = await openHarness({ nodes: 2, guests: 60, clock: () => Date.now() + late });
+  const harness: Harness = await openHarness({ nodes: 2, guests: 60, clock: () => harness.demo.now() + late });
   // This session hasn't cached the first answer, so it reads the same guests again.
   const other = harness.as('auditor');
   try {
@@ -770,7 +765,7 @@ test('there are more than 100 checks', () => {
 
 test("IO delay is judged by a node's history, not by the worker that answers", async () => {
   const h = await openHarness();
-  const data = [{ time: Math.floor(Date.now() / 1000), iowait: 0.6 }];
+  const data = [{ time: Math.floor(h.demo.now() / 1000), iowait: 0.6 }];
   h.demo.faults.add({ kind: 'changed', match: '/nodes/pve1/rrddata', change: () => ({ body: JSON.stringify({ data }) }) });
   expect((await h.call('check_health', { check: ['N07'] })).text).toMatch(/PVE-N07\t.*pve1.*60%/);
   await h.close();

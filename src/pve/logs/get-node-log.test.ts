@@ -33,7 +33,7 @@ describe('get_node_log with Sys.Syslog', () => {
   });
 
   test('since= limits the time span, and the answer says how many lines it has', async () => {
-    const now = Date.now() / 1000;
+    const now = h.demo.now() / 1000;
     const inside = journal('pve2').filter((line) => line.time >= now - 3 * 3600).length;
     const { text } = await h.call('get_node_log', { node: 'pve2', since: '3h', lines: 4 });
     expect(text).toMatch(new RegExp(`^Journal of pve2 since .*: newest 4 of ${inside} lines`));

@@ -29,7 +29,7 @@ describe('list_certificates', () => {
   });
 
   test('an expired certificate is reported in the first line', async () => {
-    const late = await openHarness({ now: Date.now() - 12 * 86_400_000 });
+    const late = await openHarness({ demo: h.demo, clock: () => h.demo.now() + 12 * 86_400_000 });
     const { text } = await late.call('list_certificates');
     expect(text.split('\n')[0]).toContain('1 EXPIRED (pveproxy-ssl.pem on pve2)');
     expect(tableOf(text)[0]?.['days_left']).toMatch(/^-[34]$/);

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { AT_NOON, callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
+import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { cursorOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
 import { mentionsStorage } from './get-task.ts';
 
@@ -95,7 +95,7 @@ describe('list_recent_tasks and get_task', () => {
       times: String(nights.length),
       since: expect.stringContaining(new Date(Math.min(...nights.map((t) => t.starttime)) * 1_000).toISOString().slice(0, 16)),
     });
-    const noon = await openHarness(AT_NOON);
+    const noon = await openHarness({ frozenClock: true });
     const lastDay = tableOf((await noon.call('list_recent_tasks', { state: 'failed', node: 'pve2', since: '24h' })).text);
     await noon.close();
     expect(lastDay.map((r) => [r['type'], r['times']])).toEqual([

@@ -80,7 +80,7 @@ describe('get_incident_timeline', () => {
   test('only events between since and until are returned', async () => {
     const { text } = await auditor.call('get_incident_timeline', { since: '7d', until: '6d' }, { form: 'structured', ...WIDE });
     const { events }: { events: { time: string }[] } = JSON.parse(text);
-    const now = Date.now();
+    const now = auditor.demo.now();
     for (const { time } of events) {
       expect(Date.parse(time)).toBeGreaterThanOrEqual(now - 7 * 86_400_000 - 60_000);
       expect(Date.parse(time)).toBeLessThanOrEqual(now - 6 * 86_400_000 + 60_000);
@@ -89,13 +89,13 @@ describe('get_incident_timeline', () => {
 
   test('pages have no gaps or duplicates, however much time passes between them', async () => {
     let late = 0;
-    const harness = await openHarness({ demo: logs.demo, clock: () => Date.now() + late });
-    const asked = Date.now();
+    const harness = await openHarness({ demo: logs.demo, clock: () => logs.demo.now() + late });
+    const asked = logs.demo.now();
     const span = { since: new Date(asked - 2 * DAY).toISOString(), until: new Date(asked - 2 * HOUR).toISOString() };
     for (const args of [span, { since: '2d', until: '2h' }, { since: '2d' }]) {
-      late = asked - Date.now();
+      late = asked - logs.demo.now();
       const all = eventsOf((await harness.call('get_incident_timeline', args, WIDE)).text);
-      late = asked - Date.now();
+      late = asked - logs.demo.now();
       const pages: string[][] = [];
       let cursor: string | undefined;
       do {
@@ -148,7 +148,7 @@ describe('get_incident_timeline', () => {
 
 test('says so if the cluster log does not reach back far enough', async () => {
   const h = await openHarness({ role: 'full' });
-  const now = Math.floor(Date.now() / 1000);
+  const now = Math.floor(h.demo.now() / 1000);
   const data = Array.from({ length: 1_000 }, (_, uid) => ({ uid, time: now - uid, node: 'pve1', pri: 6, msg: 'login' }));
   h.demo.faults.add({ kind: 'changed', match: '/cluster/log', change: () => ({ body: JSON.stringify({ data }) }) });
   expect((await h.call('get_incident_timeline', { since: '24h' })).text).toContain('cluster log only goes back to');
