@@ -72,3 +72,29 @@ test('HA that ignores all its resources needs no master', async () => {
   expect(await ask('get_ha_status')).toContain('HA is not in use');
   expect(await findings('H05', 'H06', 'H12')).not.toContain('PVE-H');
 });
+
+test.each([
+  [45, 60, true],
+  [20, 15, false],
+  [30.2, 30, false],
+])('a certificate with %d days left, and a warning at %i days, expires soon: %s', async (left, days, soon) => {
+  const notafter = Math.round(h.demo.now() / 1000 + left * 86_400);
+  change(/\/certificates\/info$/, (rows) => rows.map((row) => ({ ...row, notafter })));
+  const health = { ignore: [], thresholds: { 'certificate-warning': days } };
+  const own = await openHarness({ demo: h.demo, settings: { health } });
+  expect((await own.call('check_health', { check: ['C01'] })).text.includes('PVE-C01')).toBe(soon);
+  expect((await own.call('list_certificates')).text).toContain(
+    soon ? `at most ${days} days left` : `none expires within ${days} days`,
+  );
+  await own.close();
+});
+
+test.each([
+  [500, 'QEMU guest agent is not running', true],
+  [596, 'Connection timed out', false],
+])('after %i %s, the guest agent is blamed: %s', async (status, reason, blamed) => {
+  h.demo.faults.add({ kind: 'changed', match: /\/100\/agent\//, change: () => ({ status, reason, body: '{"data":null}' }) });
+  expect(await ask('get_guest', { vmid: 100 })).toContain(`agent: ${blamed ? 'not responding' : 'enabled'}`);
+  const { text } = await h.as('full').call('check_health', { vmid: 100, check: ['G14'] });
+  expect(text.includes('Guest agent enabled but not responding')).toBe(blamed);
+});

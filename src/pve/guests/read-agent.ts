@@ -88,10 +88,16 @@ export async function readAgentState(call: Call, guest: Guest): Promise<'answers
   }
 }
 
+/** Whether the node reported that the agent is not responding. Any other timeout could be the node's fault. */
+export function isAgentSilent(thrown: unknown): boolean {
+  const { kind, status } = toApiError(thrown);
+  return kind === 'timeout' && status === 500;
+}
+
 /** Why an agent gave no answer. `none`: the guest has stopped, or its agent is disabled. Rethrows any other error. */
 export function whyNoAnswer(thrown: unknown): 'silent' | 'none' {
   const error = toApiError(thrown);
-  if (error.kind === 'timeout' && error.status === 500) return 'silent';
+  if (isAgentSilent(error)) return 'silent';
   if (error.kind === 'not-configured') return 'none';
   throw error;
 }

@@ -1,6 +1,7 @@
 import { int, list, table, text, time } from '../../answer/spec.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { thresholdOf } from '../../config/health-thresholds.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { node } from '../../tool/params.ts';
 import { offlineGaps, onlineNodes, readInventory } from '../inventory/read-inventory.ts';
@@ -8,8 +9,6 @@ import { requireOnlineNode } from '../inventory/resolve.ts';
 import { type Certificate, readCertificates } from './read-certificates.ts';
 
 const DAY = 86_400;
-/** Certificates with fewer days left are worth mentioning. The cluster renews its own only two weeks before they expire. */
-const SOON_DAYS = 30;
 
 const USES: Readonly<Record<Certificate['use'], string>> = {
   web: 'API and web interface',
@@ -45,6 +44,7 @@ export const listCertificates = defineTool({
     const nodes = args.node === undefined ? onlineNodes(inventory) : [requireOnlineNode(inventory, args.node)];
     const out = await eachNode(call, nodes, readCertificates);
     const now = call.now() / 1000;
+    const warnDays = thresholdOf(call.session.health.thresholds, 'certificate-warning');
     const rows = merge(out.results.map((r) => ({ node: r.item, certificates: r.data }))).map(({ certificate: c, nodes: on }) => ({
       ...c,
       nodes: on,
@@ -56,7 +56,9 @@ export const listCertificates = defineTool({
     }));
     return {
       headline:
-        out.results.length === 0 ? `Certificates of ${nodesText(nodes)} could not be read` : headline(rows, out.results.length),
+        out.results.length === 0
+          ? `Certificates of ${nodesText(nodes)} could not be read`
+          : headline(rows, out.results.length, now, warnDays),
       sections: {
         certificates: { rows, key: (row) => [row.expires ?? Number.MAX_SAFE_INTEGER, row.nodes?.join() ?? '', row.file ?? ''] },
       },
@@ -92,24 +94,25 @@ function merge(perNode: readonly { readonly node: string; readonly certificates:
 interface Row {
   readonly nodes: readonly string[];
   readonly file: string;
+  readonly expires: number | undefined;
   readonly days_left: number | undefined;
 }
 
-function headline(rows: readonly Row[], nodes: number): string {
+function headline(rows: readonly Row[], nodes: number, now: number, warnDays: number): string {
   const expired = rows.filter((r) => r.days_left !== undefined && r.days_left < 0);
   const soon = rows
-    .filter((r) => r.days_left !== undefined && r.days_left >= 0 && r.days_left <= SOON_DAYS)
+    .filter((r) => r.expires !== undefined && r.expires >= now && r.expires - now <= warnDays * DAY)
     .sort((a, b) => (a.days_left ?? 0) - (b.days_left ?? 0));
   const name = (r: Row): string => `${r.file} on ${r.nodes.join(', ')}`;
   const parts = [`${rows.length} certificates on ${nodes} ${nodes === 1 ? 'node' : 'nodes'}`];
   if (expired.length > 0) parts.push(`${expired.length} EXPIRED (${expired.slice(0, 3).map(name).join('; ')})`);
   if (soon.length > 0)
     parts.push(
-      `${soon.length} with at most ${SOON_DAYS} days left (${soon
+      `${soon.length} with at most ${warnDays} days left (${soon
         .slice(0, 3)
         .map((r) => `${name(r)}: ${r.days_left} d`)
         .join('; ')})`,
     );
-  else if (expired.length === 0 && rows.length > 0) parts.push(`none expires within ${SOON_DAYS} days`);
+  else if (expired.length === 0 && rows.length > 0) parts.push(`none expires within ${warnDays} days`);
   return parts.join('; ');
 }

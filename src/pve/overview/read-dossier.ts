@@ -6,6 +6,7 @@ import {
   type FileSystem,
   type GuestCpus,
   type GuestUser,
+  isAgentSilent,
   mayAskAgent,
   type OsInfo,
   readAgentClock,
@@ -42,7 +43,7 @@ export type DossierSection = (typeof DOSSIER_SECTIONS)[number];
 
 /** What the guest agent reports; any value may be missing. */
 export interface AgentReport {
-  /** `enabled`: the agent could not be queried, because the guest is not running or the token lacks the privilege. */
+  /** `enabled`: the agent could not be queried, for example because the guest is stopped or the token lacks the privilege. */
   readonly state: 'responding' | 'not responding' | 'enabled' | 'disabled';
   readonly os: OsInfo | undefined;
   readonly fileSystems: readonly FileSystem[] | undefined;
@@ -219,10 +220,11 @@ async function askMachine(call: Call, guest: Guest, config: GuestConfig | undefi
     const live = query.network ? await readLiveOfMachine(call, guest, config) : undefined;
     return { agent: undefined, live: live?.data, gaps: live ?? NO_GAPS };
   }
-  const os = await attempt(where, () => readOsInfo(call, guest));
+  const osRead = readOsInfo(call, guest);
+  const os = await attempt(where, () => osRead);
   // An old agent that doesn't support one command may still support the others.
   if (os.problems.some((p) => p.kind !== 'upstream')) {
-    const silent = os.problems.some((p) => p.kind === 'timeout');
+    const silent = await osRead.then(() => false, isAgentSilent);
     return { agent: report(silent ? 'not responding' : 'enabled'), live: undefined, gaps: os };
   }
   const [live, fileSystems, hostName, users, timezone, clock, cpus] = await Promise.all([
