@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { buildUpTo, fitted, type Part, shareOut } from './budget.ts';
+import { allocate, buildUpTo, fitToBudget, type Part } from './budget.ts';
 
 const claim = (full: number, min = 0, weight = 1) => ({ full, min, weight });
 
@@ -11,12 +11,12 @@ describe('shareOut', () => {
     ['minimums first', 100, [claim(1000, 60), claim(1000, 0)], [80, 20]],
     ['minimums always', 10, [claim(50, 20), claim(50, 20)], [20, 20]],
     ['nothing to share', 10, [], []],
-  ])('%s', (_, room, claims, grants) => expect(shareOut(room, claims)).toEqual(grants));
+  ])('%s', (_, room, claims, grants) => expect(allocate(room, claims)).toEqual(grants));
 
   it('never hands out more than there is if the minimums fit', () => {
     for (let n = 1; n < 12; n += 1) {
       const claims = Array.from({ length: n }, (_, i) => claim((i * 7919) % 500, (i * 31) % 20, (i % 4) + 1));
-      const sum = shareOut(400, claims).reduce((a, b) => a + b, 0);
+      const sum = allocate(400, claims).reduce((a, b) => a + b, 0);
       expect(sum).toBeLessThanOrEqual(400);
     }
   });
@@ -51,7 +51,7 @@ describe('fitted', () => {
     ['the units that were built, and counts the others as missing', 1000, [part(10, 10, { units: 99 })], 0, [10]],
   ])('shows %s', (_, room, parts, frame, shown) => {
     expect(
-      fitted(
+      fitToBudget(
         parts,
         room,
         compose(parts, () => frame),
@@ -62,7 +62,7 @@ describe('fitted', () => {
   it('measures the text around the parts, which grows when they are cut', () => {
     const parts = [part(100, 10), part(100, 7, { weight: 3, around: 20 })];
     for (let room = 150; room < 2000; room += 37) {
-      const draft = fitted(
+      const draft = fitToBudget(
         parts,
         room,
         compose(parts, (shown) => 30 + shown.filter((count) => count < 100).length * 45),

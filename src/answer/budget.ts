@@ -43,7 +43,7 @@ const MAX_ATTEMPTS = 12;
  * @param compose creates a draft that shows the given number of units of each part
  * @returns the draft, which can exceed `maxChars` if even the required text doesn't fit
  */
-export function fitted<T extends { readonly text: string }>(
+export function fitToBudget<T extends { readonly text: string }>(
   parts: readonly Part[],
   maxChars: number,
   compose: (shown: readonly number[]) => T,
@@ -65,7 +65,7 @@ function unitsWithin(room: number, parts: readonly Part[]): readonly number[] {
     const full = sizeOf(part, part.sizes.length);
     return { min: Math.min(full, sizeOf(part, Math.min(part.least, part.sizes.length))), full, weight: part.weight };
   });
-  const grants = shareOut(room, claims);
+  const grants = allocate(room, claims);
   return parts.map((part, index) => unitsOf(part, grants[index] ?? 0));
 }
 
@@ -100,7 +100,7 @@ interface Claim {
  *
  * @returns the characters granted to each claim, in order; never less than its `min`, even if `room` is too small
  */
-export function shareOut(room: number, claims: readonly Claim[]): number[] {
+export function allocate(room: number, claims: readonly Claim[]): number[] {
   const grants = claims.map((claim) => claim.min);
   let left = Math.max(0, room - grants.reduce((sum, min) => sum + min, 0));
   const open = claims

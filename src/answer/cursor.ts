@@ -13,7 +13,7 @@ import type { SortKey } from './spec.ts';
 /** Increase this when the meaning of a cursor's content changes, so that older cursors are refused. */
 const VERSION = 4;
 /** Length of the HMAC signature at the start of a cursor. */
-const SEAL_CHARS = 16;
+const SIGNATURE_CHARS = 16;
 /** Arguments up to this length are stored in the cursor. Longer ones are stored as a hash, so the caller must repeat them. */
 const MAX_ARGS = 200;
 
@@ -55,8 +55,8 @@ function boundArgs(args: Readonly<Record<string, unknown>>): string {
   return text.length <= MAX_ARGS ? text : createHash('sha256').update(text).digest('base64url').slice(0, 12);
 }
 
-function sealOf(content: string, { identity }: Pick<CursorScope, 'identity'>): string {
-  return createHmac('sha256', identity).update(`cursor ${VERSION} ${content}`).digest('base64url').slice(0, SEAL_CHARS);
+function signatureOf(content: string, { identity }: Pick<CursorScope, 'identity'>): string {
+  return createHmac('sha256', identity).update(`cursor ${VERSION} ${content}`).digest('base64url').slice(0, SIGNATURE_CHARS);
 }
 
 const Content = z.tuple([z.string(), z.string(), z.number(), z.number(), z.array(z.union([z.string(), z.number()]))]);
@@ -66,13 +66,13 @@ export function encodeCursor(cursor: CursorScope & Position): string {
   const { tool, args, after, before, asked } = cursor;
   const content: z.infer<typeof Content> = [tool, boundArgs(args), asked, before, [...foldKey(after)]];
   const text = Buffer.from(JSON.stringify(content)).toString('base64url');
-  return sealOf(text, cursor) + text;
+  return signatureOf(text, cursor) + text;
 }
 
 /** The content of a cursor that this server created for this identity; undefined for anything else. */
 function contentOf(text: string, scope: Pick<CursorScope, 'identity'>): z.infer<typeof Content> | undefined {
-  const content = text.slice(SEAL_CHARS);
-  if (text.slice(0, SEAL_CHARS) !== sealOf(content, scope)) return undefined;
+  const content = text.slice(SIGNATURE_CHARS);
+  if (text.slice(0, SIGNATURE_CHARS) !== signatureOf(content, scope)) return undefined;
   return Content.parse(JSON.parse(Buffer.from(content, 'base64url').toString()));
 }
 

@@ -110,7 +110,7 @@ function placeName(where: Where, withCluster: boolean): string {
 }
 
 /** Lists as many names as fit in `max` characters (at least one), followed by "and N more" for the rest. */
-function someOf(names: readonly string[], max: number): string {
+function truncatedList(names: readonly string[], max: number): string {
   let shown = '';
   for (const [index, name] of names.entries()) {
     const longer = index === 0 ? name : `${shown}, ${name}`;
@@ -122,7 +122,7 @@ function someOf(names: readonly string[], max: number): string {
   return shown;
 }
 
-const unstopped = (words: string) => words.replace(/[.\s]+$/, '');
+const trimFullStop = (words: string) => words.replace(/[.\s]+$/, '');
 
 /** Whether locations must include the cluster name. Problems name a cluster only in multi-cluster answers. */
 export function manyClusters(problems: readonly Problem[]): boolean {
@@ -132,17 +132,17 @@ export function manyClusters(problems: readonly Problem[]): boolean {
 /** One line of at most about `max` characters: `pve2, pve3 (timeout): no answer within 10 s; needs Sys.Audit on /nodes`. */
 export function problemText(group: ProblemGroup, max: number, withCluster: boolean): string {
   const names = [...new Set(group.places.map((where) => placeName(where, withCluster)))].filter((name) => name !== '');
-  const places = someOf(names, Math.floor(max / 3));
+  const places = truncatedList(names, Math.floor(max / 3));
   const needs = group.needs === undefined ? '' : `; needs ${oneLine(group.needs, Math.floor(max / 3))}`;
   const head = places === '' ? `(${group.kind}): ` : `${places} (${group.kind}): `;
-  return head + unstopped(oneLine(group.message, Math.max(40, max - head.length - needs.length))) + needs;
+  return head + trimFullStop(oneLine(group.message, Math.max(40, max - head.length - needs.length))) + needs;
 }
 
 /** One line of at most about `max` characters: `backups of guests: needs VM.Backup on /vms`. */
 export function hiddenText(group: HiddenGroup, max: number): string {
   const paths = group.paths.map((path) => oneLine(path, NAME_CHARS));
   const where = group.cluster === undefined ? '' : ` (cluster ${oneLine(group.cluster, NAME_CHARS)})`;
-  return `${oneLine(group.what, Math.floor(max / 2))}${where}: needs ${oneLine(group.privilege, NAME_CHARS)} on ${someOf(paths, Math.floor(max / 3))}`;
+  return `${oneLine(group.what, Math.floor(max / 2))}${where}: needs ${oneLine(group.privilege, NAME_CHARS)} on ${truncatedList(paths, Math.floor(max / 3))}`;
 }
 
 /** `timeout 30, forbidden 7`: the number of each kind, most frequent first. */
@@ -159,9 +159,9 @@ export function countKinds(groups: readonly ProblemGroup[]): string {
  * A clause that explains why coverage is incomplete. Undefined if it is complete, or if `gaps.problems` or `gaps.hidden` already
  * explain what is missing.
  */
-export function coverageWhy(gaps: Gaps): string | undefined {
+export function coverageReason(gaps: Gaps): string | undefined {
   if (gaps.coverage === 'complete') return undefined;
-  if (gaps.why !== undefined) return unstopped(gaps.why);
+  if (gaps.why !== undefined) return trimFullStop(gaps.why);
   if (gaps.problems.length > 0 || gaps.hidden.length > 0) return undefined;
   return gaps.coverage === 'partial' ? 'some data is missing, for an unknown reason' : 'some data may be hidden from this token';
 }

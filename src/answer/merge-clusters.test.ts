@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { ApiError } from '../api/errors.ts';
 import { NO_GAPS } from '../api/reading.ts';
 import type { Answer } from './answer.ts';
-import { mergeAnswers, overClusters, resumeAt } from './merge-clusters.ts';
+import { mergeAnswers, multiClusterOutput, resumeAt } from './merge-clusters.ts';
 import { inOrder, pageOf, progressOf } from './page.ts';
 import { compareSortKeys } from './sort-key.ts';
 import { entries, int, type Paged, prose, record, type SortKey, table, text } from './spec.ts';
@@ -121,7 +121,7 @@ describe('the answer about several clusters', () => {
   const dead = new ApiError('timeout', 'No answer.', { needs: 'nothing' });
 
   it('puts the cluster first everywhere', () => {
-    const { facts, rows } = overClusters(output);
+    const { facts, rows } = multiClusterOutput(output);
     expect(facts).toMatchObject({ form: 'table' });
     for (const section of [facts, rows]) expect(section?.form === 'table' && Object.keys(section.columns)[0]).toBe('cluster');
     // The tool's own `cluster` column is renamed.

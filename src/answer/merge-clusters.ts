@@ -14,16 +14,16 @@ export interface ClusterAnswer {
 }
 
 /** Where a page begins, and its maximum number of rows. A merged key is a row's own key followed by its cluster. */
-export interface Place {
+export interface PageWindow {
   readonly after?: SortKey | undefined;
   readonly limit?: number | undefined;
 }
 
 /** Default row limit per cluster; more than any answer can fit. */
-const MOST_ROWS = 500;
+const MAX_ROWS = 500;
 
 type Row = Readonly<Record<string, Cell>>;
-interface Own<T> {
+interface ClusterData<T> {
   readonly cluster: string;
   readonly data: T;
 }
@@ -32,7 +32,7 @@ interface Own<T> {
 const HEADLINE_CHARS = 280;
 
 /** The declaration of the merged answer: tables and records become tables whose first column is the cluster. */
-export function overClusters(output: OutputSpec): OutputSpec {
+export function multiClusterOutput(output: OutputSpec): OutputSpec {
   return Object.fromEntries(
     Object.entries(output).map(([name, section]): [string, SectionSpec] => {
       if (section.form !== 'table' && section.form !== 'record') return [name, section];
@@ -55,11 +55,11 @@ function ownColumn(key: string): string {
  * @param parts in the order in which they are listed
  * @param place the part of the paged table that will be shown
  */
-export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[], place: Place = {}): Answer {
+export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[], place: PageWindow = {}): Answer {
   const answered = parts.flatMap(({ cluster, answer }) => (answer instanceof Error ? [] : [{ cluster, answer }]));
   const failed = parts.flatMap(({ cluster, answer }) => (answer instanceof Error ? [{ cluster, error: answer }] : []));
   const sections = Object.entries(output).flatMap(([name, spec]) => {
-    const own = answered.flatMap(({ cluster, answer }): Own<unknown>[] => {
+    const own = answered.flatMap(({ cluster, answer }): ClusterData<unknown>[] => {
       const data: unknown = answer.sections[name];
       return data === undefined || data === null ? [] : [{ cluster, data }];
     });
@@ -108,7 +108,11 @@ function failureGaps(failed: readonly { readonly cluster: string; readonly error
   return { problems, coverage: problems.length === 0 ? 'complete' : 'partial', hidden: [] };
 }
 
-function mergeSection(spec: SectionSpec, own: readonly Own<unknown>[], place: Place): readonly Row[] | Paged<Row> | Row | string {
+function mergeSection(
+  spec: SectionSpec,
+  own: readonly ClusterData<unknown>[],
+  place: PageWindow,
+): readonly Row[] | Paged<Row> | Row | string {
   switch (spec.form) {
     case 'record':
       return own.flatMap(({ cluster, data }) => (isRow(data) ? [ownRow(cluster, data)] : []));
@@ -151,12 +155,12 @@ function clusterPart(cluster: string): string {
   return `@${cluster}`;
 }
 
-function mergePaged(own: readonly Own<Paged<Row>>[], place: Place): Paged<Row> {
+function mergePaged(own: readonly ClusterData<Paged<Row>>[], place: PageWindow): Paged<Row> {
   return own.some(({ data }) => data.unfinished !== undefined) ? mergeUnfinished(own) : mergePages(own, place);
 }
 
 /** Takes at most a page of rows from each cluster, because copying all rows of large clusters would be slow. */
-function mergePages(own: readonly Own<Paged<Row>>[], { after, limit = MOST_ROWS }: Place): Paged<Row> {
+function mergePages(own: readonly ClusterData<Paged<Row>>[], { after, limit = MAX_ROWS }: PageWindow): Paged<Row> {
   const keys = new Map<Row, SortKey>();
   const beyond = { before: 0, behind: 0 };
   for (const { cluster, data } of own) {
@@ -168,7 +172,7 @@ function mergePages(own: readonly Own<Paged<Row>>[], { after, limit = MOST_ROWS 
   return { rows: [...keys.keys()], key: (row) => keys.get(row) ?? [], beyond };
 }
 
-function mergeUnfinished(own: readonly Own<Paged<Row>>[]): Paged<Row> {
+function mergeUnfinished(own: readonly ClusterData<Paged<Row>>[]): Paged<Row> {
   const keys = new Map<Row, SortKey>();
   let first: { readonly after: SortKey; readonly why: string } | undefined;
   for (const { cluster, data } of own) {
@@ -188,8 +192,8 @@ function mergeUnfinished(own: readonly Own<Paged<Row>>[]): Paged<Row> {
 function endOf(cluster: string, { rows, key, unfinished }: Paged<Row>): { after: SortKey; why: string } | undefined {
   if (unfinished === undefined) return undefined;
   const end = foldKey(unfinished.after);
-  const isRowOfIt = rows.some((row) => compareFolded(foldKey(key(row)), end) === 0);
-  return { after: isRowOfIt ? [...end, clusterPart(cluster)] : end, why: `cluster ${cluster}: ${unfinished.why}` };
+  const endsOnRow = rows.some((row) => compareFolded(foldKey(key(row)), end) === 0);
+  return { after: endsOnRow ? [...end, clusterPart(cluster)] : end, why: `cluster ${cluster}: ${unfinished.why}` };
 }
 
 /**

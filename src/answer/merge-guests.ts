@@ -10,17 +10,17 @@ export interface GuestAnswer extends Reading<Answer | undefined> {
 }
 
 /** The output for several guests: records become tables, and each table gets a column with the vmid. */
-function overGuests(output: OutputSpec): OutputSpec {
+function multiGuestOutput(output: OutputSpec): OutputSpec {
   const own = Object.entries(output).map(([name, section]): [string, SectionSpec] =>
     section.form === 'table' || section.form === 'record'
-      ? [nameOver(name, section), { ...section, form: 'table', columns: { vmid: int(), ...section.columns } }]
+      ? [mergedSectionName(name, section), { ...section, form: 'table', columns: { vmid: int(), ...section.columns } }]
       : [name, section],
   );
   return { guests: table({ guest: text() }), ...Object.fromEntries(own) };
 }
 
 /** A record becomes a table with one row per guest, so its section is renamed. */
-function nameOver(name: string, { form }: SectionSpec): string {
+function mergedSectionName(name: string, { form }: SectionSpec): string {
   return form === 'record' ? `${name}_by_guest` : name;
 }
 
@@ -31,24 +31,24 @@ export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): 
       const data: unknown = answer.sections[name];
       return data === undefined || data === null ? [] : [{ vmid, data }];
     });
-    return own.length === 0 ? [] : [[nameOver(name, spec), joined(spec, own)] as const];
+    return own.length === 0 ? [] : [[mergedSectionName(name, spec), joined(spec, own)] as const];
   });
   return {
-    output: overGuests(output),
+    output: multiGuestOutput(output),
     headline: `${answered.length === parts.length ? '' : `${answered.length} of `}${parts.length} guests`,
     sections: { guests: answered.map(({ answer }) => ({ guest: answer.headline })), ...Object.fromEntries(sections) },
     gaps: mergeGaps(...parts, ...answered.map(({ answer }) => answer.gaps)),
-    notes: together(answered.flatMap(({ vmid, answer }) => (answer.notes ?? []).map((text) => ({ vmid, text })))),
+    notes: mergeNotes(answered.flatMap(({ vmid, answer }) => (answer.notes ?? []).map((text) => ({ vmid, text })))),
     next: [...new Set(answered.flatMap(({ answer }) => answer.next ?? []))],
   };
 }
 
-interface Own {
+interface GuestData {
   readonly vmid: number;
   readonly data: unknown;
 }
 
-function joined({ form }: SectionSpec, own: readonly Own[]) {
+function joined({ form }: SectionSpec, own: readonly GuestData[]) {
   if (form === 'prose') return own.map(({ vmid, data }) => `${vmid}:\n${String(data)}`).join('\n\n');
   if (form === 'entries')
     return Object.fromEntries(
@@ -60,7 +60,7 @@ function joined({ form }: SectionSpec, own: readonly Own[]) {
 }
 
 /** A note that applies to several guests appears once. */
-function together(notes: readonly { readonly vmid: number; readonly text: string }[]): readonly string[] {
+function mergeNotes(notes: readonly { readonly vmid: number; readonly text: string }[]): readonly string[] {
   const by = new Map<string, number[]>();
   for (const { vmid, text } of notes) by.set(text, [...(by.get(text) ?? []), vmid]);
   return [...by].map(([text, vmids]) => `${vmids.join(', ')}: ${text}`);

@@ -3,15 +3,15 @@
 import type { Where } from '../api/reading.ts';
 import { cleanText, oneLine } from '../redact/plain-text.ts';
 import type { Answer, Rendered, RenderOptions } from './answer.ts';
-import { buildUpTo, fitted, type Part } from './budget.ts';
+import { buildUpTo, fitToBudget, type Part } from './budget.ts';
 import { portion, shorten } from './cut.ts';
-import { coverageWhy, groupHidden, groupProblems, type HiddenGroup, type ProblemGroup } from './gap-groups.ts';
+import { coverageReason, groupHidden, groupProblems, type HiddenGroup, type ProblemGroup } from './gap-groups.ts';
 import { describeProgress, type Progress, progressOf } from './page.ts';
 import { type NamedColumn, pagedTable, type Row, type Section } from './sections.ts';
 import type { Kind } from './spec.ts';
 import { columnKey, sectionKey } from './structured-shape.ts';
 import { isAbsent, isoTime, textItems } from './units.ts';
-import { cutWords, unfinishedWords } from './words.ts';
+import { truncationNotice, unfinishedNotice } from './words.ts';
 
 /** Length limits for the strings in a row, longest first. The first one that makes the row short enough is used. */
 const TEXT_CAPS = [1000, 300, 100, 40, 16, 6] as const;
@@ -209,7 +209,7 @@ export function renderStructured(sections: readonly Section[], answer: Remarks, 
   const remarkMax = portion(maxChars, 0.12, 60, 400);
   const headline = oneLine(answer.headline, portion(maxChars, 0.15, 60, 300));
   const paged = pagedTable(sections);
-  const why = coverageWhy(answer.gaps);
+  const why = coverageReason(answer.gaps);
 
   const bodies = sections.map((section) => sectionBlock(section, maxChars, rowMax));
   const problems = listBlock('problems', 2, groupProblems(answer.gaps.problems), maxChars, (group) =>
@@ -239,9 +239,9 @@ export function renderStructured(sections: readonly Section[], answer: Remarks, 
     const words = progress === undefined ? undefined : describeProgress(progress);
     const given = values.get('notes');
     const remarks: unknown[] = [
-      ...(paged?.page.unfinished === undefined ? [] : [unfinishedWords(paged.page.unfinished.why, remarkMax)]),
+      ...(paged?.page.unfinished === undefined ? [] : [unfinishedNotice(paged.page.unfinished.why, remarkMax)]),
       ...(Array.isArray(given) ? given : []),
-      ...(cut ? [cutWords(maxChars)] : []),
+      ...(cut ? [truncationNotice(maxChars)] : []),
     ];
     const steps = values.get('next');
     const structured = {
@@ -260,7 +260,7 @@ export function renderStructured(sections: readonly Section[], answer: Remarks, 
     return { text: JSON.stringify(structured), structured };
   };
 
-  const draft = fitted(blocks, maxChars, compose);
+  const draft = fitToBudget(blocks, maxChars, compose);
   return draft.text.length <= maxChars ? draft : tooSmall(headline, answer, options);
 }
 

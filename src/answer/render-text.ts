@@ -2,9 +2,9 @@
 
 import { cleanText, fenceText, oneLine } from '../redact/plain-text.ts';
 import type { Answer, RenderOptions } from './answer.ts';
-import { buildUpTo, fitted, type Part } from './budget.ts';
+import { buildUpTo, fitToBudget, type Part } from './budget.ts';
 import { firstFitting, portion, shorten } from './cut.ts';
-import { countKinds, coverageWhy, groupHidden, groupProblems, hiddenText, manyClusters, problemText } from './gap-groups.ts';
+import { countKinds, coverageReason, groupHidden, groupProblems, hiddenText, manyClusters, problemText } from './gap-groups.ts';
 import { describeProgress, type Page, type Progress, progressOf } from './page.ts';
 import {
   type EntriesSection,
@@ -16,7 +16,7 @@ import {
   type TableSection,
 } from './sections.ts';
 import { formatCell, isAbsent } from './units.ts';
-import { cutWords, redactedWords, unfinishedWords } from './words.ts';
+import { redactionNotice, truncationNotice, unfinishedNotice } from './words.ts';
 
 /** Longer cells are truncated. */
 export const MAX_CELL_CHARS = 200;
@@ -231,7 +231,7 @@ export function renderText(sections: readonly Section[], answer: Remarks, option
   const partly = answer.gaps.coverage !== 'complete';
   const paged = pagedTable(sections);
   const unfinished = paged?.page.unfinished;
-  const why = coverageWhy(answer.gaps);
+  const why = coverageReason(answer.gaps);
 
   const bodies = sections.map((section) => sectionBlock(section, several ? [titleOf(section, partly)] : [], limits));
   const pagedBody = bodies[sections.findIndex((section) => section.name === paged?.name)];
@@ -241,7 +241,7 @@ export function renderText(sections: readonly Section[], answer: Remarks, option
   const next = remarkBlock('Next', answer.next ?? [], limits);
   const blocks = [...bodies, problems, hidden, notes, next];
 
-  const unfinishedLine = unfinished === undefined ? [] : [`Note: ${unfinishedWords(unfinished.why, limits.remark)}`];
+  const unfinishedLine = unfinished === undefined ? [] : [`Note: ${unfinishedNotice(unfinished.why, limits.remark)}`];
   const coverageLine = why === undefined ? [] : [`Coverage: ${answer.gaps.coverage} - ${oneLine(why, limits.remark)}`];
 
   const compose = (shown: readonly number[]) => {
@@ -254,7 +254,7 @@ export function renderText(sections: readonly Section[], answer: Remarks, option
       if (each === pagedBody && paged !== undefined) progress = progressOf(paged.page, count);
       else if (count < each.units) cut = true;
     }
-    const told = [
+    const outputLines = [
       headlineText(answer.headline, limits, progress && describeProgress(progress), several ? paged?.name : undefined),
       ...bodies.flatMap(linesOf),
       ...unfinishedLine,
@@ -262,15 +262,15 @@ export function renderText(sections: readonly Section[], answer: Remarks, option
       ...linesOf(hidden),
       ...coverageLine,
       ...linesOf(notes),
-      ...(cut ? [`Note: ${cutWords(maxChars)}`] : []),
+      ...(cut ? [`Note: ${truncationNotice(maxChars)}`] : []),
     ];
-    const isMarked = told.some((line) => line.includes('[redacted]'));
-    const redactedLine = options.redacted > 0 ? [`Redacted: ${redactedWords(options.redacted, isMarked)}`] : [];
-    const body = [...told, ...redactedLine, ...linesOf(next)];
+    const isMarked = outputLines.some((line) => line.includes('[redacted]'));
+    const redactedLine = options.redacted > 0 ? [`Redacted: ${redactionNotice(options.redacted, isMarked)}`] : [];
+    const body = [...outputLines, ...redactedLine, ...linesOf(next)];
     const end = cursorLine(progress, paged?.page, options.cursorFor);
     return { text: [...body, ...end].join('\n'), body, end };
   };
 
-  const { text, body, end } = fitted(blocks, maxChars, compose);
+  const { text, body, end } = fitToBudget(blocks, maxChars, compose);
   return text.length <= maxChars ? text : clamp(body, end, maxChars);
 }

@@ -2,12 +2,12 @@ import { expect, test } from 'vitest';
 import { blame, type Outcome } from './blame.ts';
 import { type Phase, TransportError } from './transport-error.ts';
 
-const failed = (phase: Phase, states: Omit<Outcome, 'came'> = {}): Outcome => ({
-  came: new TransportError(phase, ''),
+const failed = (phase: Phase, states: Omit<Outcome, 'received'> = {}): Outcome => ({
+  received: new TransportError(phase, ''),
   ...states,
 });
-const answered = (status: number, reason = '', states: Omit<Outcome, 'came'> = {}): Outcome => ({
-  came: { status, reason, body: '' },
+const answered = (status: number, reason = '', states: Omit<Outcome, 'received'> = {}): Outcome => ({
+  received: { status, reason, body: '' },
   ...states,
 });
 

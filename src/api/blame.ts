@@ -6,7 +6,7 @@ export type State = 'accepts' | 'refuses the token' | 'silent';
 
 /** The outcome of a request to an entry node. */
 export interface Outcome {
-  readonly came: Pick<RawAnswer, 'status' | 'reason' | 'body'> | TransportError;
+  readonly received: Pick<RawAnswer, 'status' | 'reason' | 'body'> | TransportError;
   /** State of the entry node; undefined if it wasn't checked. */
   readonly entry?: State | undefined;
   /** State of the node to which the entry node relays the request; undefined if it wasn't checked. */
@@ -30,12 +30,12 @@ const NO_FILE_SYSTEM = /ipcc_send_rec/;
  *
  * @param relayed whether the entry node relays the request to another node
  */
-export function blame(relayed: boolean, { came, entry, node }: Outcome): Blame {
-  if (came instanceof TransportError) {
-    if (came.phase !== 'timeout' || entry === 'silent') return 'entry';
+export function blame(relayed: boolean, { received, entry, node }: Outcome): Blame {
+  if (received instanceof TransportError) {
+    if (received.phase !== 'timeout' || entry === 'silent') return 'entry';
     return relayed && node === 'silent' ? 'node' : 'part';
   }
-  const { status, reason, body } = came;
+  const { status, reason, body } = received;
   const other = relayed ? 'node' : 'entry';
   if (status === 401) return entry === 'accepts' ? other : 'entry';
   // The entry node's proxy could not connect to the other node or, if the request isn't relayed, to its own daemon.

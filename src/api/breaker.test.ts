@@ -56,11 +56,11 @@ test('a silent node is not asked for a while, then exactly one probe is let thro
 
 test('if a probe ends without a result, the next request becomes the probe', () => {
   breaker.trip(NODE, 'node');
-  breaker.giveBack(NODE);
+  breaker.releaseProbe(NODE);
   expect(refusal(NODE), 'only a probe has something to give back').toBeDefined();
   clock += SILENCE_MS;
   breaker.check(NODE);
-  breaker.giveBack(NODE);
+  breaker.releaseProbe(NODE);
   expect(breaker.check(NODE)).toBe('node pve1');
 });
 

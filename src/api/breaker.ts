@@ -32,7 +32,7 @@ export interface Breaker {
   /** Records that all of the request's dependencies responded. */
   reset(on: Dependencies): void;
   /** Call after an inconclusive probe, so that the next request can probe instead. */
-  giveBack(on: Dependencies): void;
+  releaseProbe(on: Dependencies): void;
 }
 
 const CLUSTER = 'the cluster';
@@ -76,12 +76,12 @@ interface Silence {
  * Each request to a hanging storage or disk blocks one of the node's few workers. After this many failures in a row, all storages
  * (or disks) of the node are treated as unresponsive.
  */
-const IN_A_ROW = 2;
+const MAX_CONSECUTIVE_FAILURES = 2;
 
 export function createBreaker(now: () => number): Breaker {
   const silent = new Map<string, Silence>();
   /** Failures in a group since one of its parts last answered. */
-  const inARow = new Map<string, number>();
+  const consecutiveFailures = new Map<string, number>();
 
   function silence(name: string): void {
     const since = now();
@@ -98,8 +98,8 @@ export function createBreaker(now: () => number): Breaker {
   return {
     check(on) {
       const t = now();
-      const concerned = known(on);
-      for (const { name, silence: entry } of concerned) {
+      const affected = known(on);
+      for (const { name, silence: entry } of affected) {
         if (t >= entry.until) continue;
         const ago = Math.max(1, Math.round((t - entry.since) / 1000));
         const next = entry.probing ? 'retrying now' : `next retry in ${Math.ceil((entry.until - t) / 1000)} s`;
@@ -110,26 +110,26 @@ export function createBreaker(now: () => number): Breaker {
         });
       }
       // This request is the probe; until it ends, others still fail at once.
-      for (const { silence: entry } of concerned) {
+      for (const { silence: entry } of affected) {
         entry.until = t + SILENCE_MS;
         entry.probing = true;
       }
-      return concerned[0]?.name;
+      return affected[0]?.name;
     },
     trip({ node, group, part }, who) {
       if (who === 'entry') return silence(CLUSTER);
       if (who === 'node' && node !== undefined) return silence(node);
       silence(part);
       if (group === undefined) return;
-      const count = (inARow.get(group) ?? 0) + 1;
-      inARow.set(group, count);
-      if (count >= IN_A_ROW) silence(group);
+      const count = (consecutiveFailures.get(group) ?? 0) + 1;
+      consecutiveFailures.set(group, count);
+      if (count >= MAX_CONSECUTIVE_FAILURES) silence(group);
     },
     reset(on) {
       for (const { name } of known(on)) silent.delete(name);
-      if (on.group !== undefined) inARow.delete(on.group);
+      if (on.group !== undefined) consecutiveFailures.delete(on.group);
     },
-    giveBack(on) {
+    releaseProbe(on) {
       for (const { silence: entry } of known(on)) if (entry.probing) Object.assign(entry, { probing: false, until: now() });
     },
   };

@@ -5,7 +5,7 @@ import { rowsOf, vmidOf } from './lenient.ts';
 import type { Release } from './release.ts';
 import { NEWEST_KNOWN } from './release.ts';
 import { createRights, type Rights } from './rights.ts';
-import type { Caller, Got, Session } from './session.ts';
+import type { ApiResponse, Caller, Session } from './session.ts';
 
 /** Time limit of one tool call, in milliseconds. */
 export const CALL_BUDGET_MS = 20_000;
@@ -28,7 +28,7 @@ export interface Call {
   readonly stats: CallStats;
   readonly rights: Rights;
   readonly signal: AbortSignal;
-  get<P extends EndpointPath>(path: P, params: PathParams<P>, query?: QueryOf<P>): Promise<Got>;
+  get<P extends EndpointPath>(path: P, params: PathParams<P>, query?: QueryOf<P>): Promise<ApiResponse>;
   /** The cluster's release; the newest known one if it can't be read. */
   release(): Promise<Release>;
   /** Epoch milliseconds. */
@@ -58,7 +58,7 @@ export function createCall(session: Session, options: CallOptions = {}): Call {
   // Every in-flight read adds an abort listener. Dozens at once are normal, not a leak.
   setMaxListeners(0, signal);
   const stats: CallStats = { requests: 0, redacted: 0 };
-  const counted = new Set<Got>();
+  const counted = new Set<ApiResponse>();
   /** Guests that were not found, with the node that was asked. */
   const missing = new Map<number, string>();
   let answered = false;
@@ -71,8 +71,8 @@ export function createCall(session: Session, options: CallOptions = {}): Call {
     },
   };
 
-  async function get<P extends EndpointPath>(path: P, params: PathParams<P>, query?: QueryOf<P>): Promise<Got> {
-    const got = await session.get(path, params, query ?? {}, caller).catch((thrown: unknown) => {
+  async function get<P extends EndpointPath>(path: P, params: PathParams<P>, query?: QueryOf<P>): Promise<ApiResponse> {
+    const response = await session.get(path, params, query ?? {}, caller).catch((thrown: unknown) => {
       const error = toApiError(thrown, path);
       const { vmid, node }: Readonly<Record<string, string | number>> = params;
       if (error.kind === 'not-found' && vmid !== undefined && node !== undefined) missing.set(Number(vmid), String(node));
@@ -81,11 +81,11 @@ export function createCall(session: Session, options: CallOptions = {}): Call {
       throw error;
     });
     answered = true;
-    if (!counted.has(got)) {
-      counted.add(got);
-      stats.redacted += got.redacted;
+    if (!counted.has(response)) {
+      counted.add(response);
+      stats.redacted += response.redacted;
     }
-    return got;
+    return response;
   }
 
   async function guestMoved(): Promise<boolean> {

@@ -3,10 +3,10 @@ import { type EndpointPath, isRelayed } from './endpoints.ts';
 import { ApiError } from './errors.ts';
 import type { RawAnswer, Sender } from './get.ts';
 import { rawOf, rowsOf, textOf } from './lenient.ts';
-import { isMajority, sightIn } from './sight.ts';
+import { isMajority, nodeVisibility } from './sight.ts';
 import type { Targets } from './targets.ts';
-import { TransportError, tooLate } from './transport-error.ts';
-import { LATE, within } from './within.ts';
+import { TransportError, timeoutError } from './transport-error.ts';
+import { TIMED_OUT, within } from './within.ts';
 
 /** After this many milliseconds without an answer, the entry node and the node it relays to are checked. */
 const CHECK_AFTER_MS = 3_000;
@@ -25,7 +25,7 @@ export interface ApiRequest {
 }
 
 /** An answer, and the entry node that it came from: `pve1.example:8006`. */
-export interface Answered extends RawAnswer {
+export interface EntryNodeAnswer extends RawAnswer {
   readonly host: string;
   /** Name or address of the node whose pvedaemon is down, if that is why the request failed. */
   readonly withoutDaemon?: string | undefined;
@@ -34,7 +34,7 @@ export interface Answered extends RawAnswer {
 export interface Result {
   readonly blame: Blame;
   /** The cluster's response, or an error if a node or service behind the entry node hangs or no entry node is usable. */
-  readonly answer: Answered | TransportError | ApiError;
+  readonly answer: EntryNodeAnswer | TransportError | ApiError;
 }
 
 /** The nodes at the configured URLs. Each can answer for the whole cluster, and relays requests for other nodes to them. */
@@ -45,17 +45,17 @@ export interface EntryNodes {
 
 type SendResult = RawAnswer | TransportError;
 
-const NOBODY = -1;
+const NO_INDEX = -1;
 
 /** The result of trying entry nodes in turn, with the index of the node that produced it. */
-interface Turn extends Result {
+interface Attempt extends Result {
   readonly index: number;
 }
 
 interface Failure {
   readonly index: number;
   readonly host: string;
-  readonly came: SendResult;
+  readonly received: SendResult;
 }
 
 export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: number): EntryNodes {
@@ -82,16 +82,16 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
   /** Checks a node with a request that any working node answers at once. Several callers share one check. */
   function stateAt(index: number, pathAndQuery: string, request: ApiRequest): Promise<State> {
     const key = `${index} ${pathAndQuery} ${request.authorization}`;
-    const underWay = states.get(key);
-    if (underWay !== undefined) return underWay;
+    const inFlight = states.get(key);
+    if (inFlight !== undefined) return inFlight;
     const state = send(index, { ...request, pathAndQuery, signal: new AbortController().signal }, stateMs)
       .then(
-        (came) =>
-          came instanceof TransportError
+        (received) =>
+          received instanceof TransportError
             ? 'silent'
-            : came.status === 401
+            : received.status === 401
               ? 'refuses the token'
-              : came.status < 595
+              : received.status < 595
                 ? 'accepts'
                 : 'silent',
         // Rejects only if the program closes its connections.
@@ -110,14 +110,14 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
     index: number,
     request: ApiRequest,
     isLast: boolean,
-  ): Promise<Outcome & { readonly came: SendResult }> {
+  ): Promise<Outcome & { readonly received: SendResult }> {
     const other = relayedTo(request);
     const stop = new AbortController();
     const answer = sendAgain(index, { ...request, signal: AbortSignal.any([request.signal, stop.signal]) });
     const soon = await within(checkAfterMs, answer);
-    if (soon !== LATE) {
+    if (soon !== TIMED_OUT) {
       const isRefused = other !== undefined && !(soon instanceof TransportError) && soon.status === 401;
-      return { came: soon, entry: isRefused ? await stateAt(index, '/version', request) : undefined };
+      return { received: soon, entry: isRefused ? await stateAt(index, '/version', request) : undefined };
     }
     const asked = Promise.all([
       stateAt(index, '/version', request),
@@ -127,16 +127,16 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
     if (!Array.isArray(first)) {
       // The entry node timed out: either the whole target node hangs, or only one of its services.
       const gaveUp = !(first instanceof TransportError) && first.status > 595;
-      return { came: first, node: gaveUp ? (await asked)[1] : undefined };
+      return { received: first, node: gaveUp ? (await asked)[1] : undefined };
     }
     const [entry, node] = first;
-    if (entry === 'silent' ? isLast : node !== 'silent') return { came: await answer, entry, node };
+    if (entry === 'silent' ? isLast : node !== 'silent') return { received: await answer, entry, node };
     stop.abort();
-    return { came: tooLate('timeout', checkAfterMs + stateMs), entry, node };
+    return { received: timeoutError('timeout', checkAfterMs + stateMs), entry, node };
   }
 
   /** Adds the cause of a 595 (the proxy could not connect): pvedaemon may be down on a node that still answers other requests. */
-  async function answered(raw: RawAnswer, index: number, request: ApiRequest): Promise<Answered> {
+  async function answered(raw: RawAnswer, index: number, request: ApiRequest): Promise<EntryNodeAnswer> {
     const { host } = new URL(targets.url(index));
     if (raw.status !== 595) return { ...raw, host };
     const node = relayedTo(request);
@@ -148,59 +148,64 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
   async function nameOf(index: number, request: ApiRequest): Promise<string | undefined> {
     if (!names.has(index)) {
       const signal = new AbortController().signal;
-      const came = await send(index, { ...request, pathAndQuery: '/cluster/ha/status/current', signal }, stateMs);
-      const name = came instanceof TransportError ? undefined : ownName(came.body);
+      const received = await send(index, { ...request, pathAndQuery: '/cluster/ha/status/current', signal }, stateMs);
+      const name = received instanceof TransportError ? undefined : ownName(received.body);
       if (name !== undefined) names.set(index, name);
     }
     return names.get(index);
   }
 
-  async function askInTurn(request: ApiRequest, order: readonly number[]): Promise<Turn> {
+  async function askWithFailover(request: ApiRequest, order: readonly number[]): Promise<Attempt> {
     const relayed = isRelayed(request.path);
     const failures: Failure[] = [];
     for (const index of order) {
       const { host } = new URL(targets.url(index));
       const outcome = await outcomeAt(index, request, index === order.at(-1));
-      const { came } = outcome;
+      const { received } = outcome;
       const blamed = blame(relayed, outcome);
       if (blamed === 'entry') {
-        failures.push({ host, came, index });
+        failures.push({ host, received, index });
         continue;
       }
       // Another entry node worked, so back off from those that failed.
       for (const worse of failures) targets.failed(worse.index);
       targets.worked(index);
-      return { index, blame: blamed, answer: came instanceof TransportError ? came : await answered(came, index, request) };
+      return {
+        index,
+        blame: blamed,
+        answer: received instanceof TransportError ? received : await answered(received, index, request),
+      };
     }
     // Prefers the message of an entry node that answered; otherwise the error says what happened with each.
-    for (const { came, index } of failures)
-      if (!(came instanceof TransportError)) return { index, blame: 'entry', answer: await answered(came, index, request) };
-    return { index: NOBODY, blame: 'entry', answer: allFailedError(failures) };
+    for (const { received, index } of failures)
+      if (!(received instanceof TransportError))
+        return { index, blame: 'entry', answer: await answered(received, index, request) };
+    return { index: NO_INDEX, blame: 'entry', answer: allFailedError(failures) };
   }
 
   /** An entry node that is cut off from most of the cluster still answers, so prefer the one that sees more nodes. */
-  async function askWhoSeesMore(request: ApiRequest, first: Turn): Promise<Turn> {
-    const sight = sightOf(first);
+  async function askBetterConnectedNode(request: ApiRequest, first: Attempt): Promise<Attempt> {
+    const visibility = visibilityOf(first);
     const others = targets.order().filter((index) => index !== first.index && !targets.isResting(index));
-    if (sight === undefined || isMajority(sight) || others.length === 0) return first;
-    const second = await askInTurn(request, others);
-    const isBetter = (sightOf(second) ?? 0) > sight;
+    if (visibility === undefined || isMajority(visibility) || others.length === 0) return first;
+    const second = await askWithFailover(request, others);
+    const isBetter = (visibilityOf(second) ?? 0) > visibility;
     // Back off from the entry nodes that were not chosen, to avoid sending every request twice.
-    const asked = second.index === NOBODY ? others : [second.index];
+    const asked = second.index === NO_INDEX ? others : [second.index];
     for (const worse of isBetter ? [first.index] : asked) targets.failed(worse);
     return isBetter ? second : first;
   }
 
   return {
     async ask(request) {
-      const first = await askInTurn(request, targets.order());
-      return request.path === '/cluster/resources' ? askWhoSeesMore(request, first) : first;
+      const first = await askWithFailover(request, targets.order());
+      return request.path === '/cluster/resources' ? askBetterConnectedNode(request, first) : first;
     },
   };
 }
 
-function sightOf({ answer }: Result): number | undefined {
-  return answer instanceof Error || answer.status !== 200 ? undefined : sightIn(answer.body);
+function visibilityOf({ answer }: Result): number | undefined {
+  return answer instanceof Error || answer.status !== 200 ? undefined : nodeVisibility(answer.body);
 }
 
 /** The name of the node that answered `/cluster/ha/status/current`. */
@@ -229,7 +234,9 @@ function settled(answer: Promise<RawAnswer>): Promise<SendResult> {
 
 /** The error if no entry node answered. */
 function allFailedError(failures: readonly Failure[]): ApiError {
-  const silent = failures.flatMap(({ host, came }) => (came instanceof TransportError ? [{ host, error: came }] : []));
+  const silent = failures.flatMap(({ host, received }) =>
+    received instanceof TransportError ? [{ host, error: received }] : [],
+  );
   const each = `(${silent.map(({ host, error }) => `${host}: ${error.message}`).join('; ')})`;
   const phases = new Set(silent.map(({ error }) => error.phase));
   const hint = silent.find(({ error }) => error.hint !== undefined)?.error.hint;

@@ -1,5 +1,5 @@
 import type { Broken } from './broken.ts';
-import { reportFault } from './faults.ts';
+import { reportInternalError } from './faults.ts';
 
 /** The kinds of failure, as they are named in tool answers. */
 export type ErrorKind =
@@ -67,7 +67,7 @@ export class ApiError extends Error {
  */
 export function toApiError(thrown: unknown, reading?: string): ApiError {
   if (thrown instanceof ApiError) return thrown;
-  reportFault(thrown);
+  reportInternalError(thrown);
   const where = reading === undefined ? '' : ` while reading ${reading}`;
   return new ApiError('internal', `Internal error in mcp-proxmox${where}. Please report it.`, { cause: thrown });
 }

@@ -1,7 +1,7 @@
 import type { Call } from './call.ts';
 import { ApiError, toApiError } from './errors.ts';
 import { type Gaps, gapFrom, mergeGaps, NO_GAPS, type Where } from './reading.ts';
-import { LATE, within } from './within.ts';
+import { TIMED_OUT, within } from './within.ts';
 
 export interface FanOut<K, T> {
   readonly results: readonly { readonly item: K; readonly data: T }[];
@@ -31,7 +31,7 @@ export async function fanOut<K, T>(
       try {
         // Stops waiting while there is still time to build the answer.
         const data = await within(call.remaining(), read(item));
-        if (data === LATE) return { item, state: 'late' as const };
+        if (data === TIMED_OUT) return { item, state: 'late' as const };
         return { item, state: 'read' as const, data };
       } catch (thrown) {
         const { kind } = toApiError(thrown);
@@ -47,7 +47,7 @@ export async function fanOut<K, T>(
   );
   for (const outcome of outcomes) {
     if (outcome.state === 'read') results.push({ item: outcome.item, data: outcome.data });
-    else if (outcome.state === 'failed') gaps.push(gapFrom(asRead(outcome.thrown), where(outcome.item)));
+    else if (outcome.state === 'failed') gaps.push(gapFrom(asReadError(outcome.thrown), where(outcome.item)));
     else left.push(outcome.item);
   }
   if (left.length > 0)
@@ -70,7 +70,7 @@ export function eachNode<T>(
 }
 
 /** Items come from the API's own lists, so an invalid name among them isn't the caller's mistake. */
-function asRead(thrown: unknown): unknown {
+function asReadError(thrown: unknown): unknown {
   const error = toApiError(thrown);
   return error.kind === 'bad-argument' ? new ApiError('malformed-answer', error.message, { cause: error }) : error;
 }

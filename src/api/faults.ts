@@ -5,9 +5,9 @@ const MAX_REPORTS = 100;
 const reported = new Set<string>();
 
 /** Logs a bug in this program to stderr, with its stack trace and with secrets redacted. Duplicates are skipped. */
-export function reportFault(thrown: unknown): void {
-  const told = thrown instanceof Error ? (thrown.stack ?? `${thrown.name}: ${thrown.message}`) : `thrown: ${String(thrown)}`;
-  if (reported.has(told) || reported.size >= MAX_REPORTS) return;
-  reported.add(told);
-  process.stderr.write(`mcp-proxmox: internal error, please report it: ${scrubFreeText(told).text}\n`);
+export function reportInternalError(thrown: unknown): void {
+  const trace = thrown instanceof Error ? (thrown.stack ?? `${thrown.name}: ${thrown.message}`) : `thrown: ${String(thrown)}`;
+  if (reported.has(trace) || reported.size >= MAX_REPORTS) return;
+  reported.add(trace);
+  process.stderr.write(`mcp-proxmox: internal error, please report it: ${scrubFreeText(trace).text}\n`);
 }

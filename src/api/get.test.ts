@@ -1,11 +1,11 @@
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect, test } from 'vitest';
-import { openDoor } from '../../test/support/door.ts';
+import { openTcpProxy } from '../../test/support/door.ts';
 import { openHarness } from '../../test/support/harness.ts';
 
 test('connections are kept, even after relayed answers that say `close`', async () => {
   const demo = await startDemoCluster({ authDelayMs: 0 });
-  const door = await openDoor(demo.url);
+  const door = await openTcpProxy(demo.url);
   const harness = await openHarness({ demo, cluster: { urls: [door.url] } });
   for (const tool of ['get_cluster_overview', 'list_updates', 'check_backup_coverage', 'check_health']) {
     await harness.call(tool);

@@ -6,7 +6,7 @@ import { gunzipSync, inflateSync } from 'node:zlib';
 import type { TlsSettings } from '../config/settings.ts';
 import { ApiError } from './errors.ts';
 import { pinError, tlsOptions } from './tls.ts';
-import { tooLate, transportError } from './transport-error.ts';
+import { timeoutError, transportError } from './transport-error.ts';
 
 /** Far more than any answer that this program asks for. */
 export const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
@@ -35,10 +35,10 @@ export interface Sender {
 export type OpenSender = (tls: TlsSettings, connectTimeoutMs: number) => Sender;
 
 /** Connections are kept for the next request. The API closes idle ones after 5 s without notice, so ours close earlier. */
-const KEEP = { keepAlive: true, timeout: 3_000 };
+const KEEP_ALIVE = { keepAlive: true, timeout: 3_000 };
 
 /** Request options, plus a signal that aborts the connection attempt. */
-export interface Wanted extends RequestOptions {
+export interface AbortableRequestOptions extends RequestOptions {
   readonly stop: AbortSignal;
 }
 
@@ -51,7 +51,7 @@ export interface Connections {
 export function openConnections(tls: TlsSettings): Connections {
   const verified = new VerifiedAgent(tls);
   // Plain http is allowed only to loopback.
-  const plain = new PlainAgent(KEEP);
+  const plain = new PlainAgent(KEEP_ALIVE);
   return {
     agentFor: (url) => (url.startsWith('https:') ? verified : plain),
     close: () => {
@@ -66,11 +66,14 @@ class VerifiedAgent extends Agent {
   readonly #tls: TlsSettings;
 
   constructor(tls: TlsSettings) {
-    super({ ...KEEP, ...tlsOptions(tls) });
+    super({ ...KEEP_ALIVE, ...tlsOptions(tls) });
     this.#tls = tls;
   }
 
-  override createConnection(options: Wanted, handOver: (error: Error | null, socket: Duplex) => void): undefined {
+  override createConnection(
+    options: AbortableRequestOptions,
+    handOver: (error: Error | null, socket: Duplex) => void,
+  ): undefined {
     const socket = super.createConnection(options);
     if (!(socket instanceof TLSSocket)) throw new Error('a connection without TLS');
     const { stop } = options;
@@ -90,7 +93,7 @@ class VerifiedAgent extends Agent {
 /** Sends over HTTPS, or over plain HTTP to loopback. */
 export const createSender: OpenSender = (tls, connectTimeoutMs) => {
   const connections = openConnections(tls);
-  const underWay = new Set<AbortController>();
+  const inFlight = new Set<AbortController>();
   let closed = false;
   const closing = (): ApiError => new ApiError('cancelled', 'The program is closing its connections.');
 
@@ -101,17 +104,17 @@ export const createSender: OpenSender = (tls, connectTimeoutMs) => {
       const cancel = (): void => stop.abort(new ApiError('cancelled', 'The call was cancelled.'));
       if (signal.aborted) cancel();
       signal.addEventListener('abort', cancel, { once: true });
-      underWay.add(stop);
+      inFlight.add(stop);
       const connecting = endAfter(stop, 'connect', Math.min(connectTimeoutMs, timeoutMs));
       const waiting = endAfter(stop, 'timeout', timeoutMs);
       try {
-        const wanted: Wanted = {
+        const requestOptions: AbortableRequestOptions = {
           agent: connections.agentFor(url),
           method: 'GET',
           headers: { authorization, accept: 'application/json' },
           stop: stop.signal,
         };
-        const question = request(new URL(url), wanted);
+        const question = request(new URL(url), requestOptions);
         question.once('socket', () => clearTimeout(connecting));
         const answer = await answerTo(question, stop.signal);
         const { headers, statusCode = 0, statusMessage = '' } = answer;
@@ -130,19 +133,19 @@ export const createSender: OpenSender = (tls, connectTimeoutMs) => {
         clearTimeout(connecting);
         clearTimeout(waiting);
         signal.removeEventListener('abort', cancel);
-        underWay.delete(stop);
+        inFlight.delete(stop);
       }
     },
     async close() {
       closed = true;
-      for (const stop of underWay) stop.abort(closing());
+      for (const stop of inFlight) stop.abort(closing());
       connections.close();
     },
   };
 };
 
 function endAfter(stop: AbortController, phase: 'connect' | 'timeout', ms: number): NodeJS.Timeout {
-  return setTimeout(() => stop.abort(tooLate(phase, ms)), ms).unref();
+  return setTimeout(() => stop.abort(timeoutError(phase, ms)), ms).unref();
 }
 
 /** Sends a request and resolves when the response headers arrive. On abort, it rejects at once and closes the connection. */

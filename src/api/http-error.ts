@@ -2,7 +2,7 @@ import { cleanText, oneLine, repairMojibake } from '../redact/plain-text.ts';
 import { scrubFreeText } from '../redact/scrub-text.ts';
 import { daemonDown, NO_QUORUM, silentNode } from './broken.ts';
 import { type EndpointPath, endpointSpec, isRelayed } from './endpoints.ts';
-import type { Answered } from './entry-nodes.ts';
+import type { EntryNodeAnswer } from './entry-nodes.ts';
 import { ApiError } from './errors.ts';
 import { atLeast, type Release } from './release.ts';
 
@@ -12,24 +12,29 @@ type Params = Readonly<Record<string, string | number>>;
  * Converts an error response to an ApiError. The API says what is wrong in the reason phrase, in the body's `message`, in both or
  * in neither, and most "not found" errors have status 500.
  */
-export function errorFromAnswer(path: EndpointPath, params: Params, answer: Answered, release: Release | undefined): ApiError {
+export function errorFromAnswer(
+  path: EndpointPath,
+  params: Params,
+  answer: EntryNodeAnswer,
+  release: Release | undefined,
+): ApiError {
   const { message, errors } = errorBody(answer.body);
-  const said = tidy(message ?? answer.reason);
+  const apiMessage = tidy(message ?? answer.reason);
   const { status } = answer;
   const detail = { status };
   const node = params['node'] === undefined ? undefined : String(params['node']);
 
   if (status === 401) {
-    return new ApiError('unauthenticated', `Proxmox VE refused the token${said === '' ? '' : ` (${said})`}.`, {
+    return new ApiError('unauthenticated', `Proxmox VE refused the token${apiMessage === '' ? '' : ` (${apiMessage})`}.`, {
       ...detail,
       hint: `Check PROXMOX_TOKEN_ID (user@realm!name) and PROXMOX_TOKEN_SECRET, and that the token exists, has not expired and belongs to an enabled user. A node cut off from its cluster refuses every token, too: run pvecm status there.`,
     });
   }
   if (status === 403) {
-    const needs = neededRight(said, path, params, release);
+    const needs = missingPrivilege(apiMessage, path, params, release);
     return new ApiError(
       'forbidden',
-      needs === undefined ? `Not allowed: ${said || 'permission denied'}.` : 'This token lacks a privilege.',
+      needs === undefined ? `Not allowed: ${apiMessage || 'permission denied'}.` : 'This token lacks a privilege.',
       {
         ...detail,
         needs,
@@ -37,7 +42,7 @@ export function errorFromAnswer(path: EndpointPath, params: Params, answer: Answ
       },
     );
   }
-  if (status >= 595) return nobodyAnswered(isRelayed(path) ? node : undefined, answer, said, detail);
+  if (status >= 595) return proxyError(isRelayed(path) ? node : undefined, answer, apiMessage, detail);
   if (status === 501) {
     return new ApiError(
       'unsupported-by-this-release',
@@ -45,15 +50,15 @@ export function errorFromAnswer(path: EndpointPath, params: Params, answer: Answ
       detail,
     );
   }
-  if (status === 400) return badParameter(errors, said, detail);
-  if (status === 404) return new ApiError('not-found', said || 'Not found.', detail);
+  if (status === 400) return badParameter(errors, apiMessage, detail);
+  if (status === 404) return new ApiError('not-found', apiMessage || 'Not found.', detail);
   if (status >= 300 && status < 400) {
     return new ApiError('unreachable', 'The server sent a redirect; redirects are never followed.', {
       ...detail,
       hint: 'Check scheme, host and port in PROXMOX_URL.',
     });
   }
-  return businessError(said, node, detail);
+  return applicationError(apiMessage, node, detail);
 }
 
 /** API error messages that mean "not found". */
@@ -71,32 +76,37 @@ const NOT_CONFIGURED = [
   { pattern: /sdn.*(not installed|not available)|libpve-network/i, text: 'SDN is not installed' },
 ] as const;
 
-function businessError(said: string, node: string | undefined, detail: { status: number }): ApiError {
+function applicationError(apiMessage: string, node: string | undefined, detail: { status: number }): ApiError {
   // The text after `Agent error:` comes from the guest and could be anything, so it is shortened, quoted, and not matched against
   // known errors.
-  const agent = /^Agent error: (.*)$/.exec(said)?.[1];
+  const agent = /^Agent error: (.*)$/.exec(apiMessage)?.[1];
   if (agent !== undefined)
     return new ApiError('upstream', `The guest agent returned an error: ${JSON.stringify(oneLine(agent, 100))}.`, detail);
   for (const { pattern, text } of NOT_CONFIGURED) {
-    if (pattern.test(said)) return new ApiError('not-configured', `${text} (${said}).`, detail);
+    if (pattern.test(apiMessage)) return new ApiError('not-configured', `${text} (${apiMessage}).`, detail);
   }
-  if (/no quorum/i.test(said))
-    return new ApiError('upstream', `The cluster has no quorum (${said}).`, { ...detail, broken: NO_QUORUM });
+  if (/no quorum/i.test(apiMessage))
+    return new ApiError('upstream', `The cluster has no quorum (${apiMessage}).`, { ...detail, broken: NO_QUORUM });
   // Ceph is set up here, but doesn't answer.
-  if (/rados_\w+ failed/.test(said)) return new ApiError('timeout', `Ceph is not responding (${said}).`, detail);
-  if (/hostname lookup '.*' failed|address lookup for '.*' did not find/.test(said)) {
+  if (/rados_\w+ failed/.test(apiMessage)) return new ApiError('timeout', `Ceph is not responding (${apiMessage}).`, detail);
+  if (/hostname lookup '.*' failed|address lookup for '.*' did not find/.test(apiMessage)) {
     return new ApiError('wrong-node', `There is no node ${node ?? ''} in this cluster.`, {
       ...detail,
       hint: 'list_nodes shows the names; they are case-sensitive.',
     });
   }
-  if (/No QEMU guest agent configured/i.test(said))
+  if (/No QEMU guest agent configured/i.test(apiMessage))
     return new ApiError('not-configured', 'The guest agent is not enabled for this guest.', detail);
-  if (/guest agent is not running/i.test(said)) return new ApiError('timeout', 'The guest agent is not responding.', detail);
-  if (/\b(?:VM|CT|guest|container)\b.*not running/i.test(said))
-    return new ApiError('not-configured', `The guest is not running (${said}).`, detail);
-  if (NOT_FOUND.test(said)) return new ApiError('not-found', said, detail);
-  return new ApiError('upstream', said === '' ? `Proxmox VE returned ${detail.status} without a message.` : said, detail);
+  if (/guest agent is not running/i.test(apiMessage))
+    return new ApiError('timeout', 'The guest agent is not responding.', detail);
+  if (/\b(?:VM|CT|guest|container)\b.*not running/i.test(apiMessage))
+    return new ApiError('not-configured', `The guest is not running (${apiMessage}).`, detail);
+  if (NOT_FOUND.test(apiMessage)) return new ApiError('not-found', apiMessage, detail);
+  return new ApiError(
+    'upstream',
+    apiMessage === '' ? `Proxmox VE returned ${detail.status} without a message.` : apiMessage,
+    detail,
+  );
 }
 
 /**
@@ -104,41 +114,43 @@ function businessError(said: string, node: string | undefined, detail: { status:
  *
  * @param node the node that the proxy asked; undefined for its own daemon
  */
-function nobodyAnswered(
+function proxyError(
   node: string | undefined,
-  { host, withoutDaemon }: Answered,
-  said: string,
+  { host, withoutDaemon }: EntryNodeAnswer,
+  apiMessage: string,
   detail: { status: number },
 ): ApiError {
-  const why = said === '' ? '' : ` (${said})`;
+  const why = apiMessage === '' ? '' : ` (${apiMessage})`;
   if (node === undefined || withoutDaemon !== undefined) {
     const broken = daemonDown(withoutDaemon ?? host);
     return new ApiError('node-unreachable', `The ${broken.what}${why}.`, { ...detail, broken });
   }
   const unreachable = (message: string, hint?: string): ApiError =>
     new ApiError('node-unreachable', message, { ...detail, hint, broken: silentNode(node) });
-  if (/certificate|tls_/i.test(said))
+  if (/certificate|tls_/i.test(apiMessage))
     return unreachable(
       `Node ${node} can't be reached: the nodes do not trust each other's certificates, or the node name is wrong${why}.`,
     );
-  if (/\bSSL\b/.test(said)) return unreachable(`Node ${node} does not speak TLS on its API port${why}.`, lookAt(node));
-  if (/refused/i.test(said)) return unreachable(`Node ${node} refuses connections: its pveproxy is down${why}.`, lookAt(node));
+  if (/\bSSL\b/.test(apiMessage))
+    return unreachable(`Node ${node} does not speak TLS on its API port${why}.`, restartProxyHint(node));
+  if (/refused/i.test(apiMessage))
+    return unreachable(`Node ${node} refuses connections: its pveproxy is down${why}.`, restartProxyHint(node));
   if (detail.status === 595) return unreachable(`Node ${node} can't be reached from ${host}${why}.`);
   return new ApiError('timeout', `Node ${node} did not respond in time (via ${host})${why}.`, detail);
 }
 
-function lookAt(node: string): string {
+function restartProxyHint(node: string): string {
   return `On ${node}: systemctl restart pveproxy. Other nodes can still be read.`;
 }
 
-function badParameter(errors: Readonly<Record<string, string>>, said: string, detail: { status: number }): ApiError {
+function badParameter(errors: Readonly<Record<string, string>>, apiMessage: string, detail: { status: number }): ApiError {
   const listed = Object.entries(errors).sort(([a], [b]) => (a < b ? -1 : 1));
   const text = listed.map(([name, why]) => `${name}: ${tidy(why)}`).join('; ');
   if (text !== '' && listed.every(([, why]) => /no such|not found|does not exist/i.test(why)))
     return new ApiError('not-found', text, detail);
   return new ApiError(
     'bad-parameter',
-    text === '' ? said || 'Proxmox VE rejected a parameter.' : `Proxmox VE rejected a parameter: ${text}`,
+    text === '' ? apiMessage || 'Proxmox VE rejected a parameter.' : `Proxmox VE rejected a parameter: ${text}`,
     detail,
   );
 }
@@ -169,13 +181,18 @@ function tidy(text: string): string {
 }
 
 /** The missing privilege, from the API's message or else the endpoint's declaration: `VM.Audit on /vms/100`. */
-function neededRight(said: string, path: EndpointPath, params: Params, release: Release | undefined): string | undefined {
-  const parsed = /Permission check failed \(([^,]*), ([^)]+)\)/.exec(said);
+function missingPrivilege(
+  apiMessage: string,
+  path: EndpointPath,
+  params: Params,
+  release: Release | undefined,
+): string | undefined {
+  const parsed = /Permission check failed \(([^,]*), ([^)]+)\)/.exec(apiMessage);
   if (parsed !== null) {
     const [, where = '', privileges = ''] = parsed;
     if (where !== '') return `${privileges.split('|').join(' or ')} on ${where}`;
   }
-  if (/user != root@pam/.test(said)) return 'to be root@pam itself (no token can read this)';
+  if (/user != root@pam/.test(apiMessage)) return 'to be root@pam itself (no token can read this)';
   const spec = endpointSpec(path);
   const need =
     spec.needsBefore9 !== undefined && release !== undefined && !atLeast(release, '9.0') ? spec.needsBefore9 : spec.needs;

@@ -5,12 +5,12 @@ import pLimit, { type LimitFunction } from 'p-limit';
 const PER_NODE = 3;
 const PER_CLUSTER = 8;
 /** Maximum concurrent requests to a node that hasn't responded yet, so that a few dead nodes can't take all slots. */
-const UNHEARD = 2;
+const PER_COLD_NODE = 2;
 /**
  * Simultaneous requests with tokens that the API hasn't accepted yet. They can't take all slots of the entry node, so one is always
  * left for accepted tokens.
  */
-const STRANGERS = 2;
+const MAX_UNVERIFIED = 2;
 const MAX_LANES = 1_000;
 
 /** Limits the requests to one cluster, whoever sends them. */
@@ -21,7 +21,7 @@ export interface Limits {
    * Runs requests with a token that the API hasn't accepted yet, one at a time per caller. A wrong token blocks a slot for three
    * seconds, so a caller who sends many of them must not hold up other callers, not even those with new tokens.
    */
-  stranger<T>(caller: string, work: () => Promise<T>): Promise<T>;
+  runUnverified<T>(caller: string, work: () => Promise<T>): Promise<T>;
   /** The node answered, so it gets its full number of slots. */
   warm(node: string | undefined): void;
   /** The node didn't respond: allow one request at a time until it does, so that it blocks only one slot. */
@@ -30,23 +30,23 @@ export interface Limits {
 
 export function createLimits(): Limits {
   const cluster = pLimit(PER_CLUSTER);
-  const strangers = pLimit(STRANGERS);
+  const unverified = pLimit(MAX_UNVERIFIED);
   const lanes = new LRUCache<string, LimitFunction>({ max: MAX_LANES });
   const nodes = new Map<string | undefined, LimitFunction>();
   const of = (node: string | undefined): LimitFunction => {
     let limit = nodes.get(node);
     if (limit === undefined) {
-      limit = pLimit(node === undefined ? PER_NODE : UNHEARD);
+      limit = pLimit(node === undefined ? PER_NODE : PER_COLD_NODE);
       nodes.set(node, limit);
     }
     return limit;
   };
   return {
     run: (node, work) => of(node)(() => cluster(work)),
-    stranger(caller, work) {
+    runUnverified(caller, work) {
       const lane = lanes.get(caller) ?? pLimit(1);
       lanes.set(caller, lane);
-      return lane(() => strangers(work));
+      return lane(() => unverified(work));
     },
     warm: (node) => {
       const limit = of(node);

@@ -1,13 +1,13 @@
 import type { ClusterSettings } from '../config/settings.ts';
 import { type Breaker, createBreaker, type Dependencies, dependencies, SILENCE_MS, silentNodeIn } from './breaker.ts';
 import { type Broken, cutOffNode } from './broken.ts';
-import { type Answered, type ApiRequest, createEntryNodes, type EntryNodes } from './entry-nodes.ts';
+import { type ApiRequest, createEntryNodes, type EntryNodeAnswer, type EntryNodes } from './entry-nodes.ts';
 import { ApiError } from './errors.ts';
 import { createSender, type OpenSender, type Sender } from './get.ts';
 import { createLimits, type Limits } from './limits.ts';
 import { createTargets } from './targets.ts';
-import { TransportError, tooLate } from './transport-error.ts';
-import { LATE, within } from './within.ts';
+import { TransportError, timeoutError } from './transport-error.ts';
+import { TIMED_OUT, within } from './within.ts';
 
 /** Time limit for connecting, in milliseconds: short if another entry node can be tried, otherwise enough for a distant one. */
 const CONNECT_MS = { several: 4_000, only: 12_000 };
@@ -21,7 +21,7 @@ const PROBE_MS = 1_000;
 export interface WireRequest extends ApiRequest {
   readonly params: Readonly<Record<string, string | number>>;
   /** The caller who sent this token; undefined once the API has accepted it, and for the server's own tokens. */
-  readonly stranger?: string | undefined;
+  readonly unverifiedCaller?: string | undefined;
   /** Called when the request leaves the queue; returns an error if it should no longer be sent. */
   refused?(): ApiError | undefined;
 }
@@ -33,7 +33,7 @@ export interface WireRequest extends ApiRequest {
 export interface Link {
   readonly settings: ClusterSettings;
   now(): number;
-  send(request: WireRequest): Promise<Answered>;
+  send(request: WireRequest): Promise<EntryNodeAnswer>;
   close(): Promise<void>;
 }
 
@@ -46,13 +46,15 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
   const slowMs = Math.min(settings.timeoutMs * 0.5, SLOW_MS);
   const fairWaitMs = Math.min(settings.timeoutMs * 0.8, FAIR_WAIT_MS);
   /** When the cluster last answered anything, by the process's own clock. */
-  let heard = Number.NEGATIVE_INFINITY;
+  let lastResponseAt = Number.NEGATIVE_INFINITY;
 
-  function send(request: WireRequest): Promise<Answered> {
-    return request.stranger === undefined ? sendInTurn(request) : limits.stranger(request.stranger, () => sendInTurn(request));
+  function send(request: WireRequest): Promise<EntryNodeAnswer> {
+    return request.unverifiedCaller === undefined
+      ? sendQueued(request)
+      : limits.runUnverified(request.unverifiedCaller, () => sendQueued(request));
   }
 
-  async function sendInTurn(request: WireRequest): Promise<Answered> {
+  async function sendQueued(request: WireRequest): Promise<EntryNodeAnswer> {
     const { path, params } = request;
     const on = dependencies(path, params);
     return limits.run(on.node, async () => {
@@ -61,11 +63,11 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
       if (refusal !== undefined) throw refusal;
       // Checked when it is this request's turn, because the previous one may just have timed out.
       const probed = breaker.check(on);
-      const answer = remembering(request, on);
+      const answer = sendAndTrackFailures(request, on);
       if (probed === undefined) return answer;
       // The probe keeps running after the call stops waiting, so that a slow response still resets the breaker.
       const quick = await within(PROBE_MS, answer);
-      if (quick === LATE) {
+      if (quick === TIMED_OUT) {
         throw new ApiError('timeout', `${probed} is still not responding.`, { broken: silentNodeIn(probed, on) });
       }
       return quick;
@@ -73,23 +75,23 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
   }
 
   /** Sends the request and remembers what didn't answer. Quick failures cost little and aren't remembered. */
-  async function remembering(request: WireRequest, on: Dependencies): Promise<Answered> {
+  async function sendAndTrackFailures(request: WireRequest, on: Dependencies): Promise<EntryNodeAnswer> {
     const started = performance.now();
     const waited = (): number => performance.now() - started;
     const { blame, answer } = await entryNodes.ask(request).catch((thrown: unknown) => {
       // The call ended before the response. If it lasted long enough for the node checks, blame only this component.
-      breaker.giveBack(on);
+      breaker.releaseProbe(on);
       if (waited() >= fairWaitMs) breaker.trip(on, 'part');
       throw thrown;
     });
-    if (!(answer instanceof Error)) heard = performance.now();
+    if (!(answer instanceof Error)) lastResponseAt = performance.now();
     if (blame === 'nobody') {
       breaker.reset(on);
       limits.warm(on.node);
     } else {
-      breaker.giveBack(on);
+      breaker.releaseProbe(on);
       // If the cluster answered another request meanwhile, the entry nodes work, and only this component hangs.
-      if (waited() >= slowMs) breaker.trip(on, blame === 'entry' && heard >= started ? 'part' : blame);
+      if (waited() >= slowMs) breaker.trip(on, blame === 'entry' && lastResponseAt >= started ? 'part' : blame);
       if (blame !== 'entry') limits.cold(on.node);
     }
     if (answer instanceof TransportError) {
@@ -99,7 +101,7 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
     if (answer instanceof ApiError) throw answer;
     if (blame === 'node' && answer.status === 401) throw cutOffError(String(request.params['node']));
     if (blame === 'node' && answer.status === 596 && /timed out/i.test(answer.reason) && on.node !== undefined)
-      throw silentError(on.node, tooLate('timeout', waited()), silentNodeIn(on.node, on));
+      throw silentError(on.node, timeoutError('timeout', waited()), silentNodeIn(on.node, on));
     return answer;
   }
 

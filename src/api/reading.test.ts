@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ApiError } from './errors.ts';
-import { type Gaps, gapFrom, mergeGaps, NO_GAPS, nameRefused } from './reading.ts';
+import { deniedAsHidden, type Gaps, gapFrom, mergeGaps, NO_GAPS } from './reading.ts';
 
 const gap = (coverage: Gaps['coverage'], why?: string): Gaps => ({ ...NO_GAPS, coverage, why });
 
@@ -21,7 +21,7 @@ test('problems and hidden things are listed once, and the worst coverage counts'
 });
 
 test('a missing privilege is reported as hidden, under the given name; other problems stay', () => {
-  const gaps = nameRefused(
+  const gaps = deniedAsHidden(
     {
       problems: [
         { where: {}, kind: 'forbidden', message: 'Not allowed.', needs: 'Sys.Audit or Datastore.Audit on /storage/x' },
@@ -42,7 +42,7 @@ test('without a name, a refusal is hidden under its own name, or as one line for
   const error = new ApiError('forbidden', 'Not allowed.', { needs: 'VM.Audit on /vms/1', hides: 'firewall rules' });
   const refused = ['a', 'b'].map((node) => new ApiError('forbidden', 'Not allowed.', { needs: `Sys.Audit on /nodes/${node}` }));
   const gaps = mergeGaps(gapFrom(error, { vmid: 1 }), ...refused.map((e) => gapFrom(e, { node: 'a' })));
-  expect(nameRefused(gaps)).toMatchObject({
+  expect(deniedAsHidden(gaps)).toMatchObject({
     problems: [],
     hidden: [
       { what: 'firewall rules', path: '/vms/1' },
@@ -54,5 +54,5 @@ test('without a name, a refusal is hidden under its own name, or as one line for
 
 test('nameRefused returns the gaps without the data', () => {
   const reading = { data: 'x', problems: [], coverage: 'complete' as const, hidden: [] };
-  expect(nameRefused(reading, 'y')).not.toHaveProperty('data');
+  expect(deniedAsHidden(reading, 'y')).not.toHaveProperty('data');
 });

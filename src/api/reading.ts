@@ -129,7 +129,7 @@ export async function attempt<T>(where: Where, read: () => Promise<T>): Promise<
 }
 
 /** "visible " if something is or could be hidden from the token; for headlines, so that a count isn't mistaken for the total. */
-export function visibleWord(gaps: Gaps): string {
+export function visiblePrefix(gaps: Gaps): string {
   return gaps.hidden.length > 0 || gaps.coverage === 'unknown' ? 'visible ' : '';
 }
 
@@ -140,18 +140,18 @@ export async function whole<T>(read: () => Promise<Reading<T>>, where: Where = {
 }
 
 /** Whether a problem only means that the release lacks a feature or the cluster doesn't use it. Then nothing is missing. */
-export function isNotHere({ kind }: Pick<Problem, 'kind'>): boolean {
+export function isNotApplicable({ kind }: Pick<Problem, 'kind'>): boolean {
   return kind === 'not-configured' || kind === 'unsupported-by-this-release';
 }
 
 /** Like {@link attempt}, but a feature that the cluster doesn't have isn't a gap. */
 export async function optional<T>(read: () => Promise<T>): Promise<Reading<T | undefined>> {
   const { data, ...gaps } = await attempt({}, read);
-  return withGaps(data, gaps.problems.every(isNotHere) ? NO_GAPS : gaps);
+  return withGaps(data, gaps.problems.every(isNotApplicable) ? NO_GAPS : gaps);
 }
 
 /** The gap if only part of a list was read; no gap unless `cut` is true. */
-export function cutGaps(cut: boolean, why: string): Gaps {
+export function truncationGaps(cut: boolean, why: string): Gaps {
   return cut ? { ...NO_GAPS, coverage: 'partial', why } : NO_GAPS;
 }
 
@@ -170,7 +170,7 @@ export function errorOf({ kind, message, needs }: Problem, what?: string): ApiEr
  * Moves permission errors from `problems` to `hidden`, because a missing privilege is not a failure. Anything else stays a problem.
  * Every answer's gaps go through this in the end; readers call it to name what is hidden, such as `datacenter options`.
  */
-export function nameRefused(gaps: Gaps, what?: string): Gaps {
+export function deniedAsHidden(gaps: Gaps, what?: string): Gaps {
   const problems: Problem[] = [];
   const hidden: Hidden[] = [...gaps.hidden];
   for (const problem of gaps.problems) {
@@ -179,7 +179,7 @@ export function nameRefused(gaps: Gaps, what?: string): Gaps {
     if (match === null) problems.push(problem);
     else
       hidden.push({
-        what: what ?? problem.hides ?? someData(problem.where),
+        what: what ?? problem.hides ?? genericLabel(problem.where),
         privilege: match[1] ?? '',
         path: match[2] ?? '',
       });
@@ -189,7 +189,7 @@ export function nameRefused(gaps: Gaps, what?: string): Gaps {
 }
 
 /** A generic label, so that permission errors for several nodes or guests merge into one line that lists their paths. */
-function someData({ vmid, storage, node }: Where): string {
+function genericLabel({ vmid, storage, node }: Where): string {
   if (vmid !== undefined) return 'some guest data';
   if (storage !== undefined) return 'some storage data';
   return node === undefined ? 'some data' : 'some node data';

@@ -3,11 +3,11 @@ import { toApiError } from './errors.ts';
 import { boolOf, commaList, listOf, rawOf, textOf } from './lenient.ts';
 import type { Privilege } from './privileges.ts';
 import { type Gaps, type Hidden, NO_GAPS } from './reading.ts';
-import type { Got, Session } from './session.ts';
-import { together } from './together.ts';
+import type { ApiResponse, Session } from './session.ts';
+import { awaitAll } from './together.ts';
 
 /** The privileges held at a path; true if the objects below inherit the privilege. */
-export type Held = ReadonlyMap<string, boolean>;
+export type HeldPrivileges = ReadonlyMap<string, boolean>;
 
 export interface AclRow {
   readonly path: string;
@@ -18,7 +18,7 @@ export interface AclRow {
 }
 
 /** Identifies a kind of object, to check whether the token can see all objects of that kind. */
-export interface Question {
+export interface CoverageQuery {
   readonly privilege: Privilege;
   /** The path of these objects: `/vms`, `/storage`, `/nodes`, `/pool`, `/sdn/zones`, ... or `/`. */
   readonly under: string;
@@ -29,17 +29,17 @@ export interface Question {
 /** What this token can see. The requests are cached per identity, and their number doesn't grow with the cluster. */
 export interface Rights {
   /** Exact privileges at one ACL path (`/vms/100`). */
-  at(path: string): Promise<Held>;
+  at(path: string): Promise<HeldPrivileges>;
   /** Like `at`, for an object that this token can see. Hardly ever needs another request. */
-  atSeen(path: string): Promise<Held>;
+  atVisible(path: string): Promise<HeldPrivileges>;
   has(privilege: Privilege, path: string): Promise<boolean>;
   /** Whether the token has the privilege on this path, or on any object below it. */
   hasWithin(privilege: Privilege, path: string): Promise<boolean>;
   /** Whether a list filtered by the privilege is complete; `complete` only if that is certain. */
-  over(question: Question): Promise<Gaps>;
+  over(question: CoverageQuery): Promise<Gaps>;
 }
 
-type Get = <P extends EndpointPath>(path: P, params: PathParams<P>, query?: QueryOf<P>) => Promise<Got>;
+type Get = <P extends EndpointPath>(path: P, params: PathParams<P>, query?: QueryOf<P>) => Promise<ApiResponse>;
 
 /** If more entries than this would have to be checked one by one, the answer is "unknown". */
 const MAX_EXACT_PATHS = 6;
@@ -47,20 +47,20 @@ const MAX_EXACT_PATHS = 6;
 /** @param derive parses a response; the session caches the result, because a large cluster has thousands of paths */
 export function createRights(ask: Get, identity: string, derive: Session['derive'] = (from, make) => make(from)): Rights {
   /** A call uses the same rights from its first read to its last. */
-  const asked = new Map<string, Promise<Got>>();
+  const asked = new Map<string, Promise<ApiResponse>>();
   const get: Get = (path, params, query) => {
     const key = JSON.stringify([path, params, query]);
-    const got = asked.get(key) ?? ask(path, params, query);
-    asked.set(key, got);
-    return got;
+    const response = asked.get(key) ?? ask(path, params, query);
+    asked.set(key, response);
+    return response;
   };
   const owner = identity.split('!')[0] ?? identity;
 
-  async function dump(): Promise<ReadonlyMap<string, Held>> {
+  async function dump(): Promise<ReadonlyMap<string, HeldPrivileges>> {
     return derive(await get('/access/permissions', {}), permissionsIn);
   }
 
-  async function at(path: string): Promise<Held> {
+  async function at(path: string): Promise<HeldPrivileges> {
     const listed = (await dump()).get(path);
     if (listed !== undefined) return listed;
     const asked = derive(await get('/access/permissions', {}, { path }), permissionsIn);
@@ -71,7 +71,7 @@ export function createRights(ask: Get, identity: string, derive: Session['derive
    * `/access/permissions` omits two kinds of path: those that only inherit their privileges, and those with no privileges at all.
    * The token can see this object, so an omitted path must be of the first kind.
    */
-  async function atSeen(path: string): Promise<Held> {
+  async function atVisible(path: string): Promise<HeldPrivileges> {
     const listed = await dump();
     const above = listed.get(path.slice(0, path.lastIndexOf('/')));
     const inherits = !listed.has(path) && above !== undefined && [...above.values()].every((propagates) => propagates);
@@ -83,9 +83,9 @@ export function createRights(ask: Get, identity: string, derive: Session['derive
     return [...(await dump())].some(([below, held]) => below.startsWith(`${path}/`) && held.has(privilege));
   }
 
-  async function over(question: Question): Promise<Gaps> {
+  async function over(question: CoverageQuery): Promise<Gaps> {
     // Fetch roles and ACL in parallel with the privileges, because nearly every answer needs all three.
-    const lists = together([get('/access/roles', {}), get('/access/acl', {})]);
+    const lists = awaitAll([get('/access/roles', {}), get('/access/acl', {})]);
     // A failure of these lists matters only if they are needed.
     const ended = lists.catch(() => undefined);
     try {
@@ -103,7 +103,10 @@ export function createRights(ask: Get, identity: string, derive: Session['derive
     }
   }
 
-  async function coverage(question: Question, lists: Promise<readonly [roles: Got, acl: Got]>): Promise<Gaps> {
+  async function coverage(
+    question: CoverageQuery,
+    lists: Promise<readonly [roles: ApiResponse, acl: ApiResponse]>,
+  ): Promise<Gaps> {
     const { privilege, under, what } = question;
     const here = (await at(under)).get(privilege);
     // Held here but not inherited below (0): the objects below get their privileges from the root or not at all.
@@ -114,9 +117,9 @@ export function createRights(ask: Get, identity: string, derive: Session['derive
 
   /** Checks whether another entry takes the privilege away again: the token's own privileges don't show a NoAccess on a guest. */
   async function otherEntries(
-    { privilege, under, what }: Question,
+    { privilege, under, what }: CoverageQuery,
     inherited: boolean,
-    lists: Promise<readonly [roles: Got, acl: Got]>,
+    lists: Promise<readonly [roles: ApiResponse, acl: ApiResponse]>,
   ): Promise<Gaps> {
     const unknown = (why: string): Gaps => ({ problems: [], coverage: 'unknown', hidden: [], why });
     if (!(await at('/access')).has('Sys.Audit'))
@@ -126,7 +129,7 @@ export function createRights(ask: Get, identity: string, derive: Session['derive
     const [roleList, acl] = await lists;
     const roles = derive(roleList, rolesIn);
     const lacking = derive(acl, aclIn).filter(
-      (row) => roles.get(row.role)?.has(privilege) !== true && mayClose(row, under, inherited),
+      (row) => roles.get(row.role)?.has(privilege) !== true && canRevoke(row, under, inherited),
     );
     if (lacking.length === 0) return NO_GAPS;
     const groups = lacking.some((row) => row.type === 'group') ? await ownerGroups() : [];
@@ -161,28 +164,28 @@ export function createRights(ask: Get, identity: string, derive: Session['derive
 
   return {
     at,
-    atSeen,
+    atVisible,
     hasWithin,
     has: async (privilege, path) => (await at(path)).has(privilege),
     over,
   };
 }
 
-function permissionsIn({ data }: Got): ReadonlyMap<string, Held> {
+function permissionsIn({ data }: ApiResponse): ReadonlyMap<string, HeldPrivileges> {
   return parsePermissions(data);
 }
 
-function aclIn({ data }: Got): readonly AclRow[] {
+function aclIn({ data }: ApiResponse): readonly AclRow[] {
   return parseAcl(data);
 }
 
-function rolesIn({ data }: Got): ReadonlyMap<string, ReadonlySet<string>> {
+function rolesIn({ data }: ApiResponse): ReadonlyMap<string, ReadonlySet<string>> {
   return parseRoles(data);
 }
 
 /** The privileges at each path, from `/access/permissions`. A listed 0 means: held, but not inherited below. */
-export function parsePermissions(data: unknown): ReadonlyMap<string, Held> {
-  const paths = new Map<string, Held>();
+export function parsePermissions(data: unknown): ReadonlyMap<string, HeldPrivileges> {
+  const paths = new Map<string, HeldPrivileges>();
   for (const [path, held] of Object.entries(rawOf(data))) {
     paths.set(path, new Map(Object.entries(rawOf(held)).map(([privilege, flag]) => [privilege, boolOf(flag) ?? false])));
   }
@@ -220,7 +223,7 @@ function isBelow(path: string, above: string): boolean {
  *
  * @param inherited the privilege comes from `under` itself, so entries above it don't matter
  */
-function mayClose({ path, role, propagate }: AclRow, under: string, inherited: boolean): boolean {
+function canRevoke({ path, role, propagate }: AclRow, under: string, inherited: boolean): boolean {
   if (isBelow(path, under)) return true;
   // A pool's roles are added to those of its members, but NoAccess on the pool (or on all pools) hides the members.
   if ((under === '/vms' || under === '/storage') && (path === '/pool' || isBelow(path, '/pool'))) return role === 'NoAccess';

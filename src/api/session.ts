@@ -5,14 +5,14 @@ import { redactAnswer } from '../redact/redact-answer.ts';
 import { createScrubber, type Scrubber } from '../redact/scrub-text.ts';
 import { NO_QUORUM } from './broken.ts';
 import { type EndpointPath, endpointSpec, type QuerySpec } from './endpoints.ts';
-import type { Answered } from './entry-nodes.ts';
+import type { EntryNodeAnswer } from './entry-nodes.ts';
 import { ApiError, toApiError } from './errors.ts';
 import { errorFromAnswer } from './http-error.ts';
 import { boolOf, numberOf, rawOf, rowsOf, textOf } from './lenient.ts';
 import type { Link } from './link.ts';
 import { atLeast, parseRelease, type Release } from './release.ts';
 import { fillPath } from './segments.ts';
-import { isMajority, sightIn } from './sight.ts';
+import { isMajority, nodeVisibility } from './sight.ts';
 
 /**
  * How long responses are cached, in milliseconds. Responses from other endpoints are shared only while the request is in flight.
@@ -40,12 +40,12 @@ const CACHE_BYTES = 48 * 1024 * 1024;
 /** A request refused for a missing privilege is not sent again for this long, in milliseconds. */
 const DENIED_MS = 2_000;
 /** How long a node that saw most of the cluster is assumed to have quorum, in milliseconds. */
-const SIGHT_MS = 10_000;
+const VISIBILITY_TTL_MS = 10_000;
 /** A refused token is not sent again for this long, in milliseconds. */
 const REFUSED_MS = 8_000;
 
 /** An answer of the API, parsed and without secrets. Shared between readers, so never change it. */
-export interface Got {
+export interface ApiResponse {
   readonly data: unknown;
   /** Total number of matches, if the endpoint is paginated. */
   readonly total: number | undefined;
@@ -88,7 +88,7 @@ export interface Session {
   /** The administrator's settings for health checks; the same for every cluster and identity. */
   readonly health: HealthSettings;
   now(): number;
-  get(path: EndpointPath, params: Params, query: Query, caller: Caller): Promise<Got>;
+  get(path: EndpointPath, params: Params, query: Query, caller: Caller): Promise<ApiResponse>;
   /**
    * Memoises a pure function of a response or of another derived value, for as long as the source is alive. The result is shared,
    * so never mutate it.
@@ -96,7 +96,7 @@ export interface Session {
   derive<S extends object, T>(from: S, make: (from: S) => T): T;
   release(caller: Caller): Promise<Release | undefined>;
   /** True for a caller's own token until the API accepts it. */
-  isStranger(): boolean;
+  isUnverified(): boolean;
   /** Size of all cached answers, in characters. */
   kept(): number;
   /** Clears the cache, so that the next reads go to the cluster. */
@@ -104,7 +104,7 @@ export interface Session {
 }
 
 interface Flight {
-  readonly answer: Promise<Got>;
+  readonly answer: Promise<ApiResponse>;
   readonly abort: AbortController;
   waiting: number;
 }
@@ -119,18 +119,18 @@ export function sessionKey(cluster: string, tokenId: string, secret: string): st
 
 const NO_HEALTH: HealthSettings = { ignore: [], thresholds: {} };
 
-/** @param broughtBy the caller who supplied the token; until the API accepts the token, its requests wait in a separate queue */
+/** @param suppliedBy the caller who supplied the token; until the API accepts the token, its requests wait in a separate queue */
 export function createSession(
   link: Link,
   tokenId: string,
   secret: string,
   health: HealthSettings = NO_HEALTH,
-  broughtBy?: string,
+  suppliedBy?: string,
 ): Session {
   const authorization = `PVEAPIToken=${tokenId}=${secret}`;
   const flights = new Map<string, Flight>();
   // Evict entries as soon as they expire, not on next use, so that hundreds of idle identities don't each keep an inventory.
-  const cache = new LRUCache<string, Got>({
+  const cache = new LRUCache<string, ApiResponse>({
     max: 2_000,
     maxSize: CACHE_BYTES,
     ttlAutopurge: true,
@@ -147,13 +147,13 @@ export function createSession(
   const derived = new WeakMap<object, Map<unknown, unknown>>();
   let known: Release | undefined;
   let refused: { readonly error: ApiError; readonly until: number } | undefined;
-  let stranger = broughtBy;
+  let unverifiedCaller = suppliedBy;
   /** The fraction of nodes that were online in the last `/cluster/resources` response. */
-  let sight = { share: 0, at: 0 };
+  let visibility = { share: 0, at: 0 };
 
-  async function get(path: EndpointPath, params: Params, query: Query, caller: Caller): Promise<Got> {
+  async function get(path: EndpointPath, params: Params, query: Query, caller: Caller): Promise<ApiResponse> {
     const pathAndQuery = fillPath(path, params) + encodeQuery(path, query);
-    for (const { what, since } of gatesOf(path, query)) {
+    for (const { what, since } of releaseRequirements(path, query)) {
       const release = await sessionRelease(caller);
       if (release !== undefined && !atLeast(release, since))
         throw new ApiError('unsupported-by-this-release', `Proxmox VE ${release.text} has no ${what}, which needs ${since}.`);
@@ -177,13 +177,13 @@ export function createSession(
     const abort = new AbortController();
     caller.sent(path);
     const answer = link
-      .send({ path, params, pathAndQuery, authorization, signal: abort.signal, stranger, refused: refusal })
+      .send({ path, params, pathAndQuery, authorization, signal: abort.signal, unverifiedCaller, refused: refusal })
       .then((raw) => {
-        if (raw.status !== 401) stranger = undefined;
-        const got = understand(path, params, raw);
+        if (raw.status !== 401) unverifiedCaller = undefined;
+        const response = parseResponse(path, params, raw);
         const ttl = TTL_MS[path];
-        if (ttl !== undefined) cache.set(pathAndQuery, got, { ttl, size: Math.max(1, raw.body.length) });
-        return got;
+        if (ttl !== undefined) cache.set(pathAndQuery, response, { ttl, size: Math.max(1, raw.body.length) });
+        return response;
       })
       .catch((thrown: unknown) => {
         if (thrown instanceof ApiError && thrown.kind === 'forbidden') denied.set(pathAndQuery, thrown);
@@ -201,7 +201,7 @@ export function createSession(
 
   /** Throws without quorum, because the request would only wait for a lock. If the quorum is unknown, the request is sent. */
   async function requireQuorum(caller: Caller): Promise<void> {
-    if (isMajority(sight.share) && link.now() - sight.at < SIGHT_MS) return;
+    if (isMajority(visibility.share) && link.now() - visibility.at < VISIBILITY_TTL_MS) return;
     const status = await get('/cluster/status', {}, {}, caller).catch((thrown: unknown) => {
       if (toApiError(thrown).kind === 'cancelled') throw thrown;
       return undefined;
@@ -218,17 +218,22 @@ export function createSession(
     return refused !== undefined && link.now() < refused.until ? refused.error : undefined;
   }
 
-  function understand(path: EndpointPath, params: Params, raw: Answered): Got {
+  function parseResponse(path: EndpointPath, params: Params, raw: EntryNodeAnswer): ApiResponse {
     if (raw.status !== 200) {
-      const withoutOwn = (text: string): string => scrubber().text(text).text;
-      const error = errorFromAnswer(path, params, { ...raw, reason: withoutOwn(raw.reason), body: withoutOwn(raw.body) }, known);
+      const scrubOwnSecrets = (text: string): string => scrubber().text(text).text;
+      const error = errorFromAnswer(
+        path,
+        params,
+        { ...raw, reason: scrubOwnSecrets(raw.reason), body: scrubOwnSecrets(raw.body) },
+        known,
+      );
       if (error.kind === 'unauthenticated') refused = { error, until: link.now() + REFUSED_MS };
       throw error;
     }
     const body = parseBody(raw);
     const { value, redacted } = redactAnswer(path, body, scrubber());
     if (path === '/version') known = releaseOf(value.data) ?? known;
-    if (path === '/cluster/resources') sight = { share: sightIn(raw.body), at: link.now() };
+    if (path === '/cluster/resources') visibility = { share: nodeVisibility(raw.body), at: link.now() };
     const at = link.now();
     const changes = value['changes'];
     return {
@@ -274,7 +279,7 @@ export function createSession(
     get,
     derive,
     release: sessionRelease,
-    isStranger: () => stranger !== undefined,
+    isUnverified: () => unverifiedCaller !== undefined,
     kept: () => cache.calculatedSize,
     forget: () => {
       cache.clear();
@@ -292,10 +297,10 @@ function outOfTime(): ApiError {
 }
 
 /** Waits for a shared answer. The request itself is cancelled only when nobody waits for it any more. */
-function wait(flight: Flight, caller: Caller, now: number): Promise<Got> {
+function wait(flight: Flight, caller: Caller, now: number): Promise<ApiResponse> {
   const { signal } = caller;
   flight.waiting += 1;
-  return new Promise<Got>((resolve, reject) => {
+  return new Promise<ApiResponse>((resolve, reject) => {
     let left = false;
     const leave = (): void => {
       if (left) return;
@@ -324,7 +329,7 @@ function releaseOf(data: unknown): Release | undefined {
  * The parts of a request (endpoint, parameters) that need a minimum release. An unsupported filter can't simply be dropped, because
  * that would change the meaning of the response.
  */
-function gatesOf(path: EndpointPath, query: Query): readonly { readonly what: string; readonly since: string }[] {
+function releaseRequirements(path: EndpointPath, query: Query): readonly { readonly what: string; readonly since: string }[] {
   const spec = endpointSpec(path);
   const keys = Object.entries(spec.query ?? {}).flatMap(([key, declared]) =>
     query[key] === undefined || typeof declared !== 'object' || !('since' in declared)
@@ -361,7 +366,7 @@ function wellFormed(text: string): string {
   return text.replace(/\p{Surrogate}/gu, '\ufffd');
 }
 
-function parseBody(raw: Answered): { data: unknown } & Record<string, unknown> {
+function parseBody(raw: EntryNodeAnswer): { data: unknown } & Record<string, unknown> {
   const wrong = (why: string): ApiError =>
     new ApiError('malformed-answer', `This is not a Proxmox VE API response: ${why}.`, {
       hint: 'Check that PROXMOX_URL points to a Proxmox VE node (port 8006) and not to a proxy or login page.',

@@ -22,7 +22,7 @@ export class TransportError extends Error {
 }
 
 /** The error for a connection or an answer that took too long. */
-export function tooLate(phase: 'connect' | 'timeout', ms: number): TransportError {
+export function timeoutError(phase: 'connect' | 'timeout', ms: number): TransportError {
   const what = phase === 'connect' ? 'no connection' : 'no answer';
   return new TransportError(phase, `${what} within ${Math.round(ms / 100) / 10} s`);
 }

@@ -1,16 +1,16 @@
 /** Returned instead of a result that takes too long. */
-export const LATE = Symbol('late');
+export const TIMED_OUT = Symbol('late');
 
 /** The result of a promise, or LATE after this many milliseconds. The work then continues, but its result is ignored. */
-export async function within<T>(ms: number, underWay: Promise<T>): Promise<T | typeof LATE> {
+export async function within<T>(ms: number, promise: Promise<T>): Promise<T | typeof TIMED_OUT> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<typeof LATE>((resolve) => {
-    timer = setTimeout(() => resolve(LATE), Math.max(0, ms));
+  const late = new Promise<typeof TIMED_OUT>((resolve) => {
+    timer = setTimeout(() => resolve(TIMED_OUT), Math.max(0, ms));
   });
   try {
-    return await Promise.race([underWay, late]);
+    return await Promise.race([promise, late]);
   } finally {
     clearTimeout(timer);
-    underWay.catch(() => undefined);
+    promise.catch(() => undefined);
   }
 }

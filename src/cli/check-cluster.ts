@@ -133,7 +133,7 @@ function worstFailure(targets: readonly TargetReport[]): Failure {
   return found ?? failures[0] ?? { kind: 'unreachable', message: 'No base URL is configured.', hint: undefined };
 }
 
-interface Asked {
+interface TimedReads {
   readonly timings: readonly Timing[];
   readonly inventory: Inventory | undefined;
   readonly version: ClusterReport['version'];
@@ -141,7 +141,7 @@ interface Asked {
 }
 
 /** Times typical requests, one after the other, so that they don't slow each other down. */
-async function timeRequests(call: Call): Promise<Asked> {
+async function timeRequests(call: Call): Promise<TimedReads> {
   const timings: Timing[] = [];
   const timed = async <T>(path: string, read: () => Promise<T>): Promise<T | undefined> => {
     const started = performance.now();
@@ -166,9 +166,9 @@ async function timeRequests(call: Call): Promise<Asked> {
   if (node !== undefined) await timed(`/nodes/${node}/status`, () => call.get('/nodes/{node}/status', { node }));
   await timed('/storage', () => call.get('/storage', {}));
   await timed('/cluster/tasks', () => call.get('/cluster/tasks', {}));
-  const told = rawOf(version?.data);
-  const release = textOf(told['version']) ?? textOf(told['release']);
-  const repoid = textOf(told['repoid']);
+  const versionData = rawOf(version?.data);
+  const release = textOf(versionData['version']) ?? textOf(versionData['release']);
+  const repoid = textOf(versionData['repoid']);
   return {
     timings,
     inventory,

@@ -24,21 +24,21 @@ export interface CheckFlags {
   readonly fault?: string | undefined;
 }
 
-function tell(line: string): void {
+function printLine(line: string): void {
   process.stderr.write(`mcp-proxmox check: ${line}\n`);
 }
 
 /** `mcp-proxmox check`: prints the report to standard output and progress to standard error. */
 export async function runCheck(flags: CheckFlags): Promise<ExitCode> {
-  if (flags.demo !== undefined) tell(`starting the demo cluster, with its token "${flags.demo}"; nothing in it is real`);
+  if (flags.demo !== undefined) printLine(`starting the demo cluster, with its token "${flags.demo}"; nothing in it is real`);
   try {
     const { settings, close } = await openSettings(
       { envFile: flags.envFile, config: flags.config },
       { role: flags.demo, fault: flags.fault },
-      tell,
+      printLine,
     );
     try {
-      for (const warning of settings.warnings) tell(`warning: ${warning}`);
+      for (const warning of settings.warnings) printLine(`warning: ${warning}`);
       const clusters = chosenClusters(settings, flags.cluster);
       return clusters === undefined ? EXIT.usage : await checkAll(clusters, flags);
     } finally {
@@ -46,7 +46,7 @@ export async function runCheck(flags: CheckFlags): Promise<ExitCode> {
     }
   } catch (thrown) {
     if (!(thrown instanceof ConfigErrors)) throw thrown;
-    tell(thrown.message);
+    printLine(thrown.message);
     return EXIT.usage;
   }
 }
@@ -57,7 +57,9 @@ function chosenClusters(settings: Settings, name: string | undefined): readonly 
   if (found !== undefined) return [found];
   const names = [...settings.clusters.keys()];
   const near = closest(name, names);
-  tell(`--cluster: there is no such cluster; ${near === undefined ? `use one of ${names.join(', ')}` : `did you mean ${near}?`}`);
+  printLine(
+    `--cluster: there is no such cluster; ${near === undefined ? `use one of ${names.join(', ')}` : `did you mean ${near}?`}`,
+  );
   return undefined;
 }
 
@@ -68,7 +70,7 @@ async function checkAll(clusters: readonly ClusterSettings[], flags: CheckFlags)
   for (const cluster of clusters) {
     const report = await checkCluster(cluster, {
       writeProbe: flags.checkWriteDenied === true,
-      progress: (what) => tell(`${cluster.name}: ${what}`),
+      progress: (what) => printLine(`${cluster.name}: ${what}`),
     });
     reports.push(report);
     if (flags.json !== true) {

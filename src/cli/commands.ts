@@ -6,7 +6,7 @@ import { UnusableFile } from './clients/backup-and-write.ts';
 import type { DemoFlags } from './demo.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import type { HttpTokenFlags } from './http-token.ts';
-import { addLookCommands } from './look-commands.ts';
+import { addViewCommands } from './look-commands.ts';
 import { addShellCommands } from './shell-commands.ts';
 
 const ROLES = ['auditor', 'noacl', 'scoped', 'full', 'backup-one', 'blind-one', 'logs'];
@@ -64,7 +64,7 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
   const done = (given: ExitCode): void => {
     code = given;
   };
-  addLookCommands(program, done);
+  addViewCommands(program, done);
   addShellCommands(program, done);
 
   try {

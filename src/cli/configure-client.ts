@@ -2,8 +2,8 @@ import { realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { commandLine, type Launch } from './client-config.ts';
-import { CLIENT_IDS, type ClientDefinition, clientOf, type Place, type SecretBy } from './clients/clients.ts';
-import { type ClientPiece, clientPiece, DEFAULT_ENV_FILE, type PlainVariable } from './clients/entry.ts';
+import { CLIENT_IDS, type ClientDefinition, clientOf, type HostEnvironment, type SecretSource } from './clients/clients.ts';
+import { type ClientSnippet, clientSnippet, DEFAULT_ENV_FILE, type PlainVariable } from './clients/entry.ts';
 import { installLink } from './clients/links.ts';
 import { planChange } from './clients/plan-change.ts';
 import { renderFile } from './clients/render.ts';
@@ -15,7 +15,7 @@ export interface ClientConfigFlags {
   readonly settings?: string | undefined;
   /** Alias for `settings`. */
   readonly envFile?: string | undefined;
-  readonly secret?: SecretBy | undefined;
+  readonly secret?: SecretSource | undefined;
   readonly url?: string | undefined;
   readonly tokenId?: string | undefined;
   readonly caFile?: string | undefined;
@@ -31,7 +31,7 @@ export interface ClientConfigFlags {
   readonly file?: string | undefined;
 }
 
-function tell(line: string): void {
+function printLine(line: string): void {
   process.stderr.write(`${line}\n`);
 }
 
@@ -46,7 +46,7 @@ export function ownLaunch(): Launch {
   return { command: 'node', args: [realpathSync(script)] };
 }
 
-export function ownPlace(): Place {
+export function hostEnvironment(): HostEnvironment {
   return { platform: process.platform, home: homedir(), cwd: process.cwd(), env: process.env };
 }
 
@@ -57,32 +57,32 @@ export function ownPlace(): Place {
 export async function runClientConfig(id: string, flags: ClientConfigFlags): Promise<ExitCode> {
   const client = clientOf(id);
   if (client === undefined) {
-    tell(`mcp-proxmox client-config: use one of ${CLIENT_IDS.join(', ')}`);
+    printLine(`mcp-proxmox client-config: use one of ${CLIENT_IDS.join(', ')}`);
     return EXIT.usage;
   }
-  const piece = pieceOf(client, flags);
-  if (typeof piece === 'string') {
-    tell(`mcp-proxmox client-config: ${piece}`);
+  const snippet = snippetOf(client, flags);
+  if (typeof snippet === 'string') {
+    printLine(`mcp-proxmox client-config: ${snippet}`);
     return EXIT.usage;
   }
-  const link = installLink(client.id, piece);
+  const link = installLink(client.id, snippet);
   if (flags.link === true) {
     if (link === undefined) {
-      tell(`mcp-proxmox client-config: ${client.title} has no install link; --write changes its file`);
+      printLine(`mcp-proxmox client-config: ${client.title} has no install link; --write changes its file`);
       return EXIT.usage;
     }
     process.stdout.write(`${link}\n`);
     return EXIT.ok;
   }
-  const file = flags.file === undefined ? client.file(ownPlace()) : resolve(flags.file);
-  if (flags.write === true || flags.dryRun === true) return writeClientFile(client, piece, file, flags.dryRun === true);
-  process.stdout.write(renderFile(client, piece));
-  for (const line of hints(client, piece, file, link)) tell(line);
+  const file = flags.file === undefined ? client.file(hostEnvironment()) : resolve(flags.file);
+  if (flags.write === true || flags.dryRun === true) return writeClientFile(client, snippet, file, flags.dryRun === true);
+  process.stdout.write(renderFile(client, snippet));
+  for (const line of hints(client, snippet, file, link)) printLine(line);
   return EXIT.ok;
 }
 
 /** The entry that the flags ask for, or what is wrong with them. */
-function pieceOf(client: ClientDefinition, flags: ClientConfigFlags): ClientPiece | string {
+function snippetOf(client: ClientDefinition, flags: ClientConfigFlags): ClientSnippet | string {
   const demo = flags.demo === true;
   const name = flags.name ?? (demo ? 'proxmox-demo' : 'proxmox');
   if (!/^[A-Za-z0-9_-]{1,40}$/.test(name)) return '--name: use letters, digits, hyphens and underscores';
@@ -100,7 +100,7 @@ function pieceOf(client: ClientDefinition, flags: ClientConfigFlags): ClientPiec
   }
   if (given && secretBy === 'file')
     return '--url, --token-id, --ca-file and --fingerprint belong in the settings file (or use --secret env)';
-  return clientPiece(client, {
+  return clientSnippet(client, {
     name,
     launch: ownLaunch(),
     demo,
@@ -125,13 +125,13 @@ export function absolute(path: string): string {
   return /^~[/\\]/.test(path) ? path : resolve(path);
 }
 
-function hints(client: ClientDefinition, piece: ClientPiece, file: string, link: string | undefined): readonly string[] {
-  const { command, args, env } = piece.entry;
+function hints(client: ClientDefinition, snippet: ClientSnippet, file: string, link: string | undefined): readonly string[] {
+  const { command, args, env } = snippet.entry;
   return [
     '',
     `${client.title}: ${file}`,
     ...(client.id === 'claude-code' && env === undefined
-      ? [`or, for all your projects: claude mcp add --scope user ${piece.name} -- ${commandLine({ command, args }, [])}`]
+      ? [`or, for all your projects: claude mcp add --scope user ${snippet.name} -- ${commandLine({ command, args }, [])}`]
       : []),
     ...(link === undefined ? [] : [`or open: ${link}`]),
     'or let this command add it to the file: --write (--dry-run shows what would change).',
@@ -140,25 +140,30 @@ function hints(client: ClientDefinition, piece: ClientPiece, file: string, link:
 }
 
 /** Adds the entry to a client's file and keeps a backup; with `dryRun`, only shows the difference. */
-async function writeClientFile(client: ClientDefinition, piece: ClientPiece, file: string, dryRun: boolean): Promise<ExitCode> {
-  const change = await planChange(client, piece, file);
+async function writeClientFile(
+  client: ClientDefinition,
+  snippet: ClientSnippet,
+  file: string,
+  dryRun: boolean,
+): Promise<ExitCode> {
+  const change = await planChange(client, snippet, file);
   if (change.kind === 'refused') {
-    tell(`${file} was not changed: ${change.why}. Add this by hand:`);
-    process.stdout.write(renderFile(client, piece));
+    printLine(`${file} was not changed: ${change.why}. Add this by hand:`);
+    process.stdout.write(renderFile(client, snippet));
     return EXIT.failed;
   }
   if (change.kind === 'none') {
-    tell(`${file} already has this entry; nothing to change.`);
+    printLine(`${file} already has this entry; nothing to change.`);
     return EXIT.ok;
   }
-  tell(`${file} (${change.what})`);
+  printLine(`${file} (${change.what})`);
   for (const line of change.lines) process.stdout.write(`${line}\n`);
   if (dryRun) {
-    tell('Nothing was written.');
+    printLine('Nothing was written.');
     return EXIT.ok;
   }
   const backup = await change.write();
-  tell(backup === undefined ? 'Written.' : `Written. Backup: ${backup}`);
-  tell(client.after);
+  printLine(backup === undefined ? 'Written.' : `Written. Backup: ${backup}`);
+  printLine(client.after);
   return EXIT.ok;
 }

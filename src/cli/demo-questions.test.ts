@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { catalog } from '../pve/catalog.ts';
-import { QUESTIONS, type ToolCall, wayOf } from './demo-questions.ts';
+import { approachFor, QUESTIONS, type ToolCall } from './demo-questions.ts';
 
 const offered = new Set(catalog.map((tool) => tool.name));
 
@@ -12,7 +12,7 @@ function accepts({ tool, args }: ToolCall): void {
 
 describe('the questions', () => {
   it.each(QUESTIONS.map((q) => [q.ask, q] as const))('%s is answered by tool calls with valid arguments', (_, question) => {
-    const way = wayOf(question, offered);
+    const way = approachFor(question, offered);
     expect(way).toBeDefined();
     if (way === undefined) return;
     if (way.after === undefined) return accepts(way);
@@ -23,8 +23,8 @@ describe('the questions', () => {
   it('fall back to another tool, or to none, when tools are missing', () => {
     const last = QUESTIONS[5];
     if (last === undefined) throw new Error('there are six questions');
-    expect(wayOf(last, new Set(['get_task', 'list_recent_tasks']))?.tool).toBe('get_task');
-    expect(wayOf(last, new Set(['list_recent_tasks']))?.tool).toBe('list_recent_tasks');
-    expect(wayOf(last, new Set(['get_task']))).toBeUndefined();
+    expect(approachFor(last, new Set(['get_task', 'list_recent_tasks']))?.tool).toBe('get_task');
+    expect(approachFor(last, new Set(['list_recent_tasks']))?.tool).toBe('list_recent_tasks');
+    expect(approachFor(last, new Set(['get_task']))).toBeUndefined();
   });
 });

@@ -4,7 +4,7 @@ export interface ToolCall {
 }
 
 /** A way to answer a question: one call, or one that takes its argument from another call's answer. */
-export interface Way extends ToolCall {
+export interface Approach extends ToolCall {
   /** A call to make first. The text that `pick` matches in its answer is passed as the argument named by `as`. */
   readonly after?: ToolCall & { readonly pick: RegExp; readonly as: string };
 }
@@ -12,14 +12,14 @@ export interface Way extends ToolCall {
 /** One question of the demo. The first way whose tools are enabled is used. */
 export interface Question {
   readonly ask: string;
-  readonly ways: readonly Way[];
+  readonly approaches: readonly Approach[];
 }
 
 /** What an administrator asks on a Monday morning. The fields are chosen so that rows fit a terminal. */
 export const QUESTIONS: readonly Question[] = [
   {
     ask: 'What is running, and where?',
-    ways: [
+    approaches: [
       {
         tool: 'list_guests',
         args: { status: 'running', sort: 'mem', fields: ['vmid', 'name', 'node', 'cpu', 'mem', 'memory', 'uptime'] },
@@ -28,21 +28,21 @@ export const QUESTIONS: readonly Question[] = [
   },
   {
     ask: 'What is broken?',
-    ways: [
+    approaches: [
       { tool: 'check_health', args: {} },
       { tool: 'list_nodes', args: {} },
     ],
   },
   {
     ask: 'Which guests are not backed up?',
-    ways: [
+    approaches: [
       { tool: 'check_backup_coverage', args: {} },
       { tool: 'list_backup_jobs', args: { fields: ['state', 'schedule', 'storage', 'selects', 'guests'] } },
     ],
   },
   {
     ask: 'Which storage is filling up?',
-    ways: [
+    approaches: [
       {
         tool: 'list_storage',
         args: { state: 'available', fields: ['storage', 'nodes', 'used', 'free', 'total', 'content'] },
@@ -51,14 +51,14 @@ export const QUESTIONS: readonly Question[] = [
   },
   {
     ask: 'Can the office reach the web server by SSH?',
-    ways: [
+    approaches: [
       { tool: 'explain_firewall_path', args: { name: 'web-01', source: '198.51.100.7', port: 22 } },
       { tool: 'get_firewall_rules', args: { name: 'web-01', sections: ['rules', 'groups'] } },
     ],
   },
   {
     ask: 'Why did the last backup fail?',
-    ways: [
+    approaches: [
       {
         tool: 'get_task',
         args: {},
@@ -75,6 +75,8 @@ export const QUESTIONS: readonly Question[] = [
 ];
 
 /** The first way whose tools are enabled; undefined if there is none. */
-export function wayOf(question: Question, offered: ReadonlySet<string>): Way | undefined {
-  return question.ways.find((way) => offered.has(way.tool) && (way.after === undefined || offered.has(way.after.tool)));
+export function approachFor(question: Question, offered: ReadonlySet<string>): Approach | undefined {
+  return question.approaches.find(
+    (approach) => offered.has(approach.tool) && (approach.after === undefined || offered.has(approach.after.tool)),
+  );
 }

@@ -6,7 +6,7 @@ import type { DemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { VERSION } from '../server/version.ts';
 import { clientEntry, commandLine } from './client-config.ts';
 import { ownLaunch } from './configure-client.ts';
-import { QUESTIONS, type Question, type ToolCall, wayOf } from './demo-questions.ts';
+import { approachFor, QUESTIONS, type Question, type ToolCall } from './demo-questions.ts';
 import { answerForTerminal, callText, tokensOf } from './demo-text.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { startDemo } from './start-demo.ts';
@@ -23,7 +23,7 @@ export interface DemoFlags {
 const MAX_LINES = 24;
 const INDENT = '  ';
 
-function tell(line: string): void {
+function printLine(line: string): void {
   process.stderr.write(`mcp-proxmox demo: ${line}\n`);
 }
 
@@ -34,16 +34,16 @@ function tell(line: string): void {
 export async function runDemo(flags: DemoFlags): Promise<ExitCode> {
   const script = process.argv[1];
   if (script === undefined) throw new Error('the path of this program is not known');
-  tell('starting the demo cluster; nothing in it is real');
-  const demo = await startDemo(flags.fault, tell);
+  printLine('starting the demo cluster; nothing in it is real');
+  const demo = await startDemo(flags.fault, printLine);
   const folder = await mkdtemp(join(tmpdir(), 'mcp-proxmox-demo-'));
   try {
-    tell('starting the server and connecting to it over stdio');
+    printLine('starting the server and connecting to it over stdio');
     const client = await connect(script, demo, folder);
     try {
       const failed = await walk(client, demo, flags);
       process.stdout.write(nextStepsText(paintFor(process.stdout, process.env)));
-      if (failed > 0) tell(`${failed} of ${QUESTIONS.length} answers failed`);
+      if (failed > 0) printLine(`${failed} of ${QUESTIONS.length} answers failed`);
       return failed === 0 ? EXIT.ok : EXIT.failed;
     } finally {
       await client.close();
@@ -105,7 +105,7 @@ async function walk(client: Client, demo: DemoCluster, flags: DemoFlags): Promis
   return failed;
 }
 
-interface Answered {
+interface DemoAnswer {
   /** The calls that were made, as text. */
   readonly calls: readonly string[];
   /** The last answer. */
@@ -116,7 +116,7 @@ interface Answered {
   readonly tokens: number;
 }
 
-async function answer(client: Client, question: Question, offered: ReadonlySet<string>): Promise<Answered> {
+async function answer(client: Client, question: Question, offered: ReadonlySet<string>): Promise<DemoAnswer> {
   const started = performance.now();
   const calls: string[] = [];
   let tokens = 0;
@@ -127,20 +127,20 @@ async function answer(client: Client, question: Question, offered: ReadonlySet<s
     tokens += tokensOf(text);
     return { text, isError: result.isError === true };
   };
-  const done = (last: { text: string; isError: boolean }): Answered => ({
+  const done = (last: { text: string; isError: boolean }): DemoAnswer => ({
     calls,
     ...last,
     ms: Math.round(performance.now() - started),
     tokens,
   });
-  const way = wayOf(question, offered);
-  if (way === undefined) return done({ text: 'The server offers no tool for this.', isError: true });
-  if (way.after === undefined) return done(await ask(way));
-  const first = await ask(way.after);
-  const found = way.after.pick.exec(first.text)?.[0];
+  const approach = approachFor(question, offered);
+  if (approach === undefined) return done({ text: 'The server offers no tool for this.', isError: true });
+  if (approach.after === undefined) return done(await ask(approach));
+  const first = await ask(approach.after);
+  const found = approach.after.pick.exec(first.text)?.[0];
   // If the first answer lacks the next call's argument, that answer is shown and counts as a failure.
   if (first.isError || found === undefined) return done({ text: first.text, isError: true });
-  return done(await ask({ tool: way.tool, args: { ...way.args, [way.after.as]: found } }));
+  return done(await ask({ tool: approach.tool, args: { ...approach.args, [approach.after.as]: found } }));
 }
 
 /** A protocol error (an unknown tool, a server that died) counts as a failed answer. */

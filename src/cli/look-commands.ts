@@ -3,7 +3,7 @@ import type { ExitCode } from './exit-codes.ts';
 import type { ReportFlags } from './report.ts';
 import type { ViewFlags } from './view.ts';
 
-function ofOneCluster(command: Command): Command {
+function withClusterOptions(command: Command): Command {
   return command
     .option('--demo', 'use the demo cluster; needs no settings')
     .option('--fault <name>', 'with --demo: simulate an outage; --fault list shows all names')
@@ -13,8 +13,8 @@ function ofOneCluster(command: Command): Command {
 }
 
 /** Adds the commands `view` and `report`; their code is only loaded when they run. */
-export function addLookCommands(program: Command, done: (code: ExitCode) => void): void {
-  ofOneCluster(program.command('view'))
+export function addViewCommands(program: Command, done: (code: ExitCode) => void): void {
+  withClusterOptions(program.command('view'))
     .description('Show the cluster in a browser on this machine.')
     .option('--port <number>', 'port on 127.0.0.1; 0 picks a free port', '0')
     .option('--no-open', 'only print the address')
@@ -23,7 +23,7 @@ export function addLookCommands(program: Command, done: (code: ExitCode) => void
       done(await runView(flags));
     });
 
-  ofOneCluster(program.command('report'))
+  withClusterOptions(program.command('report'))
     .description('Write the state of the cluster as one HTML page, for cron and mail.')
     .option('--out <file>', 'write the page to this file, and a summary to standard output')
     .option('--previous <file>', 'compare with an earlier report: what is new and what is resolved')

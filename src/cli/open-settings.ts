@@ -21,13 +21,13 @@ export interface DemoChoice {
 /**
  * The settings of the configured clusters, or of the demo cluster.
  *
- * @param tell receives messages for the user
+ * @param printLine receives messages for the user
  * @throws ConfigErrors
  */
 export async function openSettings(
   flags: ConfigFlags,
   { role, fault }: DemoChoice,
-  tell: (line: string) => void,
+  printLine: (line: string) => void,
 ): Promise<OpenedSettings> {
   const options = { env: process.env, flags };
   if (role === undefined) {
@@ -38,7 +38,7 @@ export async function openSettings(
     return { settings: await loadSettings(options), close: async () => undefined };
   }
   const [{ startDemo }, { demoClusterSettings }] = await Promise.all([import('./start-demo.ts'), import('./demo-settings.ts')]);
-  const embedded = await startDemo(fault, tell);
+  const embedded = await startDemo(fault, printLine);
   const cluster = demoClusterSettings(embedded, role);
   try {
     return { settings: await loadSettings({ ...options, clusters: new Map([[cluster.name, cluster]]) }), close: embedded.close };

@@ -1,8 +1,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { unusable } from '../config/config-error.ts';
 import { createRuntime } from '../server/runtime.ts';
-import { askWhole } from '../server/serve-view.ts';
-import { makeReport, REPORT, type Remembered, remembered } from '../view/report.ts';
+import { callForView } from '../server/serve-view.ts';
+import { makeReport, parseSavedFindings, REPORT, type SavedFindings } from '../view/report.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { exitOf } from './shell/call.ts';
 import { type ClusterFlags, openOneCluster } from './view.ts';
@@ -12,7 +12,7 @@ export interface ReportFlags extends ClusterFlags {
   readonly previous?: string | undefined;
 }
 
-function tell(line: string): void {
+function printLine(line: string): void {
   process.stderr.write(`mcp-proxmox report: ${line}\n`);
 }
 
@@ -22,14 +22,14 @@ function tell(line: string): void {
  */
 export async function runReport(flags: ReportFlags): Promise<ExitCode> {
   const previous = flags.previous === undefined ? undefined : await readPrevious(flags.previous);
-  const { settings, close } = await openOneCluster(flags, tell);
+  const { settings, close } = await openOneCluster(flags, printLine);
   const runtime = createRuntime(settings);
   try {
-    const asked = Object.entries(REPORT).map(async ([name, question]) => [name, await askWhole(runtime, question)] as const);
+    const asked = Object.entries(REPORT).map(async ([name, question]) => [name, await callForView(runtime, question)] as const);
     const replies = Object.fromEntries(await Promise.all(asked));
     const { Health: health } = replies;
     if (health === undefined || 'error' in health) {
-      tell(health?.error ?? 'the cluster was not read');
+      printLine(health?.error ?? 'the cluster was not read');
       return exitOf(health?.kind);
     }
     const [cluster = ''] = settings.clusters.keys();
@@ -50,13 +50,13 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
 }
 
 /** Reads the previous report. A missing file isn't an error: a scheduled job passes `--previous` on its first run, too. */
-async function readPrevious(path: string): Promise<Remembered | undefined> {
+async function readPrevious(path: string): Promise<SavedFindings | undefined> {
   const html = await readFile(path, 'utf8').catch((thrown: NodeJS.ErrnoException) => {
     if (thrown.code === 'ENOENT') return undefined;
     throw unusable('--previous', thrown, 'an earlier report');
   });
-  const known = html === undefined ? undefined : remembered(html);
+  const known = html === undefined ? undefined : parseSavedFindings(html);
   if (known === undefined)
-    tell(`${path} ${html === undefined ? 'does not exist yet' : 'is not a report'}: skipping the comparison`);
+    printLine(`${path} ${html === undefined ? 'does not exist yet' : 'is not a report'}: skipping the comparison`);
   return known;
 }

@@ -8,15 +8,15 @@ import { EXIT, type ExitCode } from './exit-codes.ts';
  *
  * @throws ConfigErrors if a flag or a file that it names is wrong
  */
-export async function runHttp(settings: Settings, flags: HttpFlags, tell: (line: string) => void): Promise<ExitCode> {
+export async function runHttp(settings: Settings, flags: HttpFlags, printLine: (line: string) => void): Promise<ExitCode> {
   const options = httpOptions(flags);
-  for (const warning of options.warnings) tell(`warning: ${warning}`);
-  const server = await serveHttp({ settings, options, tell });
+  for (const warning of options.warnings) printLine(`warning: ${warning}`);
+  const server = await serveHttp({ settings, options, printLine });
   const who = { none: 'no authentication (--no-auth)', bearer: 'bearer tokens', proxy: 'callers identified by a proxy' };
-  tell(
+  printLine(
     `serving MCP at ${server.url}, ${settings.clusters.size === 1 ? '1 cluster' : `${settings.clusters.size} clusters`}; ${who[options.auth.kind]}`,
   );
-  if (server.metricsUrl !== undefined) tell(`metrics at ${server.metricsUrl}`);
+  if (server.metricsUrl !== undefined) printLine(`metrics at ${server.metricsUrl}`);
   const signal = await new Promise<string>((resolve) => {
     const signals = ['SIGTERM', 'SIGINT'] as const;
     const stop = (name: NodeJS.Signals): void => {
@@ -26,7 +26,7 @@ export async function runHttp(settings: Settings, flags: HttpFlags, tell: (line:
     };
     for (const each of signals) process.on(each, stop);
   });
-  tell(`${signal}: stopping`);
+  printLine(`${signal}: stopping`);
   await server.close();
   return EXIT.ok;
 }

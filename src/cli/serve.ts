@@ -29,7 +29,7 @@ const HTTP_ONLY = [
 const OPTIONAL_VALUE: ReadonlySet<string> = new Set(['--http', '--metrics']);
 
 /** Standard output is reserved for the protocol, so messages for the user go to standard error. */
-function tell(line: string): void {
+function printLine(line: string): void {
   process.stderr.write(`mcp-proxmox: ${line}\n`);
 }
 
@@ -37,7 +37,7 @@ function tell(line: string): void {
 export async function serve(argv: readonly string[]): Promise<ExitCode> {
   const flags = parseFlags(argv);
   if (typeof flags === 'string') {
-    tell(flags);
+    printLine(flags);
     return EXIT.usage;
   }
   if (flags.help === true) {
@@ -50,16 +50,16 @@ export async function serve(argv: readonly string[]): Promise<ExitCode> {
   }
   try {
     const { settings, close } = await settingsOf(flags);
-    for (const warning of settings.warnings) tell(`warning: ${warning}`);
+    for (const warning of settings.warnings) printLine(`warning: ${warning}`);
     let serving = false;
     try {
       if (flags.http !== undefined) {
         const { runHttp } = await import('./serve-http.ts');
-        return await runHttp(settings, httpFlags(flags, flags.http), tell);
+        return await runHttp(settings, httpFlags(flags, flags.http), printLine);
       }
       const log = await openLog(flags['audit-log'], settings);
       process.stdin.once('end', () => void Promise.all([close(), log?.close()]));
-      serveOverStdio(settings, tell, log?.record);
+      serveOverStdio(settings, printLine, log?.record);
       serving = true;
       return EXIT.ok;
     } finally {
@@ -68,9 +68,9 @@ export async function serve(argv: readonly string[]): Promise<ExitCode> {
     }
   } catch (thrown) {
     if (!(thrown instanceof ConfigErrors)) throw thrown;
-    tell(thrown.message);
+    printLine(thrown.message);
     if (flags.demo !== true && Object.keys(process.env).every((name) => !name.startsWith('PROXMOX_'))) {
-      tell('No cluster? Try `mcp-proxmox --demo`. To connect yours, run `mcp-proxmox setup`.');
+      printLine('No cluster? Try `mcp-proxmox --demo`. To connect yours, run `mcp-proxmox setup`.');
     }
     return EXIT.usage;
   }
@@ -124,7 +124,7 @@ function httpFlags(flags: ServeFlags, http: string): HttpFlags {
 async function openLog(path: string | undefined, settings: Settings): Promise<AuditLog | undefined> {
   if (path === undefined) return undefined;
   const { openAuditLog } = await import('../server/audit-log.ts');
-  return openAuditLog(path, settings, tell);
+  return openAuditLog(path, settings, printLine);
 }
 
 async function settingsOf(flags: ServeFlags): Promise<OpenedSettings> {
@@ -135,7 +135,7 @@ async function settingsOf(flags: ServeFlags): Promise<OpenedSettings> {
     envFile: flags.settings ?? flags['env-file'],
     config: flags.config,
   };
-  const opened = await openSettings(given, { role: flags.demo === true ? 'auditor' : undefined, fault: flags.fault }, tell);
-  if (flags.demo === true) tell('serving the demo cluster; nothing in it is real');
+  const opened = await openSettings(given, { role: flags.demo === true ? 'auditor' : undefined, fault: flags.fault }, printLine);
+  if (flags.demo === true) printLine('serving the demo cluster; nothing in it is real');
   return opened;
 }

@@ -5,10 +5,10 @@ import { ConfigError, ConfigErrors } from '../config/config-error.ts';
  * Starts the demo cluster. With a simulated outage, it gets a second entry node to fail over to.
  *
  * @param fault name of an outage
- * @param tell receives a line that says what is wrong
+ * @param printLine receives a line that says what is wrong
  * @throws ConfigErrors if there is no outage of that name
  */
-export async function startDemo(fault: string | undefined, tell: (line: string) => void): Promise<DemoCluster> {
+export async function startDemo(fault: string | undefined, printLine: (line: string) => void): Promise<DemoCluster> {
   const [{ startDemoCluster }, { isOutageName, OUTAGES, outageLines }] = await Promise.all([
     import('fake-proxmox/start-demo-cluster.ts'),
     import('fake-proxmox/outages/outages.ts'),
@@ -19,6 +19,6 @@ export async function startDemo(fault: string | undefined, tell: (line: string) 
   }
   const demo = await startDemoCluster({ entryNodes: ['pve1', 'pve2'] });
   demo.faults.add(fault);
-  tell(`${fault}: ${OUTAGES[fault].what}`);
+  printLine(`${fault}: ${OUTAGES[fault].what}`);
   return demo;
 }

@@ -19,9 +19,9 @@ export interface ClusterFlags {
  *
  * @throws ConfigErrors
  */
-export async function openOneCluster(flags: ClusterFlags, tell: (line: string) => void): Promise<OpenedSettings> {
+export async function openOneCluster(flags: ClusterFlags, printLine: (line: string) => void): Promise<OpenedSettings> {
   const given = { toolsets: 'all', envFile: flags.settings, config: flags.config };
-  const opened = await openSettings(given, { role: flags.demo === true ? 'auditor' : undefined, fault: flags.fault }, tell);
+  const opened = await openSettings(given, { role: flags.demo === true ? 'auditor' : undefined, fault: flags.fault }, printLine);
   const { clusters } = opened.settings;
   const names = [...clusters.keys()];
   const name = flags.cluster ?? (names.length === 1 ? names[0] : undefined);
@@ -37,7 +37,7 @@ export interface ViewFlags extends ClusterFlags {
   readonly open: boolean;
 }
 
-function tell(line: string): void {
+function printLine(line: string): void {
   process.stderr.write(`mcp-proxmox view: ${line}\n`);
 }
 
@@ -46,12 +46,12 @@ export async function runView(flags: ViewFlags): Promise<ExitCode> {
   const port = Number(flags.port);
   if (!/^\d{1,5}$/.test(flags.port) || port > 65_535)
     throw new ConfigErrors([new ConfigError('--port', { what: 'is not a port', accepts: '0 (any free port) to 65535' })]);
-  const { settings, close } = await openOneCluster(flags, tell);
+  const { settings, close } = await openOneCluster(flags, printLine);
   const runtime = createRuntime(settings);
   try {
     const server = await serveView(runtime, port);
     process.stdout.write(`${server.url}\n`);
-    tell('open this address on this machine; Ctrl+C stops the server');
+    printLine('open this address on this machine; Ctrl+C stops the server');
     if (flags.open) openBrowser(server.once);
     await Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
     await server.close();

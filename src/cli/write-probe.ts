@@ -6,7 +6,7 @@
  * Never add a request that would act if the unknown parameter were ignored: no status/*, no config.
  */
 import { request } from 'node:http';
-import { answerTo, type Connections, openConnections, type Wanted } from '../api/get.ts';
+import { type AbortableRequestOptions, answerTo, type Connections, openConnections } from '../api/get.ts';
 import { checkSegment } from '../api/segments.ts';
 import type { ClusterSettings } from '../config/settings.ts';
 import { oneLine } from '../redact/plain-text.ts';
@@ -52,8 +52,8 @@ export function writeProbes(targets: ProbeTargets): readonly Probe[] {
   const content = storage && `${onNode(storage.node)}/storage/${checkSegment('storage', storage.storage)}/content`;
   const snapshot = (type: 'qemu' | 'lxc', guest: ProbeTargets['qemu']): string | undefined =>
     guest && `${onNode(guest.node)}/${type}/${checkSegment('vmid', guest.vmid)}/snapshot`;
-  const aimed = (template: string, path: string | undefined): Probe => ({ method: 'POST', template, path });
-  const post = (path: string): Probe => aimed(path, path);
+  const probeAt = (template: string, path: string | undefined): Probe => ({ method: 'POST', template, path });
+  const post = (path: string): Probe => probeAt(path, path);
   return [
     { method: 'PUT', template: '/access/acl', path: '/access/acl' },
     post('/pools'),
@@ -61,10 +61,10 @@ export function writeProbes(targets: ProbeTargets): readonly Probe[] {
     post('/cluster/firewall/rules'),
     post('/cluster/backup'),
     post('/cluster/ha/resources'),
-    aimed('/nodes/{node}/network', node && `${onNode(node)}/network`),
-    aimed('/nodes/{node}/storage/{storage}/content', content),
-    aimed('/nodes/{node}/qemu/{vmid}/snapshot', snapshot('qemu', qemu)),
-    aimed('/nodes/{node}/lxc/{vmid}/snapshot', snapshot('lxc', lxc)),
+    probeAt('/nodes/{node}/network', node && `${onNode(node)}/network`),
+    probeAt('/nodes/{node}/storage/{storage}/content', content),
+    probeAt('/nodes/{node}/qemu/{vmid}/snapshot', snapshot('qemu', qemu)),
+    probeAt('/nodes/{node}/lxc/{vmid}/snapshot', snapshot('lxc', lxc)),
   ];
 }
 
@@ -104,7 +104,7 @@ async function send(
     };
   }
   try {
-    const wanted: Wanted = {
+    const wanted: AbortableRequestOptions = {
       agent: connections.agentFor(url),
       method,
       headers: {

@@ -1,4 +1,4 @@
-import type { Fault } from './parsed.ts';
+import type { ValueProblem } from './parsed.ts';
 import { withoutUuids } from './quoted.ts';
 
 /**
@@ -11,7 +11,7 @@ export class ConfigError extends Error {
   readonly variable: string;
   readonly accepts: string;
 
-  constructor(variable: string, fault: Fault) {
+  constructor(variable: string, fault: ValueProblem) {
     super(withoutUuids(`${variable}: ${fault.what}; use ${fault.accepts}`));
     this.variable = withoutUuids(variable);
     this.accepts = withoutUuids(fault.accepts);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { configJsonSchema } from './config-schema.ts';
-import { failure, filesOf, load, makeCertificates, RIGHT, SECRET } from './test-support.ts';
+import { failure, filesOf, load, makeCertificates, SECRET, VALID_ENV } from './test-support.ts';
 import type { Environment } from './variables.ts';
 
 const OTHER_SECRET = 'deadbeef-1234-4abc-8def-5ec2e75ec2e7';
@@ -225,7 +225,7 @@ describe('an invalid configuration file', () => {
   test.each(['PROXMOX_URL', 'PROXMOX_TOKEN_ID', 'PROXMOX_TOKEN_SECRET', 'PROXMOX_VERIFY_TLS', 'PROXMOX_TLS_SERVERNAME'])(
     '%s cannot be set together with a configuration file',
     async (name) => {
-      const value = RIGHT[name] ?? 'true';
+      const value = VALID_ENV[name] ?? 'true';
       const error = await failure(withConfig({ clusters: { a: CLUSTER } }, {}, { ...ENV, [name]: value }));
       expect(error.problems.map((problem) => problem.variable)).toEqual([name]);
       expect(error.message).toContain('together with --config');

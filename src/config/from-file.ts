@@ -14,7 +14,7 @@ import { readTls } from './tls-settings.ts';
 import { parseTokenId } from './token.ts';
 import { readSecretFile, takeSecret } from './token-secret.ts';
 import { selectToolsets, type ToolsetName } from './toolsets.ts';
-import type { Given } from './variables.ts';
+import type { RawSetting } from './variables.ts';
 
 /** The settings in a configuration file; undefined if the file doesn't set them. */
 export interface FileSettings {
@@ -43,7 +43,7 @@ interface ClusterContext {
  */
 export function readConfigFile(
   variable: string,
-  path: Given,
+  path: RawSetting,
   sources: Sources,
   timeoutMs: number | undefined,
   problems: Problems,
@@ -64,7 +64,7 @@ export function readConfigFile(
   const whole = fileSchema.safeParse(json.value);
   if (!whole.success) noteSchemaIssues(variable, json.value, whole.error.issues, problems);
 
-  const surroundings: ClusterContext = { sources, folder: dirname(file.path), timeoutMs, problems };
+  const context: ClusterContext = { sources, folder: dirname(file.path), timeoutMs, problems };
   const clusters = new Map<string, ClusterSettings>();
   const secretVariables = new Set<string>();
   let inline = false;
@@ -74,20 +74,23 @@ export function readConfigFile(
     if (!entry.success) continue;
     if (entry.data.tokenSecretEnv !== undefined) secretVariables.add(entry.data.tokenSecretEnv);
     inline ||= entry.data.tokenSecret !== undefined;
-    const cluster = readCluster(name, entry.data, surroundings);
+    const cluster = readCluster(name, entry.data, context);
     if (cluster !== undefined) clusters.set(name, cluster);
   }
   const warning = inline ? permissionWarning(variable, file) : undefined;
   if (warning !== undefined) sources.warnings.push(warning);
 
-  const said = whole.success ? whole.data : undefined;
-  checkThresholds(said?.health?.thresholds ?? {}, problems);
+  const fileData = whole.success ? whole.data : undefined;
+  checkThresholds(fileData?.health?.thresholds ?? {}, problems);
   return {
     clusters,
-    toolsets: said?.toolsets && problems.take('toolsets', selectToolsets(said.toolsets)),
-    output: said?.output,
-    maxAnswerChars: said?.maxAnswerChars,
-    health: said?.health && { ignore: (said.health.ignore ?? []).map(withoutAbsent), thresholds: said.health.thresholds ?? {} },
+    toolsets: fileData?.toolsets && problems.take('toolsets', selectToolsets(fileData.toolsets)),
+    output: fileData?.output,
+    maxAnswerChars: fileData?.maxAnswerChars,
+    health: fileData?.health && {
+      ignore: (fileData.health.ignore ?? []).map(withoutAbsent),
+      thresholds: fileData.health.thresholds ?? {},
+    },
     secretVariables,
   };
 }

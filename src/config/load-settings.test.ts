@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { failure, filesOf, load, makeCertificates, RIGHT, SECRET } from './test-support.ts';
+import { failure, filesOf, load, makeCertificates, SECRET, VALID_ENV } from './test-support.ts';
 import { DEFAULT_TOOLSETS, TOOLSETS } from './toolsets.ts';
 import type { Environment } from './variables.ts';
 
@@ -14,7 +14,7 @@ beforeAll(async () => {
 
 describe('valid settings', () => {
   test('the required variables are enough, and the rest has defaults', async () => {
-    const settings = await load({ env: RIGHT });
+    const settings = await load({ env: VALID_ENV });
     expect([...settings.clusters.keys()]).toEqual(['default']);
     const cluster = settings.clusters.get('default');
     expect(cluster).toMatchObject({
@@ -35,7 +35,7 @@ describe('valid settings', () => {
   });
 
   test('printing the settings shows no secret', async () => {
-    const settings = await load({ env: RIGHT });
+    const settings = await load({ env: VALID_ENV });
     expect(inspect(settings, { depth: 9 }) + JSON.stringify([...settings.clusters.values()])).not.toContain(SECRET);
   });
 
@@ -76,7 +76,7 @@ describe('valid settings', () => {
     ['PROXMOX_TLS_FINGERPRINT', `${PIN.toLowerCase()}, ${OTHER_PIN}`, { tls: { verify: true, fingerprints: [PIN, OTHER_PIN] } }],
     ['PROXMOX_TLS_SERVERNAME', 'PVE1.lan', { tls: { verify: true, fingerprints: [], servername: 'pve1.lan' } }],
   ])('%s=%s', async (name, value, expected) => {
-    const settings = await load({ env: { ...RIGHT, [name]: value } });
+    const settings = await load({ env: { ...VALID_ENV, [name]: value } });
     expect(settings.clusters.get('default')).toMatchObject(Object(expected));
   });
 
@@ -87,23 +87,23 @@ describe('valid settings', () => {
     ['PROXMOX_MAX_ANSWER_CHARS', '1000', { maxAnswerChars: 1_000 }],
     ['PROXMOX_MAX_ANSWER_CHARS', '40000', { maxAnswerChars: 40_000 }],
   ])('%s=%s', async (name, value, expected) => {
-    expect(await load({ env: { ...RIGHT, [name]: value } })).toMatchObject(Object(expected));
+    expect(await load({ env: { ...VALID_ENV, [name]: value } })).toMatchObject(Object(expected));
   });
 
   test('a CA file is accepted, alone or with a fingerprint', async () => {
     const readFile = filesOf({ '/home/me/ca.pem': `comment\n${certificates.ca}` });
-    const alone = await load({ env: { ...RIGHT, PROXMOX_CA_FILE: 'ca.pem' }, readFile });
+    const alone = await load({ env: { ...VALID_ENV, PROXMOX_CA_FILE: 'ca.pem' }, readFile });
     expect(alone.clusters.get('default')?.tls).toMatchObject({ verify: true, fingerprints: [] });
     expect(alone.clusters.get('default')?.tls.caPem).toMatch(/^-----BEGIN CERTIFICATE-----/);
     const both = await load({
-      env: { ...RIGHT, PROXMOX_CA_FILE: './ca.pem', PROXMOX_TLS_FINGERPRINT: PIN, PROXMOX_VERIFY_TLS: 'true' },
+      env: { ...VALID_ENV, PROXMOX_CA_FILE: './ca.pem', PROXMOX_TLS_FINGERPRINT: PIN, PROXMOX_VERIFY_TLS: 'true' },
       readFile,
     });
     expect(both.clusters.get('default')?.tls).toMatchObject({ verify: true, fingerprints: [PIN], caPem: expect.any(String) });
   });
 
   test('a secret file is accepted, with a warning if others can read it', async () => {
-    const { PROXMOX_TOKEN_SECRET: _, ...rest } = RIGHT;
+    const { PROXMOX_TOKEN_SECRET: _, ...rest } = VALID_ENV;
     const env = { ...rest, PROXMOX_TOKEN_SECRET_FILE: '/run/secrets/pve' };
     const closed = await load({ env, readFile: filesOf({ '/run/secrets/pve': `${SECRET}\n` }) });
     expect(closed.clusters.get('default')?.tokenSecret.reveal()).toBe(SECRET);
@@ -152,7 +152,7 @@ describe('the error for an invalid value names its variable and what it accepts'
     ['PROXMOX_URL', '"https://pve1:8006"', /quotation marks/, /plain value/],
   ])('%s=%s', async (name, value, what, accepts) => {
     const readFile = filesOf({ '/x/html.pem': '<html>', '/x/leaf.pem': certificates.leaf, '/x/key.pem': certificates.key });
-    const error = await failure({ env: { ...RIGHT, [name]: value }, readFile });
+    const error = await failure({ env: { ...VALID_ENV, [name]: value }, readFile });
     expect(error.problems).toHaveLength(1);
     const [problem] = error.problems;
     expect(problem?.variable).toBe(name);
@@ -199,12 +199,12 @@ describe('misspelt variables', () => {
     ['Proxmox_Ca_File', 'x', 'PROXMOX_CA_FILE'],
     ['PROXMOX_VERFIY_TLS', '', 'PROXMOX_VERIFY_TLS'],
   ])('%s=%s is refused, and %s suggested', async (written, value, meant) => {
-    const error = await failure({ env: { ...RIGHT, [written]: value } });
+    const error = await failure({ env: { ...VALID_ENV, [written]: value } });
     expect(error.problems.map(({ variable, accepts }) => [variable, accepts])).toEqual([[written, meant]]);
   });
 
   test('a misspelt required variable is reported only once', async () => {
-    const { PROXMOX_URL, ...rest } = RIGHT;
+    const { PROXMOX_URL, ...rest } = VALID_ENV;
     const error = await failure({ env: { ...rest, PROXMOX_URI: PROXMOX_URL } });
     expect(error.problems.map((problem) => problem.variable)).toEqual(['PROXMOX_URI']);
   });
@@ -218,7 +218,7 @@ describe('misspelt variables', () => {
       HOME: '/home/me',
       URL: 'x',
     };
-    await expect(load({ env: { ...RIGHT, ...others } })).resolves.toBeDefined();
+    await expect(load({ env: { ...VALID_ENV, ...others } })).resolves.toBeDefined();
   });
 });
 
@@ -247,24 +247,24 @@ describe('settings that contradict each other', () => {
     ['a CA over http', { PROXMOX_URL: 'http://127.0.0.1', PROXMOX_CA_FILE: '/ca.pem' }, 'PROXMOX_CA_FILE', /no effect/],
     ['a configuration file and a URL', { PROXMOX_CONFIG: '/none.json' }, 'PROXMOX_URL', /PROXMOX_CONFIG/],
   ])('%s', async (_, env, variable, words) => {
-    const error = await failure({ env: { ...RIGHT, ...env }, readFile: readFile() });
+    const error = await failure({ env: { ...VALID_ENV, ...env }, readFile: readFile() });
     const problem = error.problems.find((one) => one.variable === variable);
     expect(problem?.message).toMatch(words);
   });
 
   test('a server name can be set without verification', async () => {
-    const settings = await load({ env: { ...RIGHT, PROXMOX_VERIFY_TLS: 'false', PROXMOX_TLS_SERVERNAME: 'pve1' } });
+    const settings = await load({ env: { ...VALID_ENV, PROXMOX_VERIFY_TLS: 'false', PROXMOX_TLS_SERVERNAME: 'pve1' } });
     expect(settings.clusters.get('default')?.tls).toEqual({ verify: false, fingerprints: [], servername: 'pve1' });
   });
 
   test('a misspelt boolean never turns verification off', async () => {
-    const error = await failure({ env: { ...RIGHT, PROXMOX_VERIFY_TLS: 'fals' } });
+    const error = await failure({ env: { ...VALID_ENV, PROXMOX_VERIFY_TLS: 'fals' } });
     expect(error.problems).toHaveLength(1);
   });
 });
 
 describe('flags', () => {
-  const env = { ...RIGHT, PROXMOX_TOOLSETS: 'nodes', PROXMOX_OUTPUT: 'text' };
+  const env = { ...VALID_ENV, PROXMOX_TOOLSETS: 'nodes', PROXMOX_OUTPUT: 'text' };
 
   test('override the environment', async () => {
     expect(await load({ env, flags: { toolsets: 'logs', output: 'structured' } })).toMatchObject({
@@ -306,7 +306,7 @@ describe('--settings', () => {
   });
 
   test('is the only source of the connection, and a warning names the ignored variables', async () => {
-    const env = { ...RIGHT, PROXMOX_VERIFY_TLS: 'false', PROXMOX_CONFIG: '/x.json', PROXMOX_TLS_SERVERNAME: '' };
+    const env = { ...VALID_ENV, PROXMOX_VERIFY_TLS: 'false', PROXMOX_CONFIG: '/x.json', PROXMOX_TLS_SERVERNAME: '' };
     const settings = await load({ env, flags, readFile });
     expect(settings.clusters.get('default')).toMatchObject({
       urls: ['https://file.example.com:8006'],
@@ -322,14 +322,14 @@ describe('--settings', () => {
     '%s missing in the file is not taken from the environment',
     async (name) => {
       const without = text.replace(new RegExp(`^${name}=.*\n`, 'm'), '');
-      const error = await failure({ env: RIGHT, flags, readFile: filesOf({ '/home/me/conf/my.env': without }) });
+      const error = await failure({ env: VALID_ENV, flags, readFile: filesOf({ '/home/me/conf/my.env': without }) });
       expect(error.problems.map((problem) => problem.variable)).toEqual([name]);
       expect(error.message).toContain('the one in the environment is not used');
     },
   );
 
   test("a file that can't be read does not fall back to the environment", async () => {
-    const error = await failure({ env: RIGHT, flags });
+    const error = await failure({ env: VALID_ENV, flags });
     expect(error.message).toContain('--settings: "/home/me/conf/my.env" does not exist');
   });
 
@@ -363,13 +363,13 @@ describe('--settings', () => {
       return { text };
     };
     await failure({ env: {}, readFile: spy });
-    await load({ env: RIGHT, readFile: spy });
+    await load({ env: VALID_ENV, readFile: spy });
     expect(read).toEqual([]);
   });
 });
 
 test('if the caller passes clusters, connection settings are neither needed nor read', async () => {
-  const clusters = (await load({ env: RIGHT })).clusters;
+  const clusters = (await load({ env: VALID_ENV })).clusters;
   const env = { PROXMOX_URL: 'nonsense', PROXMOX_VERIFY_SSL: 'x', PROXMOX_CONFIG: '/none', PROXMOX_OUTPUT: 'structured' };
   const settings = await load({ env, clusters });
   expect(settings).toMatchObject({ clusters, output: 'structured', toolsets: DEFAULT_TOOLSETS });

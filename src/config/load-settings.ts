@@ -5,7 +5,7 @@ import { type ReadFile, readFileFromDisk } from './read-file.ts';
 import { type ClusterSettings, type HealthSettings, MAX_ANSWER_CHARS, type Settings } from './settings.ts';
 import { gatherSources, type Sources } from './sources.ts';
 import { DEFAULT_TOOLSETS } from './toolsets.ts';
-import { CONNECTION_VARIABLES, type Environment, type Given } from './variables.ts';
+import { CONNECTION_VARIABLES, type Environment, type RawSetting } from './variables.ts';
 
 export interface LoadOptions {
   /** The environment variables, like `process.env`. */
@@ -50,7 +50,7 @@ export async function loadSettings(options: LoadOptions): Promise<Settings> {
   };
 }
 
-function configPath(sources: Sources, flags: ConfigFlags): { name: string; path: Given } | undefined {
+function configPath(sources: Sources, flags: ConfigFlags): { name: string; path: RawSetting } | undefined {
   if (flags.config !== undefined) return { name: '--config', path: { text: flags.config, base: sources.cwd } };
   const path = sources.given.get('PROXMOX_CONFIG');
   return path && { name: 'PROXMOX_CONFIG', path };

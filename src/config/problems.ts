@@ -1,5 +1,5 @@
 import { ConfigError, ConfigErrors } from './config-error.ts';
-import type { Fault, Parsed } from './parsed.ts';
+import type { Parsed, ValueProblem } from './parsed.ts';
 
 /** Shorter secrets aren't searched for in messages: that would blank ordinary words, and no token secret is that short. */
 const MIN_SECRET_LENGTH = 6;
@@ -9,7 +9,7 @@ const MIN_SECRET_LENGTH = 6;
  * the messages.
  */
 export class Problems {
-  readonly #found: { variable: string; fault: Fault }[] = [];
+  readonly #found: { variable: string; fault: ValueProblem }[] = [];
   readonly #secrets = new Set<string>();
 
   /** Keeps a secret out of all messages, even those that were added before. */
@@ -18,7 +18,7 @@ export class Problems {
     if (text.length >= MIN_SECRET_LENGTH) this.#secrets.add(text);
   }
 
-  add(variable: string, fault: Fault): void {
+  add(variable: string, fault: ValueProblem): void {
     this.#found.push({ variable, fault });
   }
 

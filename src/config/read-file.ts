@@ -2,7 +2,7 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join, resolve } from 'node:path';
 import type { Parsed } from './parsed.ts';
-import type { Given } from './variables.ts';
+import type { RawSetting } from './variables.ts';
 
 /** A file's text, and its permission bits if the system has them (Windows doesn't). */
 export interface FileText {
@@ -68,11 +68,11 @@ export interface NamedFile extends FileText {
 }
 
 /** Reads the file that a setting names. An error gives the file's name and the reason, never its content. */
-export function readNamedFile(readFile: ReadFile, given: Given, accepts: string): Parsed<NamedFile> {
+export function readNamedFile(readFile: ReadFile, given: RawSetting, accepts: string): Parsed<NamedFile> {
   if (given.text.includes('\0')) return { fault: { what: 'the file name contains a NUL character', accepts } };
   const path = resolvePath(given.text, given.base);
   // A value that doesn't look like a path may be a misplaced secret. This checks the value as given, without the folder.
-  const shown = mayBeShown(given.text) ? `"${path}"` : 'the file';
+  const shown = isSafeToShow(given.text) ? `"${path}"` : 'the file';
   try {
     return { value: { ...readFile(path), path, shown } };
   } catch (error) {
@@ -88,7 +88,7 @@ export function permissionWarning(variable: string, file: NamedFile): string | u
 }
 
 /** True for text that looks like a path and contains nothing like a token or part of its secret. */
-function mayBeShown(path: string): boolean {
+function isSafeToShow(path: string): boolean {
   const looksLikePath = /[/\\]|\.[A-Za-z]{2,5}$/.test(path) && /^[\x20-\x7e]{1,300}$/.test(path);
   return looksLikePath && !/[0-9a-f]{8}-|[0-9a-f]{16}|[@=!]|:\/\//i.test(path);
 }

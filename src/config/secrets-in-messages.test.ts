@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ConfigErrors } from './config-error.ts';
-import { failure, filesOf, RIGHT, SECRET } from './test-support.ts';
+import { failure, filesOf, SECRET, VALID_ENV } from './test-support.ts';
 import { VARIABLES } from './variables.ts';
 
 /** Forms in which someone may paste a secret into the wrong place. `CANARY` matches each of them. */
@@ -33,7 +33,7 @@ const CANARY = /c0ffee|5ec2e7|4abc-?8def/i;
 test.each(VARIABLES)('a secret pasted into %s is in no message', async (name) => {
   for (const paste of PASTES) {
     // An unknown output format makes every case fail, even where the pasted secret alone would be accepted.
-    const env = { ...RIGHT, PROXMOX_OUTPUT: 'xml', [name]: paste };
+    const env = { ...VALID_ENV, PROXMOX_OUTPUT: 'xml', [name]: paste };
     expect(everything(await failure({ env })), paste).not.toMatch(CANARY);
     const { PROXMOX_TOKEN_SECRET: _, ...rest } = env;
     if (name !== 'PROXMOX_TOKEN_SECRET') expect(everything(await failure({ env: rest })), paste).not.toMatch(CANARY);
@@ -58,10 +58,10 @@ test.each(['toolsets', 'output', 'envFile', 'config'])('a secret pasted into the
 test('a secret that is not a UUID is in no message, even if another variable repeats it', async () => {
   const password = 'Tr0ub4dor';
   for (const name of VARIABLES) {
-    const env = { ...RIGHT, PROXMOX_OUTPUT: 'xml', [name]: password, PROXMOX_TOKEN_SECRET: password };
+    const env = { ...VALID_ENV, PROXMOX_OUTPUT: 'xml', [name]: password, PROXMOX_TOKEN_SECRET: password };
     expect(everything(await failure({ env })), name).not.toContain(password);
   }
-  const { PROXMOX_TOKEN_SECRET: _, ...rest } = RIGHT;
+  const { PROXMOX_TOKEN_SECRET: _, ...rest } = VALID_ENV;
   const env = { ...rest, PROXMOX_TOKEN_SECRET_FILE: '/s', PROXMOX_VERIFY_TLS: password, PROXMOX_OUTPUT: password };
   const error = await failure({ env, readFile: filesOf({ '/s': `${password}\n` }) });
   expect(error.problems).toHaveLength(3);
@@ -69,7 +69,7 @@ test('a secret that is not a UUID is in no message, even if another variable rep
 });
 
 test('the content of an invalid secret file is in no message', async () => {
-  const { PROXMOX_TOKEN_SECRET: _, ...rest } = RIGHT;
+  const { PROXMOX_TOKEN_SECRET: _, ...rest } = VALID_ENV;
   for (const paste of PASTES.slice(2)) {
     const error = await failure({ env: { ...rest, PROXMOX_TOKEN_SECRET_FILE: '/s' }, readFile: filesOf({ '/s': paste }) });
     expect(error.problems.map((one) => one.variable)).toEqual(['PROXMOX_TOKEN_SECRET_FILE']);

@@ -7,15 +7,15 @@ import {
   BEHAVIOUR_VARIABLES,
   CONNECTION_VARIABLES,
   type Environment,
-  type Given,
   misspeltVariables,
+  type RawSetting,
   VARIABLES,
   type VariableName,
 } from './variables.ts';
 
 /** The sources of the settings, with every variable already looked up. */
 export interface Sources {
-  readonly given: ReadonlyMap<VariableName, Given>;
+  readonly given: ReadonlyMap<VariableName, RawSetting>;
   /** Variables left out of `given` because they are misspelt or have an unusable value. Each is already recorded as a problem. */
   readonly refused: ReadonlySet<VariableName>;
   /** Variables from the environment that are ignored because a settings file gives the connection. */
@@ -57,7 +57,7 @@ export function gatherSources(options: SourceOptions, problems: Problems): Sourc
     );
   }
 
-  const given = new Map<VariableName, Given>();
+  const given = new Map<VariableName, RawSetting>();
   const refused = new Set<VariableName>();
   const names: readonly VariableName[] = options.connection ? VARIABLES : BEHAVIOUR_VARIABLES;
   const refuse = (origin: Environment, wanted: readonly string[]) => {

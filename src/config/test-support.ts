@@ -9,7 +9,7 @@ import type { Environment } from './variables.ts';
 export const SECRET = 'c0ffee00-1234-4abc-8def-5ec2e75ec2e7';
 
 /** The minimal settings that work. */
-export const RIGHT: Environment = {
+export const VALID_ENV: Environment = {
   PROXMOX_URL: 'https://pve1.example.com:8006',
   PROXMOX_TOKEN_ID: 'mcp@pve!assistant',
   PROXMOX_TOKEN_SECRET: SECRET,

@@ -2,12 +2,12 @@ import type { Problems } from './problems.ts';
 import { type ReadFile, readNamedFile } from './read-file.ts';
 import type { TlsSettings } from './settings.ts';
 import { parseCaPem, parseFingerprints, parseServername } from './tls-values.ts';
-import type { Given } from './variables.ts';
+import type { RawSetting } from './variables.ts';
 
 /** The TLS settings as given, not yet checked. */
 export interface TlsInput {
   readonly verify: boolean | undefined;
-  readonly caFile: Given | undefined;
+  readonly caFile: RawSetting | undefined;
   readonly fingerprints: readonly string[] | undefined;
   readonly servername: string | undefined;
 }
@@ -51,7 +51,7 @@ export function readTls(
   };
 }
 
-function readCaFile(path: Given, name: string, readFile: ReadFile, problems: Problems): string | undefined {
+function readCaFile(path: RawSetting, name: string, readFile: ReadFile, problems: Problems): string | undefined {
   const accepts = 'the path of a PEM file with the CA certificate';
   const file = problems.take(name, readNamedFile(readFile, path, accepts));
   return file && problems.take(name, parseCaPem(file.text));

@@ -3,7 +3,7 @@ import type { Problems } from './problems.ts';
 import { permissionWarning, readNamedFile } from './read-file.ts';
 import type { Sources } from './sources.ts';
 import { parseTokenSecret } from './token.ts';
-import type { Given } from './variables.ts';
+import type { RawSetting } from './variables.ts';
 
 /** Parses a token secret and registers it for redaction in all configuration messages. */
 export function takeSecret(name: string, text: string, problems: Problems): Secret | undefined {
@@ -13,7 +13,7 @@ export function takeSecret(name: string, text: string, problems: Problems): Secr
 }
 
 /** A token secret in a file of its own. Warns if other users can read the file. */
-export function readSecretFile(name: string, path: Given, sources: Sources, problems: Problems): Secret | undefined {
+export function readSecretFile(name: string, path: RawSetting, sources: Sources, problems: Problems): Secret | undefined {
   const accepts = 'the path of a file with the token secret and nothing else';
   const file = problems.take(name, readNamedFile(sources.readFile, path, accepts));
   if (file === undefined) return undefined;

@@ -24,7 +24,7 @@ export type VariableName = (typeof VARIABLES)[number];
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** A setting's raw value (trimmed, never empty), and the base folder in case it is a relative path. */
-export interface Given {
+export interface RawSetting {
   readonly text: string;
   readonly base: string;
 }

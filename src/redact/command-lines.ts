@@ -1,5 +1,5 @@
 import { isHarmless } from './harmless.ts';
-import { type Candidate, hideBehind } from './hide.ts';
+import { type Candidate, hideAfterPrefix } from './hide.ts';
 import type { Scrubbed } from './marker.ts';
 import { isSecretName } from './secret-names.ts';
 
@@ -40,18 +40,18 @@ const PIPED =
 
 export function scrubCommandLines(text: string): Scrubbed {
   const isPassword = ({ value }: Candidate): boolean => !isHarmless(value);
-  const options = hideBehind(
+  const options = hideAfterPrefix(
     text,
     LONG_OPTION,
     ({ value, rest, before }) => isSecretName(before.replace(/^-+|[\s"']+$/g, '')) && !isHarmless(value, rest),
   );
-  const piped = hideBehind(options.text, PIPED, isPassword);
+  const piped = hideAfterPrefix(options.text, PIPED, isPassword);
   let redacted = options.redacted + piped.redacted;
   if (!ANY_PROGRAM.test(piped.text)) return { text: piped.text, redacted };
   let out = piped.text;
   for (const { command, password } of COMMANDS) {
     out = out.replace(command, (line) => {
-      const result = hideBehind(line, password, isPassword);
+      const result = hideAfterPrefix(line, password, isPassword);
       redacted += result.redacted;
       return result.text;
     });

@@ -1,6 +1,6 @@
 import { decodePercent } from './encodings.ts';
 import { isHarmless } from './harmless.ts';
-import { hideBehind, scrubInTurn, scrubLines } from './hide.ts';
+import { applyScrubbers, hideAfterPrefix, scrubLines } from './hide.ts';
 import { REDACTED, type Scrubbed } from './marker.ts';
 import { redactArgs } from './qemu-args.ts';
 import { scrubFreeText } from './scrub-text.ts';
@@ -37,8 +37,8 @@ function scrubConfigLine(line: string): Scrubbed {
       return { text: `${lead}${name}${separator}${REDACTED}`, redacted: 1 };
     }
   }
-  return scrubInTurn(line, [
-    (all) => hideBehind(all, ROUTER_SECRET, ({ value, rest }) => !isHarmless(value, rest)),
+  return applyScrubbers(line, [
+    (all) => hideAfterPrefix(all, ROUTER_SECRET, ({ value, rest }) => !isHarmless(value, rest)),
     scrubFreeText,
   ]);
 }
@@ -46,7 +46,7 @@ function scrubConfigLine(line: string): Scrubbed {
 /** Cleans configuration files and their diffs: network stanzas, FRR, ceph.conf. */
 export function scrubConfigText(text: string): Scrubbed {
   // Private keys span lines, so they are hidden first.
-  return scrubInTurn(text, [scrubUnmistakable, (whole) => scrubLines(whole, scrubConfigLine)]);
+  return applyScrubbers(text, [scrubUnmistakable, (whole) => scrubLines(whole, scrubConfigLine)]);
 }
 
 /** `bob:password` below `chpasswd:`, with or without `list:`; not settings such as `expire: false`. */
@@ -59,7 +59,7 @@ function scrubChpasswd(text: string): Scrubbed {
     const indent = line.search(/\S/);
     if (/^\s*chpasswd:\s*$/.test(line)) block = indent;
     else if (indent >= 0 && indent <= block && !line.startsWith('-', indent)) block = -1;
-    return block < 0 ? { text: line, redacted: 0 } : hideBehind(line, LISTED, () => true);
+    return block < 0 ? { text: line, redacted: 0 } : hideAfterPrefix(line, LISTED, () => true);
   });
 }
 
@@ -72,10 +72,10 @@ const CLOUD_SECRET =
  * a guessed password could be checked against it.
  */
 export function scrubCloudConfig(text: string): Scrubbed {
-  const result = scrubInTurn(text, [
-    (all) => hideBehind(all, /^([ \t]*instance-id:[ \t]*)(\S+)[ \t]*$/gm, () => true),
+  const result = applyScrubbers(text, [
+    (all) => hideAfterPrefix(all, /^([ \t]*instance-id:[ \t]*)(\S+)[ \t]*$/gm, () => true),
     scrubChpasswd,
-    (all) => hideBehind(all, CLOUD_SECRET, ({ value }) => !/^(?:true|false|null|~)\s*$/i.test(value)),
+    (all) => hideAfterPrefix(all, CLOUD_SECRET, ({ value }) => !/^(?:true|false|null|~)\s*$/i.test(value)),
     scrubFreeText,
   ]);
   return { text: shortenSshKeys(result.text), redacted: result.redacted };
@@ -83,7 +83,7 @@ export function scrubCloudConfig(text: string): Scrubbed {
 
 /** Cleans a raw guest configuration file, as stored in a backup. */
 export function scrubGuestConfigText(text: string): Scrubbed {
-  return scrubInTurn(text, [(all) => scrubLines(all, scrubGuestLine), scrubConfigText]);
+  return applyScrubbers(text, [(all) => scrubLines(all, scrubGuestLine), scrubConfigText]);
 }
 
 function scrubGuestLine(line: string): Scrubbed {

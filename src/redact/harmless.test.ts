@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isHarmless, looksMadeUp } from './harmless.ts';
+import { isHarmless, looksLikePassword } from './harmless.ts';
 
 test.each([
   // States and placeholders
@@ -65,5 +65,5 @@ test.each([
   ['http://h/1a', false],
   ['aa:bb:cc:dd:ee', false],
 ])('%j looks made up: %j', (word, madeUp) => {
-  expect(looksMadeUp(word)).toBe(madeUp);
+  expect(looksLikePassword(word)).toBe(madeUp);
 });

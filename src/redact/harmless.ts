@@ -44,7 +44,7 @@ export function isHarmless(value: string, rest: string = value): boolean {
   if (STATES.has(value.replace(/[.,;:!?)\]]+$/, '').toLowerCase())) return true;
   if (PLACEHOLDER.test(value) || PLACEHOLDER.test(rest) || MESSAGE.test(rest)) return true;
   const [first = ''] = /^[\p{L}']+(?=[\s.,;)]|$)/u.exec(rest) ?? [];
-  return SENTENCE_WORDS.has(first.toLowerCase()) && !rest.split(/\s+/).some(looksMadeUp);
+  return SENTENCE_WORDS.has(first.toLowerCase()) && !rest.split(/\s+/).some(looksLikePassword);
 }
 
 /** Words with digits and symbols that aren't passwords: sizes, dates, addresses, versions, paths, host names, options. */
@@ -52,7 +52,7 @@ const ORDINARY =
   /^(?:[\d.,:/-]+[a-z%°]{0,4}|v?\d+(?:\.\d+)+\S*|\p{L}+[-_/.]?\d+|(?:[\p{L}\d_-]+[.@])+[\p{L}\d-]+|~?\.{0,2}\/\S*|-\S*|\S*:\/\/\S*|[0-9a-f]{2}(?::[0-9a-f]{2}){3,})$/iu;
 
 /** Whether a word looks like a password rather than prose: `kx82ja`, `Winter#2023`; not `pve1`, `2024-05-01`, `DL380`. */
-export function looksMadeUp(word: string): boolean {
+export function looksLikePassword(word: string): boolean {
   const bare = word.replace(/^["'`*([«„“]+|["'`*)\].,;:»”“]+$/g, '');
   if (bare.length < 5 || ORDINARY.test(bare)) return false;
   return /\d[\p{L}_-]*\p{L}|[#$%&+?@^!§]/u.test(bare) && /\p{L}/u.test(bare);

@@ -3,7 +3,7 @@ import { REDACTED, type Scrubbed } from './marker.ts';
 /** Helpers for all scrubbers of free text. */
 
 /** Applies scrubbers one after the other, each to the previous one's result. */
-export function scrubInTurn(text: string, steps: readonly ((text: string) => Scrubbed)[]): Scrubbed {
+export function applyScrubbers(text: string, steps: readonly ((text: string) => Scrubbed)[]): Scrubbed {
   let done: Scrubbed = { text, redacted: 0 };
   for (const step of steps) {
     const next = step(done.text);
@@ -73,7 +73,7 @@ export interface Candidate {
  * Replaces what the second group of a global pattern matches; the first group is the text before it. Skips values that are
  * already hidden.
  */
-export function hideBehind(text: string, pattern: RegExp, isSecret: (candidate: Candidate) => boolean): Scrubbed {
+export function hideAfterPrefix(text: string, pattern: RegExp, isSecret: (candidate: Candidate) => boolean): Scrubbed {
   const found: Span[] = [];
   pattern.lastIndex = 0;
   for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) {

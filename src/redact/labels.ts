@@ -12,7 +12,7 @@ export const PASSWORD_LABEL =
   '|passord|şifre|(?:wpa\\d?|wep|wi-?fi|w-?lan)[- ]?(?:key|schlüssel)))';
 
 /** Names that people also write without a colon: `API key x`. */
-export const SPOKEN_LABEL = `(?:(?!pass )${PASSWORD_LABEL}|(?:api|access|secret|recovery|license)[- ]key|${START}community)`;
+export const PROSE_LABEL = `(?:(?!pass )${PASSWORD_LABEL}|(?:api|access|secret|recovery|license)[- ]key|${START}community)`;
 
 export const SECRET_LABEL =
   `(?:${PASSWORD_LABEL}|secrets?|${START}token|(?<=auth|access|api|user|session|bearer|bot|refresh)token` +

@@ -1,16 +1,19 @@
-import { isHarmless, looksMadeUp } from './harmless.ts';
-import { type Candidate, hideBehind, scrubInTurn } from './hide.ts';
-import { LOGIN_LABEL, PASSWORD_LABEL, SECRET_LABEL, SPOKEN_LABEL } from './labels.ts';
+import { isHarmless, looksLikePassword } from './harmless.ts';
+import { applyScrubbers, type Candidate, hideAfterPrefix } from './hide.ts';
+import { LOGIN_LABEL, PASSWORD_LABEL, PROSE_LABEL, SECRET_LABEL } from './labels.ts';
 import type { Scrubbed } from './marker.ts';
 
 /** Passwords without a `:` or `=` after their name: `login: root / x`, `(admin:x)`, `user bob, pw x`, `the password is x`. */
 
-const SIGNS = '["\'`*_(«„“]{0,4}';
+const OPENING_MARKS = '["\'`*_(«„“]{0,4}';
 /** A value, without closing quotes, brackets or punctuation after it. */
 const VALUE = '([^\\s<]{2,256}?)(?=["\'`*_)\\],;.»”“]{0,4}(?:\\s|<|$))';
 
 /** An account and its password: `root / x`, `root/x`, `root:x`. */
-const PAIR = new RegExp(`((?<![\\w./@:\\\\-])[a-zß-ž_][\\w.@\\\\+=-]{0,63}["'\`*_]{0,4}(?: ?/ ?|:| : )${SIGNS})${VALUE}`, 'gi');
+const PAIR = new RegExp(
+  `((?<![\\w./@:\\\\-])[a-zß-ž_][\\w.@\\\\+=-]{0,63}["'\`*_]{0,4}(?: ?/ ?|:| : )${OPENING_MARKS})${VALUE}`,
+  'gi',
+);
 
 const KNOWN_ACCOUNT =
   /^(?:root|admin|administrator|adm|sysadmin|ubnt|ubuntu|debian|pi|vagrant|oracle|postgres|sa)(?:@[\w.-]+)?\W*$/i;
@@ -30,8 +33,8 @@ const NO_PASSWORD = new RegExp(`^(?:${SECRET_LABEL}[:=]|[-/:]|\\d{1,3}$)|/`, 'i'
 function isPassword({ value, rest, before, lead }: Candidate): boolean {
   if (isHarmless(value, rest) || NO_PASSWORD.test(value)) return false;
   const known = KNOWN_ACCOUNT.test(before);
-  if (LOGIN_BEFORE.test(lead) || (known && LOGIN.test(lead))) return looksMadeUp(value) || standsAlone(value, rest);
-  return known && (looksMadeUp(value) || FACTORY.test(value) || (lead.endsWith('(') && rest.startsWith(')', value.length)));
+  if (LOGIN_BEFORE.test(lead) || (known && LOGIN.test(lead))) return looksLikePassword(value) || standsAlone(value, rest);
+  return known && (looksLikePassword(value) || FACTORY.test(value) || (lead.endsWith('(') && rest.startsWith(')', value.length)));
 }
 
 /** Whether nothing follows the value in its line but closing punctuation or a remark. */
@@ -40,37 +43,37 @@ function standsAlone(value: string, rest: string): boolean {
 }
 
 /** `pw x`, `the password is x`, `iLO Administrator x` */
-const SPOKEN = new RegExp(
-  `((?<![\\w./@-])(?:${SPOKEN_LABEL}(?: (?:is|ist|lautet|was|war|est|es|(?:was |is )?(?:set|changed|reset) to|from|to):?)?|(?:ipmi|i?drac|ilo|bmc)\\d?[^\\n]{0,30} (?:root|admin|administrator))[ \\t]{1,4}${SIGNS})${VALUE}`,
+const PROSE_PASSWORD = new RegExp(
+  `((?<![\\w./@-])(?:${PROSE_LABEL}(?: (?:is|ist|lautet|was|war|est|es|(?:was |is )?(?:set|changed|reset) to|from|to):?)?|(?:ipmi|i?drac|ilo|bmc)\\d?[^\\n]{0,30} (?:root|admin|administrator))[ \\t]{1,4}${OPENING_MARKS})${VALUE}`,
   'gi',
 );
 /** `user bob, password x` */
 const WITH_USER = new RegExp(
-  `(${LOGIN_LABEL}[ \\t:=]{1,4}(?!(?:name|and|or|to|can|und|oder) )[\\w.@\\\\+-]{1,64}[ \\t,;/&+]{1,4}(?:(?:and|und|et|y|e) )?${PASSWORD_LABEL}[ \\t]{1,4}${SIGNS})${VALUE}`,
+  `(${LOGIN_LABEL}[ \\t:=]{1,4}(?!(?:name|and|or|to|can|und|oder) )[\\w.@\\\\+-]{1,64}[ \\t,;/&+]{1,4}(?:(?:and|und|et|y|e) )?${PASSWORD_LABEL}[ \\t]{1,4}${OPENING_MARKS})${VALUE}`,
   'gi',
 );
 /** `password "all ducks"` */
 const QUOTED = new RegExp(
-  `((?<![\\w./@-])${SPOKEN_LABEL}(?: (?:is|ist|lautet|was|war|est|es))?[ \\t]{1,4}["'\`«„“])([^"'\`«»„”“\\n]{3,64})(?=["'\`»”“])`,
+  `((?<![\\w./@-])${PROSE_LABEL}(?: (?:is|ist|lautet|was|war|est|es))?[ \\t]{1,4}["'\`«„“])([^"'\`«»„”“\\n]{3,64})(?=["'\`»”“])`,
   'gi',
 );
 
 /** Whether the value in a sentence is a password. After `is` or `set to`, a digit or a well-known password is enough. */
-function isSpoken({ value, rest, before }: Candidate): boolean {
-  const isSaid = / (?:is|ist|lautet|was|war|est|es|to):?\s+\W*$/i.test(before);
+function isProsePassword({ value, rest, before }: Candidate): boolean {
+  const followsVerb = / (?:is|ist|lautet|was|war|est|es|to):?\s+\W*$/i.test(before);
   return (
     !isHarmless(value, rest) &&
-    (looksMadeUp(value) || (isSaid && (/\d.{3}|.{3}\d|^(?:root|test)$/i.test(value) || FACTORY.test(value))))
+    (looksLikePassword(value) || (followsVerb && (/\d.{3}|.{3}\d|^(?:root|test)$/i.test(value) || FACTORY.test(value))))
   );
 }
 
 export function scrubLogins(text: string): Scrubbed {
-  const pairs = hideBehind(text, PAIR, isPassword);
+  const pairs = hideAfterPrefix(text, PAIR, isPassword);
   if (!NAMES.test(text)) return pairs;
-  const spoken = scrubInTurn(pairs.text, [
-    (part) => hideBehind(part, QUOTED, ({ value }) => !isHarmless(value)),
-    (part) => hideBehind(part, WITH_USER, ({ value, rest }) => !isHarmless(value, rest) && standsAlone(value, rest)),
-    (part) => hideBehind(part, SPOKEN, isSpoken),
+  const spoken = applyScrubbers(pairs.text, [
+    (part) => hideAfterPrefix(part, QUOTED, ({ value }) => !isHarmless(value)),
+    (part) => hideAfterPrefix(part, WITH_USER, ({ value, rest }) => !isHarmless(value, rest) && standsAlone(value, rest)),
+    (part) => hideAfterPrefix(part, PROSE_PASSWORD, isProsePassword),
   ]);
   return { text: spoken.text, redacted: pairs.redacted + spoken.redacted };
 }

@@ -14,7 +14,7 @@ const WORD_SUFFIX =
   '(?:[-_]?(?:hash|hashed|value|string|text|plain|clear|base64|b64|data|root|admin|user|db|web|ipmi|ldap|smtp|\\d{1,3})){0,2}';
 
 /** The owner of the secret: `password for bob:`, `mdp root :`. */
-const WHOSE = '(?:(?<!token)[ \\t]\\(?(?:(?:for|of|für|vom?|pour|de|del|do|da|di|voor)[ \\t][\\w.@-]{1,40}|root|admin)\\)?)?';
+const OWNER = '(?:(?<!token)[ \\t]\\(?(?:(?:for|of|für|vom?|pour|de|del|do|da|di|voor)[ \\t][\\w.@-]{1,40}|root|admin)\\)?)?';
 
 /** The text between name and value: closing quotes or emphasis, then `:`, `=`, an arrow, a table bar or table cells. */
 const SEPARATOR =
@@ -23,7 +23,7 @@ const SEPARATOR =
 const NAMED = new RegExp(
   // A UPID contains colons and token names, `pam_unix(passwd:auth)` a colon. Both are matched whole, so that no part looks like a
   // name.
-  `UPID:[A-Za-z0-9-]+:[0-9A-F]{8}:[0-9A-F]{8,9}:[0-9A-F]{8}:[^:\\s]*:[^:\\s]*:[^:\\s]+:|pam_\\w+\\([^()\\s]*\\)|(?<name>${SECRET_LABEL}${WORD_SUFFIX})${WHOSE}${SEPARATOR}`,
+  `UPID:[A-Za-z0-9-]+:[0-9A-F]{8}:[0-9A-F]{8,9}:[0-9A-F]{8}:[^:\\s]*:[^:\\s]*:[^:\\s]+:|pam_\\w+\\([^()\\s]*\\)|(?<name>${SECRET_LABEL}${WORD_SUFFIX})${OWNER}${SEPARATOR}`,
   'gi',
 );
 

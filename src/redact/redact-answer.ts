@@ -2,7 +2,7 @@ import { scrubCloudConfig, scrubConfigText, scrubGuestConfigText } from './confi
 import { decodeBase64Text, decodePercent } from './encodings.ts';
 import { type EndpointRules, GENERAL_FIELDS, rulesFor, type TextKind } from './endpoint-rules.ts';
 import { DROPPED, type FieldRule, hideAll } from './field-rules.ts';
-import { scrubInTurn } from './hide.ts';
+import { applyScrubbers } from './hide.ts';
 import { REDACTED, type Scrubbed } from './marker.ts';
 import { redactPropertyString } from './property-string.ts';
 import { createScrubber, type Scrubber, scrubFreeText, scrubVendorIds, scrubVisible } from './scrub-text.ts';
@@ -85,7 +85,7 @@ function isObject(value: unknown): value is JsonObject {
 }
 
 function scrubPlainParts(text: string): Scrubbed {
-  return scrubInTurn(text, [scrubUnmistakable, scrubUrls, redactPropertyString, scrubVendorIds]);
+  return applyScrubbers(text, [scrubUnmistakable, scrubUrls, redactPropertyString, scrubVendorIds]);
 }
 
 const BASE64_WORD = /^[A-Za-z0-9+/_-]{16,}={0,2}$/;
@@ -94,11 +94,11 @@ const BASE64_WORD = /^[A-Za-z0-9+/_-]{16,}={0,2}$/;
 function scrubValue(text: string): Scrubbed {
   if (text.length < 6) return { text, redacted: 0 };
   // A plugin may write anything into a setting, even a sentence.
-  const result = scrubInTurn(text, [scrubPlainParts, scrubFreeText]);
+  const result = applyScrubbers(text, [scrubPlainParts, scrubFreeText]);
   if (result.redacted > 0) return result;
   const decoded = decodePercent(text);
   if (decoded !== text) {
-    const inside = scrubInTurn(decoded, [scrubPlainParts, scrubFreeText]);
+    const inside = applyScrubbers(decoded, [scrubPlainParts, scrubFreeText]);
     if (inside.redacted > 0) return inside;
   }
   if (text.length <= MAX_BASE64_LENGTH && BASE64_WORD.test(text)) {
@@ -189,7 +189,7 @@ class Redaction {
 
   #scrub(text: string, kind: TextKind): string {
     // Redact our own secret first: another scrubber could remove part of it, and the rest would no longer match.
-    const result = scrubVisible(text, (visible) => scrubInTurn(visible, [this.#own.text, SCRUBBERS[kind]]));
+    const result = scrubVisible(text, (visible) => applyScrubbers(visible, [this.#own.text, SCRUBBERS[kind]]));
     if (result.redacted > 0) this.#hide(result.redacted);
     return result.text;
   }

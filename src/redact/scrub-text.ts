@@ -1,5 +1,5 @@
 import { scrubCommandLines } from './command-lines.ts';
-import { hideBehind, hideMatches, scrubInTurn } from './hide.ts';
+import { applyScrubbers, hideAfterPrefix, hideMatches } from './hide.ts';
 import { scrubLogins } from './logins.ts';
 import { REDACTED, type Scrubbed } from './marker.ts';
 import { scrubNamedValues } from './named-values.ts';
@@ -124,14 +124,14 @@ const BASIC = /\b(Basic )([A-Za-z0-9+/_-]{8,}={0,2})(?![A-Za-z0-9])/g;
 
 /** Replaces credentials in vendor-specific formats (AWS, GitHub, Slack, JSON web tokens, ...). For upstream text only. */
 export function scrubVendorIds(text: string): Scrubbed {
-  return scrubInTurn(text, [(all) => hideMatches(all, VENDOR_IDS), (all) => hideMatches(all, SUBSCRIPTION_KEY)]);
+  return applyScrubbers(text, [(all) => hideMatches(all, VENDOR_IDS), (all) => hideMatches(all, SUBSCRIPTION_KEY)]);
 }
 
 function scrubAuthorization(text: string): Scrubbed {
-  return scrubInTurn(text, [
-    (all) => hideBehind(all, AUTHORIZATION, () => true),
-    (all) => hideBehind(all, BEARER, () => true),
-    (all) => hideBehind(all, BASIC, ({ value }) => Buffer.from(value, 'base64').includes(':')),
+  return applyScrubbers(text, [
+    (all) => hideAfterPrefix(all, AUTHORIZATION, () => true),
+    (all) => hideAfterPrefix(all, BEARER, () => true),
+    (all) => hideAfterPrefix(all, BASIC, ({ value }) => Buffer.from(value, 'base64').includes(':')),
   ]);
 }
 
@@ -143,8 +143,8 @@ const LOGGED_CONTROL = /#(0[012]\d|03[01]|127)/g;
  * pattern. Returns the same string if nothing was found.
  */
 export function scrubVisible(text: string, scrub: (visible: string) => Scrubbed): Scrubbed {
-  const told = repairMojibake(text).replace(LOGGED_CONTROL, (_, code: string) => String.fromCharCode(Number(code)));
-  const visible = cleanText(told, { multiline: true })
+  const decoded = repairMojibake(text).replace(LOGGED_CONTROL, (_, code: string) => String.fromCharCode(Number(code)));
+  const visible = cleanText(decoded, { multiline: true })
     .normalize()
     .replace(/[\uff21-\uff3a\uff41-\uff5a]/g, (wide) => wide.normalize('NFKC'));
   const result = scrub(visible);
@@ -158,7 +158,7 @@ export function scrubVisible(text: string, scrub: (visible: string) => Scrubbed)
  * stay. Returns the same string if nothing was found.
  */
 export function scrubFreeText(text: string): Scrubbed {
-  return text.length < 4 ? { text, redacted: 0 } : scrubVisible(text, (visible) => scrubInTurn(visible, FREE_TEXT));
+  return text.length < 4 ? { text, redacted: 0 } : scrubVisible(text, (visible) => applyScrubbers(visible, FREE_TEXT));
 }
 
 const FREE_TEXT = [

@@ -1,5 +1,5 @@
 import { decodeBase64Text, encodeBase64Text } from './encodings.ts';
-import { hideBehind, scrubInTurn } from './hide.ts';
+import { applyScrubbers, hideAfterPrefix } from './hide.ts';
 import type { Scrubbed } from './marker.ts';
 import { redactPropertyString } from './property-string.ts';
 import { scrubFreeText } from './scrub-text.ts';
@@ -9,10 +9,10 @@ const QUERY = /([A-Za-z][\w+.-]{0,30}:\/\/[^\s?#;,]{0,1024}[?#])([^\s;,]+)/g;
 const CREDENTIAL = /(io\.systemd\.credential[\w.]{0,32}:[^=:\s]{0,128}[=:])(\S+)/g;
 
 function scrubPart(text: string): Scrubbed {
-  return scrubInTurn(text, [
+  return applyScrubbers(text, [
     scrubFreeText,
-    (all) => hideBehind(all, QUERY, () => true),
-    (all) => hideBehind(all, CREDENTIAL, () => true),
+    (all) => hideAfterPrefix(all, QUERY, () => true),
+    (all) => hideAfterPrefix(all, CREDENTIAL, () => true),
   ]);
 }
 
@@ -22,7 +22,7 @@ function scrubPart(text: string): Scrubbed {
  */
 export function scrubSmbios(text: string): Scrubbed {
   if (!/(?:^|,)base64=1(?:,|$)/.test(text)) {
-    return scrubInTurn(text, [scrubPart, redactPropertyString]);
+    return applyScrubbers(text, [scrubPart, redactPropertyString]);
   }
   let redacted = 0;
   const parts = text.split(',').map((part) => {

@@ -1,4 +1,4 @@
-import { hideMatches, hideSpans, type Span, scrubInTurn } from './hide.ts';
+import { applyScrubbers, hideMatches, hideSpans, type Span } from './hide.ts';
 import type { Scrubbed } from './marker.ts';
 
 /**
@@ -55,7 +55,7 @@ const BEARER = /(?<![A-Za-z0-9])mcpx_[A-Za-z0-9_-]{40,}/g;
  * `!tokenname=`, and this program's bearer tokens (`mcpx_...`). Returns the same text if there was none.
  */
 export function scrubUnmistakable(text: string): Scrubbed {
-  return scrubInTurn(text, UNMISTAKABLE);
+  return applyScrubbers(text, UNMISTAKABLE);
 }
 
 const UNMISTAKABLE = [

@@ -19,7 +19,7 @@ export function withViews(tools: readonly Tool[]): Tool[] {
 }
 
 /** Adds the data for the view as metadata, which models neither read nor pay for. */
-export function withWhole(result: CallToolResult, whole: Readonly<Record<string, unknown>> | undefined): CallToolResult {
+export function withViewData(result: CallToolResult, whole: Readonly<Record<string, unknown>> | undefined): CallToolResult {
   return whole === undefined ? result : { ...result, _meta: { ...result._meta, whole } };
 }
 

@@ -101,10 +101,10 @@ function plain(value: unknown, clean: (text: string) => string, left: { entries:
  *
  * @param path a file to append to (created with mode 600); `-` for standard error
  * @param settings provides the secrets to redact from the log
- * @param tell receives the first write error
+ * @param printLine receives the first write error
  * @throws ConfigErrors if the file can't be opened: the server must not start without its log
  */
-export async function openAuditLog(path: string, { clusters }: Settings, tell: (line: string) => void): Promise<AuditLog> {
+export async function openAuditLog(path: string, { clusters }: Settings, printLine: (line: string) => void): Promise<AuditLog> {
   const known = createScrubber([...clusters.values()].map((cluster) => cluster.tokenSecret.reveal()));
   if (path === '-') {
     return {
@@ -122,7 +122,7 @@ export async function openAuditLog(path: string, { clusters }: Settings, tell: (
   const stream = createWriteStream(path, { flags: 'a', mode: 0o600 });
   let failed = false;
   stream.on('error', (error) => {
-    if (!failed) tell(`the audit log can't be written: ${error.message}`);
+    if (!failed) printLine(`the audit log can't be written: ${error.message}`);
     failed = true;
   });
   return {

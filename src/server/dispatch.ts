@@ -5,7 +5,7 @@
 import { z } from 'zod';
 import type { Answer } from '../answer/answer.ts';
 import { isCursorOf, withCursorArgs } from '../answer/cursor.ts';
-import { type ClusterAnswer, mergeAnswers, overClusters, resumeAt } from '../answer/merge-clusters.ts';
+import { type ClusterAnswer, mergeAnswers, multiClusterOutput, resumeAt } from '../answer/merge-clusters.ts';
 import type { OutputSpec } from '../answer/spec.ts';
 import { createCall } from '../api/call.ts';
 import { ApiError, toApiError } from '../api/errors.ts';
@@ -60,7 +60,7 @@ export function declarationOf(tool: Tool, clusters: readonly string[], hideNames
   const cluster = wide ? names.describe(hideNames ? 'Name or all (default)' : 'Default: all').optional() : names;
   return {
     input: z.strictObject({ cluster, ...tool.schema.shape }),
-    output: wide ? overClusters(tool.output) : tool.output,
+    output: wide ? multiClusterOutput(tool.output) : tool.output,
   };
 }
 
@@ -100,8 +100,9 @@ function targetOf(tool: Tool, raw: unknown, runtime: Runtime, configured: number
   if (cluster !== undefined && cluster !== null && typeof cluster !== 'string')
     throw new ApiError('bad-argument', 'cluster: give one name.');
   // A cursor stands in for the first page's arguments, including `cluster`.
-  const begun = cluster === undefined && typeof args['cursor'] === 'string' ? homeOf(args['cursor'], tool, runtime) : undefined;
-  const wanted = begun ?? cluster?.trim().toLowerCase();
+  const cursorCluster =
+    cluster === undefined && typeof args['cursor'] === 'string' ? homeOf(args['cursor'], tool, runtime) : undefined;
+  const wanted = cursorCluster ?? cluster?.trim().toLowerCase();
   const wide = isClusterWide(tool);
   if (names.length === 1 && first !== undefined && (wanted === undefined || (wanted === ALL && wide)))
     return { target: first, args };
@@ -175,7 +176,7 @@ function askAll(tool: Tool, raw: unknown, targets: readonly Target[], options: D
       return withLimits(mergeAnswers(tool.output, parts, { after, limit: prepared.limit }), targets.length < options.configured);
     };
     return {
-      output: overClusters(tool.output),
+      output: multiClusterOutput(tool.output),
       prepared: { ...prepared, fields: withCluster(prepared) },
       scope: { ...scope, args: prepared.args },
       read,

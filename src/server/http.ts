@@ -35,7 +35,7 @@ export interface ServeHttpParts {
   readonly settings: Settings;
   readonly options: HttpOptions;
   /** Receives messages for the administrator (standard error). */
-  readonly tell: (line: string) => void;
+  readonly printLine: (line: string) => void;
   /** Milliseconds between checks of `--auth-file`. */
   readonly pollMs?: number;
   readonly drainMs?: number;
@@ -46,7 +46,13 @@ export interface ServeHttpParts {
  *
  * @throws ConfigErrors if a file or address can't be used
  */
-export async function serveHttp({ settings, options, tell, pollMs, drainMs = DRAIN_MS }: ServeHttpParts): Promise<HttpServer> {
+export async function serveHttp({
+  settings,
+  options,
+  printLine,
+  pollMs,
+  drainMs = DRAIN_MS,
+}: ServeHttpParts): Promise<HttpServer> {
   const authPath = options.auth.kind === 'none' ? undefined : options.auth.file;
   const authFile =
     authPath === undefined
@@ -55,13 +61,13 @@ export async function serveHttp({ settings, options, tell, pollMs, drainMs = DRA
           path: authPath,
           clusters: [...settings.clusters.keys()],
           tokens: options.auth.kind === 'bearer',
-          tell,
+          printLine,
           pollMs,
         });
-  const auditLog = await openAuditLog(options.auditLog, settings, tell);
+  const auditLog = await openAuditLog(options.auditLog, settings, printLine);
   const metrics = createMetrics();
   const runtime = createRuntime(settings);
-  const report = createRefusalReport(tell);
+  const report = createRefusalReport(printLine);
   const refused = (reason: string, from: string | undefined): void => {
     metrics.refused(reason);
     report.refused(reason, from);
@@ -77,7 +83,7 @@ export async function serveHttp({ settings, options, tell, pollMs, drainMs = DRA
       auditLog.record(call);
       metrics.call(call);
     },
-    tell,
+    printLine,
     refused,
   });
 
@@ -92,11 +98,11 @@ export async function serveHttp({ settings, options, tell, pollMs, drainMs = DRA
       endpoint.handle(request, response).catch((thrown: unknown) => {
         // Usually the client disconnected mid-request.
         if (!response.headersSent && !response.destroyed) plain(request, response, 500, 'internal error\n');
-        if (!request.destroyed) tell(`http: ${thrown instanceof Error ? thrown.message : String(thrown)}`);
+        if (!request.destroyed) printLine(`http: ${thrown instanceof Error ? thrown.message : String(thrown)}`);
       });
     }
   };
-  const { server, stopTls } = createListener(options.tls, listener, tell);
+  const { server, stopTls } = createListener(options.tls, listener, printLine);
   boundConnections(server, {
     isExempt: (address) => isShared(address, options.auth),
     refused: (from) => refused('connections', from),
@@ -120,7 +126,7 @@ export async function serveHttp({ settings, options, tell, pollMs, drainMs = DRA
     endpoint.drain();
     const closed = stopListening(server);
     const deadline = Date.now() + drainMs;
-    while (endpoint.underWay() > 0 && Date.now() < deadline) await new Promise((resolve) => setTimeout(resolve, DRAIN_STEP_MS));
+    while (endpoint.inFlight() > 0 && Date.now() < deadline) await new Promise((resolve) => setTimeout(resolve, DRAIN_STEP_MS));
     await endpoint.close();
     server.closeAllConnections();
     await closed;
@@ -154,7 +160,7 @@ type Listener = (request: IncomingMessage, response: ServerResponse) => void;
 function createListener(
   tls: HttpOptions['tls'],
   listener: Listener,
-  tell: (line: string) => void,
+  printLine: (line: string) => void,
 ): { server: Server | TlsServer; stopTls: () => void } {
   const limits = {
     maxHeaderSize: MAX_HEADER_BYTES,
@@ -176,9 +182,9 @@ function createListener(
   const renew = (): void => {
     try {
       server.setSecureContext(read());
-      tell('--tls-cert: reloaded');
+      printLine('--tls-cert: reloaded');
     } catch (thrown) {
-      tell(
+      printLine(
         `--tls-cert: the new files can't be used; keeping the old certificate: ${thrown instanceof Error ? thrown.message : String(thrown)}`,
       );
     }

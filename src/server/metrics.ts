@@ -28,7 +28,7 @@ export function createMetrics(): Metrics {
   const answers = new Map<string, number>();
   const refusals = new Map<string, number>();
   const durations = new Map<string, Durations>();
-  let underWay = 0;
+  let inFlightCount = 0;
 
   const add = (counts: Map<string, number>, labels: string, by = 1): void => {
     counts.set(labels, (counts.get(labels) ?? 0) + by);
@@ -55,7 +55,7 @@ export function createMetrics(): Metrics {
     answered: (status) => add(answers, `{status="${status}"}`),
     refused: (reason) => add(refusals, `{reason=${quote(reason)}}`),
     inFlight: (change) => {
-      underWay += change;
+      inFlightCount += change;
     },
     render() {
       const lines = [
@@ -63,7 +63,7 @@ export function createMetrics(): Metrics {
         ...family('mcp_proxmox_upstream_requests_total', 'counter', 'Requests sent to Proxmox VE.', upstream),
         ...family('mcp_proxmox_http_answers_total', 'counter', 'MCP endpoint responses by status.', answers),
         ...family('mcp_proxmox_http_refused_total', 'counter', 'Requests refused before they reached MCP.', refusals),
-        ...family('mcp_proxmox_http_in_flight', 'gauge', 'Requests in progress.', new Map([['', underWay]])),
+        ...family('mcp_proxmox_http_in_flight', 'gauge', 'Requests in progress.', new Map([['', inFlightCount]])),
         ...family('process_resident_memory_bytes', 'gauge', 'Resident memory.', new Map([['', process.memoryUsage.rss()]])),
         ...family(
           'process_uptime_seconds',

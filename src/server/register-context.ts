@@ -5,7 +5,7 @@ import { readView } from './apps.ts';
 import type { Audit } from './audit-log.ts';
 import type { Caller } from './caller.ts';
 import { guarded } from './guarded.ts';
-import type { Asked } from './resources.ts';
+import type { QueryOutcome } from './resources.ts';
 import type { Runtime } from './runtime.ts';
 
 /** Capabilities that `registerContext` needs; declared at construction. */
@@ -32,7 +32,7 @@ export interface ContextParts {
  */
 export function registerContext(server: Server, runtime: () => Promise<Runtime>, { caller, audit, views }: ContextParts): void {
   /** Writes a listing to the audit log, with the MCP method in place of a tool name. */
-  function listed(session: Session, method: string, args: unknown, started: number, asked: Asked, answer: unknown): void {
+  function listed(session: Session, method: string, args: unknown, started: number, asked: QueryOutcome, answer: unknown): void {
     const outcome = {
       ...asked,
       text: JSON.stringify(answer),

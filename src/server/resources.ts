@@ -72,14 +72,14 @@ function families(runtime: Runtime): readonly { readonly family: ResourceFamily;
 }
 
 /** Request statistics for a listing or completion, and the kind of error if the cluster couldn't be queried. */
-export type Asked = Pick<ToolOutcome, 'stats' | 'errorKind'>;
+export type QueryOutcome = Pick<ToolOutcome, 'stats' | 'errorKind'>;
 
 /** Lists the cluster, its nodes and up to MAX_LISTED guests. If the cluster is unreachable, lists only static resources. */
 export async function listResources(
   runtime: Runtime,
   session: Session,
   signal: AbortSignal,
-): Promise<{ readonly resources: Resource[]; readonly asked: Asked }> {
+): Promise<{ readonly resources: Resource[]; readonly asked: QueryOutcome }> {
   const { inventory, asked } = await inventoryOf(session, signal);
   const scrubbed = (text: string): string => session.scrubber.text(text).text;
   const resources = families(runtime).flatMap(({ family }): Resource[] => {
@@ -116,14 +116,14 @@ export async function readResource(
   session: Session,
   uri: string,
   signal: AbortSignal,
-  told?: (tool: string, args: Readonly<Record<string, unknown>>, outcome: ToolOutcome) => void,
+  onOutcome?: (tool: string, args: Readonly<Record<string, unknown>>, outcome: ToolOutcome) => void,
 ): Promise<ReadResourceResult | undefined> {
   for (const { family, tool } of families(runtime)) {
     const match = family.pattern.exec(uri);
     if (match === null) continue;
     const args = family.variable === undefined ? {} : { [family.variable]: decode(match[1] ?? '') };
     const outcome = await runTool(tool, args, session, { form: 'text', maxChars: runtime.settings.maxAnswerChars, signal });
-    told?.(tool.name, args, outcome);
+    onOutcome?.(tool.name, args, outcome);
     if (
       outcome.isError &&
       (outcome.errorKind === 'not-found' || outcome.errorKind === 'wrong-node' || outcome.errorKind === 'bad-argument')
@@ -152,7 +152,7 @@ export async function completeValue(
   argument: string,
   typed: string,
   signal: AbortSignal,
-): Promise<{ readonly values: readonly string[]; readonly asked: Asked }> {
+): Promise<{ readonly values: readonly string[]; readonly asked: QueryOutcome }> {
   const { inventory, asked } = await inventoryOf(session, signal);
   const start = typed.toLowerCase();
   // Scrubbed before comparing, so that nobody can find out a secret letter by letter.
@@ -164,7 +164,7 @@ export async function completeValue(
 async function inventoryOf(
   session: Session,
   signal: AbortSignal,
-): Promise<{ readonly inventory: Inventory | undefined; readonly asked: Asked }> {
+): Promise<{ readonly inventory: Inventory | undefined; readonly asked: QueryOutcome }> {
   const call = createCall(session, { signal, budgetMs: 5_000 });
   try {
     return { inventory: await readInventory(call), asked: { stats: call.stats, errorKind: undefined } };

@@ -56,8 +56,8 @@ describe("sessions of callers' own tokens", () => {
   it("don't displace others if Proxmox VE never accepted their token", () => {
     const runtime = runtimeOf();
     const first = runtime.sessionFor('lab', 'a0@pve!t', SECRET, 'alice');
-    expect(first.isStranger()).toBe(true);
-    vi.spyOn(first, 'isStranger').mockReturnValue(false);
+    expect(first.isUnverified()).toBe(true);
+    vi.spyOn(first, 'isUnverified').mockReturnValue(false);
     expect(runtime.sessionFor('lab', 'a0@pve!t', SECRET, 'alice')).toBe(first);
     for (let i = 1; i <= 200; i += 1) runtime.sessionFor('lab', `a${i}@pve!t`, SECRET, 'alice');
     expect(runtime.sessionFor('lab', 'a0@pve!t', SECRET, 'alice')).toBe(first);
@@ -68,7 +68,7 @@ describe("sessions of callers' own tokens", () => {
     const sessions = ['a0', 'a1', 'a2'].map((user) => runtime.sessionFor('lab', `${user}@pve!t`, SECRET, 'alice'));
     const forgotten: number[] = [];
     for (const [i, session] of sessions.entries()) {
-      vi.spyOn(session, 'isStranger').mockReturnValue(false);
+      vi.spyOn(session, 'isUnverified').mockReturnValue(false);
       vi.spyOn(session, 'kept').mockReturnValue(30 * 1024 * 1024);
       vi.spyOn(session, 'forget').mockImplementation(() => void forgotten.push(i));
     }

@@ -19,9 +19,9 @@ export interface Runtime {
 }
 
 /** Maximum number of sessions for callers' own tokens. */
-const MAX_FOREIGN = 500;
+const MAX_CALLER_SESSIONS = 500;
 /** How long such a session is kept after its last use. */
-const FOREIGN_IDLE_MS = 5 * 60_000;
+const CALLER_IDLE_MS = 5 * 60_000;
 /** Tokens that the API hasn't accepted yet have their own limit, so that trying many can't displace accepted ones. */
 const MAX_UNVERIFIED_SESSIONS = 100;
 /** Maximum number of cached characters for callers' own tokens. A large cluster has several megabytes per token. */
@@ -35,14 +35,14 @@ export function createRuntime(settings: Settings, now: () => number = Date.now, 
   const links = new Map<string, Link>();
   const own = new Map<string, Session>();
   // An idle session expires along with its secret; a running call keeps its session until it finishes.
-  const lifetime = { ttl: FOREIGN_IDLE_MS, updateAgeOnGet: true, ttlAutopurge: true, perf: { now } };
-  const foreign = new LRUCache<string, Session>({ max: MAX_FOREIGN, ...lifetime });
-  const strangers = new LRUCache<string, Session>({ max: MAX_UNVERIFIED_SESSIONS, ...lifetime });
+  const lifetime = { ttl: CALLER_IDLE_MS, updateAgeOnGet: true, ttlAutopurge: true, perf: { now } };
+  const callerSessions = new LRUCache<string, Session>({ max: MAX_CALLER_SESSIONS, ...lifetime });
+  const unverifiedSessions = new LRUCache<string, Session>({ max: MAX_UNVERIFIED_SESSIONS, ...lifetime });
 
   /** Clears cached answers if there are too many, in the least recently used sessions first. */
   function trim(): void {
     let kept = 0;
-    for (const session of foreign.values()) {
+    for (const session of callerSessions.values()) {
       kept += session.kept();
       if (kept > MAX_CALLER_CACHE_CHARS) session.forget();
     }
@@ -78,18 +78,20 @@ export function createRuntime(settings: Settings, now: () => number = Date.now, 
       const cluster = clusterSettings(name);
       const key = sessionKey(cluster.name, tokenId, secret);
       const session =
-        foreign.get(key) ?? strangers.get(key) ?? createSession(link(cluster), tokenId, secret, settings.health, caller);
-      if (session.isStranger()) strangers.set(key, session);
+        callerSessions.get(key) ??
+        unverifiedSessions.get(key) ??
+        createSession(link(cluster), tokenId, secret, settings.health, caller);
+      if (session.isUnverified()) unverifiedSessions.set(key, session);
       else {
-        strangers.delete(key);
-        foreign.set(key, session);
+        unverifiedSessions.delete(key);
+        callerSessions.set(key, session);
         trim();
       }
       return session;
     },
     close: async () => {
-      foreign.clear();
-      strangers.clear();
+      callerSessions.clear();
+      unverifiedSessions.clear();
       await Promise.all([...links.values()].map((l) => l.close()));
     },
   };

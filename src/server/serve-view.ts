@@ -14,7 +14,7 @@ const HOST = '127.0.0.1';
 const MAX_TEXT = 1_000;
 
 /** Calls a tool as a client would, but returns its whole answer instead of text. */
-export async function askWhole(runtime: Runtime, { tool: name, args }: Question, signal?: AbortSignal): Promise<Reply> {
+export async function callForView(runtime: Runtime, { tool: name, args }: Question, signal?: AbortSignal): Promise<Reply> {
   const tool = toolsOf(runtime.settings.toolsets).find((each) => each.name === name);
   if (tool === undefined) return { error: `The tool ${name} is disabled or doesn't exist.` };
   const outcome = await dispatch(tool, args, scopeRuntime(runtime, { name: 'view' }), {
@@ -58,7 +58,7 @@ export async function serveView(runtime: Runtime, port: number): Promise<ViewSer
       if (question === undefined) return send(response, 400, 'text/plain', 'invalid request\n');
       const gone = new AbortController();
       response.once('close', () => gone.abort());
-      return send(response, 200, 'application/json', JSON.stringify(await askWhole(runtime, question, gone.signal)));
+      return send(response, 200, 'application/json', JSON.stringify(await callForView(runtime, question, gone.signal)));
     }
     return send(response, 404, 'text/plain', 'not found\n');
   }

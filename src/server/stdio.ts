@@ -8,7 +8,7 @@ import { READY_TOOLS } from './ready-tools.ts';
 import type { Runtime } from './runtime.ts';
 
 /** Serves one client over stdin and stdout, in whichever version of MCP it speaks. Nothing else may write to stdout. */
-export function serveOverStdio(settings: Settings, tell: (line: string) => void, audit?: Audit): void {
+export function serveOverStdio(settings: Settings, printLine: (line: string) => void, audit?: Audit): void {
   let opened: Promise<Runtime> | undefined;
   const runtime = (): Promise<Runtime> => {
     opened ??= import('./runtime.ts').then(({ createRuntime }) => createRuntime(settings));
@@ -29,7 +29,7 @@ export function serveOverStdio(settings: Settings, tell: (line: string) => void,
     return listTools(parts);
   };
   serveStdio(() => createMcpServer({ runtime, clusters: settings.clusters.size, tools, audit }), {
-    onerror: (error: Error) => tell(`protocol: ${error.message}`),
+    onerror: (error: Error) => printLine(`protocol: ${error.message}`),
   });
   // With the client gone, open connections to the cluster would keep the process alive.
   process.stdin.once('end', () => void opened?.then((r) => r.close()));

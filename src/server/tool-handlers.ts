@@ -4,7 +4,7 @@ import { outputSchema } from '../answer/output-schema.ts';
 import { toolsOf } from '../pve/catalog.ts';
 import type { Tool } from '../tool/define-tool.ts';
 import { isDrawn } from '../view/tools.ts';
-import { withWhole } from './apps.ts';
+import { withViewData } from './apps.ts';
 import type { Audit } from './audit-log.ts';
 import { type Caller, scopeRuntime } from './caller.ts';
 import { declarationOf, dispatch } from './dispatch.ts';
@@ -107,5 +107,5 @@ export async function callTool(
     ...(outcome.structured === undefined ? {} : { structuredContent: outcome.structured }),
     ...(outcome.isError ? { isError: true } : {}),
   };
-  return withWhole(result, outcome.whole);
+  return withViewData(result, outcome.whole);
 }

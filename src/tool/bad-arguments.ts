@@ -4,7 +4,7 @@ import { quoted } from '../config/quoted.ts';
 import { closest } from '../config/suggest.ts';
 
 /** Maximum number of validation issues listed in the error, to keep it short. */
-const MOST = 4;
+const MAX_ISSUES = 4;
 
 /** The tool that lists the values of a parameter. */
 const SHOWN_BY: ReadonlyMap<string, string> = new Map([
@@ -22,7 +22,7 @@ const SHOWN_BY: ReadonlyMap<string, string> = new Map([
  * @param given the refused arguments
  */
 export function badArguments(tool: string, known: readonly string[], given: unknown, { issues }: z.ZodError): ApiError {
-  const said = issues.slice(0, MOST).map((issue) => complaint(issue, known, given));
+  const messages = issues.slice(0, MAX_ISSUES).map((issue) => describeIssue(issue, known, given));
   const names = issues.flatMap(({ path: [name] }) => (typeof name === 'string' ? [name] : []));
   const tools = new Set(names.flatMap((name) => SHOWN_BY.get(name) ?? []));
   // The list of parameters helps only if a name was wrong or missing.
@@ -31,10 +31,10 @@ export function badArguments(tool: string, known: readonly string[], given: unkn
     ...[...tools].map((by) => `${by} lists them.`),
     ...(named ? [] : [`Accepted: ${known.length === 0 ? 'no arguments' : known.join(', ')}.`]),
   ];
-  return new ApiError('bad-argument', `${tool}: ${said.join(' ')}`, hint.length === 0 ? {} : { hint: hint.join(' ') });
+  return new ApiError('bad-argument', `${tool}: ${messages.join(' ')}`, hint.length === 0 ? {} : { hint: hint.join(' ') });
 }
 
-function complaint(issue: z.core.$ZodIssue, known: readonly string[], given: unknown): string {
+function describeIssue(issue: z.core.$ZodIssue, known: readonly string[], given: unknown): string {
   const name = issue.path[0] === undefined ? 'the arguments' : String(issue.path[0]);
   if (isMissing(issue)) return `${name} is missing.`;
   const value = valueAt(given, issue.path);

@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { parameterMeant, valueMeant } from './synonyms.ts';
+import { resolveParameter, resolveValue } from './synonyms.ts';
 
 /**
  * Models write `"100"` for a number, `"true"` for a boolean, a string for a list, `qemu/100` for a guest id, `type` for
@@ -16,7 +16,7 @@ export function coerceArguments({ shape }: z.ZodObject, raw: unknown): unknown {
   const isFree = (key: string): boolean => !Object.hasOwn(result, key);
   for (const [key, value] of given) {
     if (isKnown(key)) continue;
-    const meant = parameterMeant(key, Object.keys(shape).filter(isFree)) ?? key;
+    const meant = resolveParameter(key, Object.keys(shape).filter(isFree)) ?? key;
     result[meant] = coerce(meant, isKnown(meant) ? shape[meant] : undefined, value);
   }
   // guest=web-01 means the guest's name, not its vmid.
@@ -69,7 +69,7 @@ function coerce(key: string, schema: unknown, value: unknown): unknown {
   }
   if (type === 'string' && typeof only === 'number') return String(only);
   if (type === 'enum' && typeof only === 'string' && typeof entries === 'object' && entries !== null)
-    return valueMeant(only, Object.keys(entries)) ?? only;
+    return resolveValue(only, Object.keys(entries)) ?? only;
   return only;
 }
 

@@ -4,8 +4,8 @@ import { mergeGuests } from '../answer/merge-guests.ts';
 import type { OutputSpec, SortKey } from '../answer/spec.ts';
 import { brokenIn } from '../api/broken.ts';
 import type { Call } from '../api/call.ts';
-import { attempt, nameRefused } from '../api/reading.ts';
-import { together } from '../api/together.ts';
+import { attempt, deniedAsHidden } from '../api/reading.ts';
+import { awaitAll } from '../api/together.ts';
 import type { ToolsetName } from '../config/toolsets.ts';
 import { badArguments } from './bad-arguments.ts';
 import { coerceArguments } from './coerce.ts';
@@ -21,7 +21,7 @@ export interface PageRequest {
   /** When the first page was requested, in whole seconds since the epoch; relative times refer to it. */
   readonly asked: number;
   /** True if the answer covers several guests, so that each one's part has to be short. */
-  readonly amongOthers: boolean;
+  readonly isMultiGuest: boolean;
 }
 
 export interface ToolDefinition<S extends z.ZodRawShape, O extends OutputSpec> {
@@ -109,7 +109,7 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
         cursor,
         fields,
         run: async (call, position) => {
-          const page = { ...position, limit, fields, amongOthers: asked.length > 1 };
+          const page = { ...position, limit, fields, isMultiGuest: asked.length > 1 };
           const ask = () => answerAll(definition.output, asked, (one) => definition.run(one, call, page));
           const [first] = await Promise.allSettled([ask()]);
           // A guest may move to another node during the call. If so, the tool runs again and asks the new one.
@@ -134,20 +134,20 @@ async function answerAll<A extends object, O extends OutputSpec>(
     const vmid = 'vmid' in one ? Number(one.vmid) : 0;
     return { vmid, ...(await attempt({ vmid }, () => run(one))) };
   });
-  return mergeGuests(output, await together(parts));
+  return mergeGuests(output, await awaitAll(parts));
 }
 
-const MOST_BROKEN = 3;
+const MAX_OUTAGES = 3;
 
 function finished<O extends OutputSpec>(answer: Answer<O>): Answer<O> {
-  return outageFirst({ ...answer, gaps: nameRefused(answer.gaps) });
+  return outageFirst({ ...answer, gaps: deniedAsHidden(answer.gaps) });
 }
 
 /** Prepends cluster outages to the headline, and the advice for them to the next steps. */
 function outageFirst<O extends OutputSpec>(answer: Answer<O>): Answer<O> {
   const all = answer.broken ?? brokenIn(answer.gaps.problems);
   if (all.length === 0) return answer;
-  const shown = all.slice(0, MOST_BROKEN);
+  const shown = all.slice(0, MAX_OUTAGES);
   const more = all.length > shown.length ? [`and ${all.length - shown.length} more`] : [];
   return {
     ...answer,

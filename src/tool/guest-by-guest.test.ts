@@ -3,7 +3,7 @@ import { stubCall } from '../../test/support/stub-call.ts';
 import type { SortKey } from '../answer/spec.ts';
 import type { Call } from '../api/call.ts';
 import { ApiError } from '../api/errors.ts';
-import { goesOn, leftOf, readByGuest } from './guest-by-guest.ts';
+import { readByGuest, remainingGuests, resumePoint } from './guest-by-guest.ts';
 
 const guests = (count: number) => Array.from({ length: count }, (_, i) => ({ vmid: 100 + i, node: 'pve1' }));
 const vmids = (of: readonly { readonly vmid: number }[] | undefined) => of?.map((g) => g.vmid);
@@ -16,7 +16,7 @@ test.each<[string, SortKey | undefined, number | string, number[] | undefined]>(
   ['a sorted list', [30, 1_700_000_000, 101], 'scan', [100, 101, 102]],
   ['a named stage', ['scan', 100], 'scan', [101, 102]],
 ])('guests left to read after a cursor in %s', (_, after, stage, left) => {
-  expect(vmids(leftOf(guests(3), after, stage))).toEqual(left);
+  expect(vmids(remainingGuests(guests(3), after, stage))).toEqual(left);
 });
 
 describe('reading guest by guest', () => {
@@ -45,7 +45,7 @@ describe('reading guest by guest', () => {
     expect(scan.results).toHaveLength(149);
     expect(scan.gaps.problems).toMatchObject([{ kind: 'forbidden', where: { vmid: 120, node: 'pve1' } }]);
     expect(scan.stoppedAfter).toBeUndefined();
-    expect(goesOn(1, scan.stoppedAfter, 'time')).toBeUndefined();
+    expect(resumePoint(1, scan.stoppedAfter, 'time')).toBeUndefined();
   });
 
   test.each([
@@ -58,7 +58,7 @@ describe('reading guest by guest', () => {
     expect(scan.stoppedAfter).toBe(stoppedAfter);
     expect(scan.results.map((r) => r.data)).toEqual(vmids(guests(at - 100)));
     expect(scan.gaps.problems).toMatchObject(problems);
-    expect(goesOn(1, scan.stoppedAfter, 'time')).toEqual({ after: [1, stoppedAfter], why: 'time' });
+    expect(resumePoint(1, scan.stoppedAfter, 'time')).toEqual({ after: [1, stoppedAfter], why: 'time' });
   });
 
   test('reads no more guests than a page allows', async () => {

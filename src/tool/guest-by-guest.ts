@@ -23,10 +23,10 @@ export interface GuestScan<G, T> {
 }
 
 /** If less time than this is left, no new chunk is started. */
-const WORTHWHILE_MS = 750;
+const MIN_CHUNK_MS = 750;
 
 /** The guests still to be read in this stage; undefined if the cursor is already in a later stage. */
-export function leftOf<G extends Guest>(
+export function remainingGuests<G extends Guest>(
   guests: readonly G[],
   after: SortKey | undefined,
   stage: number | string,
@@ -38,12 +38,12 @@ export function leftOf<G extends Guest>(
 }
 
 /** Where the next page resumes, if this stage still has unread guests. */
-export function goesOn(stage: number | string, stoppedAfter: number | undefined, why: string): Paged<object>['unfinished'] {
+export function resumePoint(stage: number | string, stoppedAfter: number | undefined, why: string): Paged<object>['unfinished'] {
   return stoppedAfter === undefined ? undefined : { after: [stage, stoppedAfter], why };
 }
 
 /** The gap to report in an answer without paging: which guests were not read, and how to ask about them. */
-export function leftOut(stoppedAfter: number | undefined, guests: readonly Guest[]): Gaps {
+export function unreadGuestGaps(stoppedAfter: number | undefined, guests: readonly Guest[]): Gaps {
   if (stoppedAfter === undefined) return NO_GAPS;
   const rest = guests.filter((g) => g.vmid > stoppedAfter).length;
   return {
@@ -73,7 +73,7 @@ export async function readByGuest<G extends Guest, T>(
   let stoppedAfter = wanted.length < guests.length ? wanted.at(-1)?.vmid : undefined;
   for (let from = 0; from < wanted.length; from += chunk) {
     const before = wanted[from - 1];
-    if (before !== undefined && call.remaining() < WORTHWHILE_MS) {
+    if (before !== undefined && call.remaining() < MIN_CHUNK_MS) {
       stoppedAfter = before.vmid;
       break;
     }

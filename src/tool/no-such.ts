@@ -3,7 +3,7 @@ import { NO_GAPS, type Reading } from '../api/reading.ts';
 import { closest } from '../config/suggest.ts';
 
 /** Maximum number of names listed if none is similar. */
-const MOST = 20;
+const MAX_NAMES = 20;
 
 /**
  * The error for a name or filter value that matches nothing: suggests a similar name or lists known ones. An answer without rows
@@ -20,7 +20,7 @@ export function noSuch(
 ): ApiError {
   const names = [...new Set(known)];
   const near = closest(given, names);
-  const some = names.slice(0, MOST).map(plain).join(', ');
+  const some = names.slice(0, MAX_NAMES).map(plain).join(', ');
   const all = coverage === 'complete';
   const seen = all ? (names.length === 0 ? ', nor any other' : '') : ' among those this token can see';
   return new ApiError('not-found', `There is no ${what} ${JSON.stringify(given.slice(0, 60))}${seen}.`, {
@@ -31,7 +31,7 @@ export function noSuch(
           ? all
             ? 'search_inventory shows what exists.'
             : 'check_token_access shows what this token can see.'
-          : `Use one of these: ${some}${names.length > MOST ? ', ...' : '.'}`,
+          : `Use one of these: ${some}${names.length > MAX_NAMES ? ', ...' : '.'}`,
   });
 }
 

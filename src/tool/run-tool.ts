@@ -33,7 +33,7 @@ export interface RunOptions extends CallOptions {
 const MAX_ERROR_CHARS = 1_000;
 
 /** A tool call with validated arguments: how to read its answer, and what its cursors are tied to. */
-export interface Question {
+export interface ValidatedCall {
   readonly output: OutputSpec;
   readonly prepared: PreparedCall;
   readonly scope: CursorScope;
@@ -72,7 +72,7 @@ export function runTool(tool: Tool, raw: unknown, session: Session, options: Run
 }
 
 /** Handles a tool call: validates, reads, renders and scrubs. Never throws; failures are returned as error results. */
-export async function respond(around: AnswerContext, ask: () => Question): Promise<ToolOutcome> {
+export async function respond(around: AnswerContext, ask: () => ValidatedCall): Promise<ToolOutcome> {
   const { stats, form, maxChars, scrub } = around;
   try {
     const { output, prepared, scope, read } = ask();

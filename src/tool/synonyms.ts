@@ -89,7 +89,7 @@ function plainName(name: string): string {
  *
  * @param free parameters of the tool that were not given
  */
-export function parameterMeant(name: string, free: readonly string[]): string | undefined {
+export function resolveParameter(name: string, free: readonly string[]): string | undefined {
   const plain = plainName(name);
   const one = plain.replace(/s$/, '');
   return (
@@ -99,7 +99,7 @@ export function parameterMeant(name: string, free: readonly string[]): string | 
 }
 
 /** Resolves an alias to an accepted value; undefined if there is none. */
-export function valueMeant(value: string, known: readonly string[]): string | undefined {
+export function resolveValue(value: string, known: readonly string[]): string | undefined {
   const plain = value.trim().toLowerCase();
   const spelled = (text: string) => text.toLowerCase().replace(/[-_\s]+/g, ' ');
   return (

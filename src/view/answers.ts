@@ -24,7 +24,7 @@ export function answersIn(replies: Replies): readonly Answer[] {
 }
 
 /** The message for an empty list: only a complete answer proves that there are none. */
-export function noneOf(answer: Answer | undefined, none = 'there are none'): string {
+export function emptyMessage(answer: Answer | undefined, none = 'there are none'): string {
   return answer?.['coverage'] === 'complete' ? none : 'none are visible';
 }
 

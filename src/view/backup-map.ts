@@ -1,5 +1,5 @@
-import { type Answer, answerOf, noneOf, number, type Reply, type Row, rows, text, texts } from './answers.ts';
-import { type Place, part, partOf, route } from './parts.ts';
+import { type Answer, answerOf, emptyMessage, number, type Reply, type Row, rows, text, texts } from './answers.ts';
+import { part, partOf, route, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 import { byName, thousands } from './words.ts';
 
@@ -27,7 +27,7 @@ export function backupKind(row: Row): BackupKind {
 
 export function backupHeading(answer: Answer): string {
   const guests = rows(answer, 'guests');
-  if (guests.length === 0) return `Guests: ${noneOf(answer)}`;
+  if (guests.length === 0) return `Guests: ${emptyMessage(answer)}`;
   const fresh = guests.filter((row) => text(row, 'today') === 'fresh').length;
   // Some backup servers must be queried per guest, so with thousands of guests the answer covers only the first ones.
   const asked = answer['cursor'] === undefined ? '' : ' that were asked about';
@@ -35,7 +35,7 @@ export function backupHeading(answer: Answer): string {
 }
 
 /** @param all every guest; those whose backups weren't queried are drawn as "can't be seen" */
-export function backupsPart(place: Place, reply: Reply, all: Reply): Child {
+export function backupsPart(place: ViewContext, reply: Reply, all: Reply): Child {
   return partOf(place, 'Backups', reply, (answer) => {
     const asked = rows(answer, 'guests');
     const known = new Set(asked.map((row) => row['vmid']));
@@ -68,7 +68,7 @@ export function isMany(guests: readonly Row[]): boolean {
   return guests.length > LABELLED;
 }
 
-export function backupMap(place: Place, guests: readonly Row[]): readonly Element[] {
+export function backupMap(place: ViewContext, guests: readonly Row[]): readonly Element[] {
   const many = isMany(guests);
   const nodes = new Map<string, Row[]>();
   for (const row of [...guests].sort((a, b) => (number(a, 'vmid') ?? 0) - (number(b, 'vmid') ?? 0))) {
@@ -106,7 +106,7 @@ export function backupMap(place: Place, guests: readonly Row[]): readonly Elemen
   ];
 }
 
-function cell(place: Place, row: Row): Child {
+function cell(place: ViewContext, row: Row): Child {
   const kind = backupKind(row);
   const vmid = number(row, 'vmid') ?? 0;
   const name = text(row, 'name') ?? 'name unknown';
@@ -118,7 +118,7 @@ function cell(place: Place, row: Row): Child {
 }
 
 /** A node with many guests, drawn as a few paths instead of an element per guest. */
-function block(place: Place, node: string, guests: readonly Row[]): Element {
+function block(place: ViewContext, node: string, guests: readonly Row[]): Element {
   const kinds = guests.map(backupKind);
   const lines = Math.ceil(guests.length / ACROSS);
   const squares = (kind: BackupKind, size: number): string => {

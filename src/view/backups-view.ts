@@ -2,7 +2,7 @@ import { formatDuration } from '../answer/units.ts';
 import {
   type Answer,
   answerOf,
-  noneOf,
+  emptyMessage,
   number,
   type Question,
   type Replies,
@@ -14,14 +14,14 @@ import {
 } from './answers.ts';
 import { backupHeading, backupKind, backupMap, isMany, KINDS } from './backup-map.ts';
 import { headerOf } from './not-seen.ts';
-import { guestLink, link, missing, type Place, part, partOf, route } from './parts.ts';
+import { guestLink, link, missing, part, partOf, route, type ViewContext } from './parts.ts';
 import { table } from './table.ts';
 import { type Child, type Element, HIDDEN, h } from './tree.ts';
 import { capital, count, dayMonth, thousands } from './words.ts';
 
 const DAY = 86_400;
 /** Maximum number of nodes shown; the others are only counted. */
-const MOST_NODES = 12;
+const MAX_NODES = 12;
 
 const fields = ['vmid', 'name', 'node', 'state', 'today', 'days', 'reason', 'last_backup', 'excluded'];
 
@@ -32,14 +32,14 @@ export function backupQuestions(node: string | undefined): Readonly<Record<strin
   };
 }
 
-export function drawBackups(place: Place, replies: Replies, node?: string): readonly Element[] {
+export function drawBackups(place: ViewContext, replies: Replies, node?: string): readonly Element[] {
   const answer = answerOf(replies['Backups']);
   const title = answer === undefined ? 'Reading the backups …' : `${backupHeading(answer)}.`;
   return [headerOf(place, replies, title, node !== undefined && `${node} · `), backupsBody(place, replies)];
 }
 
 /** Each guest's backup history by day, and why it has no fresh backup. With many guests, the history is shown per node. */
-export function backupsBody(place: Place, replies: Replies): Element {
+export function backupsBody(place: ViewContext, replies: Replies): Element {
   const answer = answerOf(replies['Backups']);
   const guests = rows(answer, 'guests');
   const now = time(answer ?? {}, 'as_of') ?? 0;
@@ -67,7 +67,7 @@ function dates(now: number, days: number): readonly number[] {
   return Array.from({ length: days }, (_, index) => new Date((now - (days - 1 - index) * DAY) * 1000).getUTCDate());
 }
 
-function byGuest(place: Place, guests: readonly Row[], now: number): readonly Child[] {
+function byGuest(place: ViewContext, guests: readonly Row[], now: number): readonly Child[] {
   const length = text(guests[0] ?? {}, 'days')?.length ?? 0;
   if (guests.length === 0) return [];
   return [
@@ -113,7 +113,7 @@ export function dayCells(row: Row): Element {
   return h('span.d', HIDDEN, cells);
 }
 
-function guestLine(place: Place, row: Row, now: number): Element {
+function guestLine(place: ViewContext, row: Row, now: number): Element {
   const last = time(row, 'last_backup');
   return h(
     'tr',
@@ -125,7 +125,7 @@ function guestLine(place: Place, row: Row, now: number): Element {
 }
 
 /** How many guests of each node had no fresh backup, day by day. */
-function byNode(place: Place, guests: readonly Row[], now: number): readonly Child[] {
+function byNode(place: ViewContext, guests: readonly Row[], now: number): readonly Child[] {
   const nodes = new Map<string, string[]>();
   for (const row of guests) {
     const node = text(row, 'node') ?? '?';
@@ -144,7 +144,7 @@ function byNode(place: Place, guests: readonly Row[], now: number): readonly Chi
     return { node, guests: days.length, cells, total: cells.reduce((sum, { bad }) => sum + bad, 0) };
   });
   const sorted = lines.sort((a, b) => (b.cells.at(-1)?.bad ?? 0) - (a.cells.at(-1)?.bad ?? 0) || b.total - a.total);
-  const shown = sorted.filter(({ total }) => total > 0).slice(0, MOST_NODES);
+  const shown = sorted.filter(({ total }) => total > 0).slice(0, MAX_NODES);
   const rest = sorted.length - shown.length;
   return [
     h(
@@ -192,11 +192,11 @@ function share(bad: number, of: number, unseen: boolean): Element {
   return h(`i.${part < 0.05 ? 'h1' : part < 0.15 ? 'h2' : 'h3'}`, bad > 999 ? `${Math.round(bad / 1000)}k` : bad);
 }
 
-function jobsPart(place: Place, reply: Replies[string], now: number): Child {
+function jobsPart(place: ViewContext, reply: Replies[string], now: number): Child {
   return partOf(place, 'Jobs', reply, (answer) => {
     const jobs = rows(answer, 'jobs');
     const enabled = jobs.filter((row) => text(row, 'state') === 'enabled').length;
-    return part(place, 'Jobs', jobs.length === 0 ? noneOf(answer) : `${enabled} of ${jobs.length} enabled`, [
+    return part(place, 'Jobs', jobs.length === 0 ? emptyMessage(answer) : `${enabled} of ${jobs.length} enabled`, [
       table(
         [
           [
@@ -219,7 +219,7 @@ function nextRun(row: Row, now: number): Child {
   return next !== undefined && `in ${formatDuration(next - now)}`;
 }
 
-function orphansPart(place: Place, answer: Answer | undefined): Child {
+function orphansPart(place: ViewContext, answer: Answer | undefined): Child {
   const orphans = rows(answer, 'orphans');
   if (orphans.length === 0) return undefined;
   return part(
@@ -230,7 +230,7 @@ function orphansPart(place: Place, answer: Answer | undefined): Child {
       [
         ['', (row) => number(row, 'vmid') ?? '?'],
         ['', (row) => text(row, 'storage')],
-        ['', (row) => newestWords(row), 'n'],
+        ['', (row) => describeNewest(row), 'n'],
       ],
       orphans,
       12,
@@ -238,7 +238,7 @@ function orphansPart(place: Place, answer: Answer | undefined): Child {
   );
 }
 
-function newestWords(row: Row): Child {
+function describeNewest(row: Row): Child {
   const newest = time(row, 'newest');
   return newest !== undefined && `from ${dayMonth(newest)} ${new Date(newest * 1000).getUTCFullYear()}`;
 }

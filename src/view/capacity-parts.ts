@@ -1,17 +1,17 @@
 import { formatBytes } from '../answer/units.ts';
-import { items, noneOf, number, type Question, type Replies, type Row, record, rows, text, texts } from './answers.ts';
+import { emptyMessage, items, number, type Question, type Replies, type Row, record, rows, text, texts } from './answers.ts';
 import { headerOf } from './not-seen.ts';
-import { bar, link, type Place, part, partOf, route } from './parts.ts';
+import { bar, link, part, partOf, route, type ViewContext } from './parts.ts';
 import { table, used } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { byName, count, named, roughly } from './words.ts';
+import { byName, count, roughDuration, shortList } from './words.ts';
 
-const MOST = 8;
+const MAX_ROWS = 8;
 
 export const SOURCES: Readonly<Record<string, Question>> = { Capacity: { tool: 'check_capacity', args: {} } };
 
 /** Nodes and storages, each with a link to its metrics. */
-export function drawSources(place: Place, replies: Replies): readonly Element[] {
+export function drawSources(place: ViewContext, replies: Replies): readonly Element[] {
   return [
     headerOf(place, replies, 'Metrics for which node or storage?'),
     h('div.cols', nodesPart(place, replies['Capacity'], new Map()), storagePart(place, replies['Capacity'], new Map())),
@@ -19,7 +19,7 @@ export function drawSources(place: Place, replies: Replies): readonly Element[] 
 }
 
 /** Storages that will be full within two years, soonest first; then those that can't be reached, hatched. */
-export function storagePart(place: Place, reply: Replies[string], levels: ReadonlyMap<string, string>): Child {
+export function storagePart(place: ViewContext, reply: Replies[string], levels: ReadonlyMap<string, string>): Child {
   return partOf(place, 'Storage', reply, (answer) => {
     const all = rows(answer, 'storages');
     const filling = all.filter((row) => number(row, 'full_in_s') !== undefined);
@@ -33,7 +33,7 @@ export function storagePart(place: Place, reply: Replies[string], levels: Readon
     const heading =
       first === undefined
         ? all.length === 0
-          ? noneOf(answer)
+          ? emptyMessage(answer)
           : 'none fills up within two years'
         : [text(first, 'storage'), text(first, 'node') !== undefined && ` on ${text(first, 'node')}`, fullIn(first)];
     const small = first !== undefined && bar(number(first, 'used_pct'), levelOf(first));
@@ -52,12 +52,12 @@ export function storagePart(place: Place, reply: Replies[string], levels: Readon
           ],
           ...used('', 'used_pct', { level: levelOf }),
           ['Free', (row) => formatBytes(number(row, 'free_bytes') ?? 0), 'n.h'],
-          ['Full in', (row) => roughly(number(row, 'full_in_s') ?? 0), 'n'],
+          ['Full in', (row) => roughDuration(number(row, 'full_in_s') ?? 0), 'n'],
         ],
         soon,
-        MOST,
+        MAX_ROWS,
       ),
-      away.length > 0 && h('p.aw', h('b', `${away.length} not reachable`), h('i.bar.u'), h('small', named(away))),
+      away.length > 0 && h('p.aw', h('b', `${away.length} not reachable`), h('i.bar.u'), h('small', shortList(away))),
       all.length > soon.length &&
         h('p.m', `Filling more slowly, or not at all: ${count(all.length - soon.length, 'other storage')}.`),
     ];
@@ -67,7 +67,7 @@ export function storagePart(place: Place, reply: Replies[string], levels: Readon
 
 function fullIn(row: Row): string {
   const seconds = number(row, 'full_in_s') ?? 0;
-  return seconds <= 0 ? ' is full' : ` will be full in ${roughly(seconds)}`;
+  return seconds <= 0 ? ' is full' : ` will be full in ${roughDuration(seconds)}`;
 }
 
 const IF_DOWN: Readonly<Record<string, string>> = {
@@ -84,7 +84,7 @@ function ifDown(row: Row): string {
   return `${count(more === 0 ? left.length : left.length - 1 + more, "guest doesn't", "guests don't")} fit`;
 }
 
-export function nodesPart(place: Place, reply: Replies[string], levels: ReadonlyMap<string, string>): Child {
+export function nodesPart(place: ViewContext, reply: Replies[string], levels: ReadonlyMap<string, string>): Child {
   return partOf(place, 'Nodes', reply, (answer) => {
     const on = (row: Row): boolean => text(row, 'status') === 'online';
     const name = (row: Row): string => text(row, 'node') ?? '';
@@ -102,9 +102,9 @@ export function nodesPart(place: Place, reply: Replies[string], levels: Readonly
         ['If it fails', (row) => (on(row) ? ifDown(row) : h('small', text(row, 'status'))), 'h'],
       ],
       nodes,
-      MOST,
+      MAX_ROWS,
     );
     const small = nodes.slice(0, 8).map((row) => bar(number(row, 'mem_pct'), level(row)));
-    return part(place, 'Nodes', nodes.length === 0 ? noneOf(answer) : heading, body, small);
+    return part(place, 'Nodes', nodes.length === 0 ? emptyMessage(answer) : heading, body, small);
   });
 }

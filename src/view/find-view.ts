@@ -1,18 +1,18 @@
-import { answerOf, noneOf, type Question, type Replies, type Row, rows, text, texts } from './answers.ts';
+import { answerOf, emptyMessage, type Question, type Replies, type Row, rows, text, texts } from './answers.ts';
 import { headerOf } from './not-seen.ts';
-import { guestLink, link, missing, type Place, route } from './parts.ts';
+import { guestLink, link, missing, route, type ViewContext } from './parts.ts';
 import { table, used } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 import { thousands } from './words.ts';
 
 /** Maximum number of rows shown. The rest can be found by searching or by listing a single node. */
-const MOST = 300;
+const MAX_ROWS = 300;
 
 export function findQuestions(query: string): Readonly<Record<string, Question>> {
   return { Found: { tool: 'search_inventory', args: { query } } };
 }
 
-export function drawFound(place: Place, replies: Replies, query: string): readonly Element[] {
+export function drawSearchResults(place: ViewContext, replies: Replies, query: string): readonly Element[] {
   const answer = answerOf(replies['Found']);
   const found = rows(answer, 'found');
   const title =
@@ -33,13 +33,13 @@ export function drawFound(place: Place, replies: Replies, query: string): readon
       ? missing(place, 'Found', replies['Found'])
       : h(
           'div',
-          table(columns, found.slice(0, MOST)),
-          found.length > MOST && h('p.m', `Showing the first ${MOST}. Type more of the name to narrow the search.`),
+          table(columns, found.slice(0, MAX_ROWS)),
+          found.length > MAX_ROWS && h('p.m', `Showing the first ${MAX_ROWS}. Type more of the name to narrow the search.`),
         ),
   ];
 }
 
-function linked(place: Place, row: Row): Child {
+function linked(place: ViewContext, row: Row): Child {
   const [kind, id = '', name] = [text(row, 'kind'), text(row, 'id'), text(row, 'name')];
   const words = name === undefined || name === id ? id : [h('small', id), ' ', name];
   if (kind === 'guest') return link(place, `guest/${id}`, words);
@@ -52,7 +52,7 @@ export function guestListQuestions(node: string | undefined): Readonly<Record<st
   return { Guests: { tool: 'list_guests', args: { fields, node } } };
 }
 
-export function drawGuestList(place: Place, replies: Replies, node: string | undefined): readonly Element[] {
+export function drawGuestList(place: ViewContext, replies: Replies, node: string | undefined): readonly Element[] {
   const answer = answerOf(replies['Guests']);
   const guests = rows(answer, 'guests');
   const on = (row: Row): boolean => text(row, 'status') === 'running';
@@ -62,7 +62,7 @@ export function drawGuestList(place: Place, replies: Replies, node: string | und
     answer === undefined
       ? 'Reading the guests …'
       : guests.length === 0
-        ? `Guests: ${noneOf(answer)}.`
+        ? `Guests: ${emptyMessage(answer)}.`
         : `${thousands(running)} of ${thousands(real)} guests are running.`;
   const nodes = [...new Set(guests.flatMap((row) => text(row, 'node') ?? []))].sort();
   return [
@@ -71,7 +71,7 @@ export function drawGuestList(place: Place, replies: Replies, node: string | und
       ? missing(place, 'Guests', replies['Guests'])
       : h(
           'div',
-          guests.length > MOST &&
+          guests.length > MAX_ROWS &&
             h(
               'p.tf',
               nodes.map((each) => link(place, route('guests', each), each)),
@@ -84,10 +84,10 @@ export function drawGuestList(place: Place, replies: Replies, node: string | und
               ...used('CPU', 'cpu_pct', { on }),
               ...used('Memory', 'mem_pct', { on }),
             ],
-            guests.slice(0, MOST),
+            guests.slice(0, MAX_ROWS),
           ),
-          guests.length > MOST &&
-            h('p.m', `Showing the first ${MOST} of ${thousands(guests.length)}. Find the others by name, or node by node.`),
+          guests.length > MAX_ROWS &&
+            h('p.m', `Showing the first ${MAX_ROWS} of ${thousands(guests.length)}. Find the others by name, or node by node.`),
         ),
   ];
 }

@@ -1,6 +1,6 @@
 import { type Row, text, texts } from './answers.ts';
 import { type Element, h } from './tree.ts';
-import { capital, named } from './words.ts';
+import { capital, shortList } from './words.ts';
 
 const MARKS: Readonly<Record<string, string>> = { critical: 'x', warning: 's', info: 'o' };
 
@@ -28,7 +28,7 @@ function finding(row: Row, first: boolean, of: number | undefined): Element {
   const why = text(row, 'why') ?? '';
   return h(
     first ? 'li.do' : 'li',
-    h('p', h('b', text(row, 'what')), ` ${named(on)} `, h('small', text(row, 'evidence'))),
+    h('p', h('b', text(row, 'what')), ` ${shortList(on)} `, h('small', text(row, 'evidence'))),
     first && command !== undefined && h('button', { type: 'button', hidden: true, 'data-copy': command }, 'Copy'),
     first && why !== '' && h('p.m', `${capital(why)}.`),
     command !== undefined && h('code', command),

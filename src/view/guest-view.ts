@@ -16,7 +16,7 @@ import { dayCells } from './backups-view.ts';
 import { findingList } from './findings.ts';
 import { seriesPanels, seriesQuestions } from './metrics-view.ts';
 import { headerOf } from './not-seen.ts';
-import { link, missing, type Place, part, partOf, route } from './parts.ts';
+import { link, missing, part, partOf, route, type ViewContext } from './parts.ts';
 import { table } from './table.ts';
 import { taskName } from './tasks-part.ts';
 import { type Child, type Element, h } from './tree.ts';
@@ -35,7 +35,7 @@ export function guestQuestions(vmid: number): Readonly<Record<string, Question>>
 }
 
 /** The view of one guest, with its problems first. */
-export function drawGuest(place: Place, replies: Replies, vmid: number): readonly Element[] {
+export function drawGuest(place: ViewContext, replies: Replies, vmid: number): readonly Element[] {
   const answer = answerOf(replies['Guest']);
   const guest = record(answer?.['guest']);
   const name = text(guest, 'name') ?? `Guest ${vmid}`;
@@ -76,7 +76,7 @@ function bytes(row: Row, key: string): Child {
   return value === undefined ? '?' : formatBytes(value);
 }
 
-function disks(place: Place, answer: Answer): Child {
+function disks(place: ViewContext, answer: Answer): Child {
   const all = rows(answer, 'disks').filter((row) => text(row, 'kind') !== 'cdrom');
   const out = all.filter((row) => row['backup'] === false);
   if (all.length === 0) return undefined;
@@ -100,7 +100,7 @@ function disks(place: Place, answer: Answer): Child {
   );
 }
 
-function backups(place: Place, reply: Replies[string]): Child {
+function backups(place: ViewContext, reply: Replies[string]): Child {
   return partOf(place, 'Backups', reply, (answer) => {
     const [row] = rows(answer, 'guests');
     if (row === undefined) return undefined;
@@ -113,14 +113,14 @@ function backups(place: Place, reply: Replies[string]): Child {
   });
 }
 
-function load(place: Place, replies: Replies, vmid: number): Child {
+function load(place: ViewContext, replies: Replies, vmid: number): Child {
   const panels = seriesPanels(replies, ['cpu', 'mem']);
   if (panels.length === 0) return undefined;
   const more = h('p.m', link(place, route('metrics', 'guest', vmid, 'week'), 'More metrics and longer periods ›'));
   return part(place, 'Load', 'last 24 h', [panels, more]);
 }
 
-function pending(place: Place, answer: Answer): Child {
+function pending(place: ViewContext, answer: Answer): Child {
   const all = rows(answer, 'pending');
   if (all.length === 0) return undefined;
   return part(
@@ -138,7 +138,7 @@ function pending(place: Place, answer: Answer): Child {
   );
 }
 
-function network(place: Place, answer: Answer): Child {
+function network(place: ViewContext, answer: Answer): Child {
   const nics = rows(answer, 'nics');
   const addresses = rows(answer, 'addresses');
   if (nics.length === 0) return undefined;
@@ -161,7 +161,7 @@ function network(place: Place, answer: Answer): Child {
   );
 }
 
-function snapshots(place: Place, answer: Answer): Child {
+function snapshots(place: ViewContext, answer: Answer): Child {
   const all = rows(answer, 'snapshots');
   if (all.length === 0) return undefined;
   return part(
@@ -183,7 +183,7 @@ function ago(row: Row, key: string, answer: Answer): string {
   return at === undefined ? '?' : `${formatDuration((time(answer, 'as_of') ?? at) - at)} ago`;
 }
 
-function tasks(place: Place, answer: Answer): Child {
+function tasks(place: ViewContext, answer: Answer): Child {
   const all = rows(answer, 'notable_tasks');
   if (all.length === 0) return undefined;
   const failed = all.filter((row) => text(row, 'state') === 'failed').length;

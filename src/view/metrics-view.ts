@@ -1,8 +1,8 @@
 import { formatBytes, formatDuration, formatRate } from '../answer/units.ts';
-import { answerOf, noneOf, number, type Question, type Replies, type Row, rows, text, time } from './answers.ts';
+import { answerOf, emptyMessage, number, type Question, type Replies, type Row, rows, text, time } from './answers.ts';
 import { chart } from './chart.ts';
 import { headerOf } from './not-seen.ts';
-import { link, missing, type Place, route, waiting } from './parts.ts';
+import { link, missing, route, type ViewContext, waiting } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 import { capital, dateTime } from './words.ts';
 
@@ -11,7 +11,7 @@ const FRAMES = ['hour', 'day', 'week', 'month', 'year'] as const;
 const SINCE: Readonly<Record<string, string>> = { hour: '1h', day: '24h', week: '7d' };
 
 /** What a metrics view shows. Its address is `metrics/KIND/NAME/FRAME`, for a storage optionally followed by `/NODE`. */
-export interface Measured {
+export interface MetricsSubject {
   readonly kind: string;
   readonly name: string;
   readonly frame: string;
@@ -23,7 +23,7 @@ export function seriesQuestions(args: Question['args']): Readonly<Record<string,
   return { Figures: { tool: 'get_metrics', args }, Points: { tool: 'get_metrics', args: { ...args, points: true } } };
 }
 
-export function metricsQuestions({ kind, name, frame, node }: Measured): Readonly<Record<string, Question>> {
+export function metricsQuestions({ kind, name, frame, node }: MetricsSubject): Readonly<Record<string, Question>> {
   const what = kind === 'guest' ? { vmid: Number(name) } : kind === 'storage' ? { storage: name, node } : { node: name };
   const since = SINCE[frame];
   const tasks = kind === 'guest' ? { vmid: Number(name) } : { node: kind === 'node' ? name : node };
@@ -76,15 +76,15 @@ function seriesOf(reply: Replies[string]): readonly Series[] {
   );
 }
 
-export function drawMetrics(place: Place, replies: Replies, measured: Measured): readonly Element[] {
+export function drawMetrics(place: ViewContext, replies: Replies, measured: MetricsSubject): readonly Element[] {
   const { kind, name, frame, node } = measured;
-  const figures = answerOf(replies['Figures']);
+  const stats = answerOf(replies['Figures']);
   const points = rows(answerOf(replies['Points']), 'points');
   const series = seriesOf(replies['Figures']);
   const from = time(points[0] ?? {}, 'time');
   const to = time(points.at(-1) ?? {}, 'time');
   const step = from === undefined || to === undefined ? 0 : (to - from) / Math.max(1, points.length - 1);
-  const title = figures === undefined ? `Reading the metrics of ${name} …` : titleOf(name, frame, series);
+  const title = stats === undefined ? `Reading the metrics of ${name} …` : titleOf(name, frame, series);
   return [
     headerOf(
       place,
@@ -104,7 +104,7 @@ export function drawMetrics(place: Place, replies: Replies, measured: Measured):
           ),
       ],
     ),
-    figures === undefined
+    stats === undefined
       ? missing(place, 'Metrics', replies['Figures'])
       : h('div.pns', seriesPanels(replies), tasksPanel(replies['Tasks'], from, to), axis(from, to)),
   ];
@@ -134,10 +134,10 @@ export function seriesPanels(replies: Replies, names?: readonly string[]): reado
 }
 
 function panel({ name, format, row, unit }: Series, points: readonly Row[]): Element {
-  const figure = (figure: string): number | undefined => number(row, figure + unit);
+  const stat = (stat: string): number | undefined => number(row, stat + unit);
   const values = (suffix: string): readonly (number | undefined)[] =>
     points.map((point) => number(point, `${name}${suffix}${unit}`));
-  const [last, min = 0, max = 0, limit] = [figure('last'), figure('min'), figure('max'), figure('limit') ?? number(row, 'cpus')];
+  const [last, min = 0, max = 0, limit] = [stat('last'), stat('min'), stat('max'), stat('limit') ?? number(row, 'cpus')];
   const most = unit === '_pct' ? 100 : limit;
   const share = number(row, 'warn_pct');
   const warn = share === undefined || most === undefined ? undefined : (most * share) / 100;
@@ -178,7 +178,7 @@ function tasksPanel(reply: Replies[string], from: number | undefined, to: number
   const failed = tasks.filter((row) => text(row, 'state') === 'failed');
   const at = (row: Row): number => Math.min(99.2, Math.max(0, (((time(row, 'start') ?? from) - from) / (to - from)) * 100));
   const ordered = [...tasks.filter((row) => text(row, 'state') !== 'failed'), ...failed];
-  const words = failed.length === 0 ? noneOf(answer, 'none failed') : `${failed.length} failed`;
+  const words = failed.length === 0 ? emptyMessage(answer, 'none failed') : `${failed.length} failed`;
   return h(
     'div.pn',
     h('p', h('span.m', 'Tasks'), ' ', h('b', words), ' ', h('small', `${tasks.length} in total`)),

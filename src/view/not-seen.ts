@@ -1,7 +1,7 @@
 import { type Answer, answersIn, items, number, type Replies, type Row, record, rows, text, texts } from './answers.ts';
-import { type Place, readAt } from './parts.ts';
+import { readAt, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { count, named } from './words.ts';
+import { count, shortList } from './words.ts';
 
 interface Unseen {
   readonly kind: 'node' | 'storage' | 'other';
@@ -9,7 +9,7 @@ interface Unseen {
   readonly why: string;
 }
 
-function ofProblem(problem: Row): Unseen {
+function fromProblem(problem: Row): Unseen {
   const places = items(problem['where']).map(record);
   const names = (key: string): readonly string[] => [...new Set(places.flatMap((place) => text(place, key) ?? []))];
   const why = [text(problem, 'message'), text(problem, 'needs')].filter(Boolean).join(' Needs ');
@@ -21,16 +21,16 @@ function ofProblem(problem: Row): Unseen {
   return nodes.length > 0 ? { kind: 'node', names: nodes, why } : { kind: 'other', names: ['the cluster'], why };
 }
 
-function ofHidden(hidden: Row): Unseen {
-  const why = `hidden from this token: needs ${text(hidden, 'privilege') ?? 'a privilege'} on ${named(texts(hidden, 'paths'))}`;
+function fromHidden(hidden: Row): Unseen {
+  const why = `hidden from this token: needs ${text(hidden, 'privilege') ?? 'a privilege'} on ${shortList(texts(hidden, 'paths'))}`;
   return { kind: 'other', names: [text(hidden, 'what') ?? ''], why };
 }
 
 /** Checks that were not run at all, or not everywhere. */
-function ofChecks(row: Row): Unseen {
+function fromChecks(row: Row): Unseen {
   const nodes = texts(row, 'nodes');
   const part = text(row, 'run') === 'partly' ? 'partly run: ' : '';
-  const names = [`checks ${text(row, 'checks') ?? ''}${nodes.length === 0 ? '' : ` on ${named(nodes)}`}`];
+  const names = [`checks ${text(row, 'checks') ?? ''}${nodes.length === 0 ? '' : ` on ${shortList(nodes)}`}`];
   return { kind: 'other', names, why: `${part}${text(row, 'why') ?? ''}` };
 }
 
@@ -48,12 +48,12 @@ function summary(unseen: readonly Unseen[], answers: readonly Answer[]): string 
     ...of('other').filter((name) => !/^(?:data for )?checks? /.test(name)),
   ];
   const left = total - run;
-  return [named(parts, 4), left > 0 && `${left} of ${total} checks`].filter(Boolean).join(', ');
+  return [shortList(parts, 4), left > 0 && `${left} of ${total} checks`].filter(Boolean).join(', ');
 }
 
 /** The header of every view: the source and time of the data, the conclusion, and what could not be seen. */
 export function headerOf(
-  place: Place,
+  place: ViewContext,
   replies: Replies,
   title: string,
   before: Child = undefined,
@@ -77,10 +77,10 @@ function notSeen(replies: Replies): Element {
   );
   const hidden = answers.flatMap((answer) => items(answer['hidden']).map(record));
   const all = [
-    ...answers.flatMap((answer) => items(answer['problems']).map(record).map(ofProblem)),
+    ...answers.flatMap((answer) => items(answer['problems']).map(record).map(fromProblem)),
     ...failed,
-    ...hidden.map(ofHidden),
-    ...answers.flatMap((answer) => rows(answer, 'incomplete_checks').map(ofChecks)),
+    ...hidden.map(fromHidden),
+    ...answers.flatMap((answer) => rows(answer, 'incomplete_checks').map(fromChecks)),
   ];
   const unseen = [...new Map(all.map((each) => [JSON.stringify(each), each])).values()];
   const label = h('b', 'Not seen:');
@@ -92,7 +92,7 @@ function notSeen(replies: Replies): Element {
     h('summary', h('i.i.u'), label, ` ${summary(unseen, answers)}`),
     h(
       'table',
-      unseen.map(({ names, why }) => h('tr', h('th', named(names, 8)), h('td', why))),
+      unseen.map(({ names, why }) => h('tr', h('th', shortList(names, 8)), h('td', why))),
       useful.map((grant) =>
         h('tr', h('th', `To see more of ${text(grant, 'shows') ?? ''}`), h('td', h('code', text(grant, 'run')))),
       ),

@@ -1,15 +1,15 @@
-import { answerOf, noneOf, number, type Question, type Replies, type Row, record, rows, text, texts } from './answers.ts';
+import { answerOf, emptyMessage, number, type Question, type Replies, type Row, record, rows, text, texts } from './answers.ts';
 import { backupsPart } from './backup-map.ts';
 import { nodesPart, storagePart } from './capacity-parts.ts';
 import { findingList, severityMark } from './findings.ts';
 import { headerOf } from './not-seen.ts';
-import { guestLink, missing, type Place, part, partOf } from './parts.ts';
+import { guestLink, missing, part, partOf, type ViewContext } from './parts.ts';
 import { table, used } from './table.ts';
 import { tasksPart } from './tasks-part.ts';
 import { type Child, type Element, h } from './tree.ts';
 import { count, thousands } from './words.ts';
 
-const MOST = 8;
+const MAX_ROWS = 8;
 
 export const OVERVIEW: Readonly<Record<string, Question>> = {
   Health: { tool: 'check_health', args: {} },
@@ -24,7 +24,7 @@ export const OVERVIEW: Readonly<Record<string, Question>> = {
 };
 
 /** The verdict, what to do first, and summaries of backups, storages, nodes, guests and failed tasks. */
-export function drawOverview(place: Place, replies: Replies): readonly Element[] {
+export function drawOverview(place: ViewContext, replies: Replies): readonly Element[] {
   const health = answerOf(replies['Health']);
   const findings = rows(health, 'findings');
   const levels = levelsOf(findings);
@@ -73,14 +73,14 @@ export function counts(findings: readonly Row[]): Element {
 }
 
 /** Checks that report high usage. */
-const ABOUT_USE: ReadonlySet<string> = new Set(['PVE-S03', 'PVE-N01', 'PVE-N02']);
+const USAGE_CHECKS: ReadonlySet<string> = new Set(['PVE-S03', 'PVE-N01', 'PVE-N02']);
 
 /** The severity that the ABOUT_USE checks found, by node or storage. The bars use it, so the view needs no thresholds. */
 function levelsOf(findings: readonly Row[]): ReadonlyMap<string, string> {
   const levels = new Map<string, string>();
 
   for (const finding of [...findings].reverse())
-    if (ABOUT_USE.has(text(finding, 'id') ?? ''))
+    if (USAGE_CHECKS.has(text(finding, 'id') ?? ''))
       for (const on of texts(finding, 'names')) levels.set(on, text(finding, 'severity') === 'critical' ? 'bad' : 'warn');
   return levels;
 }
@@ -90,12 +90,12 @@ function more(severity: string, words: string, findings: readonly Row[], open: b
   return h('details.mo', { open }, h('summary', severityMark(severity), words), findingList(findings));
 }
 
-function doFirst(place: Place, findings: readonly Row[]): Element {
+function doFirst(place: ViewContext, findings: readonly Row[]): Element {
   const critical = of(findings, 'critical');
   const warnings = of(findings, 'warning');
   const notes = of(findings, 'info');
   const urgent = critical.length > 0 ? critical : warnings;
-  const shown = place.card ? urgent.slice(0, 1) : urgent.slice(0, MOST);
+  const shown = place.card ? urgent.slice(0, 1) : urgent.slice(0, MAX_ROWS);
   const rest = urgent.slice(shown.length);
   const open = !place.live;
   const heading =
@@ -117,16 +117,16 @@ function doFirst(place: Place, findings: readonly Row[]): Element {
   return place.card ? h('div', body) : part(place, 'Do first', heading, body);
 }
 
-function guestsPart(place: Place, reply: Replies[string]): Child {
+function guestsPart(place: ViewContext, reply: Replies[string]): Child {
   return partOf(place, 'Guests', reply, (answer) => {
     const guests = rows(answer, 'guests').filter((row) => text(row, 'status') !== 'template');
     const running = guests.filter((row) => text(row, 'status') === 'running');
     const unknown = guests.filter((row) => text(row, 'status') === 'unknown').length;
     const load = (row: Row): number => Math.max(number(row, 'cpu_pct') ?? 0, number(row, 'mem_pct') ?? 0);
-    const busiest = [...running].sort((a, b) => load(b) - load(a)).slice(0, MOST);
+    const busiest = [...running].sort((a, b) => load(b) - load(a)).slice(0, MAX_ROWS);
     const heading =
       guests.length === 0
-        ? noneOf(answer)
+        ? emptyMessage(answer)
         : `${thousands(running.length)} of ${thousands(guests.length)} running${unknown === 0 ? '' : `, ${unknown} can't be seen`}`;
     return part(
       place,

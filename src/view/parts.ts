@@ -4,7 +4,7 @@ import { type Child, type Element, HIDDEN, h } from './tree.ts';
 import { dateTime } from './words.ts';
 
 /** Where a view is drawn. */
-export interface Place {
+export interface ViewContext {
   readonly cluster: string;
   /** True for a card in a chat, where the sections start collapsed. */
   readonly card: boolean;
@@ -17,7 +17,7 @@ export interface Place {
  *
  * @param small a small graphic for the heading, shown only in a chat card
  */
-export function part(place: Place, name: string, heading: Child, body: Child, small?: Child): Element {
+export function part(place: ViewContext, name: string, heading: Child, body: Child, small?: Child): Element {
   return h(
     'details.q',
     { open: !place.card },
@@ -32,13 +32,13 @@ export function waiting(name: string): Element {
 }
 
 /** Draws a part of a view, or {@link missing} if there is no answer. */
-export function partOf(place: Place, name: string, reply: Reply, draw: (answer: Answer) => Child): Child {
+export function partOf(place: ViewContext, name: string, reply: Reply, draw: (answer: Answer) => Child): Child {
   const answer = answerOf(reply);
   return answer === undefined ? missing(place, name, reply) : draw(answer);
 }
 
 /** A section without data: shows a hatched bar while loading, or the error. */
-export function missing(place: Place, name: string, reply: Reply): Element {
+export function missing(place: ViewContext, name: string, reply: Reply): Element {
   if (reply !== undefined && 'error' in reply) return part(place, name, "can't be read", h('p.m.er', reply.error));
   return part(place, name, '…', waiting(name));
 }
@@ -49,12 +49,12 @@ export function route(...parts: readonly (string | number | undefined)[]): strin
 }
 
 /** A link, or the bare text in the report. */
-export function link(place: Place, route: string, ...children: readonly Child[]): Child {
+export function link(place: ViewContext, route: string, ...children: readonly Child[]): Child {
   return place.live ? h('a', { href: `#${route}` }, ...children) : children;
 }
 
 /** A guest's vmid and name, linked to its view. */
-export function guestLink(place: Place, row: Row): Child {
+export function guestLink(place: ViewContext, row: Row): Child {
   const vmid = number(row, 'vmid');
   return link(place, `guest/${vmid}`, h('small', vmid), ' ', text(row, 'name') ?? h('small', 'name unknown'));
 }
@@ -70,7 +70,7 @@ export function bar(percent: number | undefined, state = ''): Element {
 }
 
 /** The cluster's name and when the data was read. Always shown, because a card stays in the chat history. */
-export function readAt(place: Place, replies: Replies, ...before: readonly Child[]): Element {
+export function readAt(place: ViewContext, replies: Replies, ...before: readonly Child[]): Element {
   const times = answersIn(replies).flatMap((answer) => time(answer, 'as_of') ?? []);
   return h('p.m', [before, [place.cluster, times.length > 0 && dateTime(Math.min(...times))].filter(Boolean).join(' · ')]);
 }

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Harness, openHarness } from '../../test/support/harness.ts';
-import { askWhole } from '../server/serve-view.ts';
+import { callForView } from '../server/serve-view.ts';
 import type { Replies } from './answers.ts';
-import { makeReport, REPORT, remembered } from './report.ts';
+import { makeReport, parseSavedFindings, REPORT } from './report.ts';
 
 let h: Harness;
 beforeAll(async () => {
@@ -11,7 +11,7 @@ beforeAll(async () => {
 afterAll(() => h.close());
 
 async function replies(of: Harness): Promise<Replies> {
-  const asked = Object.entries(REPORT).map(async ([name, question]) => [name, await askWhole(of.runtime, question)] as const);
+  const asked = Object.entries(REPORT).map(async ([name, question]) => [name, await callForView(of.runtime, question)] as const);
   return Object.fromEntries(await Promise.all(asked));
 }
 
@@ -22,7 +22,7 @@ test('a report shows its findings without a script, and stores them for the next
   expect(text).toContain('ssh pve3 systemctl status corosync pve-cluster');
   expect(html).not.toContain('<script');
   expect(html).toContain('Backups by day');
-  const known = remembered(html);
+  const known = parseSavedFindings(html);
   expect(known?.findings).toContainEqual({ check: 'PVE-Q02', severity: 'critical', what: 'Node offline', on: 'pve3' });
   // With a token that sees less, these findings can't be checked again, so they don't count as resolved.
   const blind = makeReport('demo', await replies(h.as('noacl')), known);
@@ -31,6 +31,6 @@ test('a report shows its findings without a script, and stores them for the next
 });
 
 test("a file that isn't a report is not used for comparison", () => {
-  expect(remembered('<html></html>')).toBeUndefined();
-  expect(remembered('<meta name="mcp-proxmox-findings" content="{">')).toBeUndefined();
+  expect(parseSavedFindings('<html></html>')).toBeUndefined();
+  expect(parseSavedFindings('<meta name="mcp-proxmox-findings" content="{">')).toBeUndefined();
 });

@@ -5,7 +5,7 @@ import { backupQuestions, backupsBody } from './backups-view.ts';
 import { severityMark } from './findings.ts';
 import { counts, drawOverview, OVERVIEW, verdict } from './overview.ts';
 import { page } from './page.ts';
-import { type Place, part } from './parts.ts';
+import { part, type ViewContext } from './parts.ts';
 import { type Child, type Element, h, toHtml } from './tree.ts';
 import { count, dateTime } from './words.ts';
 
@@ -13,7 +13,7 @@ import { count, dateTime } from './words.ts';
 export const REPORT = { ...OVERVIEW, ...backupQuestions(undefined) };
 
 /** Data stored in the page, so that the next report can show what has changed. */
-export interface Remembered {
+export interface SavedFindings {
   readonly asOf: number;
   readonly findings: readonly KnownFinding[];
 }
@@ -26,8 +26,8 @@ export interface Report {
   readonly critical: boolean;
 }
 
-const MEMORY = 'mcp-proxmox-findings';
-const FIRST = 3;
+const FINDINGS_META_NAME = 'mcp-proxmox-findings';
+const TOP_FINDINGS = 3;
 
 function findingsOf(health: Answer | undefined): readonly KnownFinding[] {
   return rows(health, 'findings').flatMap((row) =>
@@ -41,8 +41,8 @@ function findingsOf(health: Answer | undefined): readonly KnownFinding[] {
 }
 
 /** The findings stored in an earlier report; undefined if the file isn't one. */
-export function remembered(html: string): Remembered | undefined {
-  const content = new RegExp(`<meta name="${MEMORY}" content="([^"]*)">`).exec(html)?.[1];
+export function parseSavedFindings(html: string): SavedFindings | undefined {
+  const content = new RegExp(`<meta name="${FINDINGS_META_NAME}" content="([^"]*)">`).exec(html)?.[1];
   if (content === undefined) return undefined;
   try {
     const { asOf, findings } = record(
@@ -64,13 +64,13 @@ export function remembered(html: string): Remembered | undefined {
   }
 }
 
-export function makeReport(cluster: string, replies: Replies, previous?: Remembered): Report {
-  const place: Place = { cluster, card: false, live: false };
+export function makeReport(cluster: string, replies: Replies, previous?: SavedFindings): Report {
+  const place: ViewContext = { cluster, card: false, live: false };
   const health = answerOf(replies['Health']);
   const findings = findingsOf(health);
   const now = time(health ?? {}, 'as_of') ?? 0;
   const since = previous === undefined ? undefined : changesSince(previous, replies, findings);
-  const memory = { name: MEMORY, content: JSON.stringify({ asOf: now, findings }) };
+  const memory = { name: FINDINGS_META_NAME, content: JSON.stringify({ asOf: now, findings }) };
   const [header, ...overview] = drawOverview(place, replies);
   const title = verdict(replies);
   return {
@@ -92,9 +92,9 @@ export function makeReport(cluster: string, replies: Replies, previous?: Remembe
     text: [
       `${cluster}: ${title}`,
       toText(counts(rows(health, 'findings'))),
-      ...(previous === undefined || since === undefined ? [] : [changeWords(previous, since)]),
+      ...(previous === undefined || since === undefined ? [] : [describeChanges(previous, since)]),
       ...rows(health, 'findings')
-        .slice(0, FIRST)
+        .slice(0, TOP_FINDINGS)
         .flatMap((row) => [`- ${text(row, 'what')}: ${texts(row, 'names').join(', ')}`, `  ${text(row, 'command') ?? ''}`]),
     ].join('\n'),
     critical: findings.some(({ severity }) => severity === 'critical'),
@@ -108,7 +108,7 @@ function toText(element: Element): string {
     .trim();
 }
 
-function changesSince(previous: Remembered, replies: Replies, findings: readonly KnownFinding[]): Comparison {
+function changesSince(previous: SavedFindings, replies: Replies, findings: readonly KnownFinding[]): Comparison {
   const notJudged = rows(answerOf(replies['Health']), 'not_judged').map((row) => ({
     check: text(row, 'check') ?? '',
     nodes: texts(row, 'nodes'),
@@ -117,12 +117,12 @@ function changesSince(previous: Remembered, replies: Replies, findings: readonly
   return compareFindings(previous.findings, findings, notJudged, nodes);
 }
 
-function changeWords({ asOf }: Remembered, { fresh, over, unsure }: Comparison): string {
+function describeChanges({ asOf }: SavedFindings, { fresh, over, unsure }: Comparison): string {
   const left = unsure.length === 0 ? '' : `, ${unsure.length} can't be checked now`;
   return `Since ${dateTime(asOf)}: ${fresh.length} new, ${over.length} resolved${left}`;
 }
 
-function changesPart(place: Place, previous: Remembered, { fresh, over, unsure }: Comparison): Child {
+function changesPart(place: ViewContext, previous: SavedFindings, { fresh, over, unsure }: Comparison): Child {
   const list = (name: string, findings: readonly KnownFinding[]): Child =>
     findings.length > 0 && [
       h('h3.day', name),

@@ -1,11 +1,11 @@
-import { noneOf, number, type Reply, type Row, rows, text, time } from './answers.ts';
-import { type Place, part, partOf } from './parts.ts';
+import { emptyMessage, number, type Reply, type Row, rows, text, time } from './answers.ts';
+import { part, partOf, type ViewContext } from './parts.ts';
 import { type Child, type Element, HIDDEN, h } from './tree.ts';
 import { capital, count } from './words.ts';
 
 const DAY = 86_400;
 const DAYS = 14;
-const MOST = 6;
+const MAX_ROWS = 6;
 
 const NAMES: Readonly<Record<string, string>> = {
   aptupdate: 'Package lists',
@@ -25,7 +25,7 @@ export function taskName(row: Row): string {
 }
 
 /** Failed tasks with their reasons. One that keeps failing is listed once, with the days on which it failed. */
-export function tasksPart(place: Place, reply: Reply): Child {
+export function tasksPart(place: ViewContext, reply: Reply): Child {
   return partOf(place, 'Tasks', reply, (answer) => {
     const failed = rows(answer, 'tasks').filter((row) => text(row, 'state') === 'failed');
     const now = time(answer, 'as_of') ?? 0;
@@ -36,11 +36,11 @@ export function tasksPart(place: Place, reply: Reply): Child {
     ];
     const heading =
       failed.length === 0
-        ? noneOf(answer, `none failed in ${DAYS} days`)
+        ? emptyMessage(answer, `none failed in ${DAYS} days`)
         : repeated.length > 0
           ? `${count(repeated.length, 'keeps failing', 'keep failing')}, ${failed.length - repeated.length} failed once`
           : `${failed.length} failed in ${DAYS} days`;
-    const shown = sorted.slice(0, MOST);
+    const shown = sorted.slice(0, MAX_ROWS);
     return part(
       place,
       'Tasks',

@@ -11,7 +11,7 @@ export const SHOWN_TOOLS: ReadonlySet<string> = new Set([
 ]);
 
 /** Other tools that the view calls. */
-const ASKED_TOOLS: ReadonlySet<string> = new Set([
+const SUPPORTING_TOOLS: ReadonlySet<string> = new Set([
   'check_capacity',
   'check_token_access',
   'list_backup_jobs',
@@ -22,5 +22,5 @@ const ASKED_TOOLS: ReadonlySet<string> = new Set([
 
 /** Whether the view can draw a tool's answer. */
 export function isDrawn(tool: string): boolean {
-  return SHOWN_TOOLS.has(tool) || ASKED_TOOLS.has(tool);
+  return SHOWN_TOOLS.has(tool) || SUPPORTING_TOOLS.has(tool);
 }

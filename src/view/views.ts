@@ -1,17 +1,17 @@
 import { answerOf, number, type Question, type Replies, type Reply, record } from './answers.ts';
 import { backupQuestions, drawBackups } from './backups-view.ts';
 import { drawSources, SOURCES } from './capacity-parts.ts';
-import { drawFound, drawGuestList, findQuestions, guestListQuestions } from './find-view.ts';
+import { drawGuestList, drawSearchResults, findQuestions, guestListQuestions } from './find-view.ts';
 import { drawGuest, guestQuestions } from './guest-view.ts';
 import { drawMetrics, metricsQuestions } from './metrics-view.ts';
 import { drawOverview, OVERVIEW } from './overview.ts';
-import { type Place, route } from './parts.ts';
+import { route, type ViewContext } from './parts.ts';
 import type { Element } from './tree.ts';
 
 /** A view: the tool calls that it needs, and how to draw the replies received so far. */
 export interface View {
   readonly questions: Readonly<Record<string, Question>>;
-  draw(place: Place, replies: Replies): readonly Element[];
+  draw(place: ViewContext, replies: Replies): readonly Element[];
 }
 
 /** The view at an address such as `guest/100`, whose parts are URL-encoded. An unknown address shows the overview. */
@@ -31,7 +31,7 @@ export function viewAt(address: string): View {
   }
   if (name === 'metrics') return { questions: SOURCES, draw: drawSources };
   if (name === 'find' && first !== undefined)
-    return { questions: findQuestions(first), draw: (place, replies) => drawFound(place, replies, first) };
+    return { questions: findQuestions(first), draw: (place, replies) => drawSearchResults(place, replies, first) };
   return { questions: OVERVIEW, draw: drawOverview };
 }
 

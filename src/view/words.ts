@@ -3,7 +3,7 @@
 const DAY = 86_400;
 
 /** A rough span of time: `5 days`, `10 weeks`, `4 months`. */
-export function roughly(seconds: number): string {
+export function roughDuration(seconds: number): string {
   const days = Math.round(seconds / DAY);
   if (days < 1) return seconds <= 0 ? 'now' : 'today';
   if (days < 14) return count(days, 'day');
@@ -41,7 +41,7 @@ export function capital(word: string): string {
 }
 
 /** The first names and the number of others: `pve1, pve2 and 4 more`. */
-export function named(names: readonly string[], most = 4): string {
+export function shortList(names: readonly string[], most = 4): string {
   const more = names.length - most;
   return more > 0 ? `${names.slice(0, most).join(', ')} and ${more} more` : names.join(', ');
 }

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Secret } from '../../src/redact/secret.ts';
 import type { ToolOutcome } from '../../src/tool/run-tool.ts';
 import { coveredTools, type Examples, examplesFor, examplesOf } from '../support/examples.ts';
-import { formsOf } from '../support/forms-of.ts';
+import { encodingsOf } from '../support/forms-of.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
 
 /** Over HTTPS, because some errors come from the connection. */
@@ -20,7 +20,7 @@ let secrets: readonly string[];
 beforeAll(async () => {
   demo = await startDemoCluster({ authDelayMs: 20 });
   examples = examplesFor(demo.world);
-  secrets = [...demo.canaries, ...formsOf(demo.token('full').secret)];
+  secrets = [...demo.canaries, ...encodingsOf(demo.token('full').secret)];
 });
 afterAll(() => demo.close());
 
@@ -54,7 +54,7 @@ describe('T13 errors', () => {
   it('a wrong or malformed token secret is not repeated', async () => {
     const wrong = '0badc0de-1234-4cde-8f00-5ec2e75ec2e7';
     const outcomes = await askAll({ cluster: { tokenSecret: new Secret(wrong) } });
-    for (const form of formsOf(wrong)) expect(saidIn(outcomes)).not.toContain(form);
+    for (const form of encodingsOf(wrong)) expect(saidIn(outcomes)).not.toContain(form);
     expect(outcomes.filter(({ isError }) => !isError)).toEqual([]);
   });
 
@@ -77,7 +77,7 @@ describe('T13 without faults', () => {
     const arguments_ = [...['node', 'name', 'storage', 'upid', 'cursor'].map((key) => ({ [key]: secret })), { [secret]: 1 }];
     const said = await Promise.all(coveredTools.flatMap(([name]) => arguments_.map((args) => full.call(name, args))));
     const text = saidIn(said);
-    expect(formsOf(secret).filter((form) => text.includes(form))).toEqual([]);
+    expect(encodingsOf(secret).filter((form) => text.includes(form))).toEqual([]);
   });
 
   it('the text says how many secrets were hidden', async () => {

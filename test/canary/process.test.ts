@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { representatives } from '../support/combinations.ts';
 import { worldOf } from '../support/demo-world.ts';
 import { coveredTools, examplesFor, examplesOf } from '../support/examples.ts';
-import { formsOf } from '../support/forms-of.ts';
+import { encodingsOf } from '../support/forms-of.ts';
 import { serverEnv, spawnRaw } from '../support/server-process.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
@@ -70,7 +70,7 @@ it.each(['text', 'structured'])(
     await server.end();
 
     const said = `${server.stdout()}\n${server.stderr()}`;
-    const leaks = [...demo.canaries, ...formsOf(secret)].filter((text) => said.includes(text));
+    const leaks = [...demo.canaries, ...encodingsOf(secret)].filter((text) => said.includes(text));
     expect(leaks).toEqual([]);
     expect(said).toContain('[redacted]');
     expect(said.length).toBeGreaterThan(100_000);
@@ -86,7 +86,7 @@ it('T13 a refused token is not repeated on either stream', async () => {
   server.send({ jsonrpc: '2.0', id: 1, method: 'tools/call', params: { name: 'list_nodes', arguments: {} } });
   expect(await server.next(({ id }) => id === 1)).toMatchObject({ result: { isError: true } });
   await server.end();
-  for (const form of formsOf(secret)) expect(`${server.stdout()}${server.stderr()}`).not.toContain(form);
+  for (const form of encodingsOf(secret)) expect(`${server.stdout()}${server.stderr()}`).not.toContain(form);
 });
 
 it("T13 configuration errors don't repeat a secret in the wrong place", async () => {
@@ -101,6 +101,6 @@ it("T13 configuration errors don't repeat a secret in the wrong place", async ()
     const { code } = await server.end();
     expect(code, name).toBe(2);
     expect(server.stderr(), name).toContain(name);
-    for (const form of formsOf(secret)) expect(server.stderr(), name).not.toContain(form);
+    for (const form of encodingsOf(secret)) expect(server.stderr(), name).not.toContain(form);
   }
 });

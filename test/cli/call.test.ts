@@ -7,8 +7,8 @@ import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-clus
 import type { DemoRole } from 'fake-proxmox/types.ts';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { cursorOf } from '../support/read-answer.ts';
-import { DIST, runCli, runHere } from '../support/run-cli.ts';
-import { steadyCursors } from '../support/steady-cursors.ts';
+import { DIST, runCli, runCliInProcess } from '../support/run-cli.ts';
+import { normalizeCursors } from '../support/steady-cursors.ts';
 
 let demo: DemoCluster;
 let folder: string;
@@ -19,7 +19,7 @@ function envOf(role: DemoRole = 'auditor'): Record<string, string> {
   return { PROXMOX_URL: demo.url, PROXMOX_TOKEN_ID: id, PROXMOX_TOKEN_SECRET: secret, PROXMOX_CA_FILE: join(folder, 'ca.pem') };
 }
 
-const call = (...words: string[]) => runHere(['call', ...words], envOf());
+const call = (...words: string[]) => runCliInProcess(['call', ...words], envOf());
 
 beforeAll(async () => {
   demo = await startDemoCluster({ authDelayMs: 20 });
@@ -43,7 +43,7 @@ beforeEach(() => demo.faults.clear());
 
 /** Replaces ages and random parts, which may differ between two calls. */
 function steady(text: string): string {
-  return steadyCursors(text)
+  return normalizeCursors(text)
     .replace(/\b\d+(?:\.\d+)? (?:s|min|h|d)\b/g, 'AGE')
     .replace(/upstream-text-[0-9a-f]+/g, 'upstream-text-TAG')
     .trimEnd();
@@ -95,15 +95,15 @@ describe('call', () => {
   });
 
   it('--demo --fault shows an outage, and lists all outages for an unknown name', async () => {
-    const lost = await runHere(['call', 'list_nodes', '--demo', '--fault', 'quorum-lost']);
+    const lost = await runCliInProcess(['call', 'list_nodes', '--demo', '--fault', 'quorum-lost']);
     expect(lost.stderr).toContain('quorum-lost: pve2 is cut off');
     expect(lost.stdout).toMatch(/^pve2\s+offline/m);
-    const unknown = await runHere(['call', 'list_nodes', '--demo', '--fault', 'fire']);
+    const unknown = await runCliInProcess(['call', 'list_nodes', '--demo', '--fault', 'fire']);
     expect(unknown).toMatchObject({ code: 2, stderr: expect.stringMatching(/^ {2}quorum-lost {2}/m) });
   });
 
   it('--demo needs no settings', async () => {
-    const { code, stdout, stderr } = await runHere(['call', 'list_nodes', '--demo']);
+    const { code, stdout, stderr } = await runCliInProcess(['call', 'list_nodes', '--demo']);
     expect(stderr).toBe('');
     expect(stdout).toContain('pve1');
     expect(code).toBe(0);
@@ -130,10 +130,10 @@ describe('call', () => {
   });
 
   it('without settings: exit 2; an unknown guest: 1; no connection or a refused token: 3', async () => {
-    expect((await runHere(['call', 'list_nodes'])).code).toBe(2);
+    expect((await runCliInProcess(['call', 'list_nodes'])).code).toBe(2);
     expect(await call('get_guest', '--vmid', '999999')).toMatchObject({ code: 1, stdout: '' });
-    expect((await runHere(['call', 'list_nodes'], { ...envOf(), PROXMOX_URL: 'https://127.0.0.1:9' })).code).toBe(3);
-    const refused = await runHere(['call', 'list_nodes'], {
+    expect((await runCliInProcess(['call', 'list_nodes'], { ...envOf(), PROXMOX_URL: 'https://127.0.0.1:9' })).code).toBe(3);
+    const refused = await runCliInProcess(['call', 'list_nodes'], {
       ...envOf(),
       PROXMOX_TOKEN_SECRET: '0badc0de-0000-4000-8000-00000badc0de',
     });
@@ -150,7 +150,7 @@ describe('call', () => {
   });
 
   it('--help shows the parameters of a tool without settings', async () => {
-    const { code, stdout } = await runHere(['call', 'list_guests', '--help']);
+    const { code, stdout } = await runCliInProcess(['call', 'list_guests', '--help']);
     expect(code).toBe(0);
     expect(stdout).toContain('--guest-type qemu|lxc');
   });
@@ -159,17 +159,17 @@ describe('call', () => {
 describe('tools', () => {
   it('lists the same tools as MCP, and needs no settings', async () => {
     const listed = await client.listTools();
-    const { code, stdout } = await runHere(['tools', '--json']);
+    const { code, stdout } = await runCliInProcess(['tools', '--json']);
     expect(code).toBe(0);
     const mine: { name: string; toolset: string }[] = JSON.parse(stdout);
     expect(mine.map(({ toolset: _, ...tool }) => tool)).toEqual(listed.tools);
-    const text = await runHere(['tools']);
+    const text = await runCliInProcess(['tools']);
     for (const { name } of listed.tools) expect(text.stdout).toContain(`  ${name} `);
     expect(text.stdout).not.toContain('get_ceph_status');
-    expect((await runHere(['tools', '--toolsets', 'all'])).stdout).toContain('get_ceph_status');
+    expect((await runCliInProcess(['tools', '--toolsets', 'all'])).stdout).toContain('get_ceph_status');
   });
 
   it('a misspelt toolset: exit 2', async () => {
-    expect(await runHere(['tools', '--toolsets', 'deflaut'])).toMatchObject({ code: 2, stdout: '' });
+    expect(await runCliInProcess(['tools', '--toolsets', 'deflaut'])).toMatchObject({ code: 2, stdout: '' });
   });
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import type { DemoRole } from 'fake-proxmox/types.ts';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { type CliResult, runCli, runHere } from '../support/run-cli.ts';
+import { type CliResult, runCli, runCliInProcess } from '../support/run-cli.ts';
 
 let demo: DemoCluster;
 let folder: string;
@@ -35,7 +35,7 @@ function envOf(role: DemoRole, more: Readonly<Record<string, string>> = {}): Rec
 }
 
 async function check(env: Readonly<Record<string, string>>, ...args: string[]): Promise<CliResult> {
-  const result = await runHere(['check', ...args], env);
+  const result = await runCliInProcess(['check', ...args], env);
   printed.push(result.stdout, result.stderr);
   return result;
 }

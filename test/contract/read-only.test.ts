@@ -117,7 +117,7 @@ describe('T18 only GET can be sent', () => {
     const sender = sourceOf.get(join(SRC, 'api/get.ts')) ?? '';
     expect(sender.match(/method:/g)).toHaveLength(1);
     expect(sender).toContain("method: 'GET'");
-    const options = /\bWanted = \{\n([\s\S]*?)\n\s*\};/.exec(sender)?.[1] ?? '';
+    const options = /\bAbortableRequestOptions = \{\n([\s\S]*?)\n\s*\};/.exec(sender)?.[1] ?? '';
     const keys = [...options.matchAll(/^\s+(\w+)[:,]/gm)].map(([, key]) => key);
     expect(keys).toEqual(['agent', 'method', 'headers', 'stop']);
     expect(sender.match(/\brequest\(/g)).toHaveLength(1);

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import manifest from '../../package.json' with { type: 'json' };
-import { filesOfTree } from '../support/tree.ts';
+import { listRepoFiles } from '../support/tree.ts';
 
 /**
  * This project's names aren't registered on any registry yet, so a squatter's package could run with access to a user's token.
@@ -43,7 +43,7 @@ it('finds the package name, however it is written', () => {
 });
 
 it.runIf(manifest.private)("no file refers to a name that isn't ours yet", () => {
-  const files = filesOfTree();
+  const files = listRepoFiles();
   expect(files).toContain('README.md');
   const wrong = files.map((file) => [file, found(readFileSync(file, 'utf8'))]).filter(([, text]) => text !== undefined);
   expect(wrong).toEqual([]);

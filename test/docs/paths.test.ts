@@ -2,9 +2,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { expect, it } from 'vitest';
 import manifest from '../../package.json' with { type: 'json' };
-import { filesOfTree } from '../support/tree.ts';
+import { listRepoFiles } from '../support/tree.ts';
 
-const files = filesOfTree();
+const files = listRepoFiles();
 const texts = files.map((file) => ({ file, text: readFileSync(file, 'utf8') }));
 
 /** A path from the repository's root, in a page, comment, workflow or script. `tools/list` and `tools/call` are methods of MCP. */

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { ErrorKind } from '../../src/api/errors.ts';
-import { filesOfTree } from '../support/tree.ts';
+import { listRepoFiles } from '../support/tree.ts';
 
 /** Compilation fails if an error kind is missing here or no longer exists. */
 const KINDS: Readonly<Record<ErrorKind, true>> = {
@@ -33,7 +33,7 @@ it('docs/troubleshooting.md has a section for every kind of error, and no other'
 });
 
 it('links within the docs work', () => {
-  for (const file of filesOfTree().filter((name) => name.endsWith('.md'))) {
+  for (const file of listRepoFiles().filter((name) => name.endsWith('.md'))) {
     const text = readFileSync(file, 'utf8');
     for (const [, target = ''] of text.matchAll(/\]\((?!https?:|#|vscode:)([^)\s]+)\)/g)) {
       const [path = '', anchor] = target.split('#');

@@ -1,6 +1,6 @@
 import { commandLine } from '../../src/cli/client-config.ts';
-import { CLIENTS, type ClientDefinition, type Place } from '../../src/cli/clients/clients.ts';
-import { clientPiece, DEFAULT_ENV_FILE, type EntryOptions } from '../../src/cli/clients/entry.ts';
+import { CLIENTS, type ClientDefinition, type HostEnvironment } from '../../src/cli/clients/clients.ts';
+import { clientSnippet, DEFAULT_ENV_FILE, type EntryOptions } from '../../src/cli/clients/entry.ts';
 import { installLink } from '../../src/cli/clients/links.ts';
 import { renderFile } from '../../src/cli/clients/render.ts';
 
@@ -14,9 +14,9 @@ const OPTIONS: EntryOptions = {
   values: {},
 };
 
-const LINUX: Place = { platform: 'linux', home: '~', cwd: '.', env: {} };
-const MAC: Place = { platform: 'darwin', home: '~', cwd: '.', env: {} };
-const WINDOWS: Place = { platform: 'win32', home: '%USERPROFILE%', cwd: '.', env: { APPDATA: '%APPDATA%' } };
+const LINUX: HostEnvironment = { platform: 'linux', home: '~', cwd: '.', env: {} };
+const MAC: HostEnvironment = { platform: 'darwin', home: '~', cwd: '.', env: {} };
+const WINDOWS: HostEnvironment = { platform: 'win32', home: '%USERPROFILE%', cwd: '.', env: { APPDATA: '%APPDATA%' } };
 
 /** Where a client's file is. Platforms with the same path are named only once. */
 function places(client: ClientDefinition): string {
@@ -59,12 +59,12 @@ export function clientSections(): string {
         WAYS[secretBy],
         '',
         `\`\`\`${client.format}`,
-        renderFile(client, clientPiece(client, { ...OPTIONS, secretBy })).trimEnd(),
+        renderFile(client, clientSnippet(client, { ...OPTIONS, secretBy })).trimEnd(),
         '```',
         '',
       );
     }
-    if (installLink(client.id, clientPiece(client, OPTIONS)) !== undefined) {
+    if (installLink(client.id, clientSnippet(client, OPTIONS)) !== undefined) {
       lines.push(
         `To install it with one click, open the link that \`mcp-proxmox client-config ${client.id} --link\` prints.`,
         '',

@@ -10,7 +10,7 @@ import { runTool, type ToolOutcome } from '../../src/tool/run-tool.ts';
 import { typical } from '../support/combinations.ts';
 import { coveredTools, type Examples, examplesFor, examplesOf } from '../support/examples.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
-import { readingOnce } from '../support/spy-session.ts';
+import { withReadCache } from '../support/spy-session.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
@@ -49,7 +49,7 @@ function tells({ isError, structured }: ToolOutcome): boolean {
 
 it.each(coveredTools.map(([, tool]) => tool))("$name doesn't take null for an empty list", async (tool) => {
   const silent: string[] = [];
-  const session = readingOnce(h.session);
+  const session = withReadCache(h.session);
   const done = new Set<string>();
   const options = { form: 'structured', maxChars: 40_000 } as const;
   for (const args of typical(examplesOf(tool, examples))) {

@@ -14,7 +14,7 @@ import { demoClusterSettings } from '../../src/cli/demo-settings.ts';
 import type { ClusterSettings, TlsSettings } from '../../src/config/settings.ts';
 import { createRuntime, type Runtime } from '../../src/server/runtime.ts';
 import { runTool, type ToolOutcome } from '../../src/tool/run-tool.ts';
-import { openDoor } from '../support/door.ts';
+import { openTcpProxy } from '../support/door.ts';
 import { settingsFor } from '../support/harness.ts';
 import { toolNamed } from '../support/tool-named.ts';
 
@@ -55,7 +55,7 @@ describe('an IPv6 address as the URL', () => {
   it('is connected to, and must match the certificate', async ({ skip }) => {
     const here = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
     skip(!here.some(({ address }) => address === '::1'), 'this machine has no ::1');
-    const door = await openDoor(demo.url, '::1');
+    const door = await openTcpProxy(demo.url, '::1');
     try {
       const urls = [door.url];
       expect((await askWith({ caPem: demo.ca }, { urls })).isError).toBe(false);

@@ -14,7 +14,7 @@ import { matchTemplate } from '../contract/facts.ts';
 import { worldOf } from '../support/demo-world.ts';
 import { type Args, coveredTools, type Examples, examplesFor, examplesOf } from '../support/examples.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
-import { readingOnce } from '../support/spy-session.ts';
+import { withReadCache } from '../support/spy-session.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
@@ -135,7 +135,7 @@ function wrongRequest(tool: Tool, { method, path }: LoggedRequest): string[] {
 async function faultsOf(tool: Tool, calls: readonly unknown[]): Promise<string[]> {
   const from = harness.demo.requests.length;
   const limit = pLimit(12);
-  const session = readingOnce(harness.session);
+  const session = withReadCache(harness.session);
   const wrong = await Promise.all(
     calls.map((args) =>
       // A client's arguments need not be an object.

@@ -1,4 +1,4 @@
-import { type BackupsEverywhere, NO_SERVER } from '../../src/pve/backups/read-coverage.ts';
+import { type ClusterBackups, NO_SERVER } from '../../src/pve/backups/read-coverage.ts';
 import type { FactData } from '../../src/pve/health/facts.ts';
 import type { Backup } from '../../src/pve/storage/read-backups.ts';
 import {
@@ -62,7 +62,7 @@ const backup = (vmid: number, time: number, part: Partial<Backup> = {}): Backup 
   source: 'content',
   ...part,
 });
-const backups = (list: readonly Backup[], state: BackupsEverywhere['places'][number]['state'] = 'read'): FactData['backups'] => ({
+const backups = (list: readonly Backup[], state: ClusterBackups['places'][number]['state'] = 'read'): FactData['backups'] => ({
   backups: list,
   places: [{ storage: 'store', node: undefined, state, needs: undefined }],
   byGuest: [],

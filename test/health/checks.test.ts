@@ -3,16 +3,16 @@ import { describe, expect, test } from 'vitest';
 import { HEALTH_THRESHOLDS } from '../../src/config/health-thresholds.ts';
 import { canConcernGuest, isClusterWide } from '../../src/pve/health/asked-checks.ts';
 import { healthChecks } from '../../src/pve/health/catalog.ts';
-import { AREAS, type Check, judging } from '../../src/pve/health/check.ts';
-import { factsOf, type Given, NOW } from '../support/health-facts.ts';
+import { AREAS, type Check, checkContext } from '../../src/pve/health/check.ts';
+import { factsOf, type GivenFacts, NOW } from '../support/health-facts.ts';
 import { clusterCases } from './cases-cluster.ts';
 import { dataCases } from './cases-data.ts';
 import { guestCases } from './cases-guests.ts';
 
 const CASES = { ...clusterCases, ...dataCases, ...guestCases };
-const by = judging(NOW * 1000, {});
+const by = checkContext(NOW * 1000, {});
 
-function judge(check: Check, given: Given) {
+function judge(check: Check, given: GivenFacts) {
   return check.judge(factsOf(given), by);
 }
 
@@ -72,5 +72,5 @@ test('every threshold belongs to a check', () => {
 test('an administrator can change a threshold', () => {
   const check = healthChecks.find((c) => c.id === 'PVE-S03');
   const facts = factsOf(CASES['PVE-S03']?.fires ?? {});
-  expect(check?.judge(facts, judging(NOW * 1000, { 'storage-warning': 99, 'storage-critical': 99.5 }))).toEqual([]);
+  expect(check?.judge(facts, checkContext(NOW * 1000, { 'storage-warning': 99, 'storage-critical': 99.5 }))).toEqual([]);
 });

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createCall } from '../../src/api/call.ts';
 import { healthChecks } from '../../src/pve/health/catalog.ts';
-import { type Check, commandFor, type Finding, judging } from '../../src/pve/health/check.ts';
+import { type Check, checkContext, commandFor, type Finding } from '../../src/pve/health/check.ts';
 import type { HealthFacts } from '../../src/pve/health/facts.ts';
 import { factsOf as neededBy } from '../../src/pve/health/judge.ts';
 import { readHealthBase, readHealthFacts } from '../../src/pve/health/read-facts.ts';
@@ -39,7 +39,7 @@ test('the commands of every check are valid for made-up objects', () => {
     };
   const found = healthChecks.map((check) => ({
     check,
-    findings: check.judge(factsOf(CASES[check.id]?.fires ?? {}), judging(NOW * 1000, {})) ?? [],
+    findings: check.judge(factsOf(CASES[check.id]?.fires ?? {}), checkContext(NOW * 1000, {})) ?? [],
   }));
   expect(found.filter(({ findings }) => findings.length === 0)).toEqual([]);
   expect(found.flatMap(({ check, findings }) => faults(check, findings, exists))).toEqual([]);
@@ -51,7 +51,7 @@ test('the commands for all findings in the embedded cluster are valid', async ()
   const scope = { ...scopeOf([]), base, deep: true, thorough: true };
   const { facts } = await readHealthFacts(call, neededBy(healthChecks), scope);
   const exists = existsIn(facts);
-  const found = healthChecks.map((check) => ({ check, findings: check.judge(facts, judging(call.now(), {})) ?? [] }));
+  const found = healthChecks.map((check) => ({ check, findings: check.judge(facts, checkContext(call.now(), {})) ?? [] }));
   expect(found.flatMap(({ findings }) => findings).length).toBeGreaterThan(150);
   expect(found.flatMap(({ check, findings }) => faults(check, findings, () => exists))).toEqual([]);
 });

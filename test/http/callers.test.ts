@@ -87,7 +87,7 @@ describe('the file of callers', () => {
     ['a date in another format', [{ name: 'a', sha256: alice.sha256, expires: '31.01.2027' }], /expires: is not a time/],
     ['no callers', [], /callers/],
   ])('refuses to start with %s', (_what, callers, words) => {
-    const open = () => openAuthFile({ path: authFile(callers), clusters: ['lab'], tokens: true, tell: () => {} });
+    const open = () => openAuthFile({ path: authFile(callers), clusters: ['lab'], tokens: true, printLine: () => {} });
     expect(open).toThrow(words);
     try {
       open();
@@ -105,7 +105,7 @@ describe('the file of callers', () => {
       path: authFile([{ name: 'alice', sha256: alice.sha256, expires }]),
       clusters: ['lab'],
       tokens: true,
-      tell: () => {},
+      printLine: () => {},
     });
     expect(file.byName('alice')?.expiresAt).toBe(Date.parse(meant));
     file.close();

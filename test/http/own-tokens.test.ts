@@ -6,7 +6,7 @@ import { demoClusterSettings } from '../../src/cli/demo-settings.ts';
 import { settingsFor } from '../support/harness.ts';
 import { authFile, bearer, callTool, openHttp, post, settingsForAll, type TestServer, type ToolAnswer } from '../support/http.ts';
 import { cursorOf } from '../support/read-answer.ts';
-import { steadyCursors } from '../support/steady-cursors.ts';
+import { normalizeCursors } from '../support/steady-cursors.ts';
 
 /** With so many calls, requests of both identities are always running or cached at the same time. */
 const AT_ONCE = 200;
@@ -35,7 +35,7 @@ function as(role: DemoRole, header = 'x-proxmox-token'): Record<string, string> 
 
 /** Replaces ages and percentages, which change from one second to the next. */
 function steady(text: string): string {
-  return steadyCursors(text).replace(/\d+(\.\d+)? (s|min|h|d)( ago)?|\d+(\.\d+)?%/g, '~');
+  return normalizeCursors(text).replace(/\d+(\.\d+)? (s|min|h|d)( ago)?|\d+(\.\d+)?%/g, '~');
 }
 
 describe("a caller's own Proxmox token", () => {

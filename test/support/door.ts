@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 
 /** A TCP proxy in front of a server, which can count and drop connections. */
-export interface Door {
+export interface TcpProxy {
   readonly url: string;
   /** How many connections were opened. */
   connections(): number;
@@ -10,7 +10,7 @@ export interface Door {
 }
 
 /** @param host address that the proxy listens on */
-export async function openDoor(to: string, host = '127.0.0.1'): Promise<Door> {
+export async function openTcpProxy(to: string, host = '127.0.0.1'): Promise<TcpProxy> {
   const target = new URL(to);
   const open = new Set<Socket>();
   let connections = 0;

@@ -1,5 +1,5 @@
 /** A secret in plain and encoded forms that could get past a text filter. */
-export function formsOf(secret: string): string[] {
+export function encodingsOf(secret: string): string[] {
   const bytes = Buffer.from(secret, 'utf8');
   // In a longer base64 string the secret can start at any of three alignments. Characters that also encode adjacent bytes are
   // dropped.

@@ -24,12 +24,12 @@ export const DAY = 86_400;
 export const GIB = 2 ** 30;
 
 /** The facts that a test provides; all others are unknown. */
-export type Given = { readonly [K in keyof FactData]?: FactData[K] };
+export type GivenFacts = { readonly [K in keyof FactData]?: FactData[K] };
 
-export function factsOf(given: Given): HealthFacts {
+export function factsOf(given: GivenFacts): HealthFacts {
   const entries = FACT_NAMES.map((name) => [
     name,
-    { data: given[name], lacks: given[name] === undefined ? [{ why: 'not given' }] : [] },
+    { data: given[name], omissions: given[name] === undefined ? [{ why: 'not given' }] : [] },
   ]);
   // One entry for each name in the list, with the value given under that name.
   return Object.fromEntries(entries) as HealthFacts;
@@ -54,7 +54,7 @@ export function scopeOf(nodes: readonly string[], part: Partial<Scope> = {}): Sc
 
 export function node(name: string, part: Partial<Node> = {}): Node {
   const figures = { cpu: 0.1, maxCpu: 8, mem: 10 * GIB, maxMem: 64 * GIB, disk: 10 * GIB, maxDisk: 100 * GIB, uptime: DAY };
-  return { node: name, status: 'online', reports: true, hasFigures: true, level: '', haState: undefined, ...figures, ...part };
+  return { node: name, status: 'online', reports: true, hasMetrics: true, level: '', haState: undefined, ...figures, ...part };
 }
 
 export function guest(vmid: number, part: Partial<Guest> = {}): Guest {

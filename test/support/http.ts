@@ -32,7 +32,7 @@ export async function openHttp(
   const lines: string[] = [];
   const auditFile = join(mkdtempSync(join(tmpdir(), 'mcp-audit-')), 'audit.jsonl');
   const options = httpOptions({ http: '127.0.0.1:0', auditLog: auditFile, ...flags });
-  const server = await serveHttp({ settings, options, tell: (line) => lines.push(line), ...timing });
+  const server = await serveHttp({ settings, options, printLine: (line) => lines.push(line), ...timing });
   return { ...server, lines, auditFile };
 }
 

@@ -1,7 +1,7 @@
 import type { LocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 
 /** A demo cluster that records its requests in rounds, to count sequential round trips. */
-export interface InRounds {
+export interface RoundRecorder {
   readonly cluster: LocalCluster;
   /**
    * The paths requested since `rounds` was last called, by round. The requests of a round were sent together, after the answers
@@ -11,7 +11,7 @@ export interface InRounds {
 }
 
 /** Delays answers until nothing more is requested, so that the number of rounds doesn't depend on the machine. */
-export function inRounds(cluster: LocalCluster): InRounds {
+export function recordRounds(cluster: LocalCluster): RoundRecorder {
   let rounds: string[][] = [];
   let round: { readonly paths: string[]; readonly answers: Promise<unknown>[]; readonly end: Promise<void> } | undefined;
 

@@ -41,7 +41,7 @@ export function runCli(
 }
 
 /** Like `runCli`, but in this process, for tests that don't need a separate one. Run only one at a time. */
-export async function runHere(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<CliResult> {
+export async function runCliInProcess(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<CliResult> {
   const started = Date.now();
   const before = process.env;
   const said = { stdout: '', stderr: '' };

@@ -1,9 +1,9 @@
 import type { EndpointPath } from '../../src/api/endpoints.ts';
 import { type ErrorKind, toApiError } from '../../src/api/errors.ts';
-import type { Got, Query, Session } from '../../src/api/session.ts';
+import type { ApiResponse, Query, Session } from '../../src/api/session.ts';
 
 /** One read by a tool, whether or not it became a request. */
-export interface SeenRead {
+export interface RecordedRead {
   readonly path: EndpointPath;
   readonly params: Readonly<Record<string, string | number>>;
   readonly query: Query;
@@ -14,17 +14,17 @@ export interface SeenRead {
 
 /** A session that works like the given one and records its reads. */
 export interface SpySession extends Session {
-  readonly reads: readonly SeenRead[];
+  readonly reads: readonly RecordedRead[];
 }
 
 /** Records the reads of one tool call, because the cluster's log mixes those of concurrent calls. */
 export function spyOn(session: Session): SpySession {
-  const reads: SeenRead[] = [];
+  const reads: RecordedRead[] = [];
   return {
     ...session,
     reads,
     async get(path, params, query, caller) {
-      const read: SeenRead = { path, params, query, failed: undefined, done: false };
+      const read: RecordedRead = { path, params, query, failed: undefined, done: false };
       reads.push(read);
       try {
         return await session.get(path, params, query, caller);
@@ -39,8 +39,8 @@ export function spyOn(session: Session): SpySession {
 }
 
 /** A session that caches every read, for tests with many calls that use the same data. */
-export function readingOnce(session: Session): Session {
-  const known = new Map<string, Promise<Got>>();
+export function withReadCache(session: Session): Session {
+  const known = new Map<string, Promise<ApiResponse>>();
   return {
     ...session,
     get(path, params, query, caller) {

@@ -1,5 +1,5 @@
 /** Decodes the cursors in an answer and removes their signature and timestamp, which differ even between identical calls. */
-export function steadyCursors(text: string): string {
+export function normalizeCursors(text: string): string {
   return text.replace(/cursor="([\w-]+)"/g, (_, cursor: string) =>
     Buffer.from(cursor.slice(16), 'base64url')
       .toString()

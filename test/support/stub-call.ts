@@ -1,7 +1,7 @@
 import { type Call, createCall } from '../../src/api/call.ts';
 import { ApiError } from '../../src/api/errors.ts';
 import { parseRelease } from '../../src/api/release.ts';
-import type { Got, Query } from '../../src/api/session.ts';
+import type { ApiResponse, Query } from '../../src/api/session.ts';
 import { createScrubber } from '../../src/redact/scrub-text.ts';
 import type { PagePosition } from '../../src/tool/define-tool.ts';
 
@@ -27,7 +27,7 @@ export function stubCall(answer: StubAnswer, release = '9.2.11'): Call {
     scrubber: createScrubber([]),
     health: { ignore: [], thresholds: {} },
     now: () => Date.now(),
-    async get(path, params, query, caller): Promise<Got> {
+    async get(path, params, query, caller): Promise<ApiResponse> {
       caller.sent(path);
       const data = await answer(path, params, query);
       if (data instanceof ApiError) throw data;
@@ -36,7 +36,7 @@ export function stubCall(answer: StubAnswer, release = '9.2.11'): Call {
     },
     derive: (from, make) => make(from),
     release: async () => parseRelease(release),
-    isStranger: () => false,
+    isUnverified: () => false,
     kept: () => 0,
     forget: () => undefined,
   });

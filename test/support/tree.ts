@@ -4,10 +4,10 @@ import { readdirSync } from 'node:fs';
 const OTHERS: ReadonlySet<string> = new Set(['.git', 'node_modules', 'dist', 'coverage']);
 
 /** Paths of the files in the checkout, relative to its root, with slashes on every system. */
-export function filesOfTree(folder = './'): string[] {
+export function listRepoFiles(folder = './'): string[] {
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
     if (OTHERS.has(entry.name)) return [];
     const path = folder + entry.name;
-    return entry.isDirectory() ? filesOfTree(`${path}/`) : [path.slice(2)];
+    return entry.isDirectory() ? listRepoFiles(`${path}/`) : [path.slice(2)];
   });
 }

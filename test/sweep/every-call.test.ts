@@ -18,10 +18,10 @@ import { RELEASES } from '../contract/facts.ts';
 import { keepFile } from '../docs/keep.ts';
 import { everyCall, representatives, someCalls, typical } from '../support/combinations.ts';
 import { type Args, coveredTools, examplesFor, examplesOf, unmatched } from '../support/examples.ts';
-import { formsOf } from '../support/forms-of.ts';
+import { encodingsOf } from '../support/forms-of.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
 import { rawBodies } from '../support/raw-gets.ts';
-import { readingOnce, spyOn } from '../support/spy-session.ts';
+import { spyOn, withReadCache } from '../support/spy-session.ts';
 import { READS_FILE } from '../support/tool-reads.ts';
 import { wrongAnswer } from './answers.ts';
 import { columnsOf, EMPTY_IN_DEMO, filledIn } from './columns.ts';
@@ -118,9 +118,9 @@ async function faultsOf(
   more: (seen: Seen) => Promise<string[]> = async () => [],
 ): Promise<string[]> {
   const { demo, session } = harnessOf(role, release);
-  const reader = readingOnce(session);
+  const reader = withReadCache(session);
   const examples = examplesOf(tool, examplesFor(demo.world));
-  const secrets = [...demo.canaries, ...formsOf(demo.token(role).secret)];
+  const secrets = [...demo.canaries, ...encodingsOf(demo.token(role).secret)];
   const from = demo.requests.length;
   const limit = pLimit(AT_ONCE);
   const check = async (args: Args): Promise<string[]> => {

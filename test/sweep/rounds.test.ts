@@ -1,9 +1,9 @@
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, expect, test } from 'vitest';
 import { openHarness } from '../support/harness.ts';
-import { inRounds } from '../support/in-rounds.ts';
+import { recordRounds } from '../support/in-rounds.ts';
 
-const { cluster, rounds } = inRounds(await createLocalCluster({ authDelayMs: 0 }));
+const { cluster, rounds } = recordRounds(await createLocalCluster({ authDelayMs: 0 }));
 const opened: { close(): Promise<void> }[] = [];
 afterAll(async () => {
   for (const harness of opened) await harness.close();

@@ -1,21 +1,21 @@
 import { createServer, type Socket } from 'node:net';
 
 /** What is wrong with a node's web server. */
-export type DoorFault = 'frozen' | 'stopped' | 'without TLS';
+export type ListenerFault = 'frozen' | 'stopped' | 'without TLS';
 
 /** A node's listening port. The port number stays the same when the node's web server restarts. */
-export interface Door {
+export interface NodeListener {
   readonly port: number;
-  set(fault: DoorFault | undefined): void;
+  set(fault: ListenerFault | undefined): void;
   /** Runs the action now, or as soon as the web server is no longer frozen. */
   pass(action: () => void): void;
   close(): Promise<void>;
 }
 
 /** Listens on 127.0.0.1 once the promise resolves; `accept` gets each connection before anything is read from it. */
-export async function openDoor(wanted: number, accept: (socket: Socket) => void): Promise<Door> {
+export async function openNodeListener(wanted: number, accept: (socket: Socket) => void): Promise<NodeListener> {
   const sockets = new Set<Socket>();
-  let state: DoorFault | undefined;
+  let state: ListenerFault | undefined;
   let waiting: (() => void)[] = [];
 
   const pass = (action: () => void): void => {

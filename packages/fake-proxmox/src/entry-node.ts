@@ -2,9 +2,9 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
-import { openDoor } from './door.ts';
-import { playOnConnection } from './fault-effects.ts';
-import { createConnectionBook } from './keep-alive.ts';
+import { openNodeListener } from './door.ts';
+import { applyConnectionFault } from './fault-effects.ts';
+import { createRequestCounter } from './keep-alive.ts';
 import type { BrokenParts } from './outages/outages.ts';
 import { brokenPart } from './outages/sight.ts';
 import { plainReply, type Reply } from './reply.ts';
@@ -41,7 +41,7 @@ const MAX_HEAD_BYTES = 256 * 1024;
 
 /** Starts the server; it listens once the promise resolves. */
 export async function startEntryNode({ node, responder, authority, port, idleTimeoutMs }: EntryOptions): Promise<EntryNode> {
-  const connections = createConnectionBook();
+  const connections = createRequestCounter();
   /** How the node's pveproxy is broken at the moment, if at all. */
   let proxy: BrokenParts['pveproxy'];
   const timers = new Set<NodeJS.Timeout>();
@@ -61,7 +61,7 @@ export async function startEntryNode({ node, responder, authority, port, idleTim
   function answerWith(answer: Outcome, request: IncomingMessage, response: ServerResponse): void {
     const { reply } = answer;
     if (reply === undefined) {
-      playOnConnection(answer.fault, response);
+      applyConnectionFault(answer.fault, response);
       return;
     }
     const lastOnConnection = connections.count(request.socket) || reply.status >= 400 || reply.streamed === true;
@@ -127,7 +127,7 @@ export async function startEntryNode({ node, responder, authority, port, idleTim
 
   // New connections wait until the current certificate is in place.
   let certified = Promise.resolve();
-  const door = await openDoor(port, (socket) => void certified.then(() => server.emit('connection', socket)));
+  const door = await openNodeListener(port, (socket) => void certified.then(() => server.emit('connection', socket)));
 
   let isRenewed = false;
   let second: Leaf | undefined;

@@ -46,7 +46,7 @@ export function statusOnConnection({ kind }: Fault): number | undefined {
 }
 
 /** Applies a connection-level fault. For `hang`, nothing is ever sent. */
-export function playOnConnection(fault: Fault, response: ServerResponse): void {
+export function applyConnectionFault(fault: Fault, response: ServerResponse): void {
   if (fault.kind === 'reset') response.socket?.destroy();
   else if (fault.kind === 'drip') drip(response, fault.delayMs ?? DEFAULT_DRIP_MS);
   else if (fault.kind === 'cut') cutOff(response);

@@ -14,7 +14,7 @@ export interface RequestCounter {
 }
 
 /** Creates the counter. A connection is marked for closing after `limit` requests. */
-export function createConnectionBook(limit = REQUESTS_PER_CONNECTION): RequestCounter {
+export function createRequestCounter(limit = REQUESTS_PER_CONNECTION): RequestCounter {
   const counts = new WeakMap<Socket, number>();
   return {
     open: (socket) => (counts.get(socket) ?? 0) < limit,

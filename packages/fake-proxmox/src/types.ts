@@ -184,7 +184,7 @@ export class DemoHttpError extends Error {
 export type HandlerTable = Readonly<Record<string, Handler>>;
 
 /** Users, ACL entries and roles that other parts refer to; the access data must contain them. */
-export interface AccessBasis {
+export interface BaseAccessData {
   readonly users: WorldUser[];
   readonly acl: AclEntry[];
   readonly roles: Record<string, readonly string[]>;

@@ -15,7 +15,7 @@ export class UnusableFile extends Error {
 }
 
 /** The text of a file; undefined if it doesn't exist. @throws UnusableFile */
-export async function readIfThere(path: string): Promise<string | undefined> {
+export async function readIfExists(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, 'utf8');
   } catch (thrown) {

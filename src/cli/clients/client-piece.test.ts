@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { CLIENTS, type Place } from './clients.ts';
-import { clientPiece, DEFAULT_ENV_FILE, type EntryOptions } from './entry.ts';
+import { CLIENTS, type HostEnvironment } from './clients.ts';
+import { clientSnippet, DEFAULT_ENV_FILE, type EntryOptions } from './entry.ts';
 import { installLink } from './links.ts';
 import { renderFile } from './render.ts';
 
@@ -22,22 +22,22 @@ function client(id: string) {
 
 describe('the file of each client', () => {
   it.each(CLIENTS.map((c) => c.id))('%s, settings from the env file, and the embedded cluster', (id) => {
-    expect(renderFile(client(id), clientPiece(client(id), OPTIONS))).toMatchSnapshot('env file');
+    expect(renderFile(client(id), clientSnippet(client(id), OPTIONS))).toMatchSnapshot('env file');
     const demo = { ...OPTIONS, name: 'proxmox-demo', demo: true, toolsets: 'default,logs' };
-    expect(renderFile(client(id), clientPiece(client(id), demo))).toMatchSnapshot('demo');
+    expect(renderFile(client(id), clientSnippet(client(id), demo))).toMatchSnapshot('demo');
   });
 
   const others = CLIENTS.flatMap((c) => c.secretBy.filter((by) => by !== 'file').map((by) => [c.id, by] as const));
   it.each(others)('%s, settings from %s', (id, secretBy) => {
     const values = { PROXMOX_URL: 'https://pve1.example.com:8006', PROXMOX_CA_FILE: '/etc/pve-root-ca.pem' };
-    expect(renderFile(client(id), clientPiece(client(id), { ...OPTIONS, secretBy }))).toMatchSnapshot();
-    expect(renderFile(client(id), clientPiece(client(id), { ...OPTIONS, secretBy, values }))).toMatchSnapshot('with values');
+    expect(renderFile(client(id), clientSnippet(client(id), { ...OPTIONS, secretBy }))).toMatchSnapshot();
+    expect(renderFile(client(id), clientSnippet(client(id), { ...OPTIONS, secretBy, values }))).toMatchSnapshot('with values');
   });
 
   it('contains every required setting, but no secret', () => {
     for (const each of CLIENTS) {
       for (const secretBy of each.secretBy) {
-        const { entry, inputs } = clientPiece(each, { ...OPTIONS, secretBy });
+        const { entry, inputs } = clientSnippet(each, { ...OPTIONS, secretBy });
         const named = Object.keys(entry.env ?? {}).concat(entry.env_vars ?? []);
         if (secretBy === 'file') expect(entry.args).toContain('--settings');
         else expect(named.sort()).toEqual(['PROXMOX_TOKEN_ID', 'PROXMOX_TOKEN_SECRET', 'PROXMOX_URL']);
@@ -49,16 +49,16 @@ describe('the file of each client', () => {
 
   it('keeps the backslashes of a path on Windows', () => {
     const launch = { command: 'node', args: ['C:\\src\\mcp-proxmox.mjs'] };
-    expect(renderFile(client('codex'), clientPiece(client('codex'), { ...OPTIONS, launch }))).toContain(
+    expect(renderFile(client('codex'), clientSnippet(client('codex'), { ...OPTIONS, launch }))).toContain(
       '"C:\\\\src\\\\mcp-proxmox.mjs"',
     );
   });
 });
 
 describe('where the files are', () => {
-  const linux: Place = { platform: 'linux', home: '/home/a', cwd: '/project', env: {} };
-  const mac: Place = { platform: 'darwin', home: '/Users/a', cwd: '/project', env: {} };
-  const windows: Place = {
+  const linux: HostEnvironment = { platform: 'linux', home: '/home/a', cwd: '/project', env: {} };
+  const mac: HostEnvironment = { platform: 'darwin', home: '/Users/a', cwd: '/project', env: {} };
+  const windows: HostEnvironment = {
     platform: 'win32',
     home: 'C:\\Users\\a',
     cwd: 'C:\\project',
@@ -78,13 +78,13 @@ describe('where the files are', () => {
 
 describe('install links', () => {
   it('contain the same entry as the file', () => {
-    const piece = clientPiece(client('cursor'), { ...OPTIONS, name: 'a b', demo: true });
+    const piece = clientSnippet(client('cursor'), { ...OPTIONS, name: 'a b', demo: true });
     for (const id of ['cursor', 'lm-studio']) {
       const link = new URL(installLink(id, piece) ?? '');
       expect(link.searchParams.get('name')).toBe('a b');
       expect(JSON.parse(Buffer.from(link.searchParams.get('config') ?? '', 'base64').toString('utf8'))).toEqual(piece.entry);
     }
-    const asking = clientPiece(client('vscode'), { ...OPTIONS, secretBy: 'prompt' });
+    const asking = clientSnippet(client('vscode'), { ...OPTIONS, secretBy: 'prompt' });
     const link = new URL(installLink('vscode', asking) ?? '');
     expect(JSON.parse(link.searchParams.get('config') ?? '')).toEqual(asking.entry);
     expect(JSON.parse(link.searchParams.get('inputs') ?? '')).toEqual(asking.inputs);

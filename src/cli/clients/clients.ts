@@ -1,7 +1,7 @@
 import { posix, win32 } from 'node:path';
 
 /** The environment that determines where a client's configuration file is. */
-export interface Place {
+export interface HostEnvironment {
   readonly platform: NodeJS.Platform;
   readonly home: string;
   /** The project's folder, for clients that keep a file per project. */
@@ -15,7 +15,7 @@ export interface Place {
  * - `env`: the client takes it from its own environment
  * - `prompt`: the client asks for it and stores it
  */
-export type SecretBy = 'file' | 'env' | 'prompt';
+export type SecretSource = 'file' | 'env' | 'prompt';
 
 /** A program that starts MCP servers, and the form of its configuration file. */
 export interface ClientDefinition {
@@ -29,22 +29,22 @@ export interface ClientDefinition {
   /** Whether the entry needs `env` even if it is empty. */
   readonly alwaysEnv: boolean;
   /** Ways to give the client the token's secret, the default first. */
-  readonly secretBy: readonly SecretBy[];
+  readonly secretBy: readonly SecretSource[];
   /** How the client refers to a variable of its own environment; only with `env` in `secretBy`. */
   readonly reference?: (variable: string) => string;
-  readonly file: (place: Place) => string;
+  readonly file: (place: HostEnvironment) => string;
   /** What to do after the file has changed. */
   readonly after: string;
 }
 
 /** Where programs keep a user's settings on this system. */
-function applicationFolder({ platform, home, env }: Place): string {
+function applicationFolder({ platform, home, env }: HostEnvironment): string {
   if (platform === 'win32') return env['APPDATA'] ?? win32.join(home, 'AppData', 'Roaming');
   if (platform === 'darwin') return posix.join(home, 'Library', 'Application Support');
   return env['XDG_CONFIG_HOME'] ?? posix.join(home, '.config');
 }
 
-function below({ platform }: Place, ...parts: readonly string[]): string {
+function below({ platform }: HostEnvironment, ...parts: readonly string[]): string {
   return platform === 'win32' ? win32.join(...parts) : posix.join(...parts);
 }
 

@@ -1,5 +1,5 @@
 import type { Launch } from '../client-config.ts';
-import type { ClientDefinition, SecretBy } from './clients.ts';
+import type { ClientDefinition, SecretSource } from './clients.ts';
 
 /** The default settings file. The server itself expands `~`. */
 export const DEFAULT_ENV_FILE = '~/.config/mcp-proxmox.env';
@@ -11,7 +11,7 @@ export interface EntryOptions {
   readonly launch: Launch;
   /** Use the demo cluster, without settings. */
   readonly demo: boolean;
-  readonly secretBy: SecretBy;
+  readonly secretBy: SecretSource;
   /** Path of the settings file; for `secretBy: 'file'`. */
   readonly envFile: string;
   readonly toolsets: string | undefined;
@@ -40,7 +40,7 @@ export interface PromptInput {
 }
 
 /** The entry for a client's file. */
-export interface ClientPiece {
+export interface ClientSnippet {
   readonly name: string;
   readonly entry: ServerEntry;
   readonly inputs: readonly PromptInput[];
@@ -54,7 +54,7 @@ const NEEDED = [
 ] as const;
 
 /** The entry that starts this server in a client. It never contains a secret. */
-export function clientPiece(client: ClientDefinition, options: EntryOptions): ClientPiece {
+export function clientSnippet(client: ClientDefinition, options: EntryOptions): ClientSnippet {
   const { name, demo, secretBy, toolsets } = options;
   const flags = [
     ...(demo ? ['--demo'] : []),
@@ -76,15 +76,15 @@ export function clientPiece(client: ClientDefinition, options: EntryOptions): Cl
   };
 }
 
-interface ReferredSettings {
+interface ReferencedSettings {
   readonly env: Readonly<Record<string, string>>;
   readonly names: readonly string[];
   readonly inputs: readonly PromptInput[];
 }
 
-const NOTHING: ReferredSettings = { env: {}, names: [], inputs: [] };
+const NOTHING: ReferencedSettings = { env: {}, names: [], inputs: [] };
 
-function settingsByReference(client: ClientDefinition, { secretBy, values }: EntryOptions): ReferredSettings {
+function settingsByReference(client: ClientDefinition, { secretBy, values }: EntryOptions): ReferencedSettings {
   const env: Record<string, string> = {};
   const names: string[] = [];
   const inputs: PromptInput[] = [];

@@ -1,7 +1,7 @@
-import type { ClientPiece } from './entry.ts';
+import type { ClientSnippet } from './entry.ts';
 
 /** A link that opens the client and offers to add the server; undefined if the client has no such links. */
-export function installLink(clientId: string, { name, entry, inputs }: ClientPiece): string | undefined {
+export function installLink(clientId: string, { name, entry, inputs }: ClientSnippet): string | undefined {
   const server = encodeURIComponent(name);
   if (clientId === 'vscode') {
     const asked = inputs.length === 0 ? '' : `&inputs=${encodeURIComponent(JSON.stringify(inputs))}`;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { CLIENTS } from './clients.ts';
-import { type ClientPiece, clientPiece, type EntryOptions } from './entry.ts';
+import { type ClientSnippet, clientSnippet, type EntryOptions } from './entry.ts';
 import { appendJsonc, parseJsonc, setJsonc } from './jsonc-edit.ts';
 import { mergeClientFile } from './merge.ts';
 
@@ -18,10 +18,10 @@ function merge(
   id: string,
   text: string | undefined,
   options: Partial<EntryOptions> = {},
-): { text: string; change: string; piece: ClientPiece } {
+): { text: string; change: string; piece: ClientSnippet } {
   const client = CLIENTS.find((c) => c.id === id);
   if (client === undefined) throw new Error(`no client ${id}`);
-  const piece = clientPiece(client, { ...OPTIONS, ...options });
+  const piece = clientSnippet(client, { ...OPTIONS, ...options });
   const merged = mergeClientFile(client, piece, text);
   if (!merged.ok) throw new Error(merged.why);
   return { ...merged, piece };

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { ClientDefinition } from './clients.ts';
-import type { ClientPiece } from './entry.ts';
+import type { ClientSnippet } from './entry.ts';
 import { appendJsonc, parseJsonc, setJsonc } from './jsonc-edit.ts';
 import { renderFile, renderToml } from './render.ts';
 import { setToml } from './toml-edit.ts';
@@ -16,10 +16,10 @@ export type Merged =
  *
  * @param text content of the file; undefined if there is none
  */
-export function mergeClientFile(client: ClientDefinition, piece: ClientPiece, text: string | undefined): Merged {
-  if (text === undefined || text.trim() === '') return { ok: true, text: renderFile(client, piece), change: 'new file' };
+export function mergeClientFile(client: ClientDefinition, snippet: ClientSnippet, text: string | undefined): Merged {
+  if (text === undefined || text.trim() === '') return { ok: true, text: renderFile(client, snippet), change: 'new file' };
   try {
-    const merged = client.format === 'toml' ? mergeToml(client, piece, text) : mergeJson(client, piece, text);
+    const merged = client.format === 'toml' ? mergeToml(client, snippet, text) : mergeJson(client, snippet, text);
     return { ok: true, ...merged };
   } catch (thrown) {
     if (!(thrown instanceof SyntaxError || thrown instanceof TypeError)) throw thrown;
@@ -29,8 +29,8 @@ export function mergeClientFile(client: ClientDefinition, piece: ClientPiece, te
 
 type Change = { readonly text: string; readonly change: 'added' | 'replaced' | 'none' };
 
-function mergeToml({ root }: ClientDefinition, piece: ClientPiece, text: string): Change {
-  const merged = setToml(text, root, piece.name, renderToml(root, piece));
+function mergeToml({ root }: ClientDefinition, snippet: ClientSnippet, text: string): Change {
+  const merged = setToml(text, root, snippet.name, renderToml(root, snippet));
   if (merged === text) return { text, change: 'none' };
   return {
     text: merged,
@@ -38,7 +38,7 @@ function mergeToml({ root }: ClientDefinition, piece: ClientPiece, text: string)
   };
 }
 
-function mergeJson({ root }: ClientDefinition, { name, entry, inputs }: ClientPiece, text: string): Change {
+function mergeJson({ root }: ClientDefinition, { name, entry, inputs }: ClientSnippet, text: string): Change {
   const before = recordOf(parseJsonc(text));
   if (before === undefined) throw new TypeError('the file is not an object');
   const servers = recordOf(before[root]);

@@ -1,6 +1,6 @@
-import { backupAndWrite, readIfThere, UnusableFile } from './backup-and-write.ts';
+import { backupAndWrite, readIfExists, UnusableFile } from './backup-and-write.ts';
 import type { ClientDefinition } from './clients.ts';
-import type { ClientPiece } from './entry.ts';
+import type { ClientSnippet } from './entry.ts';
 import { mergeClientFile } from './merge.ts';
 import { renderFile } from './render.ts';
 
@@ -19,23 +19,23 @@ export type ClientChange =
     };
 
 /** Shows what would change in a client's file. Writes nothing until `write` is called. */
-export async function planChange(client: ClientDefinition, piece: ClientPiece, file: string): Promise<ClientChange> {
+export async function planChange(client: ClientDefinition, snippet: ClientSnippet, file: string): Promise<ClientChange> {
   let before: string | undefined;
   try {
-    before = await readIfThere(file);
+    before = await readIfExists(file);
   } catch (thrown) {
     if (thrown instanceof UnusableFile) return { kind: 'refused', why: `it ${thrown.why}` };
     throw thrown;
   }
-  const merged = mergeClientFile(client, piece, before);
+  const merged = mergeClientFile(client, snippet, before);
   if (!merged.ok) return { kind: 'refused', why: merged.why };
   if (merged.change === 'none') return { kind: 'none' };
   return {
     kind: 'change',
     what: merged.change,
-    lines: renderFile(client, piece).trimEnd().split('\n'),
+    lines: renderFile(client, snippet).trimEnd().split('\n'),
     write: async () => {
-      if ((await readIfThere(file)) !== before)
+      if ((await readIfExists(file)) !== before)
         throw new UnusableFile(file, 'was changed by another program in the meantime; nothing was written');
       return backupAndWrite(file, merged.text);
     },

@@ -1,19 +1,19 @@
 import type { ClientDefinition } from './clients.ts';
-import type { ClientPiece, ServerEntry } from './entry.ts';
+import type { ClientSnippet, ServerEntry } from './entry.ts';
 
 /** A client configuration file that contains only this server, ending with a newline. */
-export function renderFile(client: ClientDefinition, piece: ClientPiece): string {
+export function renderFile(client: ClientDefinition, snippet: ClientSnippet): string {
   return client.format === 'toml'
-    ? renderToml(client.root, piece)
-    : `${JSON.stringify(documentOf(client, piece), undefined, 2)}\n`;
+    ? renderToml(client.root, snippet)
+    : `${JSON.stringify(documentOf(client, snippet), undefined, 2)}\n`;
 }
 
-function documentOf(client: ClientDefinition, { name, entry, inputs }: ClientPiece): unknown {
+function documentOf(client: ClientDefinition, { name, entry, inputs }: ClientSnippet): unknown {
   return { ...(inputs.length === 0 ? {} : { inputs }), [client.root]: { [name]: entry } };
 }
 
 /** The tables of one server, for Codex. */
-export function renderToml(root: string, { name, entry }: Pick<ClientPiece, 'name' | 'entry'>): string {
+export function renderToml(root: string, { name, entry }: Pick<ClientSnippet, 'name' | 'entry'>): string {
   const { env, env_vars: names, command, args }: ServerEntry = entry;
   const table = `${root}.${tomlKey(name)}`;
   const lines = [`[${table}]`, `command = ${tomlString(command)}`, `args = ${tomlList(args)}`];

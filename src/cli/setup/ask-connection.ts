@@ -16,12 +16,12 @@ export interface ConnectionAnswers {
 }
 
 /** An entry node and its certificate. */
-interface Seen {
+interface InspectedNode {
   readonly url: string;
   readonly tls: TlsState;
 }
 
-const BY_SYSTEM: TlsSettings = { verify: true, fingerprints: [] };
+const SYSTEM_TRUST: TlsSettings = { verify: true, fingerprints: [] };
 
 /** Asks for the URL until it leads to a node that the user trusts. */
 export async function askConnection(ui: Dialog, now: () => number): Promise<ConnectionAnswers> {
@@ -45,7 +45,7 @@ type TlsAnswers = Omit<ConnectionAnswers, 'PROXMOX_URL'>;
 /** Works out the TLS settings for these nodes; undefined if the user wants to enter different URLs. */
 async function trust(ui: Dialog, urls: readonly string[], now: () => number): Promise<TlsAnswers | undefined> {
   for (;;) {
-    const seen = await look(urls, BY_SYSTEM);
+    const seen = await inspectNodes(urls, SYSTEM_TRUST);
     const failed = seen.filter(({ tls }) => tls.state === 'failed');
     for (const { url, tls } of failed) ui.error(`${url}: ${tls.why ?? 'no answer'}`);
     if (failed.length > 0) {
@@ -65,18 +65,18 @@ async function trust(ui: Dialog, urls: readonly string[], now: () => number): Pr
     for (const { url, tls } of doubtful) {
       if (tls.leaf !== undefined) ui.show(`${new URL(url).host} presents this certificate:`, certificateLines(tls.leaf, now()));
     }
-    const way = await ui.choose('How do you want to trust it?', [
+    const method = await ui.choose('How do you want to trust it?', [
       { value: 'pin', label: 'Pin it', hint: 'if the node itself shows the same fingerprint' },
       { value: 'ca', label: "Use the cluster's CA", hint: 'a copy of /etc/pve/pve-root-ca.pem; one file for all nodes' },
       { value: 'url', label: 'Change the URL' },
     ]);
-    if (way === 'url') return undefined;
-    const answers = way === 'pin' ? await pin(ui, seen) : await certificateAuthority(ui, urls);
+    if (method === 'url') return undefined;
+    const answers = method === 'pin' ? await pin(ui, seen) : await certificateAuthority(ui, urls);
     if (answers !== undefined) return answers;
   }
 }
 
-function look(urls: readonly string[], tls: TlsSettings): Promise<readonly Seen[]> {
+function inspectNodes(urls: readonly string[], tls: TlsSettings): Promise<readonly InspectedNode[]> {
   return Promise.all(urls.map(async (url) => ({ url, tls: await inspectTls(url, tls) })));
 }
 
@@ -91,7 +91,7 @@ function certificateLines(leaf: Leaf, now: number): readonly string[] {
 }
 
 /** Without a CA file, pins replace all other checks, so every node has to be pinned, even one with a trusted certificate. */
-async function pin(ui: Dialog, seen: readonly Seen[]): Promise<TlsAnswers | undefined> {
+async function pin(ui: Dialog, seen: readonly InspectedNode[]): Promise<TlsAnswers | undefined> {
   ui.show('Compare the SHA-256 fingerprint with the one shown on each node:', [
     'on its console   openssl x509 -in /etc/pve/local/pve-ssl.pem -noout -fingerprint -sha256',
     '                 (pveproxy-ssl.pem in the same folder, if there is one)',
@@ -113,7 +113,7 @@ async function certificateAuthority(ui: Dialog, urls: readonly string[]): Promis
     fault: (text) => (text === '' ? 'enter the path of a file' : readCa(text).fault),
   });
   const { pem: caPem = '' } = readCa(path);
-  const seen = await look(urls, { ...BY_SYSTEM, caPem });
+  const seen = await inspectNodes(urls, { ...SYSTEM_TRUST, caPem });
   const bad = seen.find(({ tls }) => tls.state !== 'verified');
   const answers = { PROXMOX_CA_FILE: absolute(path) };
   if (bad === undefined) {
@@ -142,7 +142,7 @@ async function askName(
     { value: '', label: 'None of them: change the URL' },
   ]);
   if (chosen === '') return undefined;
-  const seen = await look(urls, { ...BY_SYSTEM, caPem, servername: chosen });
+  const seen = await inspectNodes(urls, { ...SYSTEM_TRUST, caPem, servername: chosen });
   const bad = seen.find(({ tls }) => tls.state !== 'verified');
   if (bad === undefined) return { ...answers, PROXMOX_TLS_SERVERNAME: chosen };
   ui.error(`${new URL(bad.url).host} has no certificate for ${chosen} (${bad.tls.why ?? bad.tls.state}).`);

@@ -1,8 +1,8 @@
 import { CLIENTS, clientOf } from '../clients/clients.ts';
-import { clientPiece } from '../clients/entry.ts';
+import { clientSnippet } from '../clients/entry.ts';
 import { planChange } from '../clients/plan-change.ts';
 import { renderFile } from '../clients/render.ts';
-import { ownLaunch, ownPlace } from '../configure-client.ts';
+import { hostEnvironment, ownLaunch } from '../configure-client.ts';
 import type { Dialog } from './dialog.ts';
 
 /** Lets the user configure one client after another: prints its entry, or adds the entry to the client's file. */
@@ -14,7 +14,7 @@ export async function configureClients(ui: Dialog, envFile: string): Promise<voi
     ]);
     const client = clientOf(id);
     if (client === undefined) return;
-    const piece = clientPiece(client, {
+    const snippet = clientSnippet(client, {
       name: 'proxmox',
       launch: ownLaunch(),
       demo: false,
@@ -23,7 +23,7 @@ export async function configureClients(ui: Dialog, envFile: string): Promise<voi
       toolsets: undefined,
       values: {},
     });
-    const file = client.file(ownPlace());
+    const file = client.file(hostEnvironment());
     const how = await ui.choose(`${client.title}: ${file}`, [
       { value: 'print', label: 'Print the entry' },
       {
@@ -35,14 +35,14 @@ export async function configureClients(ui: Dialog, envFile: string): Promise<voi
     ]);
     if (how === 'no') continue;
     if (how === 'print') {
-      process.stdout.write(`\n${renderFile(client, piece)}\n`);
+      process.stdout.write(`\n${renderFile(client, snippet)}\n`);
       ui.info(client.after);
       continue;
     }
-    const change = await planChange(client, piece, file);
+    const change = await planChange(client, snippet, file);
     if (change.kind === 'refused') {
       ui.error(`${file} was not changed: ${change.why}. Add this by hand:`);
-      process.stdout.write(`\n${renderFile(client, piece)}\n`);
+      process.stdout.write(`\n${renderFile(client, snippet)}\n`);
     } else if (change.kind === 'none') {
       ui.success(`${file} already has this entry.`);
     } else {

@@ -20,7 +20,7 @@ export async function runSetup(): Promise<ExitCode> {
   }
   const ui = terminalDialog();
   try {
-    return await lead(ui);
+    return await runWizard(ui);
   } catch (thrown) {
     if (!(thrown instanceof Cancelled)) throw thrown;
     ui.outro('Stopped. Nothing more was written.');
@@ -28,7 +28,7 @@ export async function runSetup(): Promise<ExitCode> {
   }
 }
 
-async function lead(ui: Dialog): Promise<ExitCode> {
+async function runWizard(ui: Dialog): Promise<ExitCode> {
   ui.intro('mcp-proxmox setup: you see every change before it is written, and nothing on the cluster is changed');
   let connection = await askConnection(ui, Date.now);
   let token = await askToken(ui, undefined);

@@ -1,7 +1,7 @@
 import { parseEnvironmentFile } from '../../config/environment-file.ts';
 import { resolvePath } from '../../config/read-file.ts';
 import { CONNECTION_VARIABLES } from '../../config/variables.ts';
-import { backupAndWrite, readIfThere, UnusableFile } from '../clients/backup-and-write.ts';
+import { backupAndWrite, readIfExists, UnusableFile } from '../clients/backup-and-write.ts';
 import { DEFAULT_ENV_FILE } from '../clients/entry.ts';
 import { absolute } from '../configure-client.ts';
 import type { Dialog } from './dialog.ts';
@@ -35,7 +35,7 @@ export async function writeEnvFile(ui: Dialog, variables: Readonly<Record<string
 
 /** Writes the settings into the file. Returns false if the user declined. */
 async function writeTo(ui: Dialog, path: string, wanted: Readonly<Record<string, string | undefined>>): Promise<boolean> {
-  const before = await readIfThere(path);
+  const before = await readIfExists(path);
   const old = parseEnvironmentFile(before ?? '');
   if (old.fault !== undefined) throw new UnusableFile(path, 'exists and is not a settings file; it was left as it is');
   const after = setVariables(before ?? HEAD, wanted);

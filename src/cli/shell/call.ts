@@ -13,7 +13,7 @@ import { progressLine } from './progress.ts';
 import { toolHelp } from './tool-help.ts';
 import { type CallWords, readCallWords, WordError } from './tool-words.ts';
 
-function tell(line: string): void {
+function printLine(line: string): void {
   process.stderr.write(`mcp-proxmox call: ${line}\n`);
 }
 
@@ -26,7 +26,7 @@ export async function runCall(words: readonly string[]): Promise<ExitCode> {
     const typed = readCallWords(words, findTool);
     if (typed.tool === undefined) {
       if (typed.flags.help !== undefined) process.stdout.write(`${USAGE}\n`);
-      else tell('specify a tool; mcp-proxmox tools lists them');
+      else printLine('specify a tool; mcp-proxmox tools lists them');
       return typed.flags.help === undefined ? EXIT.usage : EXIT.ok;
     }
     const tool = findTool(typed.tool);
@@ -37,7 +37,7 @@ export async function runCall(words: readonly string[]): Promise<ExitCode> {
     return await ask(tool, typed);
   } catch (thrown) {
     if (!(thrown instanceof WordError || thrown instanceof ConfigErrors)) throw thrown;
-    tell(thrown.message);
+    printLine(thrown.message);
     return EXIT.usage;
   }
 }
@@ -81,12 +81,16 @@ async function ask(tool: Tool, { flags, params }: CallWords): Promise<ExitCode> 
     envFile: flags.settings ?? flags['env-file'],
     config: flags.config,
   };
-  const opened = await openSettings(given, { role: flags.demo === undefined ? undefined : 'auditor', fault: flags.fault }, tell);
+  const opened = await openSettings(
+    given,
+    { role: flags.demo === undefined ? undefined : 'auditor', fault: flags.fault },
+    printLine,
+  );
   const { settings } = opened;
   try {
-    for (const warning of settings.warnings) tell(`warning: ${warning}`);
+    for (const warning of settings.warnings) printLine(`warning: ${warning}`);
     if (!toolsOf(settings.toolsets).includes(tool)) {
-      tell(`${tool.name} belongs to the toolset ${tool.toolset}, which is off; add --toolsets default,${tool.toolset}`);
+      printLine(`${tool.name} belongs to the toolset ${tool.toolset}, which is off; add --toolsets default,${tool.toolset}`);
       return EXIT.usage;
     }
     const runtime = createRuntime(settings);

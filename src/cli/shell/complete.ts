@@ -25,7 +25,7 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
   '--output': ['text', 'structured'],
 };
 
-const FLAGS_OF_SERVE = Object.keys(SERVE_FLAGS).map((name) => `--${name}`);
+const SERVE_FLAG_NAMES = Object.keys(SERVE_FLAGS).map((name) => `--${name}`);
 
 /**
  * Completions for the word at the cursor. Has no side effects.
@@ -37,7 +37,7 @@ export function completions(words: readonly string[], program: Command): readonl
   const { before, current } = typedSoFar(words);
   const [first, ...rest] = before;
   const commands = program.commands.map((c) => c.name()).filter((name) => !name.startsWith('_'));
-  const candidates = first === undefined ? [...commands, 'serve', ...FLAGS_OF_SERVE] : after(first, rest, program);
+  const candidates = first === undefined ? [...commands, 'serve', ...SERVE_FLAG_NAMES] : after(first, rest, program);
   if (candidates[0] === FILES) return candidates;
   const shown = current === '' ? candidates.filter((word) => first !== undefined || !word.startsWith('-')) : candidates;
   return [...new Set(shown)].filter((word) => word.startsWith(current));
@@ -55,7 +55,7 @@ function typedSoFar(words: readonly string[]): { before: readonly string[]; curr
 function after(command: string, words: readonly string[], program: Command): readonly string[] {
   const previous = words.at(-1) ?? '';
   if (command.startsWith('--') || command === 'serve')
-    return valuesAfter(command === 'serve' ? previous : (words.at(-1) ?? command)) ?? FLAGS_OF_SERVE;
+    return valuesAfter(command === 'serve' ? previous : (words.at(-1) ?? command)) ?? SERVE_FLAG_NAMES;
   if (command === 'call') return callWords(words);
   const found = program.commands.find((c) => c.name() === command);
   if (found === undefined) return [];

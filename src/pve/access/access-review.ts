@@ -1,7 +1,7 @@
 import { shellQuoted, shellWord } from '../../answer/shell-word.ts';
 import { counted } from '../../answer/units.ts';
 import type { AclRow } from '../../api/rights.ts';
-import { isRelevant, LEVEL_RANK, type Level, levelOf, useWords } from './access-verbs.ts';
+import { describeUseLevel, isRelevant, LEVEL_RANK, type Level, levelOf } from './access-verbs.ts';
 import { type AccessFacts, blockedToken, blockedUser, isPast, resolutionOf } from './holders.ts';
 import { type Resolution, ROOT } from './permission-resolution.ts';
 import type { AccessData, AccessToken, AccessUser } from './read-access.ts';
@@ -51,11 +51,11 @@ function deleteEntry(row: AclRow): string {
     .split(/!(?=[^!]*$)/)
     .map(shellQuoted)
     .join(' ');
-  return `pveum user token add ${token}; pveum acl delete ${entryWords(row)}; pveum user token delete ${token}`;
+  return `pveum user token add ${token}; pveum acl delete ${aclArguments(row)}; pveum user token delete ${token}`;
 }
 
 /** An ACL entry as arguments of `pveum acl`. */
-export function entryWords({ path, type, ugid, role }: AclRow): string {
+export function aclArguments({ path, type, ugid, role }: AclRow): string {
   return `${path} --${type}s ${shellQuoted(ugid)} --roles ${role}`;
 }
 
@@ -67,7 +67,7 @@ function danglingEntries(facts: AccessFacts, known: KnownObjects): readonly Acce
   return facts.acl.flatMap((row): AccessFinding[] => {
     const gone =
       row.type === 'group' ? groupIds !== undefined && !groupIds.has(row.ugid) : ids !== undefined && !ids.has(row.ugid);
-    const fix = `pveum acl delete ${entryWords(row)}`;
+    const fix = `pveum acl delete ${aclArguments(row)}`;
     const entry = `${row.role} on ${row.path}`;
     if (gone) {
       const why = `entry for a ${row.type} that does not exist: ${entry}. A new ${row.type} with that name would get these permissions`;
@@ -122,13 +122,13 @@ function pathsOf(facts: AccessFacts, user: AccessUser, token?: AccessToken): rea
  * Paths on which administrator privileges amount to full control: anyone who grants permissions, opens a shell on a node or
  * changes users can get all other privileges.
  */
-const REACHES_ALL = /^\/(?:$|access(?:\/|$)|nodes(?:\/|$))/;
+const FULL_CONTROL_PATHS = /^\/(?:$|access(?:\/|$)|nodes(?:\/|$))/;
 
 /** The highest level on any path. Outside REACHES_ALL, for example on a pool, `can administer` counts as `can make changes`. */
 function levelIn(facts: AccessFacts, resolution: Resolution, user: AccessUser, token?: AccessToken): Level | undefined {
   const levels = pathsOf(facts, user, token).flatMap((path) => {
     const level = levelOf(heldAt(resolution, token?.id ?? user.user, path));
-    return level === 'can administer' && !REACHES_ALL.test(path) ? 'can make changes' : (level ?? []);
+    return level === 'can administer' && !FULL_CONTROL_PATHS.test(path) ? 'can make changes' : (level ?? []);
   });
   return levels.sort((one, other) => LEVEL_RANK[one] - LEVEL_RANK[other])[0];
 }
@@ -145,7 +145,7 @@ function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly Acc
       const level = levelIn(facts, resolution, user, token);
       const can =
         level === 'can use'
-          ? useWords(pathsOf(facts, user, token).flatMap((path) => heldAt(resolution, token.id, path)))
+          ? describeUseLevel(pathsOf(facts, user, token).flatMap((path) => heldAt(resolution, token.id, path)))
           : LEVEL_WORDS[level ?? 'read-only'];
       const name = token.id.slice(user.user.length + 1);
       const modify = `pveum user token modify ${shellWord(user.user)} ${shellQuoted(name)}`;

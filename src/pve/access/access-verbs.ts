@@ -101,6 +101,6 @@ export const LEVEL_RANK: Readonly<Record<Level, number>> = {
 };
 
 /** Spells out the `can use` level: `can use mappings and use networks`. */
-export function useWords(privileges: Iterable<string>): string {
+export function describeUseLevel(privileges: Iterable<string>): string {
   return `can ${verbsOf([...privileges].filter((p) => effectOf(p) === 'uses')).join(' and ')}`;
 }

@@ -108,7 +108,7 @@ function holderAt(resolution: Resolution, who: Principal, path: string, privileg
   const closed = grants.some((g) => g.role === NO_ACCESS);
   if (relevant.length === 0 && !closed) return undefined;
   const all = [...resolution.privileges(ROOT, '/').keys()].filter((p) => isRelevant(p, path));
-  const through = throughText(who.asUser, grants);
+  const through = describeGrantSource(who.asUser, grants);
   return {
     principal: who.id,
     kind: who.kind,
@@ -116,7 +116,7 @@ function holderAt(resolution: Resolution, who: Principal, path: string, privileg
     level: relevant.length === 0 ? 'locked out' : (levelOf(relevant) ?? 'read-only'),
     roles: grants.map((g) => g.role).sort(byText),
     through: who.asUser === who.id ? through : `all privileges of its user: ${through}`,
-    may: mayWords(relevant, all),
+    may: describeAbilities(relevant, all),
     privileges: relevant,
     inherits: relevant.some((p) => held.get(p) === true),
     blocked: who.blocked,
@@ -124,34 +124,34 @@ function holderAt(resolution: Resolution, who: Principal, path: string, privileg
 }
 
 /** Up to this many missing privileges are listed as `everything but: ...`. */
-const FEW = 2;
+const MAX_EXCEPTIONS = 2;
 
-function mayWords(held: readonly string[], all: readonly string[]): readonly string[] {
+function describeAbilities(held: readonly string[], all: readonly string[]): readonly string[] {
   const missing = all.filter((p) => !held.includes(p));
   if (missing.length === 0 && held.length > 1) return ['everything'];
   // "fully manage guests" is easier to read than a long list of verbs.
-  const whole = WHOLES.filter(({ kind }) => {
+  const whole = PRIVILEGE_FAMILIES.filter(({ kind }) => {
     const ofKind = (list: readonly string[]) => list.filter((p) => p.startsWith(kind)).length;
-    return ofKind(held) === ofKind(all) && ofKind(held) > FEW;
+    return ofKind(held) === ofKind(all) && ofKind(held) > MAX_EXCEPTIONS;
   });
   const rest = held.filter((p) => !whole.some(({ kind }) => p.startsWith(kind)));
   const words = [...whole.map(({ what }) => `fully manage ${what}`), ...verbsOf(rest)];
-  const few = missing.length <= FEW && held.length > FEW * 3;
+  const few = missing.length <= MAX_EXCEPTIONS && held.length > MAX_EXCEPTIONS * 3;
   return few && words.length > 1 ? [`everything except: ${verbsOf(missing).join(', ')}`] : words;
 }
 
-const WHOLES = [
+const PRIVILEGE_FAMILIES = [
   { kind: 'VM.', what: 'guests' },
   { kind: 'Datastore.', what: 'storages' },
   { kind: 'Sys.', what: 'nodes' },
 ] as const;
 
-function throughText(principal: string, grants: readonly RoleGrant[]): string {
+function describeGrantSource(principal: string, grants: readonly RoleGrant[]): string {
   if (principal === ROOT) return 'root@pam can do everything';
   const words = grants.map((g) => {
-    const whom = g.group === undefined ? 'permission' : `group ${g.group}`;
+    const source = g.group === undefined ? 'permission' : `group ${g.group}`;
     const only = g.propagates || g.pool !== undefined ? '' : ', this path only';
-    return `${g.pool === undefined ? '' : `pool ${g.pool}: `}${whom} on ${g.from}${only}`;
+    return `${g.pool === undefined ? '' : `pool ${g.pool}: `}${source} on ${g.from}${only}`;
   });
   return [...new Set(words)].join('; ');
 }

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { bytes, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
 import { counted, shareOf } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
-import { type Gaps, mergeGaps, visibleWord } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { statusOf } from '../inventory/guest-state.ts';
 import { checkPoolName } from '../inventory/pools.ts';
@@ -64,7 +64,7 @@ export const listPools = defineTool({
     if (args.pool !== undefined) return onePool(call, args.pool, pools.data, inventory);
     const rows = pools.data.map((p) => poolRow(p, pools.data, inventory, guests));
     return {
-      headline: `${counted(rows.length, `${visibleWord(pools)}pool`)}${guestWords(inventory.guests, pools, guests)}`,
+      headline: `${counted(rows.length, `${visiblePrefix(pools)}pool`)}${describeGuests(inventory.guests, pools, guests)}`,
       sections: { pools: { rows, key: (row) => [row.pool ?? ''] } },
       gaps: mergeGaps(pools, guests, offlineOf(inventory, inventory.guests)),
     };
@@ -72,13 +72,13 @@ export const listPools = defineTool({
 });
 
 /** If no guest is visible, a count would mean nothing. */
-function guestWords(guests: readonly Guest[], pools: Gaps, gaps: Gaps): string {
+function describeGuests(guests: readonly Guest[], pools: Gaps, gaps: Gaps): string {
   if (guests.length === 0 && gaps.coverage !== 'complete') return "; this token can't see any guests";
   const loose = guests.filter((g) => g.pool === undefined).length;
-  const count = (some: number) => counted(some, `${visibleWord(gaps)}guest`);
+  const count = (some: number) => counted(some, `${visiblePrefix(gaps)}guest`);
   const inside = guests.length - loose;
   // Guests in hidden pools look like guests without a pool.
-  return `${inside === 0 ? '' : ` with ${count(inside)}`}${loose === 0 ? '' : `; ${count(loose)} not in any ${visibleWord(pools)}pool`}`;
+  return `${inside === 0 ? '' : ` with ${count(inside)}`}${loose === 0 ? '' : `; ${count(loose)} not in any ${visiblePrefix(pools)}pool`}`;
 }
 
 async function onePool(call: Call, name: string, pools: readonly Pool[], inventory: Inventory) {

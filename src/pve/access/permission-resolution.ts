@@ -1,4 +1,4 @@
-import type { AclRow, Held } from '../../api/rights.ts';
+import type { AclRow, HeldPrivileges } from '../../api/rights.ts';
 
 /**
  * Who has which privileges on an ACL path, by the rules of Proxmox VE:
@@ -43,16 +43,18 @@ export interface Resolution {
   /** Roles that apply to a user or token itself, ignoring a token's user. `root@pam` needs none. */
   roles(principal: string, path: string): readonly RoleGrant[];
   /** Effective privileges; the value is true if the privilege also applies below the path. */
-  privileges(principal: string, path: string): Held;
+  privileges(principal: string, path: string): HeldPrivileges;
 }
 
 export const ROOT = 'root@pam';
 export const NO_ACCESS = 'NoAccess';
-const NOTHING: Held = new Map();
+const NOTHING: HeldPrivileges = new Map();
 
 export function createResolution(input: ResolutionInput): Resolution {
   const entries = indexEntries(input.acl);
-  const all: Held = new Map([...(input.roles.get('Administrator') ?? everyPrivilege(input.roles))].map((p) => [p, true]));
+  const all: HeldPrivileges = new Map(
+    [...(input.roles.get('Administrator') ?? everyPrivilege(input.roles))].map((p) => [p, true]),
+  );
 
   function ownRoles(principal: string, path: string): readonly RoleGrant[] {
     let current: readonly RoleGrant[] = [];
@@ -92,7 +94,7 @@ export function createResolution(input: ResolutionInput): Resolution {
     return found;
   }
 
-  function fromRoles(principal: string, path: string): Held {
+  function fromRoles(principal: string, path: string): HeldPrivileges {
     const held = new Map<string, boolean>();
     for (const grant of roles(principal, path)) {
       for (const privilege of input.roles.get(grant.role) ?? []) {
@@ -102,7 +104,7 @@ export function createResolution(input: ResolutionInput): Resolution {
     return held;
   }
 
-  function privileges(principal: string, path: string): Held {
+  function privileges(principal: string, path: string): HeldPrivileges {
     if (!principal.includes('!')) return principal === ROOT ? all : fromRoles(principal, path);
     const token = input.tokens.get(principal);
     if (token === undefined) return NOTHING;
@@ -155,7 +157,7 @@ function grantsOf(rows: readonly AclRow[], final: boolean): readonly RoleGrant[]
   return [...grants.values()];
 }
 
-function both(token: Held, user: Held): Held {
+function both(token: HeldPrivileges, user: HeldPrivileges): HeldPrivileges {
   const held = new Map<string, boolean>();
   for (const [privilege, propagates] of token) {
     const ofUser = user.get(privilege);

@@ -2,7 +2,7 @@ import type { Call } from '../../api/call.ts';
 import { toApiError } from '../../api/errors.ts';
 import { boolOf, byText, commaList, numberOf, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
-import { type Held, parseAcl, parsePermissions, parseRoles } from '../../api/rights.ts';
+import { type HeldPrivileges, parseAcl, parsePermissions, parseRoles } from '../../api/rights.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { assessToken, type TokenAccess } from './token-access.ts';
 import { areasOf, type OwnerFacts, type Reach, type Read } from './token-areas.ts';
@@ -56,7 +56,7 @@ function keyOf(read: Read): string {
 }
 
 /** The widest access that any of the alternative privileges gives. */
-async function reachOf(call: Call, read: Read, permissions: ReadonlyMap<string, Held>): Promise<Reach> {
+async function reachOf(call: Call, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Promise<Reach> {
   const order: readonly Reach['held'][] = ['all', 'except', 'unknown', 'some', 'none'];
   const found: Reach[] = [];
   for (const privilege of read.any) {
@@ -68,7 +68,7 @@ async function reachOf(call: Call, read: Read, permissions: ReadonlyMap<string, 
   return found[0] ?? { held: 'none', paths: [], why: undefined };
 }
 
-async function reachOfOne(call: Call, read: Read, permissions: ReadonlyMap<string, Held>): Promise<Reach> {
+async function reachOfOne(call: Call, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Promise<Reach> {
   const [privilege] = read.any;
   if (read.scope === 'path') {
     try {
@@ -84,7 +84,7 @@ async function reachOfOne(call: Call, read: Read, permissions: ReadonlyMap<strin
 }
 
 /** Which paths a privilege covers, derived from the gaps that `rights.over` found. */
-export function reachFrom(gaps: Gaps, read: Read, permissions: ReadonlyMap<string, Held>): Reach {
+export function reachFrom(gaps: Gaps, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Reach {
   if (gaps.coverage === 'complete') return { held: 'all', paths: [], why: undefined };
   if (gaps.coverage === 'unknown') return { held: 'unknown', paths: [], why: gaps.why };
   const missing = gaps.hidden.map((h) => h.path);

@@ -10,7 +10,7 @@ import { labelOf } from '../inventory/guest-names.ts';
 import { guestCoverage, type Inventory, readInventory } from '../inventory/read-inventory.ts';
 import { ACCESS_LISTS, ACCESS_TABLES, type AccessList, accessList } from './access-lists.ts';
 import { accessFindings, administrators, factorOf, groupsText, type KnownObjects } from './access-review.ts';
-import { useWords } from './access-verbs.ts';
+import { describeUseLevel } from './access-verbs.ts';
 import { type AccessFacts, blockedUser, factsOf, type Holder, holdersOf, rightsOf } from './holders.ts';
 import { normalAclPath } from './permission-resolution.ts';
 import { type AccessData, type AccessUser, readAccess } from './read-access.ts';
@@ -21,7 +21,7 @@ import { guestsIn, readPoolMembers, readPools } from './read-pools.ts';
 const MAX_POOLS = 20;
 
 /** Findings that come first among those of equal severity: each can let an attacker take over the whole cluster. */
-const FIRST: ReadonlySet<string> = new Set(['admin-without-second-factor', 'root-token', 'token-not-separated']);
+const TOP_PRIORITY: ReadonlySet<string> = new Set(['admin-without-second-factor', 'root-token', 'token-not-separated']);
 
 export const reviewAccess = defineTool({
   name: 'review_access',
@@ -72,7 +72,7 @@ export const reviewAccess = defineTool({
     const [{ data, ...gaps }, inventory] = await Promise.all([readAccess(call), readInventory(call)]);
     if (args.on === undefined && args.user === undefined && args.privilege === undefined)
       return review(call, data, gaps, inventory);
-    if (args.user !== undefined && args.on === undefined) return ofUser(args.user, data, gaps, call, inventory);
+    if (args.user !== undefined && args.on === undefined) return reviewUser(args.user, data, gaps, call, inventory);
     const path = objectPath(args.on ?? '/', inventory);
     const guests = path.startsWith('/vms/') ? await guestCoverageAt(call, path, inventory) : NO_GAPS;
     const pools = await poolsOf(call, path, inventory);
@@ -86,8 +86,8 @@ export const reviewAccess = defineTool({
       };
     }
     if (args.privilege !== undefined) requirePrivilege(args.privilege, facts);
-    const whose = args.user === undefined ? undefined : userMeant(args.user, facts.users);
-    const holders = holdersOf(facts, path, args.privilege).filter((h) => whose === undefined || isOf(h, whose));
+    const selection = args.user === undefined ? undefined : resolveUser(args.user, facts.users);
+    const holders = holdersOf(facts, path, args.privilege).filter((h) => selection === undefined || matchesUser(h, selection));
     return {
       headline: holdersHeadline(path, holders, args.privilege),
       sections: {
@@ -106,17 +106,17 @@ export const reviewAccess = defineTool({
 });
 
 /** A user with all its tokens, or only the given token. */
-interface Whose {
+interface UserSelection {
   readonly user: AccessUser;
   readonly token: string | undefined;
 }
 
-function isOf({ principal }: Holder, { user, token }: Whose): boolean {
+function matchesUser({ principal }: Holder, { user, token }: UserSelection): boolean {
   return token === undefined ? principal === user.user || principal.startsWith(`${user.user}!`) : principal === token;
 }
 
 /** Finds the user or token for `erik@pve!script` or `Erik`: the realm is optional, and case is ignored. */
-function userMeant(given: string, users: readonly AccessUser[]): Whose {
+function resolveUser(given: string, users: readonly AccessUser[]): UserSelection {
   const wanted = given.trim().toLowerCase();
   const [name = ''] = wanted.split('!');
   const found = users.filter(
@@ -136,16 +136,16 @@ function userMeant(given: string, users: readonly AccessUser[]): Whose {
 
 function strongest(holders: readonly Holder[]): string {
   const level = LEVELS.find((level) => holders.some((h) => h.level === level)) ?? 'locked out';
-  return level === 'can use' ? useWords(holders.flatMap((h) => h.privileges)) : level;
+  return level === 'can use' ? describeUseLevel(holders.flatMap((h) => h.privileges)) : level;
 }
 
-function ofUser(given: string, data: AccessData, gaps: Gaps, call: Call, inventory: Inventory) {
+function reviewUser(given: string, data: AccessData, gaps: Gaps, call: Call, inventory: Inventory) {
   const facts = factsOf(data, call.now());
   if (facts?.users === undefined)
     return { headline: `Can't show what ${given} can do: this token can't read ${lacking(data)}`, sections: {}, gaps };
-  const whose = userMeant(given, facts.users);
-  const { user, token } = whose;
-  const holders = rightsOf(facts, user).filter((h) => isOf(h, whose));
+  const selection = resolveUser(given, facts.users);
+  const { user, token } = selection;
+  const holders = rightsOf(facts, user).filter((h) => matchesUser(h, selection));
   const blocked = blockedUser(user, facts.now);
   const groups = user.groups.length === 0 ? 'in no group' : `in ${groupsText(user)}`;
   const rights =
@@ -212,7 +212,7 @@ async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inven
           severity?: string | null | undefined;
           code?: string | null | undefined;
           subject?: string | null | undefined;
-        }) => [row.severity === 'warning' ? 0 : 1, FIRST.has(row.code ?? '') ? 0 : 1, row.code ?? '', row.subject ?? ''],
+        }) => [row.severity === 'warning' ? 0 : 1, TOP_PRIORITY.has(row.code ?? '') ? 0 : 1, row.code ?? '', row.subject ?? ''],
       },
     },
     gaps: mergeGaps(gaps, unread),
@@ -347,14 +347,14 @@ function requirePrivilege(privilege: string, facts: AccessFacts): void {
 function holdersHeadline(path: string, holders: readonly Holder[], privilege: string | undefined): string {
   const able = holders.filter((h) => h.level !== 'locked out' && h.blocked === undefined);
   const users = able.filter((h) => h.kind === 'user').length;
-  const whom = `${counted(users, 'user')} and ${counted(able.length - users, 'token')}`;
-  if (privilege !== undefined) return `${whom} hold ${privilege} on ${path}`;
+  const holderCounts = `${counted(users, 'user')} and ${counted(able.length - users, 'token')}`;
+  if (privilege !== undefined) return `${holderCounts} hold ${privilege} on ${path}`;
   const changing = able.filter((h) => h.level === 'can administer' || h.level === 'can make changes').length;
   const closed = holders.filter((h) => h.level === 'locked out').length;
   const locked = closed === 0 ? '' : `; ${closed} locked out by NoAccess`;
   const blocked = holders.filter((h) => h.blocked !== undefined && h.level !== 'locked out').length;
   const idle = blocked === 0 ? '' : `; ${blocked} more are disabled or expired`;
-  return `${whom} have permissions on ${path}; ${changing} of them can make changes${idle}${locked}`;
+  return `${holderCounts} have permissions on ${path}; ${changing} of them can make changes${idle}${locked}`;
 }
 
 function holderRow(h: Holder) {

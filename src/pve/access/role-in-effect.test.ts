@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { AclRow } from '../../api/rights.ts';
-import { rolesInEffect } from './role-in-effect.ts';
+import { effectiveRoles } from './role-in-effect.ts';
 
 const row = (path: string, type: string, ugid: string, role: string, propagate = true): AclRow => ({
   path,
@@ -24,28 +24,28 @@ describe('rolesInEffect', () => {
   ];
 
   it('roles on the same path add up, and entries for the user replace those for its groups', () => {
-    expect(rolesInEffect(acl, USER, '/')).toEqual({ roles: ['LogReader', 'PVEAuditor'], own: true });
+    expect(effectiveRoles(acl, USER, '/')).toEqual({ roles: ['LogReader', 'PVEAuditor'], own: true });
   });
 
   it('roles are inherited from above, and entries for other users ignored', () => {
-    expect(rolesInEffect(acl, USER, '/nodes/pve1')).toEqual({ roles: ['LogReader', 'PVEAuditor'], own: false });
+    expect(effectiveRoles(acl, USER, '/nodes/pve1')).toEqual({ roles: ['LogReader', 'PVEAuditor'], own: false });
   });
 
   it('an entry on a deeper path replaces those above, even if it is for a group', () => {
-    expect(rolesInEffect(acl, USER, '/vms/100')).toEqual({ roles: ['PVEVMUser'], own: false });
-    expect(rolesInEffect(acl, USER, '/vms')).toEqual({ roles: ['PVEVMUser'], own: false });
+    expect(effectiveRoles(acl, USER, '/vms/100')).toEqual({ roles: ['PVEVMUser'], own: false });
+    expect(effectiveRoles(acl, USER, '/vms')).toEqual({ roles: ['PVEVMUser'], own: false });
   });
 
   it('an entry that does not propagate counts at its own path only', () => {
-    expect(rolesInEffect(acl, USER, '/storage').roles).toEqual(['Watcher']);
-    expect(rolesInEffect(acl, USER, '/storage/local').roles).toEqual(['LogReader', 'PVEAuditor']);
+    expect(effectiveRoles(acl, USER, '/storage').roles).toEqual(['Watcher']);
+    expect(effectiveRoles(acl, USER, '/storage/local').roles).toEqual(['LogReader', 'PVEAuditor']);
   });
 
   it('NoAccess replaces the other roles on the same path', () => {
-    expect(rolesInEffect(acl, USER, '/pool/x').roles).toEqual(['NoAccess']);
+    expect(effectiveRoles(acl, USER, '/pool/x').roles).toEqual(['NoAccess']);
   });
 
   it("a token has its own entries only, not its user's", () => {
-    expect(rolesInEffect(acl, { type: 'token', id: 'mcp@pve!a', groups: [] }, '/')).toEqual({ roles: [], own: false });
+    expect(effectiveRoles(acl, { type: 'token', id: 'mcp@pve!a', groups: [] }, '/')).toEqual({ roles: [], own: false });
   });
 });

@@ -10,7 +10,7 @@ export interface Principal {
 }
 
 /** The roles that apply to a principal on a path, and where they come from. */
-export interface RolesInEffect {
+export interface EffectiveRoles {
   readonly roles: readonly string[];
   /**
    * True if this path has entries for the principal itself: a new entry then adds to the current roles instead of replacing them.
@@ -22,8 +22,8 @@ export interface RolesInEffect {
  * The roles of a principal on a path: the deepest level with entries for it replaces everything above, and on one level, entries
  * for a user replace those for its groups. Ignores roles on pools.
  */
-export function rolesInEffect(acl: readonly AclRow[], principal: Principal, path: string): RolesInEffect {
-  let found: RolesInEffect = { roles: [], own: false };
+export function effectiveRoles(acl: readonly AclRow[], principal: Principal, path: string): EffectiveRoles {
+  let found: EffectiveRoles = { roles: [], own: false };
   for (const level of levelsOf(path)) {
     const here = acl.filter((row) => row.path === level && (row.propagate || level === path));
     const direct = rolesOf(here.filter((row) => row.type === principal.type && row.ugid === principal.id));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Release } from '../../api/release.ts';
-import { type AclRow, type Held, parsePermissions } from '../../api/rights.ts';
+import { type AclRow, type HeldPrivileges, parsePermissions } from '../../api/rights.ts';
 import { assessToken, excessOf, type TokenAccess } from './token-access.ts';
 import { areasOf, effectOf, type OwnerFacts, type Reach, type Read, type TokenFacts } from './token-areas.ts';
 import { missingText, tokenHeadline } from './token-words.ts';
@@ -29,7 +29,7 @@ const reach = (held: Reach['held'], paths: readonly string[] = []): Reach => ({ 
 
 /** Facts about a token that holds these privileges on `/` and everything below. */
 function facts(held: Readonly<Record<string, number>>, more: Partial<TokenFacts> = {}): TokenFacts {
-  const permissions: ReadonlyMap<string, Held> = parsePermissions(Object.keys(held).length === 0 ? {} : { '/': held });
+  const permissions: ReadonlyMap<string, HeldPrivileges> = parsePermissions(Object.keys(held).length === 0 ? {} : { '/': held });
   return {
     identity: 'mcp@pve!a',
     release: NINE,

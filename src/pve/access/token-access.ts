@@ -1,6 +1,6 @@
 import { byText } from '../../api/lenient.ts';
 import type { Release } from '../../api/release.ts';
-import type { Held } from '../../api/rights.ts';
+import type { HeldPrivileges } from '../../api/rights.ts';
 import {
   type Area,
   type AreaAccess,
@@ -67,7 +67,7 @@ function areaAccess({ area, reads }: Area, facts: TokenFacts): AreaAccess {
   const incomplete = (r: ReadAccess): boolean => r.held !== 'all' && r.held !== 'unknown';
   return {
     area,
-    sees: together(core.length === 0 ? all : core),
+    sees: combinedReach(core.length === 0 ? all : core),
     reads: all,
     lacks: core.filter(incomplete),
     couldSee: all.filter((r) => r.read.kind !== 'core' && incomplete(r)),
@@ -75,7 +75,7 @@ function areaAccess({ area, reads }: Area, facts: TokenFacts): AreaAccess {
 }
 
 /** Combines the reach of several reads into one value. */
-function together(reads: readonly ReadAccess[]): Reach['held'] {
+function combinedReach(reads: readonly ReadAccess[]): Reach['held'] {
   const kinds = new Set(reads.map((r) => r.held));
   const [only] = kinds;
   if (only !== undefined && kinds.size === 1) return only;
@@ -84,7 +84,7 @@ function together(reads: readonly ReadAccess[]): Reach['held'] {
 }
 
 /** Every privilege that isn't an audit privilege, with the topmost paths where it is held; those that change things first. */
-export function excessOf(permissions: ReadonlyMap<string, Held>, release: Release): readonly Excess[] {
+export function excessOf(permissions: ReadonlyMap<string, HeldPrivileges>, release: Release): readonly Excess[] {
   const where = new Map<string, string[]>();
   for (const [path, held] of permissions) {
     for (const privilege of held.keys()) {
@@ -110,8 +110,12 @@ export function excessOf(permissions: ReadonlyMap<string, Held>, release: Releas
 }
 
 /** Leaves out paths that only inherit the privilege from a path above. */
-function topmost(paths: readonly string[], privilege: string, permissions: ReadonlyMap<string, Held>): readonly string[] {
-  const handsDown = (path: string): boolean => permissions.get(path)?.get(privilege) === true;
+function topmost(
+  paths: readonly string[],
+  privilege: string,
+  permissions: ReadonlyMap<string, HeldPrivileges>,
+): readonly string[] {
+  const propagates = (path: string): boolean => permissions.get(path)?.get(privilege) === true;
   const isBelow = (path: string, above: string): boolean => path !== above && (above === '/' || path.startsWith(`${above}/`));
-  return paths.filter((path) => !paths.some((above) => isBelow(path, above) && handsDown(above))).sort(byText);
+  return paths.filter((path) => !paths.some((above) => isBelow(path, above) && propagates(above))).sort(byText);
 }

@@ -1,6 +1,6 @@
 import type { Privilege } from '../../api/privileges.ts';
 import { atLeast, type Release } from '../../api/release.ts';
-import type { AclRow, Held } from '../../api/rights.ts';
+import type { AclRow, HeldPrivileges } from '../../api/rights.ts';
 
 /** What this program can read with a privilege, and where it is required. */
 export interface Read {
@@ -54,9 +54,9 @@ const further = (
  * Source: the privilege checks of the endpoints in `api/endpoints.ts`.
  */
 export function areasOf(release: Release): readonly Area[] {
-  const eight = atLeast(release, '8.0');
-  const nine = atLeast(release, '9.0');
-  const agent: Read = nine
+  const isPve8 = atLeast(release, '8.0');
+  const isPve9 = atLeast(release, '9.0');
+  const agent: Read = isPve9
     ? {
         opens: 'addresses, file systems and users inside guests',
         any: ['VM.GuestAgent.Audit', 'VM.GuestAgent.Unrestricted'],
@@ -104,7 +104,7 @@ export function areasOf(release: Release): readonly Area[] {
     },
     { area: 'pools', reads: [core('pools and their members', 'Pool.Audit', '/pool')] },
     { area: 'SDN', reads: [core('zones, VNets, controllers and bridges', 'SDN.Audit', '/sdn')] },
-    ...(eight
+    ...(isPve8
       ? [{ area: 'mappings', reads: [core('hardware mappings and notification targets', 'Mapping.Audit', '/mapping')] }]
       : []),
     {
@@ -127,8 +127,8 @@ export function isAudit(privilege: string): boolean {
   return privilege.endsWith('.Audit');
 }
 
-const LOOKS: ReadonlySet<string> = new Set(['Sys.Syslog', 'VM.GuestAgent.FileRead']);
-const NEEDS_ANOTHER: ReadonlySet<string> = new Set(['SDN.Use', 'Mapping.Use']);
+const READ_ONLY_PRIVILEGES: ReadonlySet<string> = new Set(['Sys.Syslog', 'VM.GuestAgent.FileRead']);
+const DEPENDENT_PRIVILEGES: ReadonlySet<string> = new Set(['SDN.Use', 'Mapping.Use']);
 
 /**
  * What a non-audit privilege allows: `reads` shows more than configuration and state, `uses` changes something only together with
@@ -137,8 +137,8 @@ const NEEDS_ANOTHER: ReadonlySet<string> = new Set(['SDN.Use', 'Mapping.Use']);
 export type Effect = 'reads' | 'uses' | 'changes';
 
 export function effectOf(privilege: string): Effect {
-  if (LOOKS.has(privilege)) return 'reads';
-  return NEEDS_ANOTHER.has(privilege) ? 'uses' : 'changes';
+  if (READ_ONLY_PRIVILEGES.has(privilege)) return 'reads';
+  return DEPENDENT_PRIVILEGES.has(privilege) ? 'uses' : 'changes';
 }
 
 /**
@@ -177,11 +177,11 @@ export interface TokenFacts {
   readonly identity: string;
   readonly release: Release;
   /** The token's own privileges, from /access/permissions. */
-  readonly permissions: ReadonlyMap<string, Held>;
+  readonly permissions: ReadonlyMap<string, HeldPrivileges>;
   /** The paths on which the token has the privileges that a read needs. */
   readonly reach: (read: Read) => Reach;
   readonly owner: OwnerFacts | undefined;
-  readonly ownerPermissions: ReadonlyMap<string, Held> | undefined;
+  readonly ownerPermissions: ReadonlyMap<string, HeldPrivileges> | undefined;
   readonly acl: readonly AclRow[] | undefined;
   readonly roles: ReadonlyMap<string, ReadonlySet<string>>;
 }

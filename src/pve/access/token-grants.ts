@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { shellQuoted } from '../../answer/shell-word.ts';
-import type { AclRow, Held } from '../../api/rights.ts';
-import { entryWords } from './access-review.ts';
-import { type Principal, rolesInEffect } from './role-in-effect.ts';
+import type { AclRow, HeldPrivileges } from '../../api/rights.ts';
+import { aclArguments } from './access-review.ts';
+import { effectiveRoles, type Principal } from './role-in-effect.ts';
 import { type AreaAccess, isAudit, type ReadAccess, type TokenFacts } from './token-areas.ts';
 
 /** Commands with which an administrator can give the token more access. This program never runs them. */
@@ -71,7 +71,7 @@ export function grantsFor(areas: readonly AreaAccess[], facts: TokenFacts): read
       return reads.length === 0 ? [] : [grant([a.area], reads, kind, facts)];
     }),
   );
-  return merged([...everything, ...core, ...areas.flatMap((a) => closedBelow(a, facts)), ...optional]);
+  return merged([...everything, ...core, ...areas.flatMap((a) => revokedBelow(a, facts)), ...optional]);
 }
 
 /** Combines grants with the same commands. */
@@ -160,7 +160,7 @@ function isBelow(path: string, above: string): boolean {
   return path !== above && (above === '/' || path.startsWith(`${above}/`));
 }
 
-interface Place {
+interface PathPrivileges {
   readonly path: string;
   readonly privileges: readonly string[];
 }
@@ -171,7 +171,7 @@ interface Place {
  */
 function aclLines(
   role: string,
-  places: readonly Place[],
+  places: readonly PathPrivileges[],
   facts: TokenFacts,
 ): { lines: readonly string[]; notes: readonly string[] } {
   const [user = ''] = facts.identity.split('!');
@@ -179,7 +179,7 @@ function aclLines(
   const lines: string[] = [];
   const notes = new Set<string>();
   const add = (principal: Principal, path: string): void => {
-    const roles = rolesToName(role, principal, path, facts, notes);
+    const roles = rolesToGrant(role, principal, path, facts, notes);
     lines.push(`pveum acl modify ${path} --${principal.type}s ${shellQuoted(principal.id)} --roles ${roles.join(',')}`);
   };
   for (const { path, privileges } of places) {
@@ -203,10 +203,16 @@ function aclLines(
  * The roles for a new ACL entry. An entry below `/` replaces inherited roles, so it must repeat them. It also needs PVEAuditor,
  * because the suggested commands must work together in any order.
  */
-function rolesToName(role: string, principal: Principal, path: string, facts: TokenFacts, notes: Set<string>): readonly string[] {
+function rolesToGrant(
+  role: string,
+  principal: Principal,
+  path: string,
+  facts: TokenFacts,
+  notes: Set<string>,
+): readonly string[] {
   const wanted = path === '/' ? [role] : [...new Set([AUDITOR, role])];
   if (facts.acl !== undefined) {
-    const now = rolesInEffect(facts.acl, principal, path);
+    const now = effectiveRoles(facts.acl, principal, path);
     if (now.own && now.roles.includes('NoAccess'))
       notes.add(`NoAccess for ${principal.id} on ${path} must be removed first, because it overrides every other role.`);
     if (now.own) return wanted.filter((r) => r === role || !now.roles.includes(r));
@@ -220,7 +226,7 @@ function rolesToName(role: string, principal: Principal, path: string, facts: To
 }
 
 /** Whether the privilege is held on a path, directly or by inheritance. */
-function holds(permissions: ReadonlyMap<string, Held>, privilege: string, path: string): boolean {
+function holds(permissions: ReadonlyMap<string, HeldPrivileges>, privilege: string, path: string): boolean {
   const listed = permissions.get(path);
   if (listed !== undefined) return listed.has(privilege);
   const above = path.slice(0, path.lastIndexOf('/')) || '/';
@@ -231,7 +237,7 @@ function holds(permissions: ReadonlyMap<string, Held>, privilege: string, path: 
 }
 
 /** Entries on deeper paths that take a privilege away again. Another grant doesn't help: these entries must be removed. */
-function closedBelow(area: AreaAccess, facts: TokenFacts): readonly Grant[] {
+function revokedBelow(area: AreaAccess, facts: TokenFacts): readonly Grant[] {
   return area.lacks
     .filter((r) => r.held === 'except')
     .map((r) => {
@@ -244,7 +250,7 @@ function closedBelow(area: AreaAccess, facts: TokenFacts): readonly Grant[] {
         opens: r.paths.map((path) => `${r.read.opens} at ${path}`),
         needs: r.paths.map((path) => `${r.read.any[0]} on ${path}`),
         kind: 'core' as const,
-        lines: rows.map((row) => `pveum acl delete ${entryWords(row)}`),
+        lines: rows.map((row) => `pveum acl delete ${aclArguments(row)}`),
         notes: ['These entries hide something that the token could otherwise see. That may be intended.'],
       };
     });

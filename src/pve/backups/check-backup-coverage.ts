@@ -3,9 +3,9 @@ import { bool, bytes, duration, extra, int, list, type RowOf, type SortKey, tabl
 import { counted, formatDuration } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { attempt, type Gaps, mergeGaps, visibleWord } from '../../api/reading.ts';
+import { attempt, type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
-import { goesOn, leftOf } from '../../tool/guest-by-guest.ts';
+import { remainingGuests, resumePoint } from '../../tool/guest-by-guest.ts';
 import { node, vmid } from '../../tool/params.ts';
 import { parseTimeParam } from '../../tool/time-param.ts';
 import { isInPool, requirePool } from '../inventory/pools.ts';
@@ -25,12 +25,12 @@ import {
   restorableOf,
   UNKNOWN_SCHEDULE,
 } from './coverage.ts';
-import { inNoJob } from './in-no-job.ts';
+import { guestsWithoutJob } from './in-no-job.ts';
 import { readBackupRuns } from './read-backup-runs.ts';
 import {
-  type BackupsEverywhere,
+  type ClusterBackups,
   NO_SERVER,
-  readBackupsEverywhere,
+  readClusterBackups,
   readJobFacts,
   readServerBackups,
   type ServerBackups,
@@ -106,14 +106,14 @@ export const checkBackupCoverage = defineTool({
     if (args.vmid !== undefined) await resolveGuest(call, { vmid: args.vmid });
     const chosen = inventory.guests.filter((g) => matches(g, args));
     const judged = chosen.filter((g) => !g.template);
-    if (args.state === 'no-job') return inNoJob(call, judged);
+    if (args.state === 'no-job') return guestsWithoutJob(call, judged);
     const wantsDays = page.fields?.some((field) => field === 'days' || field === 'reason') === true;
     const [runs, jobs, everywhere, definitions, guests, storages] = await Promise.all([
       wantsDays
         ? readBackupRuns(call, inventory, page.asked - RUNS_SPAN, MAX_LOGS, true)
         : readBackupRuns(call, inventory, page.asked - UNKNOWN_SCHEDULE, MAX_LAST_LOGS, false),
       readJobFacts(call, inventory),
-      readBackupsEverywhere(call, inventory),
+      readClusterBackups(call, inventory),
       attempt({}, () => readStorageDefinitions(call)),
       guestCoverage(call),
       storageCoverage(call),
@@ -143,7 +143,7 @@ export const checkBackupCoverage = defineTool({
     return {
       headline: headlineOf({
         covered,
-        visible: visibleWord(guests),
+        visible: visiblePrefix(guests),
         asked: args.state,
         soFar: scan.unfinished !== undefined || scan.continued,
         orphans,
@@ -203,14 +203,14 @@ interface Scan {
   /** True if the rows are sorted by vmid, because they need more than one page. */
   readonly byNumber: boolean;
   readonly continued: boolean;
-  readonly unfinished: ReturnType<typeof goesOn>;
+  readonly unfinished: ReturnType<typeof resumePoint>;
   looksAt(vmid: number): boolean;
 }
 
 async function readServers(
   call: Call,
   guests: readonly Guest[],
-  everywhere: BackupsEverywhere,
+  everywhere: ClusterBackups,
   after: SortKey | undefined,
   limit: number | undefined,
 ): Promise<Scan> {
@@ -218,7 +218,7 @@ async function readServers(
   if (servers.length === 0)
     return { server: NO_SERVER, byNumber: false, continued: false, unfinished: undefined, looksAt: () => true };
   const continued = after?.[0] === SCAN;
-  const rest = leftOf(guests, after, SCAN) ?? [];
+  const rest = remainingGuests(guests, after, SCAN) ?? [];
   const most = Math.max(1, Math.floor(MAX_SERVER_READS / servers.length));
   // Small clusters are read in one call whatever the limit, so that their rows can be sorted worst first.
   const several = continued || rest.length > most;
@@ -229,7 +229,7 @@ async function readServers(
     server,
     byNumber: several || server.stoppedAfter !== undefined,
     continued,
-    unfinished: goesOn(
+    unfinished: resumePoint(
       SCAN,
       server.stoppedAfter,
       `${servers.map((s) => s.storage).join(', ')} can only be read one guest at a time`,
@@ -251,7 +251,7 @@ async function labelled(call: Call, orphans: readonly OrphanGroup[], guests: Gap
     .filter(({ label }) => label !== '(hidden from this token)');
 }
 
-interface Whole {
+interface HeadlineFacts {
   readonly covered: readonly GuestCoverage[];
   readonly visible: string;
   /** The `state` that the caller asked for. */
@@ -260,7 +260,7 @@ interface Whole {
   readonly orphans: readonly LabelledOrphan[];
 }
 
-function headlineOf({ covered, visible, asked, soFar, orphans }: Whole): string {
+function headlineOf({ covered, visible, asked, soFar, orphans }: HeadlineFacts): string {
   const judged = covered.filter((c) => c.state !== 'template');
   const counts = COVERAGE_STATES.filter((s) => s !== 'template')
     .map((state) => ({ state, count: judged.filter((c) => c.state === state).length }))
@@ -269,10 +269,10 @@ function headlineOf({ covered, visible, asked, soFar, orphans }: Whole): string 
   const excluded = judged.filter((c) => c.excluded.length > 0 && (c.jobs?.length ?? 0) > 0).length;
   const disks = excluded === 0 ? '' : `; ${excluded} with volumes excluded`;
   const vmids = new Set(orphans.map(({ vmid }) => vmid)).size;
-  const whose = orphans.some(({ label }) => label === '(deleted or hidden)')
+  const orphanClause = orphans.some(({ label }) => label === '(deleted or hidden)')
     ? 'whose guest is deleted or hidden'
     : 'without a guest';
-  const left = vmids === 0 ? '' : `; backups of ${counted(vmids, 'VMID')} ${whose}`;
+  const left = vmids === 0 ? '' : `; backups of ${counted(vmids, 'VMID')} ${orphanClause}`;
   const states = counts.length === 0 ? '' : `: ${counts.join(', ')}`;
   return `${soFar ? 'On this page: ' : ''}${counted(judged.length, `${visible}guest`)}${states}${disks}${left}`;
 }
@@ -315,7 +315,7 @@ function orphanRow(o: LabelledOrphan) {
 
 interface NoteFacts {
   readonly templates: number;
-  readonly everywhere: BackupsEverywhere;
+  readonly everywhere: ClusterBackups;
   readonly scan: Scan;
   readonly orphans: readonly LabelledOrphan[];
   readonly maxAge: number | undefined;

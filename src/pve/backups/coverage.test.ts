@@ -4,9 +4,9 @@ import { definition, job as jobOf } from '../../../test/support/health-facts.ts'
 import type { Guest } from '../inventory/read-inventory.ts';
 import { flawOf } from '../storage/backup-flaws.ts';
 import type { Backup } from '../storage/read-backups.ts';
-import { allowedAge, type BackupFacts, backupJudge, coverageRank, isOf, orphansOf } from './coverage.ts';
+import { allowedAge, type BackupFacts, backupJudge, coverageRank, isBackupOf, orphansOf } from './coverage.ts';
 import type { GuestRun } from './read-backup-runs.ts';
-import { type JobVolumes, NO_SERVER, type PlaceReading } from './read-coverage.ts';
+import { type JobVolumes, type LocationReading, NO_SERVER } from './read-coverage.ts';
 import type { BackupJob } from './read-jobs.ts';
 
 const NOW = 2_000_000_000;
@@ -35,7 +35,7 @@ function backup(ageSeconds: number, extra: Partial<Backup> = {}): Backup {
   };
 }
 
-const place = (storage: string, state: PlaceReading['state'] = 'read', node?: string): PlaceReading => ({
+const place = (storage: string, state: LocationReading['state'] = 'read', node?: string): LocationReading => ({
   storage,
   node,
   state,
@@ -45,7 +45,7 @@ const place = (storage: string, state: PlaceReading['state'] = 'read', node?: st
 interface Given extends Partial<BackupFacts> {
   readonly of?: Guest;
   readonly backups?: readonly Backup[];
-  readonly places?: readonly PlaceReading[];
+  readonly places?: readonly LocationReading[];
 }
 
 /** Evaluates a guest on pve1 with a daily job that writes to `nas`. `nas` is readable, `usb` unreachable and `far` hidden. */
@@ -302,8 +302,8 @@ describe('orphans', () => {
   });
 
   test('a backup without a guest type is matched by its id', () => {
-    expect(isOf(backup(H, { type: undefined }), guest())).toBe(true);
-    expect(isOf(backup(H, { type: 'lxc' }), guest())).toBe(false);
+    expect(isBackupOf(backup(H, { type: undefined }), guest())).toBe(true);
+    expect(isBackupOf(backup(H, { type: 'lxc' }), guest())).toBe(false);
     expect(orphansOf([backup(H, { type: undefined })], [guest()])).toEqual([]);
   });
 });

@@ -7,7 +7,7 @@ import { type Backup, newestFirst } from '../storage/read-backups.ts';
 import type { StorageDefinition } from '../storage/read-storage.ts';
 import { jobSelects } from './job-coverage.ts';
 import type { GuestRun } from './read-backup-runs.ts';
-import type { BackupsEverywhere, JobVolumes, PlaceReading, ServerBackups } from './read-coverage.ts';
+import type { ClusterBackups, JobVolumes, LocationReading, ServerBackups } from './read-coverage.ts';
 import { type BackupJob, targetOf } from './read-jobs.ts';
 
 /**
@@ -35,7 +35,7 @@ export type CoverageState = (typeof COVERAGE_STATES)[number];
 export interface BackupFacts {
   /** Undefined if jobs can't be read. */
   readonly jobs: readonly BackupJob[] | undefined;
-  readonly everywhere: Pick<BackupsEverywhere, 'backups' | 'places'>;
+  readonly everywhere: Pick<ClusterBackups, 'backups' | 'places'>;
   /** Backups on servers that this token can only read guest by guest. */
   readonly server: Pick<ServerBackups, 'backups' | 'asked' | 'failed'>;
   readonly definitions: readonly StorageDefinition[];
@@ -116,7 +116,7 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
     const backups = newestFirst(backupsOf(guest));
     const good = backups.filter((b) => flawOf(b) === undefined);
     const volumes = facts.volumes?.get(guest.vmid);
-    const { judged, ...verdict } = verdictOn(guest, targets, good, { ...options, unasked: isUnasked(guest, facts) });
+    const { judged, ...verdict } = verdictOn(guest, targets, good, { ...options, unasked: wasSkipped(guest, facts) });
     const rules = (targets ?? []).flatMap(({ job, storage }) => job.retention ?? retention.get(storage) ?? []);
     return {
       guest,
@@ -163,8 +163,8 @@ function runIssues(
   const good = runs.find(({ ok }) => ok);
   const failed = last === undefined || last.ok ? [] : [`last run failed${last.why === undefined ? '' : `: ${last.why}`}`];
   // The run's time is when its first backup started, so no backup from this run can be older.
-  const isThere = good === undefined || backups.some(({ time = good.time }) => time >= good.time - MINUTE);
-  if (isThere || !isRead(good.storage)) return failed;
+  const stillExists = good === undefined || backups.some(({ time = good.time }) => time >= good.time - MINUTE);
+  if (stillExists || !isRead(good.storage)) return failed;
   return [...failed, `the successful backup from ${isoTime(good.time)?.slice(0, 16)}Z has been deleted`];
 }
 
@@ -226,7 +226,7 @@ function verdictOn(
 }
 
 /** Whether the guest-by-guest scan of backup servers skipped this guest, which may therefore still have backups there. */
-function isUnasked({ vmid }: Guest, { server, everywhere }: BackupFacts): boolean {
+function wasSkipped({ vmid }: Guest, { server, everywhere }: BackupFacts): boolean {
   return !server.asked.has(vmid) && !server.failed.has(vmid) && everywhere.places.some(({ state }) => state === 'guests');
 }
 
@@ -253,7 +253,7 @@ function targetOfJob(job: BackupJob, guest: Guest, facts: BackupFacts): Target {
 
 /** Whether every storage that may hold backups of the guest was read; with `only`, whether that storage was. */
 function isAllRead(guest: Guest, { allStorages, server, everywhere }: BackupFacts, only?: string): boolean {
-  const isRead = ({ state, node }: PlaceReading): boolean =>
+  const isRead = ({ state, node }: LocationReading): boolean =>
     state === 'read' || (state === 'guests' && server.asked.has(guest.vmid)) || (node !== undefined && node !== guest.node);
   if (server.failed.has(guest.vmid)) return false;
   if (only === undefined) return allStorages && everywhere.places.every(isRead);
@@ -335,10 +335,10 @@ export function backupsByGuest(backups: readonly Backup[]): (guest: Guest) => re
     if (known === undefined) byVmid.set(backup.vmid, [backup]);
     else known.push(backup);
   }
-  return (guest) => (byVmid.get(guest.vmid) ?? []).filter((backup) => isOf(backup, guest));
+  return (guest) => (byVmid.get(guest.vmid) ?? []).filter((backup) => isBackupOf(backup, guest));
 }
 
 /** Whether a backup belongs to this guest: same vmid, and same type if the backup's type is known. */
-export function isOf(backup: Backup, guest: Guest): boolean {
+export function isBackupOf(backup: Backup, guest: Guest): boolean {
   return backup.vmid === guest.vmid && (backup.type === undefined || backup.type === guest.type);
 }

@@ -1,16 +1,16 @@
 import { counted } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
-import { mergeGaps, visibleWord } from '../../api/reading.ts';
+import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { type Guest, guestCoverage } from '../inventory/read-inventory.ts';
 import { jobCoverage } from './job-coverage.ts';
 import { readSelections } from './read-jobs.ts';
 
 /** The guests that are in no enabled backup job. This needs only the jobs, so no backups are read. */
-export async function inNoJob(call: Call, guests: readonly Guest[]) {
+export async function guestsWithoutJob(call: Call, guests: readonly Guest[]) {
   const [{ data: jobs, ...gaps }, coverage] = await Promise.all([readSelections(call), guestCoverage(call)]);
   const { uncovered } = jobCoverage(jobs, guests);
   return {
-    headline: `${uncovered.length} of ${counted(guests.length, `${visibleWord(coverage)}guest`)} not in any enabled backup job`,
+    headline: `${uncovered.length} of ${counted(guests.length, `${visiblePrefix(coverage)}guest`)} not in any enabled backup job`,
     sections: {
       guests: {
         rows: uncovered.map(({ vmid, name, node }) => ({ vmid, name, node, state: 'no-job' })),

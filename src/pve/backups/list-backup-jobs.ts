@@ -1,7 +1,7 @@
 import { int, record, table, text, time } from '../../answer/spec.ts';
 import { counted, formatPercent, shareOf } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
-import { mergeGaps, nameRefused, type Reading, visibleWord, whole } from '../../api/reading.ts';
+import { deniedAsHidden, mergeGaps, type Reading, visiblePrefix, whole } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { type Guest, guestCoverage, type Inventory, readInventory } from '../inventory/read-inventory.ts';
 import { RESERVED, readFreeSpace } from '../storage/read-space.ts';
@@ -49,7 +49,7 @@ export const listBackupJobs = defineTool({
     const { uncovered, templates, missing } = jobCoverage(jobs, inventory.guests);
     const enabled = jobs.filter((j) => j.enabled).length;
     return {
-      headline: `${counted(jobs.length, 'backup job')}, ${enabled} enabled; ${uncovered.length} of ${inventory.guests.filter((g) => !g.template).length} ${visibleWord(coverage)}guests not in any enabled job`,
+      headline: `${counted(jobs.length, 'backup job')}, ${enabled} enabled; ${uncovered.length} of ${inventory.guests.filter((g) => !g.template).length} ${visiblePrefix(coverage)}guests not in any enabled job`,
       sections: {
         jobs: {
           rows: jobs.map((job) => ({
@@ -64,11 +64,11 @@ export const listBackupJobs = defineTool({
             ? undefined
             : {
                 count: uncovered.length,
-                guests: named(uncovered),
-                templates: templates.length === 0 ? undefined : named(templates),
+                guests: guestList(uncovered),
+                templates: templates.length === 0 ? undefined : guestList(templates),
               },
       },
-      gaps: mergeGaps(gaps, coverage, targets, definitions, nameRefused(notifications, 'who is notified')),
+      gaps: mergeGaps(gaps, coverage, targets, definitions, deniedAsHidden(notifications, 'who is notified')),
       notes: [
         ...[...missing].map(([id, vmids]) => `Job ${id} includes ${vmids.join(', ')}, but no such guest is visible.`),
         ...targets.data,
@@ -124,7 +124,7 @@ async function readTargets(call: Call, inventory: Inventory, jobs: readonly Back
   const targets = mergeStorages(inventory, []).filter((s) => writers(s).length > 0);
   const full = targets.filter((s) => (shareOf(s.used, s.total) ?? 0) >= NEARLY_FULL);
   const { data: free, ...gaps } = await readFreeSpace(call, full, inventory);
-  const said = targets.flatMap((s) => {
+  const messages = targets.flatMap((s) => {
     const where = s.shared ? s.storage : `${s.storage} on ${s.nodes[0]}`;
     if (s.state === 'inactive') {
       const failing = writers(s).map(({ id }) => id);
@@ -134,10 +134,10 @@ async function readTargets(call: Call, inventory: Inventory, jobs: readonly Back
     }
     return free.get(s) === 0 ? [`${where} is ${formatPercent(shareOf(s.used, s.total) ?? 0)} full, and ${RESERVED}.`] : [];
   });
-  return { data: said, ...gaps };
+  return { data: messages, ...gaps };
 }
 
-function named(guests: readonly Guest[]): string {
+function guestList(guests: readonly Guest[]): string {
   const shown = guests.slice(0, MAX_NAMED).map((g) => (g.name === undefined ? String(g.vmid) : `${g.vmid} ${g.name}`));
   const rest = guests.length - shown.length;
   return shown.join(', ') + (rest > 0 ? ` and ${rest} more` : '');

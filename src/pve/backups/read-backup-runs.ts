@@ -51,7 +51,7 @@ export async function readBackupRuns(
   // successful run, whose log names the storage.
   const seen = new Set<number>();
   const good = new Set<number>();
-  const telling = ended.filter((task) => {
+  const relevant = ended.filter((task) => {
     const vmid = taskVmid(task);
     if (vmid === undefined) return true;
     const isLast = !seen.has(vmid);
@@ -60,7 +60,7 @@ export async function readBackupRuns(
   });
   const out = await fanOut(
     call,
-    telling.slice(0, logs),
+    relevant.slice(0, logs),
     ({ node }) => ({ node }),
     async ({ node, upid }) => {
       const { lines } = await readTaskLogForSearch(call, node, upid);

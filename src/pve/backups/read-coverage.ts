@@ -2,12 +2,12 @@ import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { boolOf, byText, listOf, rawOf, rowsOf, textOf, vmidOf } from '../../api/lenient.ts';
-import { cutGaps, type Gaps, mergeGaps, NO_GAPS, type Reading, whole } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading, truncationGaps, whole } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { readByGuest } from '../../tool/guest-by-guest.ts';
-import { askableStorages, type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
+import { type Guest, type Inventory, onlineNodes, queryableStorages } from '../inventory/read-inventory.ts';
 import { type Backup, readDryRunOf, readStorageBackups } from '../storage/read-backups.ts';
-import { backupPlaces } from './read-guest-backups.ts';
+import { backupLocations } from './read-guest-backups.ts';
 import { type BackupJob, readBackupJobs } from './read-jobs.ts';
 
 /** Maximum number of jobs whose volumes are read in one call. */
@@ -53,7 +53,7 @@ export async function readJobFacts(call: Call, inventory: Inventory): Promise<Re
     async ({ id }) => parseIncludedVolumes((await call.get('/cluster/backup/{id}/included_volumes', { id })).data),
   );
   const volumes = new Map(opened.results.flatMap((r) => [...r.data]));
-  const unopened = cutGaps(
+  const unopened = truncationGaps(
     enabled.length > MAX_JOBS,
     `excluded disks were only checked in the first ${MAX_JOBS} of ${enabled.length} jobs`,
   );
@@ -87,7 +87,7 @@ function isFirmware(id: string | undefined): boolean {
 }
 
 /** Whether the backups on a storage could be read. `guests` means that they can only be read guest by guest. */
-export interface PlaceReading {
+export interface LocationReading {
   readonly storage: string;
   /** Set for a local storage. */
   readonly node: string | undefined;
@@ -95,9 +95,9 @@ export interface PlaceReading {
   readonly needs: string | undefined;
 }
 
-export interface BackupsEverywhere {
+export interface ClusterBackups {
   readonly backups: readonly Backup[];
-  readonly places: readonly PlaceReading[];
+  readonly places: readonly LocationReading[];
   /** Backup servers that this token can only query guest by guest, with the nodes that can reach them. */
   readonly byGuest: readonly { readonly storage: string; readonly nodes: readonly string[] }[];
   /** True if size, verification and encryption of some backups are hidden. */
@@ -110,9 +110,9 @@ export interface BackupsEverywhere {
  *
  * Source: see readStorageBackups.
  */
-export async function readBackupsEverywhere(call: Call, inventory: Inventory): Promise<Reading<BackupsEverywhere>> {
+export async function readClusterBackups(call: Call, inventory: Inventory): Promise<Reading<ClusterBackups>> {
   const home = onlineNodes(inventory)[0] ?? '';
-  const { places, unreachable } = backupPlaces(inventory, home, true);
+  const { places, unreachable } = backupLocations(inventory, home, true);
   const out = await fanOut(
     call,
     places,
@@ -121,7 +121,7 @@ export async function readBackupsEverywhere(call: Call, inventory: Inventory): P
   );
   const read = new Map(out.results.map((r) => [r.item, r.data]));
   const backups: Backup[] = [];
-  const readings: PlaceReading[] = [];
+  const readings: LocationReading[] = [];
   const gaps: Gaps[] = [out.gaps];
   const byGuest: { storage: string; nodes: readonly string[] }[] = [];
   for (const place of places) {
@@ -154,7 +154,7 @@ export async function readBackupsEverywhere(call: Call, inventory: Inventory): P
 }
 
 function nodesOf(inventory: Inventory, storage: string): readonly string[] {
-  return askableStorages(inventory)
+  return queryableStorages(inventory)
     .filter((s) => s.storage === storage)
     .map((s) => s.node);
 }
@@ -187,7 +187,7 @@ export const NO_SERVER: ServerBackups = {
 export async function readServerBackups(
   call: Call,
   guests: readonly Guest[],
-  servers: BackupsEverywhere['byGuest'],
+  servers: ClusterBackups['byGuest'],
   most: number,
 ): Promise<ServerBackups> {
   const quiet: Call = { ...call, progress: () => undefined };

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { job } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { parseInventory } from '../inventory/read-inventory.ts';
-import { jobBehind, readFailedRuns } from './read-failed-runs.ts';
+import { jobForCommand, readFailedRuns } from './read-failed-runs.ts';
 import type { BackupJob } from './read-jobs.ts';
 
 const DAY = 86_400;
@@ -78,5 +78,5 @@ test.each([
     job('off', { enabled: false }),
     job('there', { node: 'n2' }),
   ];
-  expect(jobBehind(`INFO: starting new backup job: ${command}`, 'n1', jobs)?.id).toBe(id);
+  expect(jobForCommand(`INFO: starting new backup job: ${command}`, 'n1', jobs)?.id).toBe(id);
 });

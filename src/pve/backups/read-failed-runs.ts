@@ -3,7 +3,7 @@ import { fanOut } from '../../api/fan-out.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Inventory } from '../inventory/read-inventory.ts';
 import { longestPause } from '../inventory/schedule.ts';
-import { isSameTimeOfDay, LATE } from '../tasks/in-a-row.ts';
+import { isSameTimeOfDay, MAX_START_DELAY_S } from '../tasks/in-a-row.ts';
 import { readTaskLogPage } from '../tasks/read-task-log.ts';
 import { readTasks, type Task } from '../tasks/read-tasks.ts';
 import { backupOutcomes, type GuestOutcome } from '../tasks/task-failure.ts';
@@ -51,7 +51,7 @@ export async function readFailedRuns(
   const since = call.now() / 1000 - SPAN;
   const { data, ...gaps } = await readTasks(call, inventory, { node, type: 'vzdump', since, perNode: PER_NODE });
   const scheduled = data.tasks.filter(isScheduled);
-  const failed = lastAtEachTime(scheduled).filter((t) => t.state === 'failed');
+  const failed = latestPerTimeOfDay(scheduled).filter((t) => t.state === 'failed');
   const out = await fanOut(
     call,
     failed.slice(0, logs),
@@ -59,9 +59,9 @@ export async function readFailedRuns(
     ({ upid }) => readTaskLogPage(call, node, upid),
   );
   const runs = out.results.flatMap(({ item: last, data: { lines, total } }): FailedRuns[] => {
-    const job = jobBehind(lines[0]?.text ?? '', node, jobs);
+    const job = jobForCommand(lines[0]?.text ?? '', node, jobs);
     if (job === undefined) return [];
-    const row = inARow(scheduled, last, job);
+    const row = consecutiveFailures(scheduled, last, job);
     // The job has run again since, was changed, or no longer runs, so this failure is outdated.
     if (row.length === 0 || call.now() / 1000 - (last.start ?? 0) > allowedAge(job)) return [];
     const guests = backupOutcomes(lines).filter(({ result }) => result !== 'ok');
@@ -71,14 +71,14 @@ export async function readFailedRuns(
 }
 
 /** The newest task for each time of day. */
-function lastAtEachTime(tasks: readonly Task[]): readonly Task[] {
+function latestPerTimeOfDay(tasks: readonly Task[]): readonly Task[] {
   const last: Task[] = [];
   for (const task of tasks) if (!last.some((later) => isSameTimeOfDay(task, later))) last.push(task);
   return last;
 }
 
 /** The job that ran a command such as `vzdump 100 101 --storage nas --mode snapshot`; undefined unless exactly one fits. */
-export function jobBehind(line: string, node: string, jobs: readonly BackupJob[]): BackupJob | undefined {
+export function jobForCommand(line: string, node: string, jobs: readonly BackupJob[]): BackupJob | undefined {
   const command = /\bvzdump\b(.*)/.exec(line)?.[1] ?? '';
   const option = (name: string): string | undefined => new RegExp(` --${name} (\\S+)`).exec(command)?.[1];
   const vmids = (/^(?: \d+)+/.exec(command)?.[0] ?? '').trim().split(' ').filter(Boolean).map(Number);
@@ -92,12 +92,12 @@ export function jobBehind(line: string, node: string, jobs: readonly BackupJob[]
 }
 
 /** The job's consecutive failed runs, going back from `last`; empty if the job has run again since. */
-function inARow(scheduled: readonly Task[], last: Task, { schedule }: BackupJob): readonly Task[] {
+function consecutiveFailures(scheduled: readonly Task[], last: Task, { schedule }: BackupJob): readonly Task[] {
   const pause = schedule === undefined ? undefined : longestPause(schedule);
   // A job's runs repeat daily, or at the interval of its schedule if that fits evenly into a day.
   const period = pause !== undefined && DAY % pause === 0 ? pause : DAY;
-  const at = ({ start = 0 }: Task): number => (start - (last.start ?? 0) + 2 * SPAN + LATE) % period;
-  const runs = scheduled.filter((task) => at(task) <= 2 * LATE);
+  const at = ({ start = 0 }: Task): number => (start - (last.start ?? 0) + 2 * SPAN + MAX_START_DELAY_S) % period;
+  const runs = scheduled.filter((task) => at(task) <= 2 * MAX_START_DELAY_S);
   const good = runs.findIndex((task) => task.state !== 'failed');
   return runs[0] !== last ? [] : good < 0 ? runs : runs.slice(0, good);
 }

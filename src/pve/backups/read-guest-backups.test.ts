@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseInventory } from '../inventory/read-inventory.ts';
-import { backupPlaces } from './read-guest-backups.ts';
+import { backupLocations } from './read-guest-backups.ts';
 
 const inventory = parseInventory([
   { type: 'node', node: 'n1', status: 'online' },
@@ -28,7 +28,7 @@ const inventory = parseInventory([
 ]);
 
 test('each shared storage is asked once, through a node that reaches it; backup servers come first', () => {
-  const { places, unreachable } = backupPlaces(inventory, 'n1', false);
+  const { places, unreachable } = backupLocations(inventory, 'n1', false);
   expect(places.map((p) => [p.storage, p.node])).toEqual([
     ['pbs', 'n1'],
     ['nas', 'n2'],
@@ -38,7 +38,7 @@ test('each shared storage is asked once, through a node that reaches it; backup 
 });
 
 test('if the home node is down, shared storages are read through others and its local storage is a problem', () => {
-  const { places, unreachable } = backupPlaces(inventory, 'n3', false);
+  const { places, unreachable } = backupLocations(inventory, 'n3', false);
   expect(places.map((p) => p.storage)).toEqual(['pbs', 'nas']);
   expect(unreachable.map((p) => [p.where.storage, p.kind])).toEqual([
     ['dead', 'unreachable'],
@@ -48,7 +48,7 @@ test('if the home node is down, shared storages are read through others and its 
 
 test('can include the local storages of other nodes', () => {
   expect(
-    backupPlaces(inventory, 'n1', true)
+    backupLocations(inventory, 'n1', true)
       .places.filter((p) => p.storage === 'local')
       .map((p) => p.node),
   ).toEqual(['n1', 'n2']);

@@ -3,15 +3,15 @@ import { fanOut } from '../../api/fan-out.ts';
 import { byText } from '../../api/lenient.ts';
 import { attempt, type Gaps, mergeGaps, NO_GAPS, type Problem, type Reading, withGaps } from '../../api/reading.ts';
 import {
-  askableStorages,
   type Guest,
   type Inventory,
   onlineNodes,
+  queryableStorages,
   type StorageRow,
   storageCoverage,
 } from '../inventory/read-inventory.ts';
 import { flawOf, flawsOf } from '../storage/backup-flaws.ts';
-import { type Backup, newestFirst, ofGuest, readStorageBackups } from '../storage/read-backups.ts';
+import { type Backup, filterByGuest, newestFirst, readStorageBackups } from '../storage/read-backups.ts';
 
 /** A guest's backups on one storage. */
 export interface StorageBackups {
@@ -61,14 +61,14 @@ export async function readGuestBackups(
   inventory: Inventory,
   query: GuestBackupQuery,
 ): Promise<Reading<GuestBackups>> {
-  const { places, unreachable } = backupPlaces(inventory, guest.node, query.thorough);
+  const { places, unreachable } = backupLocations(inventory, guest.node, query.thorough);
   const asked = places.slice(0, Math.max(0, query.limit));
   const [out, known] = await Promise.all([
     fanOut(
       call,
       asked,
       ({ node, storage }) => ({ node, storage }),
-      (place) => readPlace(call, guest, place),
+      (place) => readLocation(call, guest, place),
     ),
     query.thorough ? storageCoverage(call) : undefined,
   ]);
@@ -79,7 +79,7 @@ export async function readGuestBackups(
     (a, b) => (b.newest?.time ?? 0) - (a.newest?.time ?? 0) || byText(a.storage, b.storage) || byText(a.node, b.node),
   );
   const recent = storages.some((s) => s.newest?.time !== undefined && s.newest.time > call.now() / 1000 - RECENT_SECONDS);
-  const coverage = known ?? (recent ? NO_GAPS : await plainlyHidden(call));
+  const coverage = known ?? (recent ? NO_GAPS : await storageAuditGaps(call));
   const notAsked = places.slice(asked.length).map(labelOf);
   const missing = unreachable.length > 0 || notAsked.length > 0;
   // If no backup was found, the local storages of other nodes may still hold some, unless they were read, too.
@@ -108,7 +108,7 @@ export async function readGuestBackups(
 }
 
 /** Reports a gap if the token lacks Datastore.Audit on /storage. Finding individual hidden storages would take longer. */
-async function plainlyHidden(call: Call): Promise<Gaps> {
+async function storageAuditGaps(call: Call): Promise<Gaps> {
   const privilege = 'Datastore.Audit';
   const path = '/storage';
   const held = await attempt({}, () => call.rights.has(privilege, path));
@@ -116,21 +116,21 @@ async function plainlyHidden(call: Call): Promise<Gaps> {
   return { problems: [], coverage: 'partial', hidden: [{ what: 'storages', privilege, path }] };
 }
 
-interface Place {
+interface StorageLocation {
   readonly node: string;
   readonly storage: string;
   readonly plugin: string | undefined;
   readonly shared: boolean;
 }
 
-function labelOf(place: Place): string {
+function labelOf(place: StorageLocation): string {
   return place.shared ? place.storage : `${place.storage} (${place.node})`;
 }
 
-async function readPlace(call: Call, guest: Guest, place: Place): Promise<Reading<readonly Backup[]>> {
+async function readLocation(call: Call, guest: Guest, place: StorageLocation): Promise<Reading<readonly Backup[]>> {
   const { node, storage, plugin } = place;
   const reading = await readStorageBackups(call, { node, storage, plugin, vmid: guest.vmid, type: guest.type });
-  return { ...reading, data: ofGuest(reading.data, guest) };
+  return { ...reading, data: filterByGuest(reading.data, guest) };
 }
 
 /**
@@ -142,13 +142,13 @@ const PLUGIN_RANK: Readonly<Record<string, number>> = { pbs: 0 };
  * Where backups of a guest can be: on shared storages and those of its own node. `everywhere` adds the local ones of other nodes,
  * for guests that used to run there.
  */
-export function backupPlaces(
+export function backupLocations(
   inventory: Inventory,
   home: string,
   everywhere: boolean,
-): { readonly places: readonly Place[]; readonly unreachable: readonly Problem[] } {
+): { readonly places: readonly StorageLocation[]; readonly unreachable: readonly Problem[] } {
   const online = new Set(onlineNodes(inventory));
-  const askable = new Set(askableStorages(inventory));
+  const askable = new Set(queryableStorages(inventory));
   const candidates = inventory.storages.filter(
     (s) => s.content.includes('backup') && (s.shared || s.node === home || everywhere),
   );
@@ -157,7 +157,7 @@ export function backupPlaces(
     const key = row.shared ? row.storage : `${row.storage}\n${row.node}`;
     groups.set(key, [...(groups.get(key) ?? []), row]);
   }
-  const places: (Place & { readonly rank: number })[] = [];
+  const places: (StorageLocation & { readonly rank: number })[] = [];
   const unreachable: Problem[] = [];
   for (const rows of groups.values()) {
     const usable = rows.filter((r) => askable.has(r));
@@ -189,7 +189,7 @@ function unreachableStorage(rows: readonly StorageRow[], home: string, online: R
   ];
 }
 
-function summarize(place: Place, backups: readonly Backup[]): StorageBackups {
+function summarize(place: StorageLocation, backups: readonly Backup[]): StorageBackups {
   const times = backups.flatMap((b) => b.time ?? []);
   const newest = newestFirst(backups).find((b) => flawOf(b) === undefined);
   return {

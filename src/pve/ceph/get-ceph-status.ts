@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { bool, bytes, int, list, percent, prose, rate, record, table, text } from '../../answer/spec.ts';
 import { formatPercent } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
-import { attempt, cutGaps, errorOf, mergeGaps, NO_GAPS, optional, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, errorOf, mergeGaps, NO_GAPS, optional, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { type Inventory, onlineNodes, readInventory } from '../inventory/read-inventory.ts';
 import { absentAnswer } from './ceph-words.ts';
@@ -22,7 +22,7 @@ import { readCephConfig, readCephCrush, readCephDaemons, readCephFileSystems, re
 const SECTIONS = ['pools', 'versions', 'daemons', 'filesystems', 'rules', 'config', 'crush'] as const;
 type Section = (typeof SECTIONS)[number];
 /** Sections that are read by default, in addition to the health. */
-const USUAL: readonly Section[] = ['pools', 'versions'];
+const DEFAULT_SECTIONS: readonly Section[] = ['pools', 'versions'];
 
 export const getCephStatus = defineTool({
   name: 'get_ceph_status',
@@ -83,7 +83,7 @@ export const getCephStatus = defineTool({
     crush: prose('placement map'),
   },
   async run(args, call) {
-    const wants = (section: Section): boolean => (args.sections ?? USUAL).includes(section);
+    const wants = (section: Section): boolean => (args.sections ?? DEFAULT_SECTIONS).includes(section);
     const inventory = await readInventory(call);
     const [status, flags, versions] = await Promise.all([
       attempt({}, () => readCephStatus(call, onlineNodes(inventory))),
@@ -153,7 +153,7 @@ function likelyNodes(monitors: readonly string[], inventory: Inventory): readonl
 /** Ceph is known to exist here, so a section that no node could report is missing, not empty. */
 async function present<T>(section: Section, read: () => Promise<CephReading<T>>): Promise<Reading<T | undefined>> {
   const { data, ...gaps } = await optional(read);
-  const unread = cutGaps(data?.state === 'absent', `${section} not read, because none of the nodes checked has Ceph`);
+  const unread = truncationGaps(data?.state === 'absent', `${section} not read, because none of the nodes checked has Ceph`);
   return withGaps(data?.state === 'present' ? data.data : undefined, gaps, unread);
 }
 

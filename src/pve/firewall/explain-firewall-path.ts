@@ -6,7 +6,7 @@ import { mergeGaps } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { guest } from '../../tool/params.ts';
-import { valueMeant } from '../../tool/synonyms.ts';
+import { resolveValue } from '../../tool/synonyms.ts';
 import { guestTitle } from '../guests/guest-words.ts';
 import { parseIpRange } from '../inventory/ip-ranges.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
@@ -110,7 +110,7 @@ async function sourceOf(given: string, call: Call, inventory: Inventory): Promis
 
 /** Whether `any`, `internet` or a similar word means every address. A guest with that name takes precedence. */
 function isAnywhere(wanted: string, { guests }: Inventory): boolean {
-  return valueMeant(wanted, ['any']) !== undefined && !guests.some((g) => g.name === wanted);
+  return resolveValue(wanted, ['any']) !== undefined && !guests.some((g) => g.name === wanted);
 }
 
 function withoutNic({ source, target, nic }: PathQuestion, path: TracedPath): ApiError {
@@ -141,7 +141,7 @@ function overall(traces: readonly TracedNic[]): {
 }
 
 function sourceText(given: string, source: PathQuestion['source'], path: TracedPath): string {
-  if ('range' in source) return valueMeant(given, ['any']) === undefined ? given.trim() : `anywhere (${EVERYWHERE})`;
+  if ('range' in source) return resolveValue(given, ['any']) === undefined ? given.trim() : `anywhere (${EVERYWHERE})`;
   const addresses = path.sourceAddresses.length === 0 ? 'IP address unknown' : path.sourceAddresses.join(', ');
   return `${guestTitle(source.guest)} (${addresses})`;
 }

@@ -3,7 +3,7 @@ import { entries, int, list, type RowOf, record, table, text } from '../../answe
 import { counted } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { attempt, errorOf, type Gaps, mergeGaps, nameRefused, type Problem, whole } from '../../api/reading.ts';
+import { attempt, deniedAsHidden, errorOf, type Gaps, mergeGaps, type Problem, whole } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { guest, node } from '../../tool/params.ts';
 import { readInventory } from '../inventory/read-inventory.ts';
@@ -97,7 +97,7 @@ export const getFirewallRules = defineTool({
         ? await whole(() => readSecurityGroups(call, level.scope === 'cluster' ? undefined : named))
         : undefined;
     const gapsIn = (readings: readonly (Gaps | undefined)[], of: string) =>
-      readings.flatMap((reading) => (reading === undefined ? [] : [nameRefused(reading, `${of} firewall`)]));
+      readings.flatMap((reading) => (reading === undefined ? [] : [deniedAsHidden(reading, `${of} firewall`)]));
     const gaps = mergeGaps(
       ...gapsIn([options, rules, aliases, ipsets], label),
       ...gapsIn([datacenter, groups, macros], DATACENTER),
@@ -205,7 +205,7 @@ function stateOf(level: FirewallLevel, options: FirewallOptions | undefined, dat
 }
 
 /** What it means if the firewall of a level is off. */
-const WITHOUT: Readonly<Record<FirewallLevel['scope'], string>> = {
+const DISABLED_TEXT: Readonly<Record<FirewallLevel['scope'], string>> = {
   cluster: 'off, so no firewall rule applies anywhere',
   node: "off, so neither its own rules nor the datacenter's protect it",
   guest: 'off, so its rules do not apply',
@@ -218,7 +218,7 @@ function enabledText(
   datacenter: FirewallOptions | undefined,
 ): string {
   if (options === undefined) return "unknown, because its options can't be read";
-  if (!levelEnabled(level.scope, options)) return WITHOUT[level.scope];
+  if (!levelEnabled(level.scope, options)) return DISABLED_TEXT[level.scope];
   if (level.scope === 'cluster') return 'on';
   if (datacenter === undefined) return 'on, but it is unknown whether the datacenter firewall is on';
   const on =

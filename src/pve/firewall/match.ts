@@ -157,7 +157,7 @@ const PROTOCOLS = {
 
 export const PROTOCOL_NAMES: readonly string[] = Object.keys(PROTOCOLS);
 
-const BY_OTHER_NAME: ReadonlyMap<string, string> = new Map([
+const PROTOCOL_ALIASES: ReadonlyMap<string, string> = new Map([
   ...Object.entries(PROTOCOLS).map(([name, number]) => [String(number), name] as const),
   ['ipv6-icmp', 'icmpv6'],
 ]);
@@ -165,7 +165,7 @@ const BY_OTHER_NAME: ReadonlyMap<string, string> = new Map([
 /** The name of a protocol that is given by number or by another name: `6` becomes `tcp`. */
 export function protoName(proto: string): string {
   const text = proto.toLowerCase();
-  return BY_OTHER_NAME.get(text) ?? text;
+  return PROTOCOL_ALIASES.get(text) ?? text;
 }
 
 const SERVICES: Readonly<Record<string, number>> = {

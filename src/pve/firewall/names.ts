@@ -7,7 +7,7 @@ import {
   type FirewallRule,
   getIpSet,
   getIpSets,
-  notOpened,
+  limitGaps,
   parseFirewallRules,
   readFirewallAliases,
   type SetLevel,
@@ -41,16 +41,16 @@ export function scopesOf(reference: string): { readonly scopes: readonly Scope[]
 const MAX_OPENED = 40;
 
 /** The aliases and the names of the IP sets of one level; `undefined` if they can't be read. */
-export interface NamedThings {
+export interface AliasesAndSets {
   readonly aliases: ReadonlyMap<string, string> | undefined;
   readonly sets: ReadonlySet<string> | undefined;
 }
 
 /** A level without aliases and IP sets. */
-export const NO_NAMES: NamedThings = { aliases: new Map(), sets: new Set() };
+export const NO_NAMES: AliasesAndSets = { aliases: new Map(), sets: new Set() };
 
 /** Source: GET .../firewall/aliases and .../firewall/ipset of the datacenter or a guest. Names are not case-sensitive. */
-export async function readNamedThings(call: Call, level: SetLevel): Promise<Reading<NamedThings>> {
+export async function readAliasesAndSets(call: Call, level: SetLevel): Promise<Reading<AliasesAndSets>> {
   const where = 'node' in level ? { node: level.node, vmid: level.vmid } : {};
   const [aliases, sets] = await Promise.all([
     attempt(where, async () => new Map((await readFirewallAliases(call, level)).map((a) => [a.name.toLowerCase(), a.cidr]))),
@@ -75,7 +75,7 @@ export async function readSets(call: Call, level: SetLevel, names: readonly stri
   );
   return {
     data: new Map(opened.results.map((r) => [r.item, r.data])),
-    ...mergeGaps(opened.gaps, notOpened(names.length, MAX_OPENED, 'IP sets')),
+    ...mergeGaps(opened.gaps, limitGaps(names.length, MAX_OPENED, 'IP sets')),
   };
 }
 
@@ -108,7 +108,7 @@ export async function readGroups(call: Call, names: readonly string[]): Promise<
       }
     }),
   );
-  return { data: groups, ...mergeGaps(...gaps, notOpened(names.length, MAX_OPENED, 'security groups')) };
+  return { data: groups, ...mergeGaps(...gaps, limitGaps(names.length, MAX_OPENED, 'security groups')) };
 }
 
 /** The IP sets that rules refer to, by scope; both scopes if the rule doesn't say which. */
@@ -125,13 +125,13 @@ export function referredSets(rules: readonly FirewallRule[]): Readonly<Record<Sc
 }
 
 /** The names of one level, with the contents of the IP sets that were read. */
-export interface OpenedNames extends NamedThings {
+export interface LoadedNames extends AliasesAndSets {
   readonly contents: SetContents;
 }
 
 /** Looks up aliases and IP sets by scope. */
-export function namesOf(datacenter: OpenedNames, guest: OpenedNames | undefined): FirewallNames {
-  const of = (scope: Scope): OpenedNames => (scope === 'dc' ? datacenter : (guest ?? { ...NO_NAMES, contents: new Map() }));
+export function namesOf(datacenter: LoadedNames, guest: LoadedNames | undefined): FirewallNames {
+  const of = (scope: Scope): LoadedNames => (scope === 'dc' ? datacenter : (guest ?? { ...NO_NAMES, contents: new Map() }));
   return {
     alias(scope, name) {
       const { aliases } = of(scope);

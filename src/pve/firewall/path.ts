@@ -1,7 +1,7 @@
 import { boolOf } from '../../api/lenient.ts';
 import { matchRule, type Packet, type RuleMatch, sourceInSet, unusable } from './match.ts';
 import type { FirewallNames, Groups } from './names.ts';
-import type { ReadVnet } from './read-path-facts.ts';
+import type { VnetFirewall } from './read-path-facts.ts';
 import type { FirewallOptions, FirewallRule } from './read-rules.ts';
 
 /** The firewall of one guest at one of its interfaces. Parts that can't be read are `undefined`. */
@@ -21,7 +21,7 @@ export interface GuestSide {
 }
 
 /** The firewall of an interface's VNet. */
-export interface VnetSide extends Pick<ReadVnet, 'label' | 'options' | 'rules' | 'nftables'> {
+export interface VnetSide extends Pick<VnetFirewall, 'label' | 'options' | 'rules' | 'nftables'> {
   readonly names: FirewallNames;
 }
 
@@ -131,7 +131,7 @@ function guestRules(side: GuestSide, direction: 'in' | 'out', facts: PathFacts):
   const level = `${side.label} ${side.nic} ${direction}bound`;
   if (side.nicFirewall === false) return single(level, "interface's firewall flag", 'unfiltered', `${side.nic} has firewall=0`);
   const { options } = side;
-  const before = direction === 'in' ? beforeIn(level, facts) : beforeOut(level, side);
+  const before = direction === 'in' ? implicitInboundRules(level, facts) : implicitOutboundRules(level, side);
   // The blacklist applies to every interface with firewall=1, even if the guest's firewall is off.
   if (direction === 'in' && side.nicFirewall === true && before?.outcome === 'drop') return before;
   const on = options === undefined ? undefined : (boolOf(options['enable']) ?? false);
@@ -161,7 +161,7 @@ function undecided(step: PathStep): PathStep {
 }
 
 /** Senders in the datacenter's IP set `blacklist` are dropped before the guest's own rules are checked. */
-function beforeIn(level: string, facts: PathFacts): LevelResult | undefined {
+function implicitInboundRules(level: string, facts: PathFacts): LevelResult | undefined {
   if (isPartlyListed(facts)) return undefined;
   const listed = sourceInSet(facts.packet, 'dc', 'blacklist', facts.names);
   const what = 'datacenter blacklist IP set';
@@ -172,7 +172,7 @@ function beforeIn(level: string, facts: PathFacts): LevelResult | undefined {
 }
 
 /** With an IP filter, a guest can send only from its own addresses. */
-function beforeOut(level: string, side: GuestSide): LevelResult | undefined {
+function implicitOutboundRules(level: string, side: GuestSide): LevelResult | undefined {
   if (side.ipfilter === 'no')
     return single(level, 'IP filter', 'drop', `the IP filter on ${side.nic} does not allow its address`);
   if (side.ipfilter !== 'unknown') return undefined;
@@ -212,18 +212,18 @@ interface Chain {
 }
 
 /** What an undecidable rule would do; `any` for the rules of a group that can't be read. */
-type Doubt = { readonly outcome: 'accept' | 'block' | 'any'; readonly step: PathStep };
+type UncertainRule = { readonly outcome: 'accept' | 'block' | 'any'; readonly step: PathStep };
 
 /** The first matching rule wins; otherwise the policy applies. An undecidable rule matters only if it could change the result. */
 function walk(chain: Chain, facts: PathFacts): LevelResult {
   const steps: PathStep[] = [];
-  const doubts: Doubt[] = [];
+  const uncertainRules: UncertainRule[] = [];
   for (const rule of chain.rules) {
     const decided =
       rule.type === 'group'
-        ? enterGroup(rule, chain, facts, steps, doubts)
-        : lookAt(rule, String(rule.pos), chain, facts, steps, doubts);
-    if (decided !== undefined) return settle(chain, decided, steps, doubts);
+        ? enterGroup(rule, chain, facts, steps, uncertainRules)
+        : evaluateRule(rule, String(rule.pos), chain, facts, steps, uncertainRules);
+    if (decided !== undefined) return settle(chain, decided, steps, uncertainRules);
   }
   const { key, action } = chain.policy;
   const step: PathStep = {
@@ -231,25 +231,25 @@ function walk(chain: Chain, facts: PathFacts): LevelResult {
     rule: undefined,
     what: `${key} ${action}`,
     result: 'match',
-    why: doubts.length === 0 ? 'no rule matched' : 'only if no rule matches',
+    why: uncertainRules.length === 0 ? 'no rule matched' : 'only if no rule matches',
     decides: true,
   };
-  return settle(chain, { action, step }, steps, doubts);
+  return settle(chain, { action, step }, steps, uncertainRules);
 }
 
-interface Decided {
+interface Decision {
   readonly action: string;
   readonly step: PathStep;
 }
 
-function lookAt(
+function evaluateRule(
   rule: FirewallRule,
   at: string,
   chain: Chain,
   facts: PathFacts,
   steps: PathStep[],
-  doubts: Doubt[],
-): Decided | undefined {
+  uncertainRules: UncertainRule[],
+): Decision | undefined {
   const nic = at.includes('.') ? undefined : chain.nic;
   const match = matchRule(rule, facts.packet, chain.names, chain.direction, nic);
   // Rules for other directions are not shown as steps.
@@ -264,11 +264,18 @@ function lookAt(
   };
   if (match.result === 'match') return { action: rule.action, step };
   steps.push(step);
-  if (match.result === 'unknown') doubts.push({ outcome: outcomeOf(rule.action) === 'accept' ? 'accept' : 'block', step });
+  if (match.result === 'unknown')
+    uncertainRules.push({ outcome: outcomeOf(rule.action) === 'accept' ? 'accept' : 'block', step });
   return undefined;
 }
 
-function enterGroup(rule: FirewallRule, chain: Chain, facts: PathFacts, steps: PathStep[], doubts: Doubt[]): Decided | undefined {
+function enterGroup(
+  rule: FirewallRule,
+  chain: Chain,
+  facts: PathFacts,
+  steps: PathStep[],
+  uncertainRules: UncertainRule[],
+): Decision | undefined {
   const at = String(rule.pos);
   const off = unusable(rule, chain.direction, chain.nic);
   const rules = facts.groups.get(rule.action);
@@ -291,11 +298,11 @@ function enterGroup(rule: FirewallRule, chain: Chain, facts: PathFacts, steps: P
   if (rules === 'hidden') {
     const step = note('unknown', "the group's rules can't be read");
     steps.push(step);
-    doubts.push({ outcome: 'any', step });
+    uncertainRules.push({ outcome: 'any', step });
     return undefined;
   }
   for (const inner of rules) {
-    const decided = lookAt(inner, `${at}.${inner.pos}`, { ...chain, level: chain.level }, facts, steps, doubts);
+    const decided = evaluateRule(inner, `${at}.${inner.pos}`, { ...chain, level: chain.level }, facts, steps, uncertainRules);
     if (decided !== undefined) {
       const step = { ...decided.step, what: `group ${rule.action}: ${decided.step.what}` };
       return { action: decided.action, step };
@@ -305,10 +312,15 @@ function enterGroup(rule: FirewallRule, chain: Chain, facts: PathFacts, steps: P
   return undefined;
 }
 
-function settle(chain: Chain, { action, step }: Decided, steps: readonly PathStep[], doubts: readonly Doubt[]): LevelResult {
+function settle(
+  chain: Chain,
+  { action, step }: Decision,
+  steps: readonly PathStep[],
+  uncertainRules: readonly UncertainRule[],
+): LevelResult {
   const outcome = outcomeOf(action);
   const where = step.rule === undefined ? step.what : `rule ${step.rule} (${step.what})`;
-  const against = doubts.filter((d) => d.outcome !== (outcome === 'accept' ? 'accept' : 'block'));
+  const against = uncertainRules.filter((d) => d.outcome !== (outcome === 'accept' ? 'accept' : 'block'));
   const all = [...steps, step];
   if (outcome === 'unknown') return { level: chain.level, outcome, by: `${where} has an unknown action`, steps: all };
   if (against.length === 0) return { level: chain.level, outcome, by: where, steps: all };

@@ -4,13 +4,13 @@ import { attempt, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '
 import { type GuestNetwork, readGuestNetwork } from '../guests/read-guest-network.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import {
+  type AliasesAndSets,
   type FirewallNames,
   type Groups,
-  type NamedThings,
+  type LoadedNames,
   namesOf,
-  type OpenedNames,
+  readAliasesAndSets,
   readGroups,
-  readNamedThings,
   readSets,
   referredSets,
 } from './names.ts';
@@ -29,7 +29,7 @@ export interface GuestFirewall {
   readonly network: GuestNetwork;
   readonly options: FirewallOptions | undefined;
   readonly rules: readonly FirewallRule[] | undefined;
-  readonly things: NamedThings;
+  readonly aliasesAndSets: AliasesAndSets;
   /** Why the guest was not asked for its live addresses. */
   readonly addressGaps: Gaps;
 }
@@ -56,11 +56,11 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
     : { data: new Map(named.map((name) => [name, 'hidden' as const])), ...NO_GAPS };
   const all = [...rules, ...[...groups.data.values()].flatMap((g) => (g === 'hidden' ? [] : g))];
   const [opened, ofTarget, ofSource] = await Promise.all([
-    openSets(call, datacenter.data.things, { scope: 'cluster' }, [...referredSets(all).dc, 'blacklist']),
+    openSets(call, datacenter.data.aliasesAndSets, { scope: 'cluster' }, [...referredSets(all).dc, 'blacklist']),
     openGuestSets(call, to.data, all),
     fromData === undefined ? undefined : openGuestSets(call, fromData, all),
   ]);
-  const guestNames = (own: OpenedNames): FirewallNames => namesOf(opened.data, own);
+  const guestNames = (own: LoadedNames): FirewallNames => namesOf(opened.data, own);
   const data: PathReading = {
     datacenterOn: datacenter.data.on,
     groups: groups.data,
@@ -85,7 +85,7 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
 interface Datacenter {
   readonly visible: boolean;
   readonly on: boolean | undefined;
-  readonly things: NamedThings;
+  readonly aliasesAndSets: AliasesAndSets;
 }
 
 async function readDatacenter(call: Call): Promise<Reading<Datacenter>> {
@@ -98,29 +98,29 @@ async function readDatacenter(call: Call): Promise<Reading<Datacenter>> {
       },
     ];
     return {
-      data: { visible: false, on: undefined, things: { aliases: undefined, sets: undefined } },
+      data: { visible: false, on: undefined, aliasesAndSets: { aliases: undefined, sets: undefined } },
       problems: [],
       coverage: 'partial',
       hidden,
     };
   }
-  const [options, things] = await Promise.all([
+  const [options, aliasesAndSets] = await Promise.all([
     attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })),
-    readNamedThings(call, { scope: 'cluster' }),
+    readAliasesAndSets(call, { scope: 'cluster' }),
   ]);
   const on = options.data === undefined ? undefined : levelEnabled('cluster', options.data);
-  return withGaps({ visible: true, on, things: things.data }, options, things);
+  return withGaps({ visible: true, on, aliasesAndSets: aliasesAndSets.data }, options, aliasesAndSets);
 }
 
 async function readGuestFirewall(call: Call, guest: Guest): Promise<Reading<GuestFirewall>> {
   const { node, vmid, type } = guest;
   const level = { scope: 'guest', node, vmid, type } as const;
   const where = { node, vmid };
-  const [network, options, rules, things] = await Promise.all([
+  const [network, options, rules, aliasesAndSets] = await Promise.all([
     readGuestNetwork(call, guest),
     attempt(where, () => readFirewallOptions(call, level)),
     attempt(where, () => readFirewallRules(call, level)),
-    readNamedThings(call, level),
+    readAliasesAndSets(call, level),
   ]);
   const { data, ...missing } = network;
   // Always report a failed read. If the live addresses were merely skipped, report that only if the verdict needs them.
@@ -131,35 +131,38 @@ async function readGuestFirewall(call: Call, guest: Guest): Promise<Reading<Gues
       network: data,
       options: options.data,
       rules: rules.data,
-      things: things.data,
+      aliasesAndSets: aliasesAndSets.data,
       addressGaps: failed || missing.why === undefined ? NO_GAPS : { ...missing, why: `guest ${vmid}: ${missing.why}` },
     },
     failed ? missing : NO_GAPS,
     options,
     rules,
-    things,
+    aliasesAndSets,
   );
 }
 
 async function openSets(
   call: Call,
-  things: NamedThings,
+  aliasesAndSets: AliasesAndSets,
   level: SetLevel,
   wanted: readonly string[],
-): Promise<Reading<OpenedNames>> {
-  const there = [...new Set(wanted)].filter((name) => things.sets?.has(name) === true);
-  const { data, ...gaps } = await readSets(call, level, there);
-  return { data: { ...things, contents: data }, ...gaps };
+): Promise<Reading<LoadedNames>> {
+  const existing = [...new Set(wanted)].filter((name) => aliasesAndSets.sets?.has(name) === true);
+  const { data, ...gaps } = await readSets(call, level, existing);
+  return { data: { ...aliasesAndSets, contents: data }, ...gaps };
 }
 
-function openGuestSets(call: Call, firewall: GuestFirewall, rules: readonly FirewallRule[]): Promise<Reading<OpenedNames>> {
+function openGuestSets(call: Call, firewall: GuestFirewall, rules: readonly FirewallRule[]): Promise<Reading<LoadedNames>> {
   const { node, vmid, type } = firewall.guest;
   const filters = firewall.network.nics.map((nic) => `ipfilter-${nic.key}`);
-  return openSets(call, firewall.things, { scope: 'guest', node, vmid, type }, [...referredSets(rules).guest, ...filters]);
+  return openSets(call, firewall.aliasesAndSets, { scope: 'guest', node, vmid, type }, [
+    ...referredSets(rules).guest,
+    ...filters,
+  ]);
 }
 
 /** The firewall of a VNet on one node. Parts that can't be read are `undefined`. */
-export interface ReadVnet {
+export interface VnetFirewall {
   readonly vnet: string;
   readonly node: string;
   readonly label: string;
@@ -172,7 +175,7 @@ export interface ReadVnet {
 /** A `vmbrN` bridge is local to the node; any other name may be a VNet. */
 const NODE_BRIDGE = /^vmbr\d+/;
 
-async function readVnets(call: Call, guests: readonly GuestFirewall[]): Promise<Reading<readonly ReadVnet[]>> {
+async function readVnets(call: Call, guests: readonly GuestFirewall[]): Promise<Reading<readonly VnetFirewall[]>> {
   const bridges = new Map(
     guests.flatMap(({ guest, network }) =>
       network.nics.flatMap((nic) =>
@@ -191,7 +194,7 @@ async function readVnets(call: Call, guests: readonly GuestFirewall[]): Promise<
     ),
     call.rights.over({ privilege: 'SDN.Audit', under: '/sdn/zones', what: 'VNets and their firewalls' }),
   ]);
-  const sides: ReadVnet[] = [];
+  const sides: VnetFirewall[] = [];
   const gaps: Gaps[] = [list];
   for (const { vnet, node } of bridges.values()) {
     const label = `VNet ${vnet}`;
@@ -223,7 +226,7 @@ export interface PathReading {
   readonly datacenterOn: boolean | undefined;
   readonly groups: Groups;
   readonly names: FirewallNames;
-  readonly vnets: readonly ReadVnet[];
+  readonly vnets: readonly VnetFirewall[];
   readonly to: { readonly firewall: GuestFirewall; readonly names: FirewallNames };
   readonly from: { readonly firewall: GuestFirewall; readonly names: FirewallNames } | undefined;
 }

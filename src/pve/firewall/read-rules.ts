@@ -1,8 +1,8 @@
 import type { Call } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { boolOf, byText, intOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
-import { cutGaps, type Gaps, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
-import { together } from '../../api/together.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading, truncationGaps } from '../../api/reading.ts';
+import { awaitAll } from '../../api/together.ts';
 import { cleanText, oneLine } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
 import type { GuestType } from '../inventory/read-inventory.ts';
@@ -76,14 +76,14 @@ export async function readFirewallRules(call: Call, level: FirewallLevel): Promi
 }
 
 /** The rules of a level, and the options that decide whether they apply. */
-export interface RulesOfLevel {
+export interface LevelRules {
   readonly options: FirewallOptions;
   readonly rules: readonly FirewallRule[];
 }
 
 /** Options and rules of a level; fails if either can't be read. */
-export async function readRulesOfLevel(call: Call, level: FirewallLevel): Promise<RulesOfLevel> {
-  const [options, rules] = await together([readFirewallOptions(call, level), readFirewallRules(call, level)]);
+export async function readLevelRules(call: Call, level: FirewallLevel): Promise<LevelRules> {
+  const [options, rules] = await awaitAll([readFirewallOptions(call, level), readFirewallRules(call, level)]);
   return { options, rules };
 }
 
@@ -108,7 +108,7 @@ export async function readIpSets(call: Call, level: FirewallLevel): Promise<Read
   const entries = new Map(opened.results.map((r) => [r.item.name, r.data]));
   return {
     data: names.map((n) => ({ ...n, entries: entries.get(n.name) })),
-    ...mergeGaps(opened.gaps, notOpened(names.length, MAX_OPENED, 'IP sets')),
+    ...mergeGaps(opened.gaps, limitGaps(names.length, MAX_OPENED, 'IP sets')),
   };
 }
 
@@ -141,12 +141,12 @@ export async function readSecurityGroups(call: Call, only?: ReadonlySet<string>)
   const rules = new Map(opened.results.map((r) => [r.item.name, r.data]));
   return {
     data: names.map((n) => ({ ...n, rules: rules.get(n.name) })),
-    ...mergeGaps(opened.gaps, notOpened(names.length, MAX_OPENED, 'security groups')),
+    ...mergeGaps(opened.gaps, limitGaps(names.length, MAX_OPENED, 'security groups')),
   };
 }
 
-export function notOpened(count: number, most: number, what: string): Gaps {
-  return cutGaps(count > most, `only the first ${most} of ${count} ${what} were read`);
+export function limitGaps(count: number, most: number, what: string): Gaps {
+  return truncationGaps(count > most, `only the first ${most} of ${count} ${what} were read`);
 }
 
 /** A name that rules can use for the ports of a service: `SSH`. */

@@ -6,7 +6,7 @@ import type { Guest } from '../inventory/read-inventory.ts';
 import { type Packet, sourceInSet } from './match.ts';
 import type { FirewallNames } from './names.ts';
 import { type GuestSide, type PathFacts, type PathResult, tracePath } from './path.ts';
-import type { GuestFirewall, PathReading, ReadVnet } from './read-path-facts.ts';
+import type { GuestFirewall, PathReading, VnetFirewall } from './read-path-facts.ts';
 
 /** The connection to trace from a source to a target guest. */
 export interface PathQuestion {
@@ -137,7 +137,7 @@ function factsFor(
     proto: question.proto === 'icmp' && family === 6 ? 'icmpv6' : question.proto,
     port: question.port,
   };
-  const onVnet = (side: GuestFirewall, on: GuestNic | undefined): readonly ReadVnet[] =>
+  const onVnet = (side: GuestFirewall, on: GuestNic | undefined): readonly VnetFirewall[] =>
     world.vnets.filter((v) => v.vnet === on?.bridge && v.node === side.guest.node);
   const passed = new Set([...(from === undefined ? [] : onVnet(from.firewall, sender)), ...onVnet(world.to.firewall, nic)]);
   return {

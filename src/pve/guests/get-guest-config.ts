@@ -18,8 +18,8 @@ import { hasCloudInit } from './read-cloud-init.ts';
 import {
   ENVIRONMENT_HINT,
   type GuestConfig,
+  isDiskOrNicKey,
   isEnvironmentBug,
-  isTabledKey,
   readGuestConfig,
   summarizeConfig,
 } from './read-guest-config.ts';
@@ -115,7 +115,7 @@ export const getGuestConfig = defineTool({
     pending: table({ key: text(), now: text(), after: text('value after the next start'), applies: text() }),
     notes: prose(),
   },
-  async run(args, call, { amongOthers }) {
+  async run(args, call, { isMultiGuest }) {
     if (args.snapshot !== undefined) checkSnapshotName(args.snapshot);
     const resolved = await resolveGuest(call, args);
     const { guest: target } = resolved;
@@ -143,9 +143,9 @@ export const getGuestConfig = defineTool({
         config: summaryRow(config, args.snapshot === undefined ? target.tags : []),
         disks: config.disks.length === 0 ? undefined : config.disks.map(diskRow),
         nics: config.nics.length === 0 ? undefined : config.nics.map(nicRow),
-        ssh_keys: amongOthers || config.sshKeys.length === 0 ? undefined : config.sshKeys,
+        ssh_keys: isMultiGuest || config.sshKeys.length === 0 ? undefined : config.sshKeys,
         // When several guests are requested, show only the values worth comparing.
-        other: amongOthers ? undefined : otherEntries(config),
+        other: isMultiGuest ? undefined : otherEntries(config),
         pending: waiting.length === 0 ? undefined : waiting,
         notes: args.notes === true ? (config.notes ?? '') : undefined,
       },
@@ -271,7 +271,7 @@ export function nicRow(nic: GuestNic) {
 function otherEntries(config: GuestConfig): Readonly<Record<string, Cell>> | undefined {
   const rest: Record<string, Cell> = {};
   for (const [key, value] of config.values) {
-    if (SUMMARIZED.has(key) || isTabledKey(key, config.type)) continue;
+    if (SUMMARIZED.has(key) || isDiskOrNicKey(key, config.type)) continue;
     // Addresses from `ipconfigN` are already in the row of their interface.
     if (/^ipconfig\d+$/.test(key) && config.nics.some((nic) => nic.key === key.replace('ipconfig', 'net'))) continue;
     // The summary already shows the creation time.

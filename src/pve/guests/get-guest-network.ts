@@ -32,7 +32,7 @@ export const getGuestNetwork = defineTool({
     const reading = await readGuestNetwork(call, target);
     const { data: network } = reading;
     return {
-      headline: `${guestTitle(target)}, ${target.status}: ${addressWords(network)}`,
+      headline: `${guestTitle(target)}, ${target.status}: ${describeAddresses(network)}`,
       sections: { addresses: network.addresses, nics: network.nics.length === 0 ? undefined : network.nics.map(nicRow) },
       gaps: reading,
       notes: [...notes, ...networkNotes(network, target)],
@@ -41,7 +41,7 @@ export const getGuestNetwork = defineTool({
 });
 
 /** `3 addresses (from the agent), 1 more in its configuration`; never "none" if the guest could not be asked. */
-export function addressWords(network: GuestNetwork): string {
+export function describeAddresses(network: GuestNetwork): string {
   const live = network.addresses.filter((a) => a.source !== 'config').length;
   const configured = network.addresses.length - live;
   if (network.liveSource === undefined) {

@@ -1,6 +1,6 @@
 import { bool, bytes, duration, int, list, number, percent, record, text } from '../../answer/spec.ts';
 import { counted, shareOf } from '../../answer/units.ts';
-import { attempt, mergeGaps, nameRefused } from '../../api/reading.ts';
+import { attempt, deniedAsHidden, mergeGaps } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { guest } from '../../tool/params.ts';
 import { type Guest, type Inventory, offlineGaps } from '../inventory/read-inventory.ts';
@@ -55,7 +55,7 @@ export const getGuestStatus = defineTool({
       pending_changes: list('keys that change at the next start'),
     }),
   },
-  async run(args, call, { amongOthers }) {
+  async run(args, call, { isMultiGuest }) {
     const { guest: target, inventory, notes } = await resolveGuest(call, args);
     if (isOffline(inventory, target.node)) {
       return {
@@ -64,7 +64,7 @@ export const getGuestStatus = defineTool({
         gaps: offlineGaps(inventory, new Set([target.node])),
         notes: [
           ...notes,
-          ...(hasOldFigures(target)
+          ...(hasStaleMetrics(target)
             ? ['These are the last values reported to the cluster, and may be up to 5 minutes old.']
             : []),
         ],
@@ -87,15 +87,15 @@ export const getGuestStatus = defineTool({
     const changes = pending.data?.changes.map((change) => change.key) ?? [];
     const config = pending.data === undefined ? undefined : parseGuestConfig(pending.data.running, target.type);
     return {
-      headline: `${guestTitle({ ...target, name: status.data.name ?? target.name })}: ${stateWords(status.data, target)}${changes.length === 0 ? '' : `; ${counted(changes.length, 'pending change')}`}`,
+      headline: `${guestTitle({ ...target, name: status.data.name ?? target.name })}: ${describeState(status.data, target)}${changes.length === 0 ? '' : `; ${counted(changes.length, 'pending change')}`}`,
       sections: {
         status: {
-          ...(amongOthers ? shortRow : statusRow)(status.data, target),
+          ...(isMultiGuest ? shortRow : statusRow)(status.data, target),
           cpus: (config && summarizeConfig(config).cpus) ?? status.data.cpus,
           pending_changes: changes.length === 0 ? undefined : changes,
         },
       },
-      gaps: mergeGaps(status, nameRefused(pending, 'pending changes')),
+      gaps: mergeGaps(status, deniedAsHidden(pending, 'pending changes')),
       notes: [...notes, ...cpuNotes(target, config)],
     };
   },
@@ -111,11 +111,11 @@ export function isOffline(inventory: Inventory, node: string): boolean {
   return inventory.nodes.find((n) => n.node === node)?.status !== 'online';
 }
 
-function hasOldFigures(guest: Guest): boolean {
+function hasStaleMetrics(guest: Guest): boolean {
   return guest.maxMem !== undefined;
 }
 
-function stateWords(status: GuestStatus, guest: Guest): string {
+function describeState(status: GuestStatus, guest: Guest): string {
   const lock = status.lock ?? guest.lock;
   return `${stateOf(status)}${status.template || guest.template ? ', template' : ''}${lock === undefined ? '' : `, locked (${lock})`}`;
 }

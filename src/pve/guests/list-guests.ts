@@ -4,11 +4,11 @@ import { bytes, duration, int, list, number, percent, type RowOf, type SortKey, 
 import { counted, shareOf } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { byText } from '../../api/lenient.ts';
-import { type Gaps, mergeGaps, visibleWord } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { guestType, node, query } from '../../tool/params.ts';
-import { valueMeant } from '../../tool/synonyms.ts';
+import { resolveValue } from '../../tool/synonyms.ts';
 import { HALTED, runningText, statusOf } from '../inventory/guest-state.ts';
 import { isInPool, requirePool } from '../inventory/pools.ts';
 import {
@@ -20,7 +20,7 @@ import {
   reportGaps,
 } from '../inventory/read-inventory.ts';
 import { namelessNote, requireNode } from '../inventory/resolve.ts';
-import { readInside } from './read-inside.ts';
+import { readGuestFileSystems } from './read-inside.ts';
 
 /** Values of `status`. A guest in any of the other states can also be `locked`. */
 const STATUSES = ['running', 'stopped', 'paused', 'suspended', 'prelaunch', 'unknown', 'template', 'locked'];
@@ -73,7 +73,7 @@ export const listGuests = defineTool({
   },
   async run(given, call) {
     const [inventory, coverage] = await Promise.all([readInventory(call), guestCoverage(call)]);
-    const args = given.status === undefined ? given : { ...given, status: statusMeant(given.status, inventory) };
+    const args = given.status === undefined ? given : { ...given, status: resolveStatus(given.status, inventory) };
     await requireFilters(call, args, inventory, coverage);
     if (args.sort === 'disk') {
       const wanted = call.session.derive(inventory, listedGuests).filter(filterOf(args));
@@ -90,7 +90,7 @@ export const listGuests = defineTool({
     const all = inventory.guests.length;
     const matching = found.length === all ? '' : `${found.length} of `;
     return {
-      headline: `${matching}${counted(all, `${visibleWord(coverage)}guest`)}${found.length === 0 ? '' : `: ${call.session.derive(found, statesText)}`}`,
+      headline: `${matching}${counted(all, `${visiblePrefix(coverage)}guest`)}${found.length === 0 ? '' : `: ${call.session.derive(found, statesText)}`}`,
       sections: {
         guests: {
           rows: found.map(({ row }) => row),
@@ -106,11 +106,11 @@ export const listGuests = defineTool({
 });
 
 async function fullestFirst(call: Call, guests: readonly Guest[], inventory: Inventory, coverage: Gaps) {
-  const inside = await readInside(call, guests, inventory);
+  const inside = await readGuestFileSystems(call, guests, inventory);
   const rows = inside.data.map(({ guest: { vmid, name, node }, ...system }) => ({ vmid, name, node, ...system }));
   const seen = new Set(rows.map(({ vmid }) => vmid)).size;
   return {
-    headline: `File systems inside ${seen} of ${counted(guests.filter((g) => g.status === 'running').length, `${visibleWord(coverage)}running guest`)}`,
+    headline: `File systems inside ${seen} of ${counted(guests.filter((g) => g.status === 'running').length, `${visiblePrefix(coverage)}running guest`)}`,
     sections: {
       filesystems: {
         rows,
@@ -143,9 +143,9 @@ async function requireFilters(call: Call, filters: Filters, inventory: Inventory
   }
 }
 
-function statusMeant(status: string, { guests }: Inventory): string {
+function resolveStatus(status: string, { guests }: Inventory): string {
   const known = [...STATUSES, ...guests.map((g) => g.status)];
-  const meant = valueMeant(status, known);
+  const meant = resolveValue(status, known);
   if (meant === undefined) throw noSuch('status', status, known);
   return meant;
 }

@@ -1,9 +1,9 @@
 import { bool, int, type RowOf, type SortKey, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
-import { mergeGaps, NO_GAPS, visibleWord } from '../../api/reading.ts';
+import { mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
-import { leftOut, readByGuest } from '../../tool/guest-by-guest.ts';
+import { readByGuest, unreadGuestGaps } from '../../tool/guest-by-guest.ts';
 import { guest } from '../../tool/params.ts';
 import { type GuestType, guestCoverage, offlineGaps, readInventory } from '../inventory/read-inventory.ts';
 import { requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';
@@ -38,14 +38,14 @@ export const listSnapshots = defineTool({
     snapshots: table(snapshotColumns),
   },
   async run(args, call) {
-    if (args.vmid === undefined && args.name === undefined) return ofAll(call, args);
+    if (args.vmid === undefined && args.name === undefined) return listAllSnapshots(call, args);
     const { guest: target, inventory, notes } = await resolveGuest(call, args);
     requireOnlineNode(inventory, target.node);
     const tree = await readSnapshots(call, target);
     const unfinished = tree.snapshots.filter((s) => s.state !== undefined);
     const position = new Map(tree.snapshots.map((snapshot, index) => [snapshot.name, index]));
     return {
-      headline: `${guestTitle(target)}: ${snapshotWords(tree, call.now())}`,
+      headline: `${guestTitle(target)}: ${describeSnapshots(tree, call.now())}`,
       sections: { snapshots: { rows: tree.snapshots.map(snapshotRow), key: (row) => [position.get(row.name ?? '') ?? 0] } },
       gaps: NO_GAPS,
       notes: [
@@ -72,7 +72,7 @@ export const listSnapshots = defineTool({
 const MAX_GUESTS = 500;
 
 /** Snapshots of all guests, oldest first. Those without a timestamp never completed, and are listed at the top. */
-async function ofAll(
+async function listAllSnapshots(
   call: Call,
   { node, guest_type: type }: { readonly node?: string | undefined; readonly guest_type?: GuestType | undefined },
 ) {
@@ -86,7 +86,7 @@ async function ofAll(
     data.snapshots.map((snapshot) => ({ ...snapshot, vmid, guest: name })),
   );
   return {
-    headline: `${counted(scan.results.length, `${visibleWord(visible)}guest`)}${scan.results.length === 0 ? '' : `: ${snapshotWords({ snapshots: all }, call.now())}`}`,
+    headline: `${counted(scan.results.length, `${visiblePrefix(visible)}guest`)}${scan.results.length === 0 ? '' : `: ${describeSnapshots({ snapshots: all }, call.now())}`}`,
     sections: {
       snapshots: {
         // Parent and depth only make sense in the tree of a single guest.
@@ -101,14 +101,14 @@ async function ofAll(
     gaps: mergeGaps(
       visible,
       scan.gaps,
-      leftOut(scan.stoppedAfter, guests),
+      unreadGuestGaps(scan.stoppedAfter, guests),
       offlineGaps(inventory, node === undefined ? undefined : new Set([node])),
     ),
   };
 }
 
 /** `3 snapshots, the oldest 52 d old; 1 UNFINISHED (half-done: prepare)` */
-export function snapshotWords(tree: Pick<SnapshotTree, 'snapshots'>, nowMs: number): string {
+export function describeSnapshots(tree: Pick<SnapshotTree, 'snapshots'>, nowMs: number): string {
   const { snapshots } = tree;
   if (snapshots.length === 0) return 'no snapshots';
   const times = snapshots.flatMap((s) => s.time ?? []);
@@ -117,11 +117,11 @@ export function snapshotWords(tree: Pick<SnapshotTree, 'snapshots'>, nowMs: numb
       ? ''
       : `, ${snapshots.length === 1 ? '' : 'the oldest '}${formatDuration(Math.max(0, nowMs / 1000 - Math.min(...times)))} old`;
   const unfinished = snapshots.filter((s) => s.state !== undefined);
-  const unfinishedWords =
+  const unfinishedText =
     unfinished.length === 0
       ? ''
       : `; ${unfinished.length} UNFINISHED (${unfinished.map((s) => `${s.name}: ${s.state}`).join(', ')})`;
-  return `${counted(snapshots.length, 'snapshot')}${oldest}${unfinishedWords}`;
+  return `${counted(snapshots.length, 'snapshot')}${oldest}${unfinishedText}`;
 }
 
 function snapshotRow(snapshot: Snapshot) {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { guestOf } from '../../../test/support/guest-of.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import {
-  mayAskAgent,
+  canQueryAgent,
   parseAgentClock,
   parseAgentCpus,
   parseAgentInterfaces,
@@ -14,10 +14,10 @@ import {
 } from './read-agent.ts';
 
 test('only running VMs with the agent enabled are asked', () => {
-  expect(mayAskAgent(guestOf(), true)).toBe(true);
-  expect(mayAskAgent(guestOf(), false)).toBe(false);
-  expect(mayAskAgent(guestOf({ status: 'paused' }), true)).toBe(false);
-  expect(mayAskAgent(guestOf({ type: 'lxc' }), true)).toBe(false);
+  expect(canQueryAgent(guestOf(), true)).toBe(true);
+  expect(canQueryAgent(guestOf(), false)).toBe(false);
+  expect(canQueryAgent(guestOf({ status: 'paused' }), true)).toBe(false);
+  expect(canQueryAgent(guestOf({ type: 'lxc' }), true)).toBe(false);
 });
 
 test('interfaces: one without addresses has an empty list, and junk is dropped', () => {

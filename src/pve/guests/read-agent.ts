@@ -14,7 +14,7 @@ import { normalMac } from './guest-nics.ts';
 export const INTERFACE_CHARS = 32;
 
 /** The guest controls this text, which could even be a page of instructions to the AI, so only one short line is kept. */
-const said = (value: unknown): string | undefined => oneLineOf(value, 100);
+const agentText = (value: unknown): string | undefined => oneLineOf(value, 100);
 
 /** An interface as reported by the guest OS. */
 export interface GuestInterface {
@@ -57,7 +57,7 @@ export interface GuestUser {
 }
 
 /** Whether to ask the agent: it only answers in a running VM, and waiting for a silent agent takes seconds. */
-export function mayAskAgent(guest: Guest, enabled: boolean): boolean {
+export function canQueryAgent(guest: Guest, enabled: boolean): boolean {
   return guest.type === 'qemu' && guest.status === 'running' && enabled;
 }
 
@@ -65,9 +65,9 @@ export function mayAskAgent(guest: Guest, enabled: boolean): boolean {
  * Whether the token can query guest agents, checked up front to avoid hundreds of refused requests. `held` is undefined if the
  * token's privileges can't be read; the requests then show whether it has access.
  */
-export async function agentRight(call: Call): Promise<{ readonly privilege: Privilege; readonly held: boolean | undefined }> {
-  const nine = atLeast(await call.release(), '9.0');
-  const privileges = nine ? (['VM.GuestAgent.Audit', 'VM.GuestAgent.Unrestricted'] as const) : (['VM.Monitor'] as const);
+export async function agentPrivilege(call: Call): Promise<{ readonly privilege: Privilege; readonly held: boolean | undefined }> {
+  const isPve9 = atLeast(await call.release(), '9.0');
+  const privileges = isPve9 ? (['VM.GuestAgent.Audit', 'VM.GuestAgent.Unrestricted'] as const) : (['VM.Monitor'] as const);
   const held = await attempt({}, () => Promise.all(privileges.map((p) => call.rights.hasWithin(p, '/vms'))));
   return { privilege: privileges[0], held: held.data?.includes(true) };
 }
@@ -120,7 +120,7 @@ export async function readFileSystems(call: Call, guest: Guest): Promise<readonl
 /** Source: GET /nodes/{node}/qemu/{vmid}/agent/get-host-name. */
 export async function readAgentHostName(call: Call, guest: Guest): Promise<string | undefined> {
   const { data } = await call.get('/nodes/{node}/qemu/{vmid}/agent/get-host-name', placeOf(guest));
-  return said(resultOf(data)['host-name']);
+  return agentText(resultOf(data)['host-name']);
 }
 
 /** Source: GET /nodes/{node}/qemu/{vmid}/agent/get-users. */
@@ -140,11 +140,11 @@ export async function readAgentTimezone(call: Call, guest: Guest): Promise<strin
  */
 export async function readAgentClock(call: Call, guest: Guest): Promise<number | undefined> {
   const asked = call.now();
-  const got = await call.get('/nodes/{node}/qemu/{vmid}/agent/get-time', placeOf(guest));
-  if (got.clockOffset === undefined) return undefined;
+  const response = await call.get('/nodes/{node}/qemu/{vmid}/agent/get-time', placeOf(guest));
+  if (response.clockOffset === undefined) return undefined;
   // The response's Date header is truncated to whole seconds, so add half a second to compensate.
   const took = call.now() - asked;
-  return parseAgentClock(got.data, asked + took / 2 + got.clockOffset + 500, took);
+  return parseAgentClock(response.data, asked + took / 2 + response.clockOffset + 500, took);
 }
 
 /** Source: GET /nodes/{node}/qemu/{vmid}/agent/get-vcpus. */
@@ -167,7 +167,7 @@ export function parseAgentInterfaces(data: unknown): readonly GuestInterface[] {
     if (name === undefined) return [];
     // The agent omits `ip-addresses` for an interface that has none.
     const addresses = rowsOf(row['ip-addresses']).flatMap((address) => {
-      const ip = said(address['ip-address']);
+      const ip = agentText(address['ip-address']);
       return ip === undefined ? [] : [{ ip, prefix: numberOf(address['prefix']) }];
     });
     return [{ name, mac: normalMac(row['hardware-address']), addresses }];
@@ -178,9 +178,9 @@ export function parseOsInfo(data: unknown): OsInfo {
   const result = resultOf(data);
   const named = [textOf(result['name']), textOf(result['version'])].filter((part) => part !== undefined).join(' ');
   return {
-    name: said(result['pretty-name']) ?? said(named) ?? said(result['id']),
-    kernel: said(result['kernel-release']),
-    machine: said(result['machine']),
+    name: agentText(result['pretty-name']) ?? agentText(named) ?? agentText(result['id']),
+    kernel: agentText(result['kernel-release']),
+    machine: agentText(result['machine']),
   };
 }
 
@@ -190,16 +190,16 @@ const IMAGES: ReadonlySet<string> = new Set(['squashfs', 'iso9660', 'udf', 'cdfs
 /** Fullest first; read-only images (snaps, CD-ROMs) and those without figures last. */
 export function parseFileSystems(data: unknown): readonly FileSystem[] {
   const found = listOf(rawOf(data)['result'], "the guest's file systems").flatMap((row): FileSystem[] => {
-    const mount = said(row['mountpoint']);
+    const mount = agentText(row['mountpoint']);
     if (mount === undefined) return [];
     const total = numberOf(row['total-bytes']);
     return [
       {
         mount,
-        type: said(row['type']),
+        type: agentText(row['type']),
         used: total === undefined ? undefined : numberOf(row['used-bytes']),
         total,
-        device: said(rowsOf(row['disk'])[0]?.['dev']) ?? said(row['name']),
+        device: agentText(rowsOf(row['disk'])[0]?.['dev']) ?? agentText(row['name']),
       },
     ];
   });
@@ -213,8 +213,8 @@ export function fullness({ type, used, total }: FileSystem): number | undefined 
 
 export function parseAgentUsers(data: unknown): readonly GuestUser[] {
   const users = listOf(rawOf(data)['result'], "the guest's users").flatMap((row) => {
-    const user = said(row['user']);
-    return user === undefined ? [] : [{ user, domain: said(row['domain']), since: timeOf(row['login-time']) }];
+    const user = agentText(row['user']);
+    return user === undefined ? [] : [{ user, domain: agentText(row['domain']), since: timeOf(row['login-time']) }];
   });
   return users.sort((a, b) => byText(a.user, b.user) || (a.since ?? 0) - (b.since ?? 0));
 }
@@ -235,7 +235,7 @@ export function parseAgentCpus(data: unknown): GuestCpus | undefined {
 
 export function parseTimezone(data: unknown): string | undefined {
   const result = resultOf(data);
-  const zone = said(result['zone']);
+  const zone = agentText(result['zone']);
   const offset = numberOf(result['offset']);
   if (offset === undefined) return zone;
   const hours = offset / 3600;

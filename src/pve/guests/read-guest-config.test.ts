@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { guestOf } from '../../../test/support/guest-of.ts';
 import { ApiError } from '../../api/errors.ts';
-import { agentEnabled, explainingRefusal, parseGuestConfig, summarizeConfig } from './read-guest-config.ts';
+import { agentEnabled, parseGuestConfig, summarizeConfig, withPermissionHint } from './read-guest-config.ts';
 
 const MIB = 2 ** 20;
 
@@ -85,7 +85,7 @@ describe('when the API refuses a configuration', () => {
   const refusal = new ApiError('forbidden', 'no', { needs: 'VM.Config.Options on /vms/100', status: 403 });
 
   test('the error of a container mentions environment variables', async () => {
-    await expect(explainingRefusal(guestOf({ type: 'lxc' }), () => Promise.reject(refusal))).rejects.toMatchObject({
+    await expect(withPermissionHint(guestOf({ type: 'lxc' }), () => Promise.reject(refusal))).rejects.toMatchObject({
       kind: 'forbidden',
       needs: 'VM.Config.Options on /vms/100',
       message: expect.stringContaining('environment variables'),
@@ -93,8 +93,8 @@ describe('when the API refuses a configuration', () => {
   });
 
   test('other errors are passed on unchanged', async () => {
-    await expect(explainingRefusal(guestOf(), () => Promise.reject(refusal))).rejects.toBe(refusal);
+    await expect(withPermissionHint(guestOf(), () => Promise.reject(refusal))).rejects.toBe(refusal);
     const other = new ApiError('forbidden', 'no', { needs: 'VM.Audit on /vms/100' });
-    await expect(explainingRefusal(guestOf({ type: 'lxc' }), () => Promise.reject(other))).rejects.toBe(other);
+    await expect(withPermissionHint(guestOf({ type: 'lxc' }), () => Promise.reject(other))).rejects.toBe(other);
   });
 });

@@ -42,7 +42,7 @@ export interface ConfigQuery {
 export async function readGuestConfig(call: Call, guest: Guest, query: ConfigQuery = {}): Promise<GuestConfig> {
   const where = { node: guest.node, vmid: guest.vmid };
   const asked = { snapshot: query.snapshot, current: query.current === true ? true : undefined };
-  const { data } = await explainingRefusal(guest, () => call.get(`/nodes/{node}/${guest.type}/{vmid}/config`, where, asked));
+  const { data } = await withPermissionHint(guest, () => call.get(`/nodes/{node}/${guest.type}/{vmid}/config`, where, asked));
   return parseGuestConfig(data, guest.type);
 }
 
@@ -50,7 +50,7 @@ export async function readGuestConfig(call: Call, guest: Guest, query: ConfigQue
  * Reads the configuration and explains the permission error that an auditor gets for a container with environment variables:
  * Proxmox VE checks VM.Config.Options for the whole answer instead of leaving out `env`.
  */
-export async function explainingRefusal<T>(guest: Guest, read: () => Promise<T>): Promise<T> {
+export async function withPermissionHint<T>(guest: Guest, read: () => Promise<T>): Promise<T> {
   try {
     return await read();
   } catch (thrown) {
@@ -215,6 +215,6 @@ export function agentEnabled(value: string | undefined): boolean {
 }
 
 /** Whether a key is already shown in the table of disks or of interfaces. */
-export function isTabledKey(key: string, type: GuestType): boolean {
+export function isDiskOrNicKey(key: string, type: GuestType): boolean {
   return isDiskKey(key, type) || isNicKey(key);
 }

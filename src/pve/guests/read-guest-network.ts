@@ -9,7 +9,7 @@ import { cleanText } from '../../redact/plain-text.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { claimedDevices } from './claimed-devices.ts';
 import { type GuestNic, normalMac } from './guest-nics.ts';
-import { type GuestInterface, INTERFACE_CHARS, mayAskAgent, readAgentInterfaces } from './read-agent.ts';
+import { canQueryAgent, type GuestInterface, INTERFACE_CHARS, readAgentInterfaces } from './read-agent.ts';
 import { agentEnabled, type GuestConfig, readGuestConfig } from './read-guest-config.ts';
 
 /** Source of an address: the guest agent, the container's namespace, or only the configuration. */
@@ -55,15 +55,15 @@ export async function readGuestNetwork(call: Call, guest: Guest): Promise<Readin
   const configRead = attempt(where, () => readGuestConfig(call, guest, { current: true }));
   const liveRead =
     guest.type === 'lxc'
-      ? readLiveOfContainer(call, guest)
-      : configRead.then((config) => readLiveOfMachine(call, guest, config.data));
+      ? readContainerAddresses(call, guest)
+      : configRead.then((config) => readVmAddresses(call, guest, config.data));
   const [config, live] = await Promise.all([configRead, liveRead]);
   const network = assembleNetwork(config.data?.nics, live.data);
   return withGaps(network, config, live);
 }
 
 /** Addresses of a running container. Needs no agent. */
-export async function readLiveOfContainer(call: Call, guest: Guest): Promise<Reading<LiveInterfaces | undefined>> {
+export async function readContainerAddresses(call: Call, guest: Guest): Promise<Reading<LiveInterfaces | undefined>> {
   if (guest.status !== 'running') return { data: undefined, ...notLive(guest) };
   return attempt({ node: guest.node, vmid: guest.vmid }, async () => ({
     source: 'container' as const,
@@ -72,13 +72,13 @@ export async function readLiveOfContainer(call: Call, guest: Guest): Promise<Rea
 }
 
 /** Addresses from the agent of a running VM, which is asked only if it is enabled. */
-export async function readLiveOfMachine(
+export async function readVmAddresses(
   call: Call,
   guest: Guest,
   config: GuestConfig | undefined,
 ): Promise<Reading<LiveInterfaces | undefined>> {
   const enabled = agentEnabled(config?.values.get('agent'));
-  if (!mayAskAgent(guest, enabled))
+  if (!canQueryAgent(guest, enabled))
     return { data: undefined, ...(config === undefined || isIsolated(config) ? NO_GAPS : notLive(guest)) };
   return attempt({ node: guest.node, vmid: guest.vmid }, async () => ({
     source: 'agent' as const,

@@ -1,12 +1,12 @@
 import { counted, shareOf } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
-import { leftOut, readByGuest } from '../../tool/guest-by-guest.ts';
+import { readByGuest, unreadGuestGaps } from '../../tool/guest-by-guest.ts';
 import { isActive } from '../inventory/guest-state.ts';
 import { type Guest, type Inventory, isOnline } from '../inventory/read-inventory.ts';
-import { agentRight, fullness, readFileSystems, whyNoAnswer } from './read-agent.ts';
+import { agentPrivilege, fullness, readFileSystems, whyNoAnswer } from './read-agent.ts';
 
-export interface InnerFileSystem {
+export interface GuestFileSystem {
   readonly guest: Guest;
   readonly mount: string;
   /** Fraction 0..1. */
@@ -26,21 +26,21 @@ const NOTEWORTHY = 0.8;
  *
  * Source: GET /nodes/{node}/qemu/{vmid}/agent/get-fsinfo (VM.GuestAgent.Audit; up to 8.4 VM.Monitor).
  */
-export async function readInside(
+export async function readGuestFileSystems(
   call: Call,
   guests: readonly Guest[],
   { nodes }: Inventory,
-): Promise<Reading<readonly InnerFileSystem[]>> {
+): Promise<Reading<readonly GuestFileSystem[]>> {
   const active = guests.filter((g) => isActive(g) && isOnline(nodes, g.node));
   const containers = active.filter((g) => g.type === 'lxc');
   const running = active.filter((g) => g.type === 'qemu' && g.status === 'running');
-  const right = running.length === 0 ? undefined : await agentRight(call);
+  const right = running.length === 0 ? undefined : await agentPrivilege(call);
   const asked = right?.held === false ? [] : running;
-  const scan = await readByGuest(call, asked, (guest) => lookInto(call, guest), { most: MAX_ASKED });
+  const scan = await readByGuest(call, asked, (guest) => tryReadFileSystems(call, guest), { most: MAX_ASKED });
   const unseen = (why: string): readonly number[] => scan.results.flatMap(({ guest, data }) => (data === why ? guest.vmid : []));
-  const resting = active.filter((g) => g.type === 'qemu' && g.status !== 'running').map((g) => g.vmid);
+  const haltedVms = active.filter((g) => g.type === 'qemu' && g.status !== 'running').map((g) => g.vmid);
   const found = [
-    ...containers.flatMap((guest): InnerFileSystem[] => systemOf(guest, { mount: '/', used: guest.disk, total: guest.maxDisk })),
+    ...containers.flatMap((guest): GuestFileSystem[] => systemOf(guest, { mount: '/', used: guest.disk, total: guest.maxDisk })),
     ...scan.results.flatMap(({ guest, data }) => {
       if (typeof data === 'string') return [];
       const systems = data.flatMap((system) => (fullness(system) === undefined ? [] : systemOf(guest, system)));
@@ -50,17 +50,17 @@ export async function readInside(
   return {
     data: found,
     ...mergeGaps(
-      leftOut(scan.stoppedAfter, asked),
+      unreadGuestGaps(scan.stoppedAfter, asked),
       scan.gaps,
-      right?.held === false ? barred(right.privilege, running.length) : NO_GAPS,
+      right?.held === false ? agentPrivilegeGaps(right.privilege, running.length) : NO_GAPS,
       unseenGaps('agent is not responding', unseen('silent')),
       unseenGaps('no agent', unseen('none')),
-      unseenGaps('paused or suspended', resting),
+      unseenGaps('paused or suspended', haltedVms),
     ),
   };
 }
 
-async function lookInto(call: Call, guest: Guest) {
+async function tryReadFileSystems(call: Call, guest: Guest) {
   try {
     return await readFileSystems(call, guest);
   } catch (thrown) {
@@ -71,7 +71,7 @@ async function lookInto(call: Call, guest: Guest) {
 function systemOf(
   guest: Guest,
   { mount, used, total }: { readonly mount: string; readonly used: number | undefined; readonly total: number | undefined },
-): InnerFileSystem[] {
+): GuestFileSystem[] {
   const share = shareOf(used, total);
   return share === undefined || used === undefined || total === undefined
     ? []
@@ -88,7 +88,7 @@ function unseenGaps(why: string, vmids: readonly number[]): Gaps {
 }
 
 /** Before 9.0, querying agents needs VM.Monitor, which also opens up the QEMU monitor, so don't suggest granting it. */
-function barred(privilege: string, machines: number): Gaps {
+function agentPrivilegeGaps(privilege: string, machines: number): Gaps {
   if (privilege === 'VM.Monitor')
     return {
       ...NO_GAPS,

@@ -3,7 +3,7 @@ import { boolOf, isRaw, listOf, textOf } from '../../api/lenient.ts';
 import { REDACTED } from '../../redact/marker.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { compareKeys } from './guest-disks.ts';
-import { configValues, explainingRefusal } from './read-guest-config.ts';
+import { configValues, withPermissionHint } from './read-guest-config.ts';
 
 /** A configuration value that takes effect at the guest's next start. */
 export interface PendingChange {
@@ -29,7 +29,7 @@ export interface PendingConfig {
  */
 export async function readPending(call: Call, guest: Guest): Promise<PendingConfig> {
   const where = { node: guest.node, vmid: guest.vmid };
-  const { data } = await explainingRefusal(guest, () => call.get(`/nodes/{node}/${guest.type}/{vmid}/pending`, where));
+  const { data } = await withPermissionHint(guest, () => call.get(`/nodes/{node}/${guest.type}/{vmid}/pending`, where));
   return parsePending(data);
 }
 

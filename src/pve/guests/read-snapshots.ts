@@ -61,7 +61,7 @@ export function parseSnapshots(data: unknown): SnapshotTree {
 }
 
 /** Operations that the guest's storages support; a field is undefined if it could not be read. */
-export interface Possible {
+export interface GuestFeatures {
   readonly snapshot: boolean | undefined;
   readonly linkedClone: boolean | undefined;
   readonly fullClone: boolean | undefined;
@@ -72,7 +72,7 @@ export interface Possible {
  *
  * Source: GET /nodes/{node}/{qemu|lxc}/{vmid}/feature (VM.Audit).
  */
-export async function readPossible(call: Call, guest: Guest): Promise<Reading<Possible>> {
+export async function readGuestFeatures(call: Call, guest: Guest): Promise<Reading<GuestFeatures>> {
   const where = { node: guest.node, vmid: guest.vmid };
   const ask = (feature: 'snapshot' | 'clone' | 'copy'): Promise<Reading<boolean | undefined>> =>
     attempt(where, async () => {

@@ -94,7 +94,7 @@ export const getHaStatus = defineTool({
                 key: (row: ResourceRow) => [row.rank, Number(row.sid.split(':')[1]) || 0, row.sid],
               },
         managers: managers.length === 0 ? undefined : managers,
-        rules: rules === undefined || rules.length === 0 ? undefined : [...rules].sort(byTrouble).map(ruleRow),
+        rules: rules === undefined || rules.length === 0 ? undefined : [...rules].sort(errorsFirst).map(ruleRow),
         groups:
           groups === undefined || groups.length === 0
             ? undefined
@@ -185,7 +185,7 @@ function ruleRow(rule: HaRule) {
 }
 
 /** Sorts rules: those that HA can't follow first, disabled ones last. */
-function byTrouble(a: HaRule, b: HaRule): number {
+function errorsFirst(a: HaRule, b: HaRule): number {
   const rank = (rule: HaRule) => (rule.errors.length > 0 ? 0 : rule.enabled ? 1 : 2);
   return rank(a) - rank(b) || byText(a.rule, b.rule);
 }

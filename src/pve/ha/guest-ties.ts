@@ -8,10 +8,14 @@ import type { Inventory, StorageRow } from '../inventory/read-inventory.ts';
 import { type StorageDefinition, storageAt } from '../storage/read-storage.ts';
 
 /** Whether other nodes can use a storage's volumes; `unknown` if the token can't see the storage. */
-export type Reach = 'shared' | 'local' | 'unknown';
+export type StorageLocality = 'shared' | 'local' | 'unknown';
 
 /** Whether a storage is shared. Uses its definition if available, otherwise what the nodes report. */
-export function reachOf(storage: string, definitions: readonly StorageDefinition[] | undefined, inventory: Inventory): Reach {
+export function localityOf(
+  storage: string,
+  definitions: readonly StorageDefinition[] | undefined,
+  inventory: Inventory,
+): StorageLocality {
   const definition = definitions?.find((d) => d.storage === storage);
   if (definition !== undefined) return definition.shared ? 'shared' : 'local';
   const row = inventory.storages.find((s) => s.storage === storage);
@@ -26,13 +30,13 @@ export function isNeeded(disk: GuestDisk): boolean {
 }
 
 /** Required disks and bind mounts, grouped by what ties them to the node: a local storage, a path, or a hidden storage. */
-export function diskTies(
+export function diskDependencies(
   config: GuestConfig,
   definitions: readonly StorageDefinition[] | undefined,
   inventory: Inventory,
 ): { readonly local: readonly GuestDisk[]; readonly paths: readonly GuestDisk[]; readonly unseen: readonly GuestDisk[] } {
   const needed = config.disks.filter(isNeeded);
-  const reach = (disk: GuestDisk) => (disk.storage === undefined ? undefined : reachOf(disk.storage, definitions, inventory));
+  const reach = (disk: GuestDisk) => (disk.storage === undefined ? undefined : localityOf(disk.storage, definitions, inventory));
   return {
     local: needed.filter((disk) => reach(disk) === 'local'),
     paths: [
@@ -73,7 +77,7 @@ export function isReplicated(
 }
 
 /** Devices and directories of the host that a guest uses, by key. */
-export function deviceTies(config: GuestConfig): readonly ClaimedDevice[] {
+export function deviceDependencies(config: GuestConfig): readonly ClaimedDevice[] {
   const claims = claimedDevices(config);
   const ivshmem = config.values.get('ivshmem');
   const all = ivshmem === undefined ? claims : [...claims, { key: 'ivshmem', device: ivshmem, mapping: undefined }];
@@ -97,6 +101,6 @@ export function localIsos(
   inventory: Inventory,
 ): readonly GuestDisk[] {
   return config.disks.filter(
-    (d) => d.kind === 'cdrom' && d.storage !== undefined && reachOf(d.storage, definitions, inventory) === 'local',
+    (d) => d.kind === 'cdrom' && d.storage !== undefined && localityOf(d.storage, definitions, inventory) === 'local',
   );
 }

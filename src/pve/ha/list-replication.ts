@@ -2,13 +2,13 @@ import { z } from 'zod';
 import { duration, int, prose, table, text, time } from '../../answer/spec.ts';
 import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { attempt, type Gaps, mergeGaps, NO_GAPS, visibleWord } from '../../api/reading.ts';
+import { attempt, type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { node } from '../../tool/params.ts';
 import { guestCoverage, type Inventory, readInventory } from '../inventory/read-inventory.ts';
 import { requireNode } from '../inventory/resolve.ts';
-import { tellsOfFailure } from '../tasks/task-failure.ts';
+import { indicatesFailure } from '../tasks/task-failure.ts';
 import { neverSynced, type Replication, readReplication, readReplicationLog } from './read-replication.ts';
 import { isFailing, REPLICATION_STATUSES, replicationStatus } from './replication-status.ts';
 
@@ -65,7 +65,7 @@ export const listReplication = defineTool({
     const never = wanted.filter(({ job, state }) => !job.disabled && neverSynced(state)).map(({ job }) => job.id);
     const log = args.job === undefined || wanted[0] === undefined ? undefined : logs.get(wanted[0]);
     return {
-      headline: headline(rows, visibleWord(coverage), args.node, reading.problems.length > 0),
+      headline: headline(rows, visiblePrefix(coverage), args.node, reading.problems.length > 0),
       sections: {
         jobs: {
           rows,
@@ -93,7 +93,7 @@ const MAX_LOGS = 5;
 function causeIn(lines: readonly string[]): string | undefined {
   return lines
     .map((line) => line.replace(/^[\d-]+ [\d:]+ \d+-\d+: /, ''))
-    .find((text) => !text.startsWith('end replication job') && tellsOfFailure(text));
+    .find((text) => !text.startsWith('end replication job') && indicatesFailure(text));
 }
 
 /** The log is on the source node. If that node is down, `state` is undefined and the problem has already been reported. */

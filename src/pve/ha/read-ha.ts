@@ -1,6 +1,6 @@
 import type { Call } from '../../api/call.ts';
 import { boolOf, byText, commaList, intOf, listOf, type Raw, rawOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
-import { attempt, errorOf, type Gaps, isNotHere, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, errorOf, type Gaps, isNotApplicable, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { lineOf } from '../../api/shown-text.ts';
 
@@ -101,11 +101,11 @@ export interface HaOverview {
  * Source: GET /cluster/ha/status/current, /cluster/ha/rules (9.0+), /cluster/ha/groups (Sys.Audit on /).
  */
 export async function readHa(call: Call): Promise<Reading<HaOverview>> {
-  const nine = atLeast(await call.release(), '9.0');
+  const isPve9 = atLeast(await call.release(), '9.0');
   const [status, rules, groups] = await Promise.all([
     attempt({}, () => readHaStatus(call)),
-    nine ? orState(async () => parseHaRules((await call.get('/cluster/ha/rules', {})).data)) : absent<readonly HaRule[]>(),
-    orState(async () => parseHaGroups((await call.get('/cluster/ha/groups', {})).data)),
+    isPve9 ? readOrAbsent(async () => parseHaRules((await call.get('/cluster/ha/rules', {})).data)) : absent<readonly HaRule[]>(),
+    readOrAbsent(async () => parseHaGroups((await call.get('/cluster/ha/groups', {})).data)),
   ]);
   const gaps = mergeGaps(status, rules.gaps, groups.gaps);
   const [first] = gaps.problems;
@@ -117,7 +117,7 @@ export async function readHa(call: Call): Promise<Reading<HaOverview>> {
       status: status.data,
       rules: rules.data,
       groups: groups.data,
-      placement: placementOf(nine, rules.data, groups),
+      placement: placementOf(isPve9, rules.data, groups),
     },
     gaps,
   );
@@ -125,8 +125,8 @@ export async function readHa(call: Call): Promise<Reading<HaOverview>> {
 
 /** Source: GET /cluster/ha/status/current (Sys.Audit on /). */
 export async function readHaStatus(call: Call): Promise<HaStatus> {
-  const got = await call.get('/cluster/ha/status/current', {});
-  return parseHaStatus(got.data, got.clockOffset);
+  const response = await call.get('/cluster/ha/status/current', {});
+  return parseHaStatus(response.data, response.clockOffset);
 }
 
 interface Part<T> {
@@ -141,14 +141,14 @@ async function absent<T>(): Promise<Part<T>> {
 }
 
 /** Returns `absent` instead of a failure if the groups were migrated to rules, or if the release has no rules. */
-async function orState<T>(read: () => Promise<T>): Promise<Part<T>> {
+async function readOrAbsent<T>(read: () => Promise<T>): Promise<Part<T>> {
   const { data, ...gaps } = await attempt({}, read);
-  if (gaps.problems.some(isNotHere)) return absent();
+  if (gaps.problems.some(isNotApplicable)) return absent();
   return { data, gaps, absent: false };
 }
 
-function placementOf(nine: boolean, rules: readonly HaRule[] | undefined, groups: Part<readonly HaGroup[]>): HaPlacement {
-  if (!nine) return groups.data === undefined ? 'unknown' : 'groups';
+function placementOf(isPve9: boolean, rules: readonly HaRule[] | undefined, groups: Part<readonly HaGroup[]>): HaPlacement {
+  if (!isPve9) return groups.data === undefined ? 'unknown' : 'groups';
   if (groups.absent) return 'migrated';
   if (groups.data === undefined) return rules === undefined ? 'unknown' : 'rules';
   return groups.data.length > 0 ? 'groups' : 'rules';
@@ -202,11 +202,11 @@ function resourceOf(row: Raw, id: string): HaResource[] {
 function managerOf(row: Raw, id: string, role: 'master' | 'lrm'): HaManager[] {
   const node = textOf(row['node']) ?? (role === 'lrm' ? id.replace(/^lrm:/, '') : undefined);
   if (node === undefined || node === '') return [];
-  return [{ role, node, status: managerWords(cleaned(row['status']) ?? '', node), heartbeat: timeOf(row['timestamp']) }];
+  return [{ role, node, status: managerStatusText(cleaned(row['status']) ?? '', node), heartbeat: timeOf(row['timestamp']) }];
 }
 
 /** `pve1 (active, Mon Nov 30 07:49:22 2026) - static load CRS` becomes `active - static load CRS`; the time has its own field. */
-function managerWords(status: string, node: string): string {
+function managerStatusText(status: string, node: string): string {
   const inner = status.startsWith(node) ? status.slice(node.length).trim() : status;
   const match = /^\((.*?)(?:,\s*\w{3} \w{3}\s+\d+ \d\d:\d\d:\d\d \d{4})?\)(.*)$/.exec(inner);
   return match === null ? inner : `${match[1] ?? ''}${match[2] ?? ''}`.trim();

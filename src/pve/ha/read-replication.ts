@@ -73,8 +73,8 @@ export async function readReplication(
   const jobs = configured.data?.map((job) => withSource(job, inventory));
   const sources = sourceNodes(jobs, inventory).filter((node) => onlyNode === undefined || node === onlyNode);
   const asked = await eachNode(call, sources, async (_, node) => {
-    const got = await call.get('/nodes/{node}/replication', { node });
-    return { rows: listOf(got.data, 'replication jobs'), clockOffset: got.clockOffset };
+    const response = await call.get('/nodes/{node}/replication', { node });
+    return { rows: listOf(response.data, 'replication jobs'), clockOffset: response.clockOffset };
   });
   // The nodes' own answers take precedence: after a guest has moved, the configuration names the old source for a while.
   const states = asked.results.flatMap(({ item, data }) =>

@@ -3,7 +3,7 @@ import { bool, extra, int, list, number, table, text } from '../../answer/spec.t
 import { counted } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { eachNode, fanOut } from '../../api/fan-out.ts';
-import { attempt, type Gaps, mergeGaps, NO_GAPS, nameRefused, type Reading, visibleWord, whole } from '../../api/reading.ts';
+import { attempt, deniedAsHidden, type Gaps, mergeGaps, NO_GAPS, type Reading, visiblePrefix, whole } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { node, query } from '../../tool/params.ts';
@@ -34,7 +34,7 @@ const SECTIONS = ['pci', 'usb', 'mappings', 'mdev', 'guests', 'emulated'] as con
 type Section = (typeof SECTIONS)[number];
 
 /** Sections read by default. `guests` costs one request per guest and `mdev` one per card with mediated devices. */
-const USUAL: readonly Section[] = ['pci', 'usb', 'mappings'];
+const DEFAULT_SECTIONS: readonly Section[] = ['pci', 'usb', 'mappings'];
 const MAX_MACHINES = 5;
 /** If there are at most this many guests to read, the section `guests` is also read by default. */
 const FEW_GUESTS = 100;
@@ -86,7 +86,7 @@ export const listHardware = defineTool({
     const inventory = await readInventory(call);
     const nodes = args.node === undefined ? onlineNodes(inventory) : [requireOnlineNode(inventory, args.node)];
     const many = claimants(inventory, args.node).length;
-    const usual = many === 0 || many > FEW_GUESTS ? USUAL : [...USUAL, 'guests' as const];
+    const usual = many === 0 || many > FEW_GUESTS ? DEFAULT_SECTIONS : [...DEFAULT_SECTIONS, 'guests' as const];
     const wanted = new Set<Section>(args.sections === undefined || args.sections.length === 0 ? usual : args.sections);
     // These sections refer to PCI devices, so they need the list of devices, too.
     const needsPci = (['pci', 'mappings', 'mdev', 'guests'] as const).some((section) => wanted.has(section));
@@ -103,7 +103,7 @@ export const listHardware = defineTool({
     const mdev = hasMdev ? await readMdev(call, devices) : undefined;
     const rows = pciRows(devices, entries, args.query);
     const gaps: Gaps = mergeGaps(
-      nameRefused(pci?.gaps ?? NO_GAPS, 'PCI devices'),
+      deniedAsHidden(pci?.gaps ?? NO_GAPS, 'PCI devices'),
       wanted.has('usb') ? (usb ?? NO_GAPS) : NO_GAPS,
       mappings ?? NO_GAPS,
       guests ?? NO_GAPS,
@@ -152,14 +152,14 @@ export const listHardware = defineTool({
 
 /** Reads the USB devices of these nodes, for which the token needs Sys.Modify on /. */
 async function readUsb(call: Call, nodes: readonly string[]) {
-  const may = await attempt({}, () => call.rights.has('Sys.Modify', '/'));
-  if (may.data !== true) {
+  const allowed = await attempt({}, () => call.rights.has('Sys.Modify', '/'));
+  if (allowed.data !== true) {
     const hidden: Gaps = {
       ...NO_GAPS,
       coverage: 'partial',
       hidden: [{ what: 'USB devices', privilege: 'Sys.Modify', path: '/' }],
     };
-    return { data: undefined, ...mergeGaps(may, hidden) };
+    return { data: undefined, ...mergeGaps(allowed, hidden) };
   }
   const out = await eachNode(call, nodes, readUsbDevices);
   const data = out.results.flatMap((r) =>
@@ -287,12 +287,12 @@ function headline(wanted: ReadonlySet<Section>, pci: number, nodes: number, mapp
 function heldText(claims: Reading<Claims>, count: number): string {
   const { unread } = claims.data;
   const rest = unread === 0 ? '' : ` (${counted(unread, 'configuration')} not read)`;
-  return `${counted(count, 'device')} used by ${visibleWord(claims)}guests${rest}`;
+  return `${counted(count, 'device')} used by ${visiblePrefix(claims)}guests${rest}`;
 }
 
 function mappingsText(reading: Reading<unknown> | undefined, count: number): string {
   if (reading?.data === undefined) return 'mappings could not be read';
-  return counted(count, `${visibleWord(reading)}mapping entry`, `${visibleWord(reading)}mapping entries`);
+  return counted(count, `${visiblePrefix(reading)}mapping entry`, `${visiblePrefix(reading)}mapping entries`);
 }
 
 function groupNotes(devices: ReadonlyMap<string, readonly PciDevice[]>, wanted: ReadonlySet<Section>): readonly string[] {

@@ -1,7 +1,7 @@
 import type { Call } from '../../api/call.ts';
 import { boolOf, byText, intOf, listOf, numberOf } from '../../api/lenient.ts';
 import { cleaned, namedRows, oneLineOf } from '../../api/shown-text.ts';
-import { together } from '../../api/together.ts';
+import { awaitAll } from '../../api/together.ts';
 import type { MappingEntry } from '../nodes/read-mappings.ts';
 
 export interface PciDevice {
@@ -170,7 +170,7 @@ export interface EmulatedHardware {
 
 /** Source: GET /nodes/{node}/capabilities/qemu/cpu and /machines (any user; custom models are filtered). */
 export async function readEmulatedHardware(call: Call, node: string): Promise<EmulatedHardware> {
-  const [cpus, machines] = await together([
+  const [cpus, machines] = await awaitAll([
     call.get('/nodes/{node}/capabilities/qemu/cpu', { node }),
     call.get('/nodes/{node}/capabilities/qemu/machines', { node }),
   ]);

@@ -6,10 +6,10 @@ import type { Area, Check } from './check.ts';
 import type { Scope } from './fact.ts';
 import type { FactName } from './facts.ts';
 import { factsOf, idRanges } from './judge.ts';
-import { isOfGuests as isReadByGuest, requestsPerGuest } from './read-facts.ts';
+import { isPerGuestFact as isReadByGuest, requestsPerGuest } from './read-facts.ts';
 
 /** The check_health arguments that select what to check. */
-export interface Asked {
+export interface CheckSelection {
   readonly area?: readonly Area[] | undefined;
   readonly check?: readonly string[] | undefined;
   readonly node?: string | undefined;
@@ -20,27 +20,27 @@ export interface Asked {
 const GUEST_AREAS: ReadonlySet<Area> = new Set<Area>(['guests', 'backups', 'ha', 'replication', 'firewall', 'tasks']);
 
 /** Areas whose checks are all about the whole cluster, never about one node or guest. */
-const WHOLE_AREAS: ReadonlySet<Area> = new Set<Area>(['access', 'notifications', 'ceph']);
+const CLUSTER_WIDE_AREAS: ReadonlySet<Area> = new Set<Area>(['access', 'notifications', 'ceph']);
 /** Cluster-wide checks outside WHOLE_AREAS. */
-const WHOLE = new Set(
+const CLUSTER_WIDE_CHECKS = new Set(
   'Q01 Q03 Q04 Q05 Q08 Q09 V04 C03 S04 H06 H07 H08 H09 H12 B02 B06 F01 F07 F11 W02'.split(' ').map((id) => `PVE-${id}`),
 );
 
 /** Checks in GUEST_AREAS that are never about a single guest, but about a node, a storage, a job, a rule or the like. */
-const NOT_OF_GUESTS = new Set('B03 B05 B08 B12 H04 H05 H11 T01 T02 F02 F05 F08 F09 F10'.split(' ').map((id) => `PVE-${id}`));
+const NON_GUEST_CHECKS = new Set('B03 B05 B08 B12 H04 H05 H11 T01 T02 F02 F05 F08 F09 F10'.split(' ').map((id) => `PVE-${id}`));
 
 /** Whether a check can find something about a single guest. */
 export function canConcernGuest(check: Pick<Check, 'id' | 'area'>): boolean {
-  return GUEST_AREAS.has(check.area) && !isClusterWide(check) && !NOT_OF_GUESTS.has(check.id);
+  return GUEST_AREAS.has(check.area) && !isClusterWide(check) && !NON_GUEST_CHECKS.has(check.id);
 }
 
 /** Whether a check produces only cluster-wide findings. */
 export function isClusterWide({ id, area }: Pick<Check, 'id' | 'area'>): boolean {
-  return WHOLE_AREAS.has(area) || WHOLE.has(id);
+  return CLUSTER_WIDE_AREAS.has(area) || CLUSTER_WIDE_CHECKS.has(id);
 }
 
 /** The requested checks. Throws if a check doesn't exist or the arguments conflict. */
-export function askedChecks(args: Asked): readonly Check[] {
+export function selectChecks(args: CheckSelection): readonly Check[] {
   const { node, vmid } = args;
   const chosen = chosenChecks(args);
   if (node === undefined && vmid === undefined) return chosen;
@@ -51,7 +51,7 @@ export function askedChecks(args: Asked): readonly Check[] {
   });
 }
 
-function chosenChecks({ area = [], check = [], vmid }: Asked): readonly Check[] {
+function chosenChecks({ area = [], check = [], vmid }: CheckSelection): readonly Check[] {
   const named = check.map(checkOf);
   if (named.length > 0) {
     if (area.length > 0)
@@ -74,12 +74,12 @@ function checkOf(given: string): Check {
 }
 
 /** Whether the caller requested specific checks, which implies `deep`. */
-export function namesChecks({ check }: Asked): boolean {
+export function namesChecks({ check }: CheckSelection): boolean {
   return check !== undefined && check.length > 0;
 }
 
 /** Whether the caller requested specific checks or areas. If so, their data is read regardless of the request budget. */
-export function namesChecksOrAreas(args: Asked): boolean {
+export function namesChecksOrAreas(args: CheckSelection): boolean {
   return namesChecks(args) || (args.area !== undefined && args.area.length > 0);
 }
 
@@ -92,7 +92,7 @@ function compares(check: Check): boolean {
 }
 
 /** Whether a check continues on the next page if one page can't cover all guests. */
-export function isOfGuests(check: Check): boolean {
+export function isPerGuestCheck(check: Check): boolean {
   return check.needs.some(isReadByGuest) && !compares(check);
 }
 

@@ -598,8 +598,8 @@ describe('5 nodes and 500 guests', () => {
       ]),
     );
     // S07 compares thin pools with guests on the same node, so only guest 200 is missing: this token can't read it.
-    const lacks = answer.incomplete_checks.filter((row) => row.checks.includes('S07')).map((row) => row.why);
-    expect(lacks.filter((why) => !why.startsWith('guest 200: needs'))).toEqual([]);
+    const omissions = answer.incomplete_checks.filter((row) => row.checks.includes('S07')).map((row) => row.why);
+    expect(omissions.filter((why) => !why.startsWith('guest 200: needs'))).toEqual([]);
   });
 });
 

@@ -12,17 +12,17 @@ import { outageOf } from '../inventory/outage.ts';
 import { reportGaps } from '../inventory/read-inventory.ts';
 import { requireNode, resolveGuest } from '../inventory/resolve.ts';
 import {
-  askedChecks,
   compareAdvice,
   comparingIds,
   guestFacts,
   howToCompare,
-  isOfGuests,
+  isPerGuestCheck,
   namesChecks,
   namesChecksOrAreas,
+  selectChecks,
 } from './asked-checks.ts';
 import { healthChecks } from './catalog.ts';
-import { AREAS, type Check, judging, SEVERITIES, type Severity, some } from './check.ts';
+import { AREAS, type Check, checkContext, SEVERITIES, type Severity, shortList } from './check.ts';
 import { type FindingGroup, factsOf, judgeHealth, type Verdict } from './judge.ts';
 import { guestVerdictOf, priorityOf, verdictOf } from './priority.ts';
 import { readHealthBase, readHealthFacts, requestsPerGuest, withLiveAges } from './read-facts.ts';
@@ -60,7 +60,7 @@ const detailed = { ...output, findings: table({ ...findingColumns, why: text(), 
 /** The last answer of each session, without the parts that are shown only on a first page. */
 const read = new WeakMap<Session, { readonly id: string; readonly rest: Answer<typeof output> }>();
 /** How long the cached answer in `read` can be reused for later pages, in seconds. */
-const KEPT_S = 600;
+const CACHE_TTL_S = 600;
 
 export const checkHealth = defineTool({
   name: 'check_health',
@@ -87,19 +87,19 @@ export const checkHealth = defineTool({
     const id = JSON.stringify([args, from, page.asked]);
     const known = segment.end === undefined ? undefined : read.get(call.session);
     // A deep check can take thousands of requests, so serve the remaining rows from the cached answer.
-    if (known?.id === id && call.now() / 1000 - page.asked < KEPT_S) return known.rest;
-    const asked = askedChecks(args);
+    if (known?.id === id && call.now() / 1000 - page.asked < CACHE_TTL_S) return known.rest;
+    const asked = selectChecks(args);
     const base = await readHealthBase(call);
     if (args.node !== undefined) requireNode(base.inventory, args.node);
     const target = args.vmid === undefined ? undefined : (await resolveGuest(call, { vmid: args.vmid })).guest;
     // Everything about a guest can be read from its own node.
     const onNode = args.node ?? target?.node;
     const deep = args.deep === true || args.vmid !== undefined || namesChecks(args);
-    const checks = from === 0 ? asked : asked.filter(isOfGuests);
+    const checks = from === 0 ? asked : asked.filter(isPerGuestCheck);
     const guests = guestsToScan({ base, node: onNode, vmid: args.vmid });
     // If an answer is truncated, the next page must cover the same guests, or the omitted rows would never be shown.
-    const end = segment.end ?? WHOLE;
-    const upTo = end === WHOLE || end >= (guests.at(-1)?.vmid ?? 0) ? undefined : end;
+    const end = segment.end ?? OPEN_END;
+    const upTo = end === OPEN_END || end >= (guests.at(-1)?.vmid ?? 0) ? undefined : end;
     const { facts, scan } = await readHealthFacts(call, factsOf(checks), {
       base,
       node: onNode,
@@ -112,22 +112,22 @@ export const checkHealth = defineTool({
     });
     const { health } = call.session;
     const scope = { minimum: args.severity ?? 'info', node: args.node, vmid: args.vmid, inventory: base.inventory };
-    const verdict = judgeHealth(checks, facts, judging(call.now(), health.thresholds), scope, health.ignore);
+    const verdict = judgeHealth(checks, facts, checkContext(call.now(), health.thresholds), scope, health.ignore);
     // Only per-guest checks continue on the next page. Without any, there is no next page.
-    const unfinished = asked.some(isOfGuests) ? (scan?.stoppedAfter ?? upTo) : undefined;
+    const unfinished = asked.some(isPerGuestCheck) ? (scan?.stoppedAfter ?? upTo) : undefined;
     // When continuing a truncated page, keep its guest range, even if this call managed to read fewer guests.
-    const mark = segment.end ?? unfinished ?? WHOLE;
+    const mark = segment.end ?? unfinished ?? OPEN_END;
     // True if this page only shows the rows that did not fit on the previous page.
-    const goesOn = segment.end !== undefined;
+    const hasMore = segment.end !== undefined;
     const [worst] = verdict.groups;
     const rows = verdict.groups.map(findingRow);
     const gaps = mergeGaps(base.guests, base.storages, reportGaps(withLiveAges(call, base, facts)), gapsOf(verdict.unchecked));
-    const met = brokenIn([...Object.values(facts).flatMap(({ lacks }) => lacks), ...gaps.problems]);
+    const observedOutages = brokenIn([...Object.values(facts).flatMap(({ omissions }) => omissions), ...gaps.problems]);
     const isAboutAll = [args.area, args.check, onNode].every((limit) => limit === undefined) && from === 0;
     const named = { ...base.inventory, nodes: base.inventory.nodes.filter((n) => n.node === onNode) };
     const broken = isAboutAll
-      ? outageOf(base.inventory, facts.membership.data?.quorate, met)
-      : [...outageOf(named, undefined, []), ...met];
+      ? outageOf(base.inventory, facts.membership.data?.quorate, observedOutages)
+      : [...outageOf(named, undefined, []), ...observedOutages];
     const outages = broken.map(({ what }) => what);
     const answer: Answer<typeof output> = {
       output: namesChecks(args) ? detailed : undefined,
@@ -154,7 +154,7 @@ export const checkHealth = defineTool({
                   why: `time ran out after guest ${unfinished}: ${scan?.details.size ?? 0} of ${guests.length} guests on this page`,
                 },
         },
-        incomplete_checks: goesOn ? undefined : uncheckedRows(verdict.unchecked, checks),
+        incomplete_checks: hasMore ? undefined : uncheckedRows(verdict.unchecked, checks),
         not_judged: verdict.unchecked
           .filter(({ skipped, whole }) => skipped === undefined || whole)
           .flatMap(({ checks, nodes, whole }) => checks.map((check) => ({ check: check.id, nodes: whole ? [] : nodes }))),
@@ -168,7 +168,7 @@ export const checkHealth = defineTool({
             : undefined,
       },
       gaps,
-      notes: goesOn
+      notes: hasMore
         ? []
         : notesOf(call, {
             verdict,
@@ -179,7 +179,7 @@ export const checkHealth = defineTool({
             only: args.vmid !== undefined ? `guest ${args.vmid}` : args.node,
           }),
       next:
-        worst === undefined || goesOn || namesChecks(args)
+        worst === undefined || hasMore || namesChecks(args)
           ? []
           : [
               `check_health check=${worst.check.id.slice(4)} explains this finding and how to fix it; other ids work the same way`,
@@ -194,7 +194,7 @@ export const checkHealth = defineTool({
 });
 
 /** The `end` of a segment that reaches the last guest. */
-const WHOLE = 0;
+const OPEN_END = 0;
 
 /** A range of guests: vmids after `from`, up to `end`. Its findings fill one page, or several if they don't fit. */
 interface Segment {
@@ -244,17 +244,17 @@ function headlineOf(verdict: Verdict, minimum: Severity, soFar: boolean): string
  * headline names the nodes.
  */
 function missingNodes({ unchecked }: Verdict, partly: ReadonlySet<Check>): string {
-  const dark = unchecked.filter((u) => !u.whole && u.nodes.length > 0 && (u.isDown || u.kind === 'node-unreachable'));
-  const checks = new Set(dark.flatMap((u) => u.checks).filter((c) => partly.has(c)));
+  const unreachable = unchecked.filter((u) => !u.whole && u.nodes.length > 0 && (u.isDown || u.kind === 'node-unreachable'));
+  const checks = new Set(unreachable.flatMap((u) => u.checks).filter((c) => partly.has(c)));
   if (checks.size === 0) return '';
-  const nodes = [...new Set(dark.flatMap((u) => u.nodes))].sort();
-  return ` (${checks.size === partly.size ? '' : `${checks.size} `}because ${some(nodes)} can't be read)`;
+  const nodes = [...new Set(unreachable.flatMap((u) => u.nodes))].sort();
+  return ` (${checks.size === partly.size ? '' : `${checks.size} `}because ${shortList(nodes)} can't be read)`;
 }
 
 /** If more checks than this were skipped, the note doesn't name them. */
-const MAX_SOUGHT = 6;
+const MAX_NAMED_SKIPPED = 6;
 
-interface Said {
+interface NoteFacts {
   readonly verdict: Verdict;
   readonly deep: boolean;
   readonly asked: readonly Check[];
@@ -264,17 +264,19 @@ interface Said {
   readonly only: string | undefined;
 }
 
-function notesOf(call: Call, { verdict, deep, asked, guests, from, only }: Said): readonly string[] {
+function notesOf(call: Call, { verdict, deep, asked, guests, from, only }: NoteFacts): readonly string[] {
   const notes: string[] = [];
   const left = verdict.unchecked.filter((u) => u.skipped === 'area' || u.skipped === 'deep');
   const comparing = comparingIds(asked);
   // If no guest can be read, for example because its node is down, a deep check would not help.
   if (!deep && left.length > 0 && guests > 0) {
     const each = requestsPerGuest(guestFacts(asked));
-    const checks = [...new Set(left.flatMap((u) => u.checks))].filter((c) => isOfGuests(c) && c.severity !== 'info');
-    const sought =
-      checks.length === 0 || checks.length > MAX_SOUGHT ? '' : ` and also looks for: ${checks.map((c) => c.what).join('; ')}`;
-    notes.push(`deep=true makes up to ${counted(each, 'request')} per guest (${each * guests} in total)${sought}.`);
+    const checks = [...new Set(left.flatMap((u) => u.checks))].filter((c) => isPerGuestCheck(c) && c.severity !== 'info');
+    const skippedClause =
+      checks.length === 0 || checks.length > MAX_NAMED_SKIPPED
+        ? ''
+        : ` and also looks for: ${checks.map((c) => c.what).join('; ')}`;
+    notes.push(`deep=true makes up to ${counted(each, 'request')} per guest (${each * guests} in total)${skippedClause}.`);
   }
   if (only !== undefined)
     notes.push(

@@ -60,7 +60,7 @@ export function onStorage(storage: string, node?: string): Target {
 }
 
 /** Anything but a node, guest or storage, by its name. */
-export function onThing(
+export function onObject(
   name: string,
   place: { readonly node?: string | undefined; readonly vmid?: number | undefined } = {},
 ): Target {
@@ -82,19 +82,19 @@ export interface Finding {
 }
 
 /** What a check gets besides the facts. */
-export interface Judging {
+export interface CheckContext {
   /** Seconds since the epoch. */
   readonly now: number;
   /** The limit to compare with, in the threshold's unit. */
   threshold(name: ThresholdName): number;
 }
 
-export function judging(nowMs: number, thresholds: Readonly<Record<string, number>>): Judging {
+export function checkContext(nowMs: number, thresholds: Readonly<Record<string, number>>): CheckContext {
   return { now: nowMs / 1000, threshold: (name) => thresholdOf(thresholds, name) };
 }
 
-type Needed<N extends FactName> = { readonly [K in N]: FactData[K] };
-type Useful<U extends FactName> = { readonly [K in U]: FactData[K] | undefined };
+type RequiredFacts<N extends FactName> = { readonly [K in N]: FactData[K] };
+type OptionalFacts<U extends FactName> = { readonly [K in U]: FactData[K] | undefined };
 
 interface CheckDefinition<N extends FactName, A extends FactName, U extends FactName> {
   /** `PVE-Q01`: never reused, never changed. */
@@ -119,7 +119,7 @@ interface CheckDefinition<N extends FactName, A extends FactName, U extends Fact
   /** Optional facts that only add detail to a finding's message. */
   readonly uses?: readonly U[];
   readonly thresholds?: readonly ThresholdName[];
-  judge(facts: Needed<N> & Useful<A | U>, by: Judging): readonly Finding[];
+  judge(facts: RequiredFacts<N> & OptionalFacts<A | U>, by: CheckContext): readonly Finding[];
 }
 
 export interface Check {
@@ -134,7 +134,7 @@ export interface Check {
   readonly uses: readonly FactName[];
   readonly thresholds: readonly ThresholdName[];
   /** Undefined if a fact it needs is missing. */
-  judge(facts: HealthFacts, by: Judging): readonly Finding[] | undefined;
+  judge(facts: HealthFacts, by: CheckContext): readonly Finding[] | undefined;
 }
 
 /** Declares a check: a pure function of facts, plus the messages that describe its findings. */
@@ -152,13 +152,13 @@ export function defineCheck<const N extends FactName, const A extends FactName =
       if (needs.some((name) => facts[name].data === undefined)) return undefined;
       const given = Object.fromEntries([...needs, ...also, ...uses].map((name) => [name, facts[name].data]));
       // The cast is safe: `given` has exactly the facts that the definition lists, and the required ones were checked above.
-      return definition.judge(given as unknown as Needed<N> & Useful<A | U>, by);
+      return definition.judge(given as unknown as RequiredFacts<N> & OptionalFacts<A | U>, by);
     },
   };
 }
 
 /** How much of something is used. */
-export interface Use {
+export interface Usage {
   readonly on: Target;
   /** Fraction 0..1; undefined if unknown. */
   readonly share: number | undefined;
@@ -168,7 +168,7 @@ export interface Use {
   readonly severity?: Severity | undefined;
 }
 
-export function bytesUsed(on: Target, used: number | undefined, total: number | undefined): Use {
+export function bytesUsed(on: Target, used: number | undefined, total: number | undefined): Usage {
   return { on, share: shareOf(used, total), of: formatBytes(total ?? 0) };
 }
 
@@ -176,7 +176,7 @@ interface LimitDefinition<N extends FactName, U extends FactName>
   extends Omit<CheckDefinition<N, never, U>, 'thresholds' | 'judge'> {
   /** Percentage thresholds: either a single one, or `[warning, critical]`. */
   readonly limits: readonly [ThresholdName, ThresholdName?];
-  measure(facts: Needed<N> & Useful<U>): readonly Use[];
+  measure(facts: RequiredFacts<N> & OptionalFacts<U>): readonly Usage[];
 }
 
 /** Declares a simple threshold check: any usage that reaches a limit is a finding. */
@@ -192,9 +192,9 @@ export function limitCheck<const N extends FactName, const U extends FactName = 
     judge: (facts, by) =>
       measure(facts).flatMap(({ on, share, of, severity }) => {
         const isOver = (limit: ThresholdName) => share !== undefined && share * 100 >= by.threshold(limit);
-        const grave = critical !== undefined && isOver(critical);
-        if (share === undefined || !(grave || isOver(warning))) return [];
-        const grade = critical === undefined ? severity : grave ? ('critical' as const) : ('warning' as const);
+        const isCritical = critical !== undefined && isOver(critical);
+        if (share === undefined || !(isCritical || isOver(warning))) return [];
+        const grade = critical === undefined ? severity : isCritical ? ('critical' as const) : ('warning' as const);
         return [{ on, severity: grade, evidence: `${percentText(share)}${of === undefined ? '' : ` of ${of}`}` }];
       }),
   });
@@ -222,7 +222,7 @@ export function commandFor(check: Pick<Check, 'command'>, { on, command = check.
 }
 
 /** `a, b, c and 4 more` */
-export function some(items: readonly (string | number)[], most = 4): string {
+export function shortList(items: readonly (string | number)[], most = 4): string {
   const shown = items.slice(0, most).join(', ');
   return items.length > most ? `${shown} and ${items.length - most} more` : shown;
 }

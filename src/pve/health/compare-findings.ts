@@ -8,7 +8,7 @@ export interface KnownFinding {
 }
 
 /** A check that could not be run this time, at least not on some nodes. */
-export interface NotJudged {
+export interface IncompleteCheck {
   readonly check: string;
   /** Nodes where the check could not be run; empty means everywhere. */
   readonly nodes: readonly string[];
@@ -25,7 +25,7 @@ export interface Comparison {
 export function compareFindings(
   before: readonly KnownFinding[],
   now: readonly KnownFinding[],
-  notJudged: readonly NotJudged[],
+  notJudged: readonly IncompleteCheck[],
   nodes: readonly string[],
 ): Comparison {
   const keyOf = ({ check, on }: KnownFinding): string => `${check} ${on}`;
@@ -34,7 +34,8 @@ export function compareFindings(
   const isUnsure = ({ check, on }: KnownFinding): boolean => {
     const where = nodes.find((node) => on === node || on.startsWith(`${node} `) || on.startsWith(`${node}/`));
     return notJudged.some(
-      (lack) => lack.check === check && (lack.nodes.length === 0 || where === undefined || lack.nodes.includes(where)),
+      (incomplete) =>
+        incomplete.check === check && (incomplete.nodes.length === 0 || where === undefined || incomplete.nodes.includes(where)),
     );
   };
   return {

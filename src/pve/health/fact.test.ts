@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { lacksOf } from './fact.ts';
+import { omissionsOf } from './fact.ts';
 
 describe('lacksOf', () => {
   test('names missing privileges, failed nodes and unavailable storages', () => {
-    const lacks = lacksOf({
+    const omissions = omissionsOf({
       problems: [
         { where: { node: 'n1' }, kind: 'forbidden', message: 'Not allowed.', needs: 'Sys.Audit on /nodes/n1' },
         { where: { node: 'n2' }, kind: 'timeout', message: 'node n2: no answer.' },
@@ -12,7 +12,7 @@ describe('lacksOf', () => {
       coverage: 'partial',
       hidden: [{ what: 'guests', privilege: 'VM.Audit', path: '/vms' }],
     });
-    expect(lacks).toEqual([
+    expect(omissions).toEqual([
       { why: 'needs Sys.Audit on /nodes/n1', needs: 'Sys.Audit on /nodes/n1', nodes: ['n1'] },
       { why: 'node n2: no answer', nodes: ['n2'], kind: 'timeout' },
       { why: 's: Not active', nodes: ['n2'], kind: 'unreachable' },
@@ -21,14 +21,14 @@ describe('lacksOf', () => {
   });
 
   test('unknown coverage counts as a gap, too', () => {
-    expect(lacksOf({ problems: [], coverage: 'unknown', hidden: [], why: 'entries on /pool/x' })).toEqual([
+    expect(omissionsOf({ problems: [], coverage: 'unknown', hidden: [], why: 'entries on /pool/x' })).toEqual([
       { why: 'entries on /pool/x' },
     ]);
-    expect(lacksOf({ problems: [], coverage: 'complete', hidden: [] })).toEqual([]);
+    expect(omissionsOf({ problems: [], coverage: 'complete', hidden: [] })).toEqual([]);
   });
 
   test('a feature that the release does not have is not a failure', () => {
-    const [lack] = lacksOf({
+    const [lack] = omissionsOf({
       problems: [{ where: {}, kind: 'unsupported-by-this-release', message: 'x' }],
       coverage: 'partial',
       hidden: [],

@@ -7,11 +7,11 @@ import type { Broken } from '../../api/broken.ts';
 import type { Call } from '../../api/call.ts';
 import type { ErrorKind } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { type Gaps, isNotHere, type Problem, type Reading, whole } from '../../api/reading.ts';
+import { type Gaps, isNotApplicable, type Problem, type Reading, whole } from '../../api/reading.ts';
 import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 
 /** Why all or part of a fact is missing. */
-export interface Lack {
+export interface Omission {
   /** One clause: `pve3 is offline`, `needs Sys.Audit on /`. */
   readonly why: string;
   /** Nodes for which the fact is missing; undefined means everywhere. */
@@ -32,7 +32,7 @@ export interface Fact<T> {
   /** Undefined means not read at all. */
   readonly data: T | undefined;
   /** Empty means read completely. */
-  readonly lacks: readonly Lack[];
+  readonly omissions: readonly Omission[];
 }
 
 export type PerNode<T> = ReadonlyMap<string, T>;
@@ -98,14 +98,14 @@ export function withSources(entry: FactEntry<unknown>): readonly FactEntry<unkno
   return [...(entry.from ?? []).flatMap(withSources), entry];
 }
 
-type Rest = Pick<FactEntry<unknown>, 'node' | 'deep' | 'from'>;
+type FactOptions = Pick<FactEntry<unknown>, 'node' | 'deep' | 'from'>;
 
 /** A fact about the whole cluster. */
-export function ofCluster<T>(
+export function clusterFact<T>(
   what: string,
   requests: number,
   read: (context: ReadContext) => Promise<Reading<T | undefined>>,
-  rest: Rest = {},
+  rest: FactOptions = {},
 ): FactEntry<T> {
   return {
     what,
@@ -113,21 +113,21 @@ export function ofCluster<T>(
     ...rest,
     read: async (context) => {
       const { data, ...gaps } = await whole(() => read(context));
-      return { data, lacks: lacksOf(gaps) };
+      return { data, omissions: omissionsOf(gaps) };
     },
   };
 }
 
 const CLUSTER_AUDIT = 'Sys.Audit on /';
 
-export function audited<T>(...definition: Parameters<typeof ofCluster<T>>): FactEntry<T> {
-  const entry = ofCluster(...definition);
-  const refused = { data: undefined, lacks: [{ why: `needs ${CLUSTER_AUDIT}`, needs: CLUSTER_AUDIT }] };
+export function audited<T>(...definition: Parameters<typeof clusterFact<T>>): FactEntry<T> {
+  const entry = clusterFact(...definition);
+  const refused = { data: undefined, omissions: [{ why: `needs ${CLUSTER_AUDIT}`, needs: CLUSTER_AUDIT }] };
   return { ...entry, audited: true, read: async (context) => (context.base.seesCluster ? entry.read(context) : refused) };
 }
 
 /** A fact about each online node. */
-export function ofNodes<T>(what: string, read: (call: Call, node: string) => Promise<T>, requests = 1): FactEntry<PerNode<T>> {
+export function nodeFact<T>(what: string, read: (call: Call, node: string) => Promise<T>, requests = 1): FactEntry<PerNode<T>> {
   return { what, node: requests, read: (context) => askNodes(context, askedNodes(context), (node) => read(context.call, node)) };
 }
 
@@ -144,43 +144,45 @@ export async function askNodes<T>(
   const out = await fanOut(context.call, nodes, (node) => ({ node }), read);
   return seen({
     data: new Map(out.results.map((r) => [r.item, r.data])),
-    lacks: [
-      ...offlineLacks(context),
-      ...out.gaps.problems.map(lackOf),
+    omissions: [
+      ...offlineOmissions(context),
+      ...out.gaps.problems.map(omissionOf),
       ...(out.left.length === 0 ? [] : [{ why: 'not read in time', nodes: out.left }]),
     ],
   });
 }
 
 /** One gap for each node that is not online. */
-export function offlineLacks({ base, node }: Scope, among?: ReadonlySet<string>): readonly Lack[] {
+export function offlineOmissions({ base, node }: Scope, among?: ReadonlySet<string>): readonly Omission[] {
   return base.inventory.nodes
     .filter((n) => n.status !== 'online' && (node === undefined || n.node === node) && among?.has(n.node) !== false)
     .map((n) => ({ why: `${n.node} is ${n.status}`, nodes: [n.node] }));
 }
 
 /** Treats an empty result as unknown if the read was incomplete: there may be items in the part that wasn't read. */
-export function seen<T>({ data, lacks }: Fact<T>): Fact<T> {
+export function seen<T>({ data, omissions }: Fact<T>): Fact<T> {
   const isEmpty = data instanceof Map ? data.size === 0 : Array.isArray(data) && data.length === 0;
-  return { data: isEmpty && lacks.length > 0 ? undefined : data, lacks };
+  return { data: isEmpty && omissions.length > 0 ? undefined : data, omissions };
 }
 
 /** Turns the gaps of a reading into reasons why its fact is incomplete. */
-export function lacksOf(gaps: Gaps): readonly Lack[] {
-  const lacks: Lack[] = [
-    ...gaps.problems.map(lackOf),
+export function omissionsOf(gaps: Gaps): readonly Omission[] {
+  const omissions: Omission[] = [
+    ...gaps.problems.map(omissionOf),
     ...gaps.hidden.map((h) => ({ why: `${h.what}: needs ${h.privilege} on ${h.path}`, needs: `${h.privilege} on ${h.path}` })),
   ];
-  if (gaps.coverage === 'complete') return lacks;
-  return lacks.length > 0 && gaps.why === undefined ? lacks : [...lacks, { why: gaps.why ?? "this token can't see all of it" }];
+  if (gaps.coverage === 'complete') return omissions;
+  return omissions.length > 0 && gaps.why === undefined
+    ? omissions
+    : [...omissions, { why: gaps.why ?? "this token can't see all of it" }];
 }
 
-function lackOf(problem: Problem): Lack {
+function omissionOf(problem: Problem): Omission {
   const nodes = problem.where.node === undefined ? undefined : [problem.where.node];
   const { storage } = problem.where;
   if (problem.needs !== undefined) return { why: `needs ${problem.needs}`, needs: problem.needs, nodes };
   // A feature that the release lacks or the cluster doesn't use counts as skipped, not as missing data.
-  if (isNotHere(problem)) return { why: 'not available in this release or cluster', nodes, skipped: 'asked' };
+  if (isNotApplicable(problem)) return { why: 'not available in this release or cluster', nodes, skipped: 'asked' };
   const words = problem.message.replace(/\.$/, '');
   return { why: storage === undefined ? words : `${storage}: ${words}`, nodes, kind: problem.kind, broken: problem.broken };
 }

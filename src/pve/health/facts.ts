@@ -6,8 +6,8 @@
 import type { Call } from '../../api/call.ts';
 import { complete, NO_GAPS, withGaps } from '../../api/reading.ts';
 import { readBackupJobs } from '../backups/read-jobs.ts';
-import { readRulesOfLevel, readSecurityGroups } from '../firewall/read-rules.ts';
-import { agentRight, mayAskAgent, readAgentState } from '../guests/read-agent.ts';
+import { readLevelRules, readSecurityGroups } from '../firewall/read-rules.ts';
+import { agentPrivilege, canQueryAgent, readAgentState } from '../guests/read-agent.ts';
 import { agentEnabled, parseGuestConfig } from '../guests/read-guest-config.ts';
 import { readPending } from '../guests/read-pending.ts';
 import { readSnapshots } from '../guests/read-snapshots.ts';
@@ -17,7 +17,7 @@ import { readClusterStatus, readQuorum } from '../inventory/read-cluster-status.
 import { readCertificates } from '../maintenance/read-certificates.ts';
 import { readMetricServers } from '../maintenance/read-cluster-config.ts';
 import { readRepositories } from '../maintenance/read-updates.ts';
-import { nearlyFull, readFillings } from '../metrics/read-fillings.ts';
+import { nearlyFull, readSpaceOutlooks } from '../metrics/read-fillings.ts';
 import { readMetrics } from '../metrics/read-metrics.ts';
 import { readDisks, readThinPools, readZfsPools } from '../nodes/read-disks.ts';
 import { readDns, readNodeClock, readNodeStatus, readServices, readSubscription } from '../nodes/read-node-status.ts';
@@ -26,19 +26,19 @@ import { readSdn } from '../sdn/read-sdn.ts';
 import { hiddenDetails } from '../storage/read-backups.ts';
 import { readGuestVolumes } from '../storage/read-guest-volumes.ts';
 import { mergeStorages, readStorageDefinitions } from '../storage/read-storage.ts';
-import { readDay } from '../tasks/read-day.ts';
+import { readLastDayTasks } from '../tasks/read-day.ts';
 import { readNotifications } from '../tasks/read-notifications.ts';
 import {
   askedNodes,
   askNodes,
   audited,
+  clusterFact,
   type Fact,
   type FactEntry,
-  type Lack,
-  lacksOf,
-  ofCluster,
-  offlineLacks,
-  ofNodes,
+  nodeFact,
+  type Omission,
+  offlineOmissions,
+  omissionsOf,
   type PerNode,
   type ReadContext,
   type Scope,
@@ -50,78 +50,78 @@ import {
   readAccessReview,
   readBackups,
   readCeph,
-  readInside,
   readNetworks,
   readRuns,
   readUpdateLists,
+  readVmFileSystems,
   readVnetFirewalls,
 } from './read-combined.ts';
-import { ofGuests, readEveryFirewall, readFullScan, statesOf } from './read-guests.ts';
+import { guestFact, readEveryFirewall, readFullScan, statesOf } from './read-guests.ts';
 
 /** Maximum number of storages whose growth is read. */
-export const MAX_FILLING = 2;
+export const MAX_OUTLOOKS = 2;
 
-const guests = known(({ inventory, guests: gaps }) => ({ data: inventory.guests, lacks: lacksOf(gaps) }));
+const guests = known(({ inventory, guests: gaps }) => ({ data: inventory.guests, omissions: omissionsOf(gaps) }));
 const membership = audited('cluster membership', 2, async ({ call }) => complete(await readClusterStatus(call)));
-const tasks = ofOnline(audited('recent tasks', 1, ({ call, base, node }) => readDay(call, base.inventory, node)));
+const tasks = onlineOnly(audited('recent tasks', 1, ({ call, base, node }) => readLastDayTasks(call, base.inventory, node)));
 const jobs = audited('backup jobs', 1, ({ call, base }) => readBackupJobs(call, base.inventory));
-const definitions = ofCluster('storage configuration', 1, ({ call }) => readStorageDefinitions(call));
-const access = ofCluster('users, tokens, permissions and second factors', 5, readAccessReview);
+const definitions = clusterFact('storage configuration', 1, ({ call }) => readStorageDefinitions(call));
+const access = clusterFact('users, tokens, permissions and second factors', 5, readAccessReview);
 /** Per-guest queries to backup servers are limited to the requested guest, or to guests with no backup elsewhere. */
-const backups = ofCluster('backups on storages', 4 + MAX_MISSING, readBackups, { node: 4, deep: true });
-const details = ofGuests('configuration and pending changes of every guest', 1, async (call, { guest }) => {
+const backups = clusterFact('backups on storages', 4 + MAX_MISSING, readBackups, { node: 4, deep: true });
+const details = guestFact('configuration and pending changes of every guest', 1, async (call, { guest }) => {
   const { running, changes } = await readPending(call, guest);
   return { config: parseGuestConfig(running, guest.type), changes };
 });
-const agents = ofGuests(
+const agents = guestFact(
   'guest agents',
   1,
   async (call, { guest, config }) =>
-    config !== undefined && mayAskAgent(guest, agentEnabled(config.values.get('agent')))
+    config !== undefined && canQueryAgent(guest, agentEnabled(config.values.get('agent')))
       ? { agent: await readAgentState(call, guest) }
       : {},
-  { from: [details], right: agentRight },
+  { from: [details], right: agentPrivilege },
 );
-const guestFirewalls = ofGuests('firewall of each guest', 2, async (call, { guest: { node, vmid, type } }) => ({
-  firewall: await readRulesOfLevel(call, { scope: 'guest', node, vmid, type }),
+const guestFirewalls = guestFact('firewall of each guest', 2, async (call, { guest: { node, vmid, type } }) => ({
+  firewall: await readLevelRules(call, { scope: 'guest', node, vmid, type }),
 }));
 
 export const FACTS = {
   nodes: {
-    ...known(({ inventory }) => ({ data: inventory.nodes, lacks: [] })),
+    ...known(({ inventory }) => ({ data: inventory.nodes, omissions: [] })),
     what: "nodes, guests, storages, pools; the token's privileges",
     cluster: 6,
   },
   /** Nodes that report their CPU, memory and root file system. */
   figures: known(({ inventory }, scope) => {
     const asked = inventory.nodes.filter((n) => askedNodes(scope).includes(n.node));
-    const blind = asked
-      .filter((n) => !n.hasFigures)
-      .map(({ node, reports }): Lack => {
+    const withoutMetrics = asked
+      .filter((n) => !n.hasMetrics)
+      .map(({ node, reports }): Omission => {
         const needs = `Sys.Audit on /nodes/${node}`;
         return reports ? { why: `needs ${needs}`, nodes: [node], needs } : { why: `${node} reports no data`, nodes: [node] };
       });
-    return { data: asked.filter((n) => n.hasFigures), lacks: [...offlineLacks(scope), ...blind] };
+    return { data: asked.filter((n) => n.hasMetrics), omissions: [...offlineOmissions(scope), ...withoutMetrics] };
   }),
   guests,
   guestStates: known((_, scope) => statesOf(scope)),
   /** Only set if the token is known to see every guest: then a guest that isn't listed doesn't exist. */
-  allGuests: wholeOf(guests),
+  allGuests: completeOnly(guests),
   zones: {
     read: async ({ call, base }: ReadContext) => {
       // The cluster silently leaves out zones that the token can't see.
       const needs = (await call.rights.has('SDN.Audit', '/sdn')) ? undefined : 'SDN.Audit on /sdn';
-      return seen({ data: base.inventory.networks, lacks: needs === undefined ? [] : [{ why: `needs ${needs}`, needs }] });
+      return seen({ data: base.inventory.networks, omissions: needs === undefined ? [] : [{ why: `needs ${needs}`, needs }] });
     },
   },
-  release: { read: async ({ call }: ReadContext) => ({ data: await call.release(), lacks: [] }) },
+  release: { read: async ({ call }: ReadContext) => ({ data: await call.release(), omissions: [] }) },
   /** Only set if all nodes are asked, not just one. */
   everyNode: known<true>(({ inventory }, { node }) =>
     node === undefined || inventory.nodes.length === 1
-      ? { data: true, lacks: [] }
+      ? { data: true, omissions: [] }
       : {
           data: undefined,
-          lacks: [{ why: 'these checks compare nodes: leave out node= and vmid=', skipped: 'asked' }],
+          omissions: [{ why: 'these checks compare nodes: leave out node= and vmid=', skipped: 'asked' }],
         },
   ),
   membership,
@@ -129,28 +129,28 @@ export const FACTS = {
     'votes and links',
     2,
     async (context) => {
-      const { data, lacks } = await context.once(membership.read);
-      if (data === undefined) return { data: undefined, ...NO_GAPS, coverage: 'partial', why: lacks[0]?.why };
+      const { data, omissions } = await context.once(membership.read);
+      if (data === undefined) return { data: undefined, ...NO_GAPS, coverage: 'partial', why: omissions[0]?.why };
       // A standalone node has no votes to count, so return a complete but empty result.
       if (!data.clustered) return complete({ nodes: [], qdevice: undefined, votes: undefined });
       return readQuorum(context.call, data);
     },
     { from: [membership] },
   ),
-  running: madeOf(tasks, (day) => day.running),
+  running: derivedFact(tasks, (day) => day.running),
   /** Tasks of the last day that ended badly. */
-  ended: madeOf(tasks, (day) => day.trouble),
+  ended: derivedFact(tasks, (day) => day.trouble),
   /** The inventory's storages plus the disabled ones, which appear only in the storage definitions. */
-  storages: ofOnline({
+  storages: onlineOnly({
     from: [definitions],
     async read(context: ReadContext) {
-      const { data, lacks } = await context.once(definitions.read);
-      return { data: mergeStorages(context.base.inventory, data ?? []), lacks };
+      const { data, omissions } = await context.once(definitions.read);
+      return { data: mergeStorages(context.base.inventory, data ?? []), omissions };
     },
   }),
   definitions,
   /** Only set if the token is known to see every storage. */
-  allStorages: wholeOf(definitions),
+  allStorages: completeOnly(definitions),
   jobs,
   /** Two requests instead of three, because `membership` already sends the first one. */
   ha: audited(
@@ -162,7 +162,7 @@ export const FACTS = {
     },
     { from: [membership] },
   ),
-  replication: ofCluster(
+  replication: clusterFact(
     'replication jobs',
     1,
     async ({ call, base, node }) => {
@@ -172,11 +172,11 @@ export const FACTS = {
     { node: 1 },
   ),
   ceph: audited('Ceph', 3, readCeph),
-  disks: ofNodes('disk SMART status and wear', (call, node) => readDisks(call, node, true)),
-  thinPools: ofPools('thin pools', 'lvmthin', readThinPools),
-  zfsPools: ofPools('ZFS pools', 'zfspool', readZfsPools),
-  services: ofNodes('system services', readServices),
-  certificates: ofNodes('certificates', readCertificates),
+  disks: nodeFact('disk SMART status and wear', (call, node) => readDisks(call, node, true)),
+  thinPools: poolFact('thin pools', 'lvmthin', readThinPools),
+  zfsPools: poolFact('ZFS pools', 'zfspool', readZfsPools),
+  services: nodeFact('system services', readServices),
+  certificates: nodeFact('certificates', readCertificates),
   /** Backup jobs whose last run failed. */
   failedRuns: {
     what: 'failed runs of backup jobs',
@@ -185,74 +185,79 @@ export const FACTS = {
     from: [tasks, jobs],
     read: async (context: ReadContext) => readRuns(context, await context.once(tasks.read), await context.once(jobs.read)),
   },
-  notifications: ofCluster('notification targets and matchers', 2, ({ call }) => readNotifications(call, false)),
-  clocks: ofNodes('clocks', readNodeClock),
-  versions: ofNodes('package versions and kernels', readNodeVersions),
+  notifications: clusterFact('notification targets and matchers', 2, ({ call }) => readNotifications(call, false)),
+  clocks: nodeFact('clocks', readNodeClock),
+  versions: nodeFact('package versions and kernels', readNodeVersions),
   networks: { what: 'node network configuration', node: 1, read: readNetworks },
   metricServers: audited('metric servers', 1, async ({ call }) => complete(await readMetricServers(call))),
   clusterFirewall: audited("the datacenter's firewall", 2, async ({ call }) =>
-    complete(await readRulesOfLevel(call, { scope: 'cluster' })),
+    complete(await readLevelRules(call, { scope: 'cluster' })),
   ),
-  sdn: ofCluster('SDN zones and VNets', 2, async ({ call }) => {
+  sdn: clusterFact('SDN zones and VNets', 2, async ({ call }) => {
     const { data, ...gaps } = await readSdn(call, new Set(['zones', 'vnets']));
     if (!data.installed) return complete({ zones: [], vnets: [] });
     const { zones, vnets } = data;
     return { data: zones === undefined || vnets === undefined ? undefined : { zones, vnets }, ...gaps };
   }),
-  nodeStatus: ofNodes('node swap and load', readNodeStatus),
+  nodeStatus: nodeFact('node swap and load', readNodeStatus),
   /** Averaged over the last hour, because the value in a node's status depends on which API worker answers. */
-  ioWait: ofNodes('node I/O wait', async (call, node) => {
+  ioWait: nodeFact('node I/O wait', async (call, node) => {
     const waits = (await readMetrics(call, { kind: 'node', node }, 'hour')).flatMap((p) => p.values.get('iowait') ?? []);
     return waits.length === 0 ? undefined : waits.reduce((sum, wait) => sum + wait, 0) / waits.length;
   }),
   fillings: {
     what: 'when the fullest storages will be full',
-    cluster: 2 * MAX_FILLING,
+    cluster: 2 * MAX_OUTLOOKS,
     read: async (context: ReadContext) => {
-      const full = nearlyFull(mergeStorages(context.base.inventory, []), MAX_FILLING);
-      const { data, ...gaps } = await readFillings(context.call, full, context.base.inventory);
-      return { data, lacks: lacksOf(gaps) };
+      const full = nearlyFull(mergeStorages(context.base.inventory, []), MAX_OUTLOOKS);
+      const { data, ...gaps } = await readSpaceOutlooks(context.call, full, context.base.inventory);
+      return { data, omissions: omissionsOf(gaps) };
     },
   },
   access,
   /** Only set if the token can list users. */
-  users: madeOf(access, ({ facts }) => facts.users),
+  users: derivedFact(access, ({ facts }) => facts.users),
   pools: {
     async read({ call, base }: ReadContext) {
       const gaps = await call.rights.over({ privilege: 'Pool.Audit', under: '/pool', what: 'pools' });
-      return { data: base.inventory.pools, lacks: lacksOf(gaps) };
+      return { data: base.inventory.pools, omissions: omissionsOf(gaps) };
     },
   },
-  subscriptions: ofNodes('subscriptions', readSubscription),
-  repositories: ofNodes('package sources', readRepositories),
+  subscriptions: nodeFact('subscriptions', readSubscription),
+  repositories: nodeFact('package sources', readRepositories),
   updates: { what: 'available updates', node: 1, read: readUpdateLists },
-  dns: ofNodes('name servers', readDns),
-  nodeFirewalls: ofNodes('node firewalls', (call, node) => readRulesOfLevel(call, { scope: 'node', node }), 2),
-  vnetFirewalls: ofCluster('VNet firewalls', 25, readVnetFirewalls, { deep: true }),
+  dns: nodeFact('name servers', readDns),
+  nodeFirewalls: nodeFact('node firewalls', (call, node) => readLevelRules(call, { scope: 'node', node }), 2),
+  vnetFirewalls: clusterFact('VNet firewalls', 25, readVnetFirewalls, { deep: true }),
   securityGroups: audited('security groups', 31, ({ call }) => readSecurityGroups(call), { deep: true }),
   backups,
   /** Same data as `backups`, but only set if the token can see the size and verification state of at least some backups. */
   backupDetails: {
     from: [backups],
     async read(context: ReadContext) {
-      const { data, lacks } = await context.once(backups.read);
-      if (data === undefined) return { data, lacks };
+      const { data, omissions } = await context.once(backups.read);
+      if (data === undefined) return { data, omissions };
       const all = [...data.backups, ...data.server.backups];
       const hidden = await hiddenDetails(context.call, all);
-      const missing = lacksOf(hidden).map((lack) => ({
-        ...lack,
+      const missing = omissionsOf(hidden).map((omission) => ({
+        ...omission,
         why: "backup sizes and verification can't be read",
       }));
-      if (missing.length > 0 && all.every(({ source }) => source === 'dry-run')) return { data: undefined, lacks: missing };
-      return { data: all, lacks: [...lacks, ...missing] };
+      if (missing.length > 0 && all.every(({ source }) => source === 'dry-run')) return { data: undefined, omissions: missing };
+      return { data: all, omissions: [...omissions, ...missing] };
     },
   },
   /** Only set if the token can see the disks of every guest. */
-  volumes: ofCluster('disks on storages', 4, ({ call, base }) => readGuestVolumes(call, base.inventory), { node: 4, deep: true }),
+  volumes: clusterFact('disks on storages', 4, ({ call, base }) => readGuestVolumes(call, base.inventory), {
+    node: 4,
+    deep: true,
+  }),
   details,
-  snapshots: ofGuests('snapshots of each guest', 1, async (call, { guest }) => ({ snapshots: await readSnapshots(call, guest) })),
+  snapshots: guestFact('snapshots of each guest', 1, async (call, { guest }) => ({
+    snapshots: await readSnapshots(call, guest),
+  })),
   agents,
-  fileSystems: ofGuests('file systems of running VMs', 1, readInside, { from: [details, agents], right: agentRight }),
+  fileSystems: guestFact('file systems of running VMs', 1, readVmFileSystems, { from: [details, agents], right: agentPrivilege }),
   guestFirewalls,
   /** Only set if one call could read all guests of the cluster, or of the requested node. */
   fullScan: { from: [details], read: readFullScan },
@@ -280,35 +285,35 @@ function known<T>(tell: (base: Scope['base'], scope: Scope) => Fact<T>): FactEnt
 }
 
 /** Marks a fact as missing for offline nodes, which report nothing to the cluster. */
-function ofOnline<T>(entry: FactEntry<T>): FactEntry<T> {
+function onlineOnly<T>(entry: FactEntry<T>): FactEntry<T> {
   return {
     ...entry,
     async read(context) {
-      const offline = offlineLacks(context);
-      if (askedNodes(context).length === 0) return { data: undefined, lacks: offline };
-      const { data, lacks } = await entry.read(context);
-      return { data, lacks: [...lacks, ...offline] };
+      const offline = offlineOmissions(context);
+      if (askedNodes(context).length === 0) return { data: undefined, omissions: offline };
+      const { data, omissions } = await entry.read(context);
+      return { data, omissions: [...omissions, ...offline] };
     },
   };
 }
 
-function madeOf<S, T>(source: FactEntry<S>, make: (data: S) => T | undefined): FactEntry<T> {
+function derivedFact<S, T>(source: FactEntry<S>, make: (data: S) => T | undefined): FactEntry<T> {
   return {
     from: [source],
     async read(context) {
-      const { data, lacks } = await context.once(source.read);
-      return { data: data === undefined ? undefined : make(data), lacks };
+      const { data, omissions } = await context.once(source.read);
+      return { data: data === undefined ? undefined : make(data), omissions };
     },
   };
 }
 
 /** The same data as `source`, but only set if none of it is missing. */
-function wholeOf<T>(source: FactEntry<T>): FactEntry<T> {
+function completeOnly<T>(source: FactEntry<T>): FactEntry<T> {
   return {
     from: [source],
     async read(context) {
-      const { data, lacks } = await context.once(source.read);
-      return { data: lacks.length === 0 ? data : undefined, lacks };
+      const { data, omissions } = await context.once(source.read);
+      return { data: omissions.length === 0 ? data : undefined, omissions };
     },
   };
 }
@@ -317,7 +322,7 @@ function wholeOf<T>(source: FactEntry<T>): FactEntry<T> {
  * A per-node fact about storage pools. A node with no storage of type `plugin` probably has no such pools, so it is queried only if
  * the check is `thorough` or the token can't see all storages.
  */
-function ofPools<T>(what: string, plugin: string, read: (call: Call, node: string) => Promise<T>): FactEntry<PerNode<T>> {
+function poolFact<T>(what: string, plugin: string, read: (call: Call, node: string) => Promise<T>): FactEntry<PerNode<T>> {
   const nodes = (scope: Scope): readonly string[] => {
     const { inventory, storages } = scope.base;
     const all = askedNodes(scope);
@@ -333,9 +338,10 @@ function ofPools<T>(what: string, plugin: string, read: (call: Call, node: strin
       const left = askedNodes(context).filter((n) => !asked.includes(n));
       const why = `${what} skipped where no storage uses them`;
       const skipped = left.length === 0 ? [] : [{ why, nodes: left, skipped: 'asked' as const }];
-      if (asked.length === 0 && left.length > 0) return { data: new Map(), lacks: [...offlineLacks(context), ...skipped] };
-      const { data, lacks } = await askNodes(context, asked, (node) => read(context.call, node));
-      return { data, lacks: [...lacks, ...skipped] };
+      if (asked.length === 0 && left.length > 0)
+        return { data: new Map(), omissions: [...offlineOmissions(context), ...skipped] };
+      const { data, omissions } = await askNodes(context, asked, (node) => read(context.call, node));
+      return { data, omissions: [...omissions, ...skipped] };
     },
   };
 }

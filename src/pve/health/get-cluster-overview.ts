@@ -2,7 +2,7 @@ import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { bytes, duration, extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
 import { counted, formatDuration, shareOf } from '../../answer/units.ts';
 import { brokenIn } from '../../api/broken.ts';
-import { type Gaps, mergeGaps, NO_GAPS, visibleWord } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { labelled, labelOf } from '../inventory/guest-names.ts';
 import { guestCounts, isActive, runningText } from '../inventory/guest-state.ts';
@@ -13,7 +13,7 @@ import { byFileSystem } from '../storage/file-systems.ts';
 import type { Storage } from '../storage/read-storage.ts';
 import { isConsole, taskVmid } from '../tasks/read-tasks.ts';
 import { healthChecks } from './catalog.ts';
-import { judging, SEVERITIES, type Severity } from './check.ts';
+import { checkContext, SEVERITIES, type Severity } from './check.ts';
 import type { HealthFacts } from './facts.ts';
 import { type FindingGroup, judgeHealth, type Verdict } from './judge.ts';
 import { lossByNode } from './node-loss.ts';
@@ -93,12 +93,12 @@ export const getClusterOverview = defineTool({
     const { base, inventory, facts } = briefing;
     const { health } = call.session;
     const scope = { minimum: 'warning', node: undefined, vmid: undefined, inventory } as const;
-    const verdict = judgeHealth(healthChecks, facts, judging(call.now(), health.thresholds), scope, health.ignore);
+    const verdict = judgeHealth(healthChecks, facts, checkContext(call.now(), health.thresholds), scope, health.ignore);
     const gaps = mergeGaps(briefing.gaps, { ...NO_GAPS, problems: gapsOf(verdict.unchecked).problems });
-    const met = brokenIn([...Object.values(facts).flatMap(({ lacks }) => lacks), ...gaps.problems]);
+    const observedOutages = brokenIn([...Object.values(facts).flatMap(({ omissions }) => omissions), ...gaps.problems]);
     const status = facts.membership.data;
-    const shown = fitting(verdict.groups, MAX_CHARS - NODE_CHARS * Math.min(MAX_NODES, inventory.nodes.length));
-    const broken = outageOf(inventory, status?.quorate, met);
+    const shown = findingsThatFit(verdict.groups, MAX_CHARS - NODE_CHARS * Math.min(MAX_NODES, inventory.nodes.length));
+    const broken = outageOf(inventory, status?.quorate, observedOutages);
     const outages = broken.map(({ what }) => what);
     return {
       broken,
@@ -108,7 +108,7 @@ export const getClusterOverview = defineTool({
         findings: shown.length === 0 ? undefined : shown,
         nodes: nodeRows(briefing, base.guests, call.now()),
         guests: guestSummary(inventory, facts, call.now() / 1000),
-        cluster: clusterFigures(briefing),
+        cluster: clusterSummary(briefing),
       },
       gaps,
       notes: notes(briefing, verdict.groups.length - shown.length),
@@ -117,7 +117,7 @@ export const getClusterOverview = defineTool({
 });
 
 /** As many findings as there is room for. */
-function fitting(groups: readonly FindingGroup[], room: number) {
+function findingsThatFit(groups: readonly FindingGroup[], room: number) {
   const rows = groups.map(({ check, severity, targets, on, evidence, command }) => {
     return { ...check, severity, names: targets.map((t) => t.name), on: firstOf(on) ?? [], evidence, command };
   });
@@ -134,11 +134,11 @@ function fitting(groups: readonly FindingGroup[], room: number) {
   return end < 0 ? rows : rows.slice(0, end);
 }
 
-function clusterFigures({ inventory: { nodes, guests }, facts }: Briefing) {
+function clusterSummary({ inventory: { nodes, guests }, facts }: Briefing) {
   const status = facts.membership.data;
   const quorum = facts.quorum.data;
   const online = nodes.filter((n) => n.status === 'online');
-  if (status === undefined && online.every((n) => !n.hasFigures)) return undefined;
+  if (status === undefined && online.every((n) => !n.hasMetrics)) return undefined;
   const real = guests.filter((g) => !g.template);
   return {
     quorum: quorumText(status, quorum),
@@ -167,7 +167,7 @@ function headline({ base, inventory, facts, isCut, unread }: Briefing, { groups 
       : `Cluster${status?.name === undefined ? '' : ` ${status.name}`}${version}: ${quorate(status)}${online} of ${total} nodes online`,
     inventory.guests.length === 0 && base.guests.coverage !== 'complete'
       ? "this token can't see any guests"
-      : `${counted(real.length, `${visibleWord(base.guests)}guest`)}, ${runningText(real)}${templates === 0 ? '' : `, and ${counted(templates, 'template')}`}`,
+      : `${counted(real.length, `${visiblePrefix(base.guests)}guest`)}, ${runningText(real)}${templates === 0 ? '' : `, and ${counted(templates, 'template')}`}`,
   ];
   const failed = facts.ended.data?.filter((task) => task.state === 'failed').length;
   if (failed !== undefined) parts.push(`${isCut ? 'at least ' : ''}${counted(failed, 'failed task')} in the last 24 h`);
@@ -208,7 +208,7 @@ function qdeviceText(device: QDevice, quorum: Quorum): string {
 
 /** CPU and memory: how much the online nodes have, use, and assign to guests. Empty if no figures are visible. */
 function capacity(online: readonly Node[], guests: readonly Guest[]) {
-  const seen = online.filter((n) => n.hasFigures);
+  const seen = online.filter((n) => n.hasMetrics);
   if (seen.length === 0) return {};
   const cores = sum(seen.map((n) => n.maxCpu));
   const memory = sum(seen.map((n) => n.maxMem));
@@ -297,9 +297,9 @@ function firstOf(items: readonly string[]): readonly string[] | undefined {
 }
 
 function notes({ inventory: { nodes }, unread }: Briefing, more: number): readonly string[] {
-  const said: string[] = [];
-  if (nodes.length > MAX_NODES) said.push(`${MAX_NODES} of ${nodes.length} nodes shown; list_nodes shows them all.`);
+  const messages: string[] = [];
+  if (nodes.length > MAX_NODES) messages.push(`${MAX_NODES} of ${nodes.length} nodes shown; list_nodes shows them all.`);
   const rest = more > 0 ? `lists ${counted(more, 'finding')} omitted here, and also covers` : 'also covers';
-  said.push(`check_health ${rest} ${[...unread, 'firewalls', 'users', 'updates'].slice(0, MAX_UNREAD).join(', ')}.`);
-  return said;
+  messages.push(`check_health ${rest} ${[...unread, 'firewalls', 'users', 'updates'].slice(0, MAX_UNREAD).join(', ')}.`);
+  return messages;
 }

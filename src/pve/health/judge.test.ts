@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { DAY, factsOf as given, guest, NOW, node, storage } from '../../../test/support/health-facts.ts';
 import { healthChecks } from './catalog.ts';
-import { type Check, judging } from './check.ts';
+import { type Check, checkContext } from './check.ts';
 import type { HealthFacts } from './facts.ts';
 import { idRanges, judgeHealth, type Scope } from './judge.ts';
 
@@ -18,7 +18,7 @@ const judge = (
   ignore: Parameters<typeof judgeHealth>[4] = [],
 ) => {
   const inventory = { guests: [guest(100, { name: 'mail' })], nodes: facts.nodes.data ?? [] };
-  return judgeHealth(ids.map(check), facts, judging(NOW * 1000, {}), { ...EVERYTHING, inventory, ...scope }, ignore);
+  return judgeHealth(ids.map(check), facts, checkContext(NOW * 1000, {}), { ...EVERYTHING, inventory, ...scope }, ignore);
 };
 
 const locked = given({
@@ -59,7 +59,7 @@ describe('judgeHealth', () => {
       },
     }));
     const many = { ...check('PVE-G23'), judge: () => findings };
-    judgeHealth([many], given({}), judging(NOW * 1000, {}), { ...EVERYTHING, inventory: { guests: [], nodes: [] } }, []);
+    judgeHealth([many], given({}), checkContext(NOW * 1000, {}), { ...EVERYTHING, inventory: { guests: [], nodes: [] } }, []);
     expect(looks).toBeLessThan(5 * count);
   });
 
@@ -147,8 +147,8 @@ describe('checks that were not run', () => {
   test('checks that lack data for the same reason are listed together', () => {
     const { unchecked, made, total } = judge(['PVE-Q01', 'PVE-H01', 'PVE-H02'], {
       ...given({}),
-      membership: { data: undefined, lacks: [{ why: 'needs Sys.Audit on /', needs: 'Sys.Audit on /' }] },
-      ha: { data: undefined, lacks: [{ why: 'needs Sys.Audit on /', needs: 'Sys.Audit on /' }] },
+      membership: { data: undefined, omissions: [{ why: 'needs Sys.Audit on /', needs: 'Sys.Audit on /' }] },
+      ha: { data: undefined, omissions: [{ why: 'needs Sys.Audit on /', needs: 'Sys.Audit on /' }] },
     });
     expect([made, total]).toEqual([0, 3]);
     expect(unchecked).toHaveLength(1);
@@ -162,7 +162,7 @@ describe('checks that were not run', () => {
       ...given({ nodes: [node('n1'), node('n4', { status: 'offline' })] }),
       clocks: {
         data: clocks,
-        lacks: [
+        omissions: [
           { why: 'needs Sys.Audit on /nodes/n2', nodes: ['n2'], needs: 'Sys.Audit on /nodes/n2' },
           { why: 'needs Sys.Audit on /nodes/n3', nodes: ['n3'], needs: 'Sys.Audit on /nodes/n3' },
           { why: 'Node n4 cannot be asked for this', nodes: ['n4'], kind: 'node-unreachable' },
@@ -178,7 +178,7 @@ describe('checks that were not run', () => {
   });
 
   test('data left out on purpose is marked as such, and listed once', () => {
-    const left = { data: undefined, lacks: [{ why: '', skipped: 'deep' as const }] };
+    const left = { data: undefined, omissions: [{ why: '', skipped: 'deep' as const }] };
     const facts = { ...given({}), guestFirewalls: left, securityGroups: left, everyFirewall: left };
     const { unchecked } = judge(['PVE-F10'], facts);
     expect(new Set(unchecked.map((u) => u.skipped))).toEqual(new Set(['deep', undefined]));
@@ -189,10 +189,10 @@ describe('checks that were not run', () => {
   test('a check that compares nodes is not run if only one node was read', () => {
     const versions = new Map([['n1', { manager: '9', runningKernel: '6', newestKernel: '6', packages: [] }]]);
     const why = 'only n1 was asked';
-    const facts = { ...given({ nodes: [node('n1'), node('n2')] }), versions: { data: versions, lacks: [] } };
+    const facts = { ...given({ nodes: [node('n1'), node('n2')] }), versions: { data: versions, omissions: [] } };
     const { made, total, unchecked } = judge(['PVE-V01', 'PVE-V03'], {
       ...facts,
-      everyNode: { data: undefined, lacks: [{ why, skipped: 'asked' }] },
+      everyNode: { data: undefined, omissions: [{ why, skipped: 'asked' }] },
     });
     expect([made, total]).toEqual([1, 2]);
     expect(unchecked).toMatchObject([{ whole: true, why, skipped: 'asked', checks: [{ id: 'PVE-V01' }] }]);

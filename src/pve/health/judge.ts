@@ -2,8 +2,8 @@ import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import type { ErrorKind } from '../../api/errors.ts';
 import type { HealthIgnore } from '../../config/settings.ts';
 import type { Inventory, Node } from '../inventory/read-inventory.ts';
-import { type Check, commandFor, type Finding, type Judging, SEVERITIES, type Severity, type Target } from './check.ts';
-import type { Lack } from './fact.ts';
+import { type Check, type CheckContext, commandFor, type Finding, SEVERITIES, type Severity, type Target } from './check.ts';
+import type { Omission } from './fact.ts';
 import type { FactName, HealthFacts } from './facts.ts';
 import { priorityOf } from './priority.ts';
 
@@ -48,7 +48,7 @@ export interface Unchecked {
   readonly needs: readonly string[];
   /** How the read failed, if it did. */
   readonly kind: ErrorKind | undefined;
-  readonly skipped: Lack['skipped'];
+  readonly skipped: Omission['skipped'];
   /** True if the reason is a node that is not online. */
   readonly isDown: boolean;
 }
@@ -72,7 +72,7 @@ export function factsOf(checks: readonly Check[]): ReadonlySet<FactName> {
 export function judgeHealth(
   checks: readonly Check[],
   facts: HealthFacts,
-  by: Judging,
+  by: CheckContext,
   scope: Scope,
   ignore: readonly HealthIgnore[],
 ): Verdict {
@@ -164,7 +164,7 @@ function groupOf(
   items: readonly Found[],
   names: ReadonlyMap<number, string | undefined>,
 ): FindingGroup {
-  const sorted = [...items].sort((a, b) => naturally(a.finding.on.name, b.finding.on.name));
+  const sorted = [...items].sort((a, b) => compareNames(a.finding.on.name, b.finding.on.name));
   const findings = sorted.map((i) => i.finding);
   const [command, ...others] = new Set(findings.flatMap((finding) => commandFor(check, finding) ?? []));
   const [evidence, another] = new Set(findings.map((finding) => finding.evidence));
@@ -188,11 +188,11 @@ function groupOf(
 }
 
 function targetsOf(targets: readonly Target[]): readonly Target[] {
-  return [...new Map(targets.map((t) => [t.name, t])).values()].sort((a, b) => naturally(a.name, b.name));
+  return [...new Map(targets.map((t) => [t.name, t])).values()].sort((a, b) => compareNames(a.name, b.name));
 }
 
 /** Compares numbers by value and other names by code unit. */
-function naturally(a: string, b: string): number {
+function compareNames(a: string, b: string): number {
   const x = Number(a);
   const y = Number(b);
   if (Number.isFinite(x) && Number.isFinite(y)) return x - y;
@@ -204,7 +204,7 @@ function uncheckedOf(checks: readonly Check[], facts: HealthFacts, nodes: readon
   const groups = new Map<
     string,
     {
-      lack: Lack;
+      omission: Omission;
       whole: boolean;
       isDown: boolean;
       checks: Set<Check>;
@@ -213,16 +213,17 @@ function uncheckedOf(checks: readonly Check[], facts: HealthFacts, nodes: readon
     }
   >();
   const down = new Map(nodes.flatMap((n) => (n.status === 'online' ? [] : [[n.node, n.status] as const])));
-  const add = (check: Check, lack: Lack, whole: boolean): void => {
-    const { nodes, needs, skipped } = lack;
+  const add = (check: Check, omission: Omission, whole: boolean): void => {
+    const { nodes, needs, skipped } = omission;
     const one = nodes?.length === 1 ? nodes[0] : undefined;
     // All errors from a node that is down have the same cause, so they are combined.
     const state = one === undefined || needs !== undefined ? undefined : down.get(one);
-    const why = state !== undefined ? `<node> is ${state}` : one === undefined ? lack.why : lack.why.replaceAll(one, '<node>');
+    const why =
+      state !== undefined ? `<node> is ${state}` : one === undefined ? omission.why : omission.why.replaceAll(one, '<node>');
     const key = JSON.stringify([why, one === undefined ? nodes : undefined, whole, skipped]);
-    const kind = state === undefined ? lack.kind : undefined;
+    const kind = state === undefined ? omission.kind : undefined;
     const group = groups.get(key) ?? {
-      lack: { ...lack, why, kind },
+      omission: { ...omission, why, kind },
       whole,
       isDown: state !== undefined,
       checks: new Set(),
@@ -238,13 +239,13 @@ function uncheckedOf(checks: readonly Check[], facts: HealthFacts, nodes: readon
     const missing = check.needs.filter((name) => facts[name].data === undefined);
     // A check that wasn't run at all is not also listed as run in part.
     for (const name of missing.length > 0 ? missing : [...check.needs, ...check.also]) {
-      const { data, lacks } = facts[name];
+      const { data, omissions } = facts[name];
       // A fact can be missing without a known reason. The check is listed even then.
-      for (const lack of data === undefined && lacks.length === 0 ? [{ why: 'not reported' }] : lacks)
-        add(check, lack, missing.length > 0);
+      for (const omission of data === undefined && omissions.length === 0 ? [{ why: 'not reported' }] : omissions)
+        add(check, omission, missing.length > 0);
     }
   }
-  return [...groups.values()].map(({ lack: { why, kind, skipped }, whole, isDown, ...sets }) => {
+  return [...groups.values()].map(({ omission: { why, kind, skipped }, whole, isDown, ...sets }) => {
     const nodes = [...sets.nodes].sort();
     const [node, another] = nodes;
     return {

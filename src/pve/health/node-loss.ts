@@ -67,12 +67,12 @@ function unknown(count: number): readonly string[] {
 function moved(active: readonly Guest[], leftOut: readonly Guest[]): readonly string[] {
   const managed = active.filter((guest) => isManaged(guest.haState));
   if (managed.length === 0) return down(active.length);
-  const homeless = leftOut.filter((guest) => managed.includes(guest)).length;
-  const restarted = managed.length - homeless;
+  const unplaced = leftOut.filter((guest) => managed.includes(guest)).length;
+  const restarted = managed.length - unplaced;
   const rest = active.length - managed.length;
   return [
     ...(restarted === 0 ? [] : [`HA restarts ${counted(restarted, 'guest')}`]),
-    ...(homeless === 0 ? [] : [`no memory for ${counted(homeless, 'HA guest')}`]),
+    ...(unplaced === 0 ? [] : [`no memory for ${counted(unplaced, 'HA guest')}`]),
     ...(rest === 0 ? [] : [`${counted(rest, 'other')} ${stop(rest)}`]),
   ];
 }

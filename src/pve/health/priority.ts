@@ -4,12 +4,12 @@ import type { Area, Check, Severity } from './check.ts';
  * Order of areas among findings of equal severity: problems that stop the cluster, then those that will stop many guests, then lost
  * redundancy, HA and nodes. All other areas come last.
  */
-const FIRST: readonly Area[] = ['cluster', 'storage', 'ceph', 'disks', 'replication', 'ha', 'nodes'];
+const AREA_ORDER: readonly Area[] = ['cluster', 'storage', 'ceph', 'disks', 'replication', 'ha', 'nodes'];
 
 /** Sort key: findings with a lower number come first. */
 export function priorityOf({ area }: Pick<Check, 'area'>): number {
-  const place = FIRST.indexOf(area);
-  return place < 0 ? FIRST.length : place;
+  const place = AREA_ORDER.indexOf(area);
+  return place < 0 ? AREA_ORDER.length : place;
 }
 
 /** Sentences for findings that don't read well as `what: on`. The names of the affected objects replace `<on>`. */
@@ -42,8 +42,8 @@ export function verdictOf(found: readonly Found[], broken: readonly string[] = [
   const names = first.targets.map(({ name }) => name);
   const more = names.length - MAX_NAMED;
   const on = more > 0 ? `${names.slice(0, MAX_NAMED).join(', ')} and ${more} more` : names.join(', ');
-  const said = SENTENCES[first.check.id] ?? `${first.check.what}: <on>`;
-  return first.check.id === LAST_VOTE ? sentences(lastVote) : sentences([said.replace('<on>', () => on), ...lastVote]);
+  const template = SENTENCES[first.check.id] ?? `${first.check.what}: <on>`;
+  return first.check.id === LAST_VOTE ? sentences(lastVote) : sentences([template.replace('<on>', () => on), ...lastVote]);
 }
 
 /** Like `verdictOf`, but for a single guest, which doesn't need to be named. */
@@ -52,6 +52,6 @@ export function guestVerdictOf([first]: readonly Found[]): string {
   return sentences([`${first.check.what}: ${first.evidence ?? first.on.join('; ')}`]);
 }
 
-function sentences(said: readonly string[]): string {
-  return said.map((each) => `${each}.`).join(' ');
+function sentences(messages: readonly string[]): string {
+  return messages.map((each) => `${each}.`).join(' ');
 }

@@ -7,21 +7,21 @@ import { readHaStatus } from '../ha/read-ha.ts';
 import { askNodes } from '../inventory/outage.ts';
 import { readMembership } from '../inventory/read-cluster-status.ts';
 import { type Inventory, nodeCoverage, readInventory, reportGaps } from '../inventory/read-inventory.ts';
-import { fillingCost, nearlyFull } from '../metrics/read-fillings.ts';
+import { nearlyFull, outlookCost } from '../metrics/read-fillings.ts';
 import { mergeStorages } from '../storage/read-storage.ts';
-import { type DayOfTasks, readDay } from '../tasks/read-day.ts';
-import { type Fact, type HealthBase, lacksOf, type Scope } from './fact.ts';
-import { entryOf, type FactName, type HealthFacts, MAX_FILLING } from './facts.ts';
+import { type LastDayTasks, readLastDayTasks } from '../tasks/read-day.ts';
+import { type Fact, type HealthBase, omissionsOf, type Scope } from './fact.ts';
+import { entryOf, type FactName, type HealthFacts, MAX_OUTLOOKS } from './facts.ts';
 import { nodesWithRuns, readRuns } from './read-combined.ts';
 import { factCost, readHealthBase, readHealthFacts } from './read-facts.ts';
 
 /** Maximum number of requests, whatever the size of the cluster. */
-const MOST = 20;
+const MAX_REQUESTS = 20;
 
 /** Facts that need no further requests. */
 const KNOWN: readonly FactName[] = ['nodes', 'figures', 'guests', 'guestStates', 'allGuests', 'zones', 'everyNode'];
 /** Per-node facts, in order of importance. Each is read only if the request budget covers all nodes. */
-const OF_NODES: readonly FactName[] = ['replication', 'thinPools', 'services', 'versions', 'certificates'];
+const NODE_FACTS: readonly FactName[] = ['replication', 'thinPools', 'services', 'versions', 'certificates'];
 
 export interface Briefing {
   readonly base: HealthBase;
@@ -38,10 +38,10 @@ export interface Briefing {
 /** If the cluster is slow or has no quorum, only the essentials are read. */
 export async function readBriefing(call: Call): Promise<Briefing> {
   const started = call.remaining();
-  const { base, facts, day, gaps } = await readAlways(call);
-  const isCalm = () => facts.membership.data?.quorate !== false && call.remaining() > started / 2;
-  const left = () => Math.max(0, MOST - call.stats.requests);
-  const unread = await spend(optionalReads(call, base, facts, day), () => (isCalm() ? left() : 0));
+  const { base, facts, day, gaps } = await readCoreFacts(call);
+  const isResponsive = () => facts.membership.data?.quorate !== false && call.remaining() > started / 2;
+  const left = () => Math.max(0, MAX_REQUESTS - call.stats.requests);
+  const unread = await readWithinBudget(optionalReads(call, base, facts, day), () => (isResponsive() ? left() : 0));
   // The remaining requests go to the nodes themselves, because their figures in the inventory may be old.
   const looked = left() > 0 ? await askNodes(call, base.inventory, left()) : withGaps(base.inventory);
   return {
@@ -57,10 +57,10 @@ export async function readBriefing(call: Call): Promise<Briefing> {
 type MutableFacts = { -readonly [K in FactName]: HealthFacts[K] };
 
 /** The cluster-wide data that is always read: at most 16 requests, usually ten. */
-async function readAlways(call: Call) {
+async function readCoreFacts(call: Call) {
   const [base, day, membership, jobs, ha] = await Promise.all([
     readHealthBase(call),
-    readInventory(call).then((inventory) => readDay(call, inventory)),
+    readInventory(call).then((inventory) => readLastDayTasks(call, inventory)),
     readMembership(call),
     audited(call, 'backup jobs', () => readSelections(call)),
     audited(call, 'HA status', () => attempt({}, () => readHaStatus(call))),
@@ -97,7 +97,7 @@ function scopeOf(base: HealthBase): Scope {
 }
 
 function factOf<T>(gaps: Gaps, data: T | undefined): Fact<T> {
-  return { data, lacks: lacksOf(gaps) };
+  return { data, omissions: omissionsOf(gaps) };
 }
 
 /** Something to read if there are requests left for it. */
@@ -113,7 +113,7 @@ function optionalReads(
   call: Call,
   base: HealthBase,
   facts: MutableFacts,
-  day: Reading<DayOfTasks | undefined>,
+  day: Reading<LastDayTasks | undefined>,
 ): readonly OptionalRead[] {
   const scope = scopeOf(base);
   const optional = <K extends FactName>(name: K, cost = factCost(entryOf(name), scope)): OptionalRead => ({
@@ -135,20 +135,21 @@ function optionalReads(
     cost: 1,
     read: async () => {
       const { data, ...gaps } = await attempt({}, () => readCephStatus(call, []));
-      const there = data?.state === 'absent' ? 'absent' : data && { status: data.data, flags: undefined, versions: undefined };
-      facts.ceph = factOf(gaps, there);
+      const cephFacts =
+        data?.state === 'absent' ? 'absent' : data && { status: data.data, flags: undefined, versions: undefined };
+      facts.ceph = factOf(gaps, cephFacts);
     },
   };
   const hasCeph = base.inventory.storages.some(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
   return [
     runs,
     optional('disks'),
-    optional('fillings', fillingCost(nearlyFull(facts.storages.data ?? [], MAX_FILLING))),
+    optional('fillings', outlookCost(nearlyFull(facts.storages.data ?? [], MAX_OUTLOOKS))),
     ...(hasCeph ? [ceph] : []),
     // A degraded ZFS pool matters more than the Proxmox VE version.
     optional('zfsPools'),
     optional('release', 1),
-    ...OF_NODES.map((name) => optional(name)),
+    ...NODE_FACTS.map((name) => optional(name)),
   ];
 }
 
@@ -157,7 +158,7 @@ function optionalReads(
  *
  * @returns what was not read
  */
-async function spend(reads: readonly OptionalRead[], room: () => number): Promise<readonly OptionalRead[]> {
+async function readWithinBudget(reads: readonly OptionalRead[], room: () => number): Promise<readonly OptionalRead[]> {
   let left = room();
   const chosen = reads.filter(({ cost }) => {
     if (cost > left) return false;
@@ -166,7 +167,7 @@ async function spend(reads: readonly OptionalRead[], room: () => number): Promis
   });
   if (chosen.length === 0) return reads;
   await Promise.all(chosen.map((optional) => optional.read()));
-  return spend(
+  return readWithinBudget(
     reads.filter((optional) => !chosen.includes(optional)),
     room,
   );

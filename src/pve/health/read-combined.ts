@@ -2,29 +2,38 @@
 import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { attempt, complete, cutGaps, type Gaps, mergeGaps, optional, type Reading, whole } from '../../api/reading.ts';
+import { attempt, complete, type Gaps, mergeGaps, optional, type Reading, truncationGaps, whole } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { type AccessFinding, accessFindings } from '../access/access-review.ts';
 import { type AccessFacts, factsOf } from '../access/holders.ts';
 import { readAccess } from '../access/read-access.ts';
 import { knownObjects } from '../access/read-known-objects.ts';
 import {
-  type BackupsEverywhere,
+  type ClusterBackups,
   NO_SERVER,
-  readBackupsEverywhere,
+  readClusterBackups,
   readServerBackups,
   type ServerBackups,
 } from '../backups/read-coverage.ts';
 import { type FailedRuns, isScheduled, readFailedRuns } from '../backups/read-failed-runs.ts';
 import type { BackupJob } from '../backups/read-jobs.ts';
 import { type CephStatus, type CephVersion, readCephFlags, readCephStatus, readCephVersions } from '../ceph/read-ceph.ts';
-import { type RulesOfLevel, readFirewallRules } from '../firewall/read-rules.ts';
+import { type LevelRules, readFirewallRules } from '../firewall/read-rules.ts';
 import { readFileSystems } from '../guests/read-agent.ts';
 import { readUpdates, type Update } from '../maintenance/read-updates.ts';
 import { type NodeNetwork, readNodeNetwork } from '../nodes/read-node-network.ts';
 import { readSdn } from '../sdn/read-sdn.ts';
-import type { DayOfTasks } from '../tasks/read-day.ts';
-import { askedNodes, askNodes, type Fact, type Lack, lacksOf, type PerNode, type ReadContext, type Scope } from './fact.ts';
+import type { LastDayTasks } from '../tasks/read-day.ts';
+import {
+  askedNodes,
+  askNodes,
+  type Fact,
+  type Omission,
+  omissionsOf,
+  type PerNode,
+  type ReadContext,
+  type Scope,
+} from './fact.ts';
 import type { GuestDetail } from './read-guests.ts';
 
 /** In larger clusters, backup runs are read from at most this many nodes with failed backups, unless the check is thorough. */
@@ -56,7 +65,7 @@ export async function readCeph(context: ReadContext): Promise<Reading<CephFacts 
   if (status.data === undefined) return { ...status, data: undefined };
   if (status.data.state === 'absent') {
     const why = `only ${MAX_CEPH_NODES} of ${nodes.length} nodes were checked for Ceph, and Ceph storages may be hidden`;
-    return { data: 'absent', ...cutGaps(hidden && nodes.length > MAX_CEPH_NODES, why) };
+    return { data: 'absent', ...truncationGaps(hidden && nodes.length > MAX_CEPH_NODES, why) };
   }
   const [flags, versions] = await Promise.all([optional(() => readCephFlags(call)), optional(() => readCephVersions(call))]);
   return {
@@ -66,7 +75,7 @@ export async function readCeph(context: ReadContext): Promise<Reading<CephFacts 
 }
 
 /** VNets have a firewall from 8.3 on. Those that are not created yet, or about to be deleted, are skipped. */
-export async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<PerNode<RulesOfLevel> | undefined>> {
+export async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<PerNode<LevelRules> | undefined>> {
   if (!atLeast(await call.release(), '8.3')) return complete(new Map());
   const { data, ...gaps } = await readSdn(call, new Set(['vnets']));
   if (data.vnets === undefined) return { data: data.installed ? undefined : new Map(), ...gaps };
@@ -77,7 +86,7 @@ export async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<
     () => ({}),
     async (vnet) => ({ options: {}, rules: await readFirewallRules(call, { scope: 'vnet', vnet }) }),
   );
-  const more = cutGaps(vnets.length > MAX_VNETS, `only the first ${MAX_VNETS} of ${vnets.length} VNets were read`);
+  const more = truncationGaps(vnets.length > MAX_VNETS, `only the first ${MAX_VNETS} of ${vnets.length} VNets were read`);
   return { data: new Map(out.results.map((r) => [r.item, r.data])), ...mergeGaps(gaps, out.gaps, more) };
 }
 
@@ -95,14 +104,17 @@ export async function readBackups({
   call,
   base,
   vmid,
-}: ReadContext): Promise<Reading<BackupsEverywhere & { readonly server: ServerBackups }>> {
-  const { data, ...gaps } = await readBackupsEverywhere(call, base.inventory);
+}: ReadContext): Promise<Reading<ClusterBackups & { readonly server: ServerBackups }>> {
+  const { data, ...gaps } = await readClusterBackups(call, base.inventory);
   const found = new Set(data.backups.map((b) => b.vmid));
   const asked = base.inventory.guests.filter((g) => !g.template && (vmid === undefined ? !found.has(g.vmid) : g.vmid === vmid));
   const server = data.byGuest.length === 0 ? NO_SERVER : await readServerBackups(call, asked, data.byGuest, MAX_MISSING);
   const servers = data.byGuest.map((s) => s.storage).join(', ');
   const why = `backups on ${servers} were not read for every guest; check_backup_coverage reads them`;
-  return { data: { ...data, server }, ...mergeGaps(gaps, server.gaps, cutGaps(servers !== '' && vmid === undefined, why)) };
+  return {
+    data: { ...data, server },
+    ...mergeGaps(gaps, server.gaps, truncationGaps(servers !== '' && vmid === undefined, why)),
+  };
 }
 
 export interface AccessReview {
@@ -119,12 +131,12 @@ export async function readAccessReview({ call, base }: ReadContext): Promise<Rea
 /** The API silently omits bridges that the token can't see, so also report what may be hidden on each node. */
 export async function readNetworks(context: ReadContext): Promise<Fact<PerNode<NodeNetwork>>> {
   const hidden: Gaps[] = [];
-  const { data, lacks } = await askNodes(context, askedNodes(context), async (node) => {
+  const { data, omissions } = await askNodes(context, askedNodes(context), async (node) => {
     const { data, ...gaps } = await readNodeNetwork(context.call, node);
     hidden.push(gaps);
     return data;
   });
-  return { data, lacks: [...lacks, ...lacksOf(mergeGaps(...hidden))] };
+  return { data, omissions: [...omissions, ...omissionsOf(mergeGaps(...hidden))] };
 }
 
 /** Reading updates needs a privilege that auditors lack, so nodes are asked only if the token has it. */
@@ -134,18 +146,20 @@ export async function readUpdateLists(context: ReadContext): Promise<Fact<PerNod
   const held = await attempt({}, () => Promise.all(nodes.map((n) => call.rights.has('Sys.Modify', `/nodes/${n}`))));
   const refused = nodes.filter((_, i) => held.data?.[i] === false);
   const asked = nodes.filter((n) => !refused.includes(n));
-  const { data, lacks } = await askNodes(context, asked, (node) => readUpdates(call, node));
+  const { data, omissions } = await askNodes(context, asked, (node) => readUpdates(call, node));
   const rights = refused.map((n) => ({
     why: `needs Sys.Modify on /nodes/${n}`,
     nodes: [n],
     needs: `Sys.Modify on /nodes/${n}`,
   }));
   // If no node can be asked, the missing privilege is the reason.
-  return asked.length === 0 && rights.length > 0 ? { data: undefined, lacks: rights } : { data, lacks: [...lacks, ...rights] };
+  return asked.length === 0 && rights.length > 0
+    ? { data: undefined, omissions: rights }
+    : { data, omissions: [...omissions, ...rights] };
 }
 
 /** Only the guest agent knows how full the file systems inside a running VM are. */
-export async function readInside(call: Call, { guest, config, agent }: GuestDetail): Promise<Partial<GuestDetail>> {
+export async function readVmFileSystems(call: Call, { guest, config, agent }: GuestDetail): Promise<Partial<GuestDetail>> {
   // A configuration that couldn't be read is already reported, and says nothing about the agent.
   if (guest.type !== 'qemu' || guest.status !== 'running' || config === undefined) return {};
   if (agent !== 'answers') throw new ApiError('not-configured', 'No response from a guest agent');
@@ -156,7 +170,7 @@ export async function readInside(call: Call, { guest, config, agent }: GuestDeta
  * Nodes whose backup runs are read: all if there are few or the check is thorough, otherwise the first {@link MAX_FAILING} where a
  * run failed within the last day.
  */
-export function nodesWithRuns(scope: Scope, day: DayOfTasks | undefined): readonly string[] {
+export function nodesWithRuns(scope: Scope, day: LastDayTasks | undefined): readonly string[] {
   const asked = askedNodes(scope);
   if (scope.thorough || asked.length <= FEW_NODES) return asked;
   const failing = (day?.trouble ?? []).filter((t) => t.state === 'failed' && isScheduled(t)).map((t) => t.node);
@@ -166,20 +180,20 @@ export function nodesWithRuns(scope: Scope, day: DayOfTasks | undefined): readon
 /** Backup jobs whose last run failed. */
 export async function readRuns(
   context: Scope & Pick<ReadContext, 'call'>,
-  day: Fact<DayOfTasks>,
+  day: Fact<LastDayTasks>,
   jobs: Fact<readonly BackupJob[]>,
 ): Promise<Fact<readonly FailedRuns[]>> {
   const { call, base, thorough } = context;
   const { data } = jobs;
-  const lacks = [...day.lacks, ...jobs.lacks];
-  if (day.data === undefined || data === undefined) return { data: undefined, lacks };
+  const omissions = [...day.omissions, ...jobs.omissions];
+  if (day.data === undefined || data === undefined) return { data: undefined, omissions };
   const nodes = nodesWithRuns(context, day.data);
   const runs = await Promise.all(
     nodes.map((node) => whole(() => readFailedRuns(call, base.inventory, data, node, thorough ? MAX_LOGS : 1), { node })),
   );
-  const others: Lack = { why: '', skipped: 'area' };
+  const others: Omission = { why: '', skipped: 'area' };
   return {
     data: runs.flatMap((run) => run.data ?? []),
-    lacks: [...lacks, ...lacksOf(mergeGaps(...runs)), ...(thorough ? [] : [others])],
+    omissions: [...omissions, ...omissionsOf(mergeGaps(...runs)), ...(thorough ? [] : [others])],
   };
 }

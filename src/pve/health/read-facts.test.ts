@@ -73,21 +73,21 @@ describe('if the entry node has no Ceph', () => {
     });
     const scope = scopeOf(['a', 'b', 'c']);
     const { ceph } = (await readHealthFacts(call, new Set(['ceph']), { ...scope, base: { ...scope.base, storages } })).facts;
-    return { asked, data: ceph.data, lacks: ceph.lacks.map((l) => l.why).join() };
+    return { asked, data: ceph.data, omissions: ceph.omissions.map((l) => l.why).join() };
   };
 
   test('there is none if every storage is visible and none uses it', async () => {
-    expect(await read(NO_GAPS)).toEqual({ asked: [], data: 'absent', lacks: '' });
+    expect(await read(NO_GAPS)).toEqual({ asked: [], data: 'absent', omissions: '' });
   });
   test('other nodes are asked if storages may be hidden, and those left out are reported', async () => {
-    const { asked, lacks } = await read({ ...NO_GAPS, coverage: 'unknown' });
+    const { asked, omissions } = await read({ ...NO_GAPS, coverage: 'unknown' });
     expect(asked).toEqual(['a', 'b']);
-    expect(lacks).toContain('only 2 of 3 nodes were checked for Ceph');
+    expect(omissions).toContain('only 2 of 3 nodes were checked for Ceph');
   });
 });
 
 test("if the storage definitions can't be read, disabled storages may be missing", async () => {
   const call = stubCall((path) => (path === '/access/permissions' ? {} : 'not a list'));
   const { facts } = await readHealthFacts(call, new Set(['storages', 'definitions']), scopeOf(['n0']));
-  expect(facts.storages.lacks.map((l) => l.kind)).toContain('malformed-answer');
+  expect(facts.storages.omissions.map((l) => l.kind)).toContain('malformed-answer');
 });

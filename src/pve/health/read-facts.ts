@@ -37,7 +37,7 @@ export function isDeep(name: FactName): boolean {
 }
 
 /** Whether this fact is read guest by guest. */
-export function isOfGuests(name: FactName): boolean {
+export function isPerGuestFact(name: FactName): boolean {
   return requestsPerGuest([name]) > 0;
 }
 
@@ -83,17 +83,17 @@ export async function readHealthFacts(
     },
   };
   const facts = new Map<string, Fact<unknown>>(
-    FACT_NAMES.map((name) => [name, { data: undefined, lacks: [{ why: '', skipped: isDeep(name) ? 'deep' : 'area' }] }]),
+    FACT_NAMES.map((name) => [name, { data: undefined, omissions: [{ why: '', skipped: isDeep(name) ? 'deep' : 'area' }] }]),
   );
   // Guests come last and use the remaining time.
   for (const guests of [false, true]) {
-    const names = plan.filter((name) => isOfGuests(name) === guests);
+    const names = plan.filter((name) => isPerGuestFact(name) === guests);
     await Promise.all(names.map(async (name) => facts.set(name, await context.once(entryOf(name).read))));
   }
   return {
     // The cast is safe: every fact name has an entry, and any data in it comes from that fact's reader.
     facts: Object.fromEntries(facts) as HealthFacts,
-    scan: plan.some(isOfGuests) ? await context.once(scanGuests) : undefined,
+    scan: plan.some(isPerGuestFact) ? await context.once(scanGuests) : undefined,
   };
 }
 

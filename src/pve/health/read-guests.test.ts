@@ -28,7 +28,7 @@ test.each(['bad-argument', 'forbidden', 'timeout'] as const)(
     );
     expect(scan?.stoppedAfter).toBeUndefined();
     expect(scan?.details.size).toBe(kind === 'bad-argument' ? 2 : 3);
-    for (const fact of [facts.details, facts.snapshots]) expect(fact.lacks.map((l) => l.why).join()).toContain('guest 101');
+    for (const fact of [facts.details, facts.snapshots]) expect(fact.omissions.map((l) => l.why).join()).toContain('guest 101');
   },
 );
 
@@ -51,20 +51,20 @@ describe('comparing guests', () => {
 
   test.each([{ after: 100 }, { upTo: 101 }])('if only some guests were read (%j), says how to get the rest', async (scope) => {
     const facts = await look(scope, ...COMPARED);
-    for (const { data, lacks } of [facts.fullScan, facts.everyFirewall])
-      expect([data, lacks]).toEqual([undefined, [{ why: 'only 2 of 3 guests could be read in one call: ask' }]]);
+    for (const { data, omissions } of [facts.fullScan, facts.everyFirewall])
+      expect([data, omissions]).toEqual([undefined, [{ why: 'only 2 of 3 guests could be read in one call: ask' }]]);
   });
 
   test('guests of one node are compared, but not checked for unused security groups', async () => {
     const facts = await look({ node: home }, ...COMPARED);
     expect(facts.fullScan.data).toBe(true);
-    expect(facts.everyFirewall).toMatchObject({ data: undefined, lacks: [{ skipped: 'asked' }] });
+    expect(facts.everyFirewall).toMatchObject({ data: undefined, omissions: [{ skipped: 'asked' }] });
   });
 
   test('a single guest is not compared', async () => {
     const facts = await look({ vmid: 100 }, ...COMPARED);
     for (const fact of [facts.fullScan, facts.everyFirewall])
-      expect(fact).toMatchObject({ data: undefined, lacks: [{ skipped: 'asked' }] });
+      expect(fact).toMatchObject({ data: undefined, omissions: [{ skipped: 'asked' }] });
   });
 
   test('only the facts asked for are read', async () => {
@@ -93,6 +93,6 @@ test('disk use inside VMs is read if their agent responds, and reported as missi
     ['silent', undefined],
     [undefined, undefined],
   ]);
-  expect(facts.fileSystems.lacks).toEqual([{ why: 'guests 101 and 102: No response from a guest agent', skipped: 'asked' }]);
-  expect(facts.agents.lacks).toEqual([]);
+  expect(facts.fileSystems.omissions).toEqual([{ why: 'guests 101 and 102: No response from a guest agent', skipped: 'asked' }]);
+  expect(facts.agents.omissions).toEqual([]);
 });

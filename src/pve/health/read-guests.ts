@@ -1,10 +1,10 @@
 /** Facts that need requests for each guest. Guests are read in the order of their vmids until time runs out. */
 import type { Call } from '../../api/call.ts';
-import { gapFrom, isNotHere, type Problem } from '../../api/reading.ts';
+import { gapFrom, isNotApplicable, type Problem } from '../../api/reading.ts';
 import { readByGuest } from '../../tool/guest-by-guest.ts';
-import type { RulesOfLevel } from '../firewall/read-rules.ts';
+import type { LevelRules } from '../firewall/read-rules.ts';
 import { readableGuests } from '../guests/config-scan.ts';
-import type { agentRight, FileSystem } from '../guests/read-agent.ts';
+import type { agentPrivilege, FileSystem } from '../guests/read-agent.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
 import type { PendingChange } from '../guests/read-pending.ts';
 import type { SnapshotTree } from '../guests/read-snapshots.ts';
@@ -12,9 +12,9 @@ import type { Guest } from '../inventory/read-inventory.ts';
 import {
   type Fact,
   type FactEntry,
-  type Lack,
-  lacksOf,
-  offlineLacks,
+  type Omission,
+  offlineOmissions,
+  omissionsOf,
   type ReadContext,
   type Scope,
   seen,
@@ -27,7 +27,7 @@ export interface GuestDetail {
   readonly config?: GuestConfig | undefined;
   readonly changes?: readonly PendingChange[] | undefined;
   readonly snapshots?: SnapshotTree | undefined;
-  readonly firewall?: RulesOfLevel | undefined;
+  readonly firewall?: LevelRules | undefined;
   /** Undefined if the guest isn't running, or its agent isn't enabled or wasn't asked. */
   readonly agent?: 'answers' | 'silent' | undefined;
   readonly fileSystems?: readonly FileSystem[] | undefined;
@@ -40,15 +40,15 @@ type Details = ReadonlyMap<number, GuestDetail>;
 interface GuestFact extends FactEntry<Details> {
   readonly from: readonly GuestFact[];
   /** The privilege that this part needs. Without it, no guest is asked. */
-  readonly right: typeof agentRight | undefined;
+  readonly right: typeof agentPrivilege | undefined;
   /** @param known the guest with the parts listed in `from` */
-  look(call: Call, known: GuestDetail): Promise<Partial<GuestDetail>>;
+  readPart(call: Call, known: GuestDetail): Promise<Partial<GuestDetail>>;
 }
 
-export function ofGuests(
+export function guestFact(
   what: string,
   requests: number,
-  look: GuestFact['look'],
+  readPart: GuestFact['readPart'],
   { from = [], right }: Partial<Pick<GuestFact, 'from' | 'right'>> = {},
 ): GuestFact {
   const fact: GuestFact = {
@@ -57,17 +57,17 @@ export function ofGuests(
     deep: true,
     from,
     right,
-    look,
+    readPart,
     async read(context) {
-      const { barred, details, problemsOf } = await context.once(scanGuests);
-      const lack = barred.get(fact);
-      if (lack !== undefined) return { data: undefined, lacks: [lack] };
+      const { denied, details, problemsOf } = await context.once(scanGuests);
+      const omission = denied.get(fact);
+      if (omission !== undefined) return { data: undefined, omissions: [omission] };
       const problems = problemsOf(fact);
       const silent = new Set(problems.map(({ where }) => where.vmid));
       return seen({
         // If no guest could be read, the whole fact is missing, not just a part of it.
         data: [...details.keys()].every((vmid) => silent.has(vmid)) ? new Map() : details,
-        lacks: [...problemLacks(problems), ...offlineGuestLacks(context), ...lacksOf(context.base.guests)],
+        omissions: [...problemOmissions(problems), ...offlineGuestOmissions(context), ...omissionsOf(context.base.guests)],
       });
     },
   };
@@ -75,7 +75,7 @@ export function ofGuests(
 }
 
 function isGuestFact(fact: FactEntry<unknown>): fact is GuestFact {
-  return 'look' in fact;
+  return 'readPart' in fact;
 }
 
 export interface GuestScan {
@@ -85,7 +85,7 @@ export interface GuestScan {
   /** Set if the scan covers only some of the guests: `only 24 of 400 guests could be read in one call`. */
   readonly cut: string | undefined;
   /** Parts that the token can't read. */
-  readonly barred: ReadonlyMap<GuestFact, Lack>;
+  readonly denied: ReadonlyMap<GuestFact, Omission>;
   problemsOf(fact: GuestFact): readonly Problem[];
 }
 
@@ -104,15 +104,15 @@ function isAbout(guest: Guest, { node, vmid }: Pick<Scope, 'node' | 'vmid'>): bo
 /** Reads the wanted parts of guests, several guests at a time. A part that can't be read is missing for that guest only. */
 export async function scanGuests(context: ReadContext): Promise<GuestScan> {
   const { call, after = 0, upTo = Number.POSITIVE_INFINITY } = context;
-  const barred = new Map<GuestFact, Lack>();
+  const denied = new Map<GuestFact, Omission>();
   const parts = new Map<GuestFact, Problem[]>();
   for (const sources of context.wanted.map((fact) => withSources(fact).filter(isGuestFact))) {
     for (const fact of sources) {
       const right = await fact.right?.(call);
       const needs = `${right?.privilege} on /vms`;
-      if (right?.held === false) barred.set(fact, { why: `${fact.what}: needs ${needs}`, needs });
+      if (right?.held === false) denied.set(fact, { why: `${fact.what}: needs ${needs}`, needs });
     }
-    if (!sources.some((fact) => barred.has(fact))) for (const fact of sources) parts.set(fact, []);
+    if (!sources.some((fact) => denied.has(fact))) for (const fact of sources) parts.set(fact, []);
   }
   const asked = guestsToScan(context);
   const wanted = asked.filter((g) => g.vmid > after && g.vmid <= upTo);
@@ -126,7 +126,7 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
       wanted.length === asked.length && stoppedAfter === undefined
         ? undefined
         : `only ${results.length} of ${asked.length} guests could be read in one call`,
-    barred,
+    denied,
     problemsOf: (fact) => [
       ...withSources(fact).flatMap((part) => (isGuestFact(part) && parts.get(part)) || []),
       // If a guest could not be read at all, every part of it is missing.
@@ -137,23 +137,23 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
 
 /** Reads the wanted parts of one guest. */
 async function readDetail(call: Call, guest: Guest, parts: ReadonlyMap<GuestFact, Problem[]>): Promise<GuestDetail> {
-  const looks = new Map<GuestFact, Promise<Partial<GuestDetail>>>();
+  const partReads = new Map<GuestFact, Promise<Partial<GuestDetail>>>();
   const together = async (facts: Iterable<GuestFact>): Promise<GuestDetail> => {
     const detail: GuestDetail = { guest };
     for (const part of await Promise.all([...facts].map(once))) Object.assign(detail, part);
     return detail;
   };
-  const look = async (fact: GuestFact): Promise<Partial<GuestDetail>> => {
+  const readPart = async (fact: GuestFact): Promise<Partial<GuestDetail>> => {
     try {
-      return await fact.look(call, await together(fact.from));
+      return await fact.readPart(call, await together(fact.from));
     } catch (thrown) {
       parts.get(fact)?.push(...gapFrom(thrown, { node: guest.node, vmid: guest.vmid }).problems);
       return {};
     }
   };
   function once(fact: GuestFact): Promise<Partial<GuestDetail>> {
-    const found = looks.get(fact) ?? look(fact);
-    looks.set(fact, found);
+    const found = partReads.get(fact) ?? readPart(fact);
+    partReads.set(fact, found);
     return found;
   }
   return together(parts.keys());
@@ -164,7 +164,7 @@ export async function readFullScan(context: ReadContext): Promise<Fact<true>> {
   if (context.vmid !== undefined)
     return lacking({ why: 'only one guest was read; leave out vmid= to compare guests', skipped: 'asked' });
   const { cut } = await context.once(scanGuests);
-  return cut === undefined ? { data: true, lacks: [] } : lacking({ why: `${cut}: ${context.advice.fullScan}` });
+  return cut === undefined ? { data: true, omissions: [] } : lacking({ why: `${cut}: ${context.advice.fullScan}` });
 }
 
 /**
@@ -183,27 +183,27 @@ export async function readEveryFirewall(
   const { cut, problemsOf } = await context.once(scanGuests);
   if (cut !== undefined) return lacking({ why: `${cut}: ${advice.everyFirewall}` });
   // `kind` is left out, because the `rules` fact already reports it.
-  const unread = problemLacks(problemsOf(rules)).map(({ why, needs }) => ({
+  const unread = problemOmissions(problemsOf(rules)).map(({ why, needs }) => ({
     why: `needs the rules of all guests; ${why}`,
     needs,
   }));
-  const lacks = [...lacksOf(base.guests), ...unread];
-  if (lacks.length > 0) return lacking(...lacks);
+  const omissions = [...omissionsOf(base.guests), ...unread];
+  if (omissions.length > 0) return lacking(...omissions);
   const readable = new Set(readableGuests(base.inventory));
   return {
     data: { unreachable: base.inventory.guests.filter((g) => !g.template && !readable.has(g)).map((g) => g.vmid) },
-    lacks,
+    omissions,
   };
 }
 
-function lacking(...lacks: readonly Lack[]): Fact<never> {
-  return { data: undefined, lacks };
+function lacking(...omissions: readonly Omission[]): Fact<never> {
+  return { data: undefined, omissions };
 }
 
 /** One gap for each offline node that has guests within the call's scope. */
-function offlineGuestLacks(scope: Scope): readonly Lack[] {
+function offlineGuestOmissions(scope: Scope): readonly Omission[] {
   const homes = new Set(scope.base.inventory.guests.filter((g) => isAbout(g, scope)).map((g) => g.node));
-  return offlineLacks(scope, homes);
+  return offlineOmissions(scope, homes);
 }
 
 /** Guests whose state is known; for others, the cluster only repeats what it last heard. */
@@ -211,12 +211,12 @@ export function statesOf(scope: Scope): Fact<readonly Guest[]> {
   const { inventory, guests } = scope.base;
   return {
     data: readableGuests(inventory).filter((g) => isAbout(g, scope)),
-    lacks: [...offlineGuestLacks(scope), ...lacksOf(guests)],
+    omissions: [...offlineGuestOmissions(scope), ...omissionsOf(guests)],
   };
 }
 
 /** Guests with the same problem are combined into one gap. */
-function problemLacks(problems: readonly Problem[]): readonly Lack[] {
+function problemOmissions(problems: readonly Problem[]): readonly Omission[] {
   const groups = new Map<string, { problem: Problem; vmids: Set<number> }>();
   for (const problem of problems) {
     const needs = problem.needs?.replace(/\/vms\/\d+/, '/vms/VMID');
@@ -231,7 +231,7 @@ function problemLacks(problems: readonly Problem[]): readonly Lack[] {
     const rest = third === undefined ? second : `${others.length} more`;
     const who = first === undefined ? '' : rest === undefined ? `guest ${first}: ` : `guests ${first} and ${rest}: `;
     const what = problem.needs === undefined ? problem.message.replace(/\.$/, '') : `needs ${problem.needs}`;
-    if (isNotHere(problem)) return { why: `${who}${what}`, skipped: 'asked' };
+    if (isNotApplicable(problem)) return { why: `${who}${what}`, skipped: 'asked' };
     return { why: `${who}${what}`, needs: problem.needs, kind: problem.needs === undefined ? problem.kind : undefined };
   });
 }

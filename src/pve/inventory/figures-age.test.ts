@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { ageOfFigures, type Sighting } from './figures-age.ts';
+import { metricsAge, type UptimeSample } from './figures-age.ts';
 
 /** The ages computed from successive samples of one node. Each pair is our clock time and the node's reported uptime. */
 function looks(...pairs: readonly (readonly [at: number, uptime: number])[]): (number | undefined)[] {
-  let seen: Sighting | undefined;
+  let seen: UptimeSample | undefined;
   return pairs.map(([at, uptime]) => {
-    const look = ageOfFigures(seen, uptime, at);
+    const look = metricsAge(seen, uptime, at);
     seen = look.seen;
     return look.age;
   });

@@ -1,5 +1,5 @@
 /** One sample of a node's uptime. All values are in seconds, and times are by our own clock. */
-export interface Sighting {
+export interface UptimeSample {
   /** When the node must have started, according to recent figures. */
   readonly started: number;
   readonly uptime: number;
@@ -7,9 +7,9 @@ export interface Sighting {
 }
 
 /** Figures up to this age are normal: nodes send them every 10 s, and they take a few seconds to reach the other nodes. */
-const USUAL_S = 30;
+const NORMAL_AGE_S = 30;
 /** The API never returns figures older than this. */
-const OLDEST_S = 300 + USUAL_S;
+const OLDEST_S = 300 + NORMAL_AGE_S;
 
 /**
  * The age of a node's figures, if they are stale. When a node stops reporting, the API keeps returning the same uptime, which can
@@ -17,23 +17,23 @@ const OLDEST_S = 300 + USUAL_S;
  *
  * @returns the age in seconds, and the sample to pass as `before` next time
  */
-export function ageOfFigures(
-  before: Sighting | undefined,
+export function metricsAge(
+  before: UptimeSample | undefined,
   uptime: number,
   at: number,
-): { readonly age: number | undefined; readonly seen: Sighting } {
+): { readonly age: number | undefined; readonly seen: UptimeSample } {
   const started = at - uptime;
   const fresh = { age: undefined, seen: { started, uptime, at } };
   const passed = at - (before?.at ?? at);
   // A drop in uptime means a reboot only if the new uptime is short enough for the node to have booted since the previous sample.
   // Otherwise, a different entry node returned older figures.
-  if (before === undefined || (uptime < before.uptime && uptime <= passed + USUAL_S)) return fresh;
+  if (before === undefined || (uptime < before.uptime && uptime <= passed + NORMAL_AGE_S)) return fresh;
   const age = started - before.started;
-  if (age <= USUAL_S) return { age: undefined, seen: { started: Math.min(started, before.started), uptime, at } };
+  if (age <= NORMAL_AGE_S) return { age: undefined, seen: { started: Math.min(started, before.started), uptime, at } };
   // The API never returns figures this old, so the node has restarted since the previous sample.
   if (age > OLDEST_S) return fresh;
-  if (passed <= USUAL_S) return { age, seen: before };
+  if (passed <= NORMAL_AGE_S) return { age, seen: before };
   // The uptime is increasing, so the node is still reporting: a clock was changed, or the node restarted twice within minutes.
-  if (uptime - before.uptime >= passed - USUAL_S) return fresh;
+  if (uptime - before.uptime >= passed - NORMAL_AGE_S) return fresh;
   return { age, seen: { started: before.started, uptime, at } };
 }

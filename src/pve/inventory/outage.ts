@@ -17,7 +17,7 @@ import { type Inventory, withAges } from './read-inventory.ts';
  */
 export async function askNodes(call: Call, inventory: Inventory, most: number): Promise<Reading<Inventory>> {
   // If a node is reporting but its figures are missing, the token lacks Sys.Audit there, and the request would be refused.
-  const asked = inventory.nodes.filter((n) => n.status === 'online' && (n.hasFigures || !n.reports)).map(({ node }) => node);
+  const asked = inventory.nodes.filter((n) => n.status === 'online' && (n.hasMetrics || !n.reports)).map(({ node }) => node);
   const { results, gaps } = await eachNode(call, asked.slice(0, most), async (_, node) =>
     timeOf(rawOf((await call.get('/nodes/{node}/status', { node })).data)['uptime']),
   );
@@ -30,13 +30,17 @@ export async function askNodes(call: Call, inventory: Inventory, most: number): 
  * come last, because they may have been offline for days.
  *
  * @param quorate undefined if unknown or not needed
- * @param met causes of failed reads
+ * @param observedOutages causes of failed reads
  */
-export function outageOf(inventory: Inventory, quorate: boolean | undefined, met: readonly Broken[]): readonly Broken[] {
+export function outageOf(
+  inventory: Inventory,
+  quorate: boolean | undefined,
+  observedOutages: readonly Broken[],
+): readonly Broken[] {
   const offline = inventory.nodes.flatMap(({ node, status }) => (status === 'offline' ? [node] : []));
   return [
     ...(quorate === false ? [noQuorum(inventory)] : []),
-    ...met
+    ...observedOutages
       .filter((broken) => broken !== NO_QUORUM || quorate !== false)
       .map((broken) => {
         const hidden = broken.node === undefined ? 0 : guestsOn(inventory, [broken.node]);

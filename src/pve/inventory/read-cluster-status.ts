@@ -1,9 +1,9 @@
 import type { Call } from '../../api/call.ts';
 import { boolOf, byText, intOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
-import { attempt, mergeGaps, nameRefused, type Reading } from '../../api/reading.ts';
+import { attempt, deniedAsHidden, mergeGaps, type Reading } from '../../api/reading.ts';
 import { quorateIn } from '../../api/session.ts';
 import { cleaned } from '../../api/shown-text.ts';
-import { together } from '../../api/together.ts';
+import { awaitAll } from '../../api/together.ts';
 
 /** A member of the cluster, or a single node without a cluster. */
 export interface Member {
@@ -31,7 +31,7 @@ export interface ClusterStatus {
  * still reports the old quorum; only the second shows that it is lost.
  */
 export async function readClusterStatus(call: Call): Promise<ClusterStatus> {
-  const [status, ha] = await together([
+  const [status, ha] = await awaitAll([
     call.get('/cluster/status', {}),
     attempt({}, () => call.get('/cluster/ha/status/current', {})),
   ]);
@@ -184,7 +184,7 @@ export interface Membership {
 /** Membership, and for a cluster also the votes. */
 export async function readMembership(call: Call): Promise<Reading<Membership>> {
   const status = await attempt({}, () => readClusterStatus(call));
-  const gaps = nameRefused(status, "the cluster's name and quorum");
+  const gaps = deniedAsHidden(status, "the cluster's name and quorum");
   if (status.data?.clustered !== true) return { data: { status: status.data, quorum: undefined }, ...gaps };
   const quorum = await readQuorum(call, status.data);
   return { data: { status: status.data, quorum: quorum.data }, ...mergeGaps(gaps, quorum) };

@@ -17,10 +17,10 @@ import {
   vmidOf,
 } from '../../api/lenient.ts';
 import { type Gaps, mergeGaps, type Problem } from '../../api/reading.ts';
-import type { Got, Session } from '../../api/session.ts';
+import type { ApiResponse, Session } from '../../api/session.ts';
 import { cleaned } from '../../api/shown-text.ts';
 import { cleanText } from '../../redact/plain-text.ts';
-import { ageOfFigures, type Sighting } from './figures-age.ts';
+import { metricsAge, type UptimeSample } from './figures-age.ts';
 import { type NodeState, nodeState, storageStatus } from './node-state.ts';
 
 export type GuestType = 'qemu' | 'lxc';
@@ -57,7 +57,7 @@ export interface Node extends NodeState {
   /** Seconds since the node's last report; set only if overdue. Its figures and guest states are this old. */
   readonly reportedAgo?: number;
   /** False if the node reports no figures, or if the token can't see them. */
-  readonly hasFigures: boolean;
+  readonly hasMetrics: boolean;
   readonly cpu: number | undefined;
   readonly maxCpu: number | undefined;
   readonly mem: number | undefined;
@@ -106,8 +106,8 @@ export interface Inventory {
  */
 export async function readInventory(call: Call): Promise<Inventory> {
   // With thousands of guests, parsing is most of a call's work, so calls that get the same response share the parsed inventory.
-  const got = await call.get('/cluster/resources', {});
-  const inventory = withAges(call.session, call.session.derive(got, inventoryIn));
+  const response = await call.get('/cluster/resources', {});
+  const inventory = withAges(call.session, call.session.derive(response, inventoryIn));
   // Every token sees the nodes, so a list without any is incomplete.
   if (inventory.nodes.length === 0) {
     throw new ApiError('malformed-answer', "The cluster's resource list contains no nodes, so it is incomplete.", {
@@ -118,7 +118,7 @@ export async function readInventory(call: Call): Promise<Inventory> {
 }
 
 /** The last uptime seen for each node, by session. */
-const sightings = new WeakMap<Session, Map<string, Sighting>>();
+const uptimeSamples = new WeakMap<Session, Map<string, UptimeSample>>();
 
 /**
  * The inventory, with `reportedAgo` set on nodes whose data is stale.
@@ -127,15 +127,15 @@ const sightings = new WeakMap<Session, Map<string, Sighting>>();
  */
 export function withAges(session: Session, inventory: Inventory, live: ReadonlyMap<string, number> = new Map()): Inventory {
   const at = inventory.readAt - inventory.clockAhead;
-  const seen = sightings.get(session) ?? new Map<string, Sighting>();
-  sightings.set(session, seen);
+  const seen = uptimeSamples.get(session) ?? new Map<string, UptimeSample>();
+  uptimeSamples.set(session, seen);
   const old = new Map<string, number>();
   for (const { node, uptime, reports } of inventory.nodes) {
     if (uptime === undefined || !reports) continue;
     const now = live.get(node);
-    const look = ageOfFigures(now === undefined ? seen.get(node) : { started: at - now, uptime, at }, uptime, at);
-    seen.set(node, look.seen);
-    if (look.age !== undefined) old.set(node, look.age);
+    const staleness = metricsAge(now === undefined ? seen.get(node) : { started: at - now, uptime, at }, uptime, at);
+    seen.set(node, staleness.seen);
+    if (staleness.age !== undefined) old.set(node, staleness.age);
   }
   if (old.size === 0) return inventory;
   const nodes = inventory.nodes.map((n) => {
@@ -145,7 +145,7 @@ export function withAges(session: Session, inventory: Inventory, live: ReadonlyM
   return { ...inventory, nodes };
 }
 
-function inventoryIn({ data, at, clockOffset = 0 }: Got): Inventory {
+function inventoryIn({ data, at, clockOffset = 0 }: ApiResponse): Inventory {
   return parseInventory(data, { at: at / 1000, ahead: clockOffset / 1000 });
 }
 
@@ -229,7 +229,7 @@ function parseGuest(row: Raw, type: GuestType, node: string | undefined): Guest 
  *
  * Source: GET /nodes/{node}/{qemu|lxc}/{vmid}/status/current (VM.Audit).
  */
-export async function askForGuest(call: Call, known: Guest): Promise<Guest> {
+export async function readGuestFromNode(call: Call, known: Guest): Promise<Guest> {
   const { vmid, node, type } = known;
   const row = rawOf((await call.get(`/nodes/{node}/${type}/{vmid}/status/current`, { node, vmid })).data);
   // Drop `cpu`: it is measured since the previous request to the same API worker, so the first value is meaningless.
@@ -248,7 +248,7 @@ function parseNode(row: Raw, node: string): Node {
   return {
     node,
     ...nodeState(textOf(row['status'])),
-    hasFigures: maxMem !== undefined,
+    hasMetrics: maxMem !== undefined,
     cpu: numberOf(row['cpu']),
     maxCpu: intOf(row['maxcpu']),
     mem: numberOf(row['mem']),
@@ -297,7 +297,7 @@ export function storageCoverage(call: Call): Promise<Gaps> {
 /** Whether the inventory has the figures of all nodes; the nodes themselves are always listed. */
 export async function nodeCoverage(call: Call, inventory: Inventory): Promise<Gaps> {
   const unreported = reportGaps(inventory);
-  if (inventory.nodes.every((n) => n.hasFigures || !n.reports)) return unreported;
+  if (inventory.nodes.every((n) => n.hasMetrics || !n.reports)) return unreported;
   return mergeGaps(unreported, await call.rights.over({ privilege: 'Sys.Audit', under: '/nodes', what: 'node metrics' }));
 }
 
@@ -312,7 +312,7 @@ export function onlineNodes(inventory: Inventory): readonly string[] {
 }
 
 /** Storages worth querying: those that are available, and those with an unknown status whose node is online. */
-export function askableStorages(inventory: Inventory): readonly StorageRow[] {
+export function queryableStorages(inventory: Inventory): readonly StorageRow[] {
   const online = new Set(onlineNodes(inventory));
   // For a shared storage, one node's report is enough.
   const known = new Set(inventory.storages.flatMap((s) => (s.shared && s.status !== 'unknown' ? [s.storage] : [])));
@@ -336,7 +336,7 @@ export function offlineGaps(inventory: Inventory, only?: ReadonlySet<string>): G
 }
 
 /** A node that works but doesn't report its state; `since` is the age of its last report. */
-function mute(node: string, since?: string): Broken {
+function notReporting(node: string, since?: string): Broken {
   return {
     what: since === undefined ? `${node} reports no status or usage data` : `status and usage data from ${node} are ${since} old`,
     next: `get_node_status and get_guest_status query the node directly. If this persists, run on ${node}: systemctl restart pvestatd.`,
@@ -349,8 +349,11 @@ export function reportGaps(inventory: Inventory, only?: ReadonlySet<string>): Ga
     if (status === 'offline' || (reports && reportedAgo === undefined) || only?.has(node) === false) return [];
     const [message, broken] =
       reportedAgo === undefined
-        ? ["Online, but not reporting: its guests' names, status and usage are missing.", mute(node)]
-        : [`Its usage data and guest status are ${formatDuration(reportedAgo)} old.`, mute(node, formatDuration(reportedAgo))];
+        ? ["Online, but not reporting: its guests' names, status and usage are missing.", notReporting(node)]
+        : [
+            `Its usage data and guest status are ${formatDuration(reportedAgo)} old.`,
+            notReporting(node, formatDuration(reportedAgo)),
+          ];
     return [{ where: { node }, kind: 'timeout', message, broken }];
   });
   return mergeGaps(offlineGaps(inventory, only), {

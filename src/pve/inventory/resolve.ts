@@ -5,12 +5,12 @@ import { attempt } from '../../api/reading.ts';
 import { checkSegment } from '../../api/segments.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import {
-  askForGuest,
   type Guest,
   type GuestType,
   guestCoverage,
   type Inventory,
   isOnline,
+  readGuestFromNode,
   readInventory,
 } from './read-inventory.ts';
 
@@ -56,7 +56,7 @@ export async function resolveGuest(call: Call, query: GuestQuery): Promise<Resol
     });
   }
   const isUnreported = guest.status === 'unknown' && isOnline(inventory.nodes, guest.node);
-  const asked = isUnreported ? await attempt({}, () => askForGuest(call, guest)) : undefined;
+  const asked = isUnreported ? await attempt({}, () => readGuestFromNode(call, guest)) : undefined;
   return { guest: asked?.data ?? guest, inventory, notes: differences(guest, inventory, query) };
 }
 
@@ -81,7 +81,7 @@ async function notFound(call: Call, inventory: Inventory, query: GuestQuery): Pr
         { hint: 'Give only one of vmid and name.' },
       );
     }
-    const exists = await existsUnseen(call, query.vmid);
+    const exists = await existsButHidden(call, query.vmid);
     if (exists === undefined) {
       return new ApiError('upstream', `No guest ${query.vmid} is visible. It may exist, but that can't be checked right now.`, {
         hint: 'list_guests shows every guest this token can see.',
@@ -123,7 +123,7 @@ export function namelessNote(inventory: Inventory): string | undefined {
  *
  * Source: GET /cluster/nextid?vmid=N (any user).
  */
-async function existsUnseen(call: Call, vmid: number): Promise<boolean | undefined> {
+async function existsButHidden(call: Call, vmid: number): Promise<boolean | undefined> {
   try {
     await call.get('/cluster/nextid', {}, { vmid });
     return false;
@@ -145,7 +145,7 @@ export type Absence = '(no such guest)' | '(hidden from this token)' | '(deleted
 export async function absenceOf(call: Call, vmids: readonly number[], seen: Gaps): Promise<(vmid?: number) => Absence> {
   if (seen.coverage === 'complete') return () => '(no such guest)';
   const looked = [...new Set(vmids)].slice(0, MAX_LOOKED_UP);
-  const taken = new Map(await Promise.all(looked.map(async (vmid) => [vmid, await existsUnseen(call, vmid)] as const)));
+  const taken = new Map(await Promise.all(looked.map(async (vmid) => [vmid, await existsButHidden(call, vmid)] as const)));
   return (vmid) => {
     const found = vmid === undefined ? undefined : taken.get(vmid);
     if (found === undefined) return '(deleted or hidden)';

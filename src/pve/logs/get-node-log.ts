@@ -95,7 +95,7 @@ async function read(
   query: Omit<LogQuery, 'node'>,
 ): Promise<{ part: LogPart; gaps: Gaps }> {
   const wantedNode = place.node;
-  if (place.vmid !== undefined) return { part: await readOfGuest(call, { ...place, vmid: place.vmid }, query), gaps: NO_GAPS };
+  if (place.vmid !== undefined) return { part: await readGuestLog(call, { ...place, vmid: place.vmid }, query), gaps: NO_GAPS };
   if (source === 'cluster') {
     if (wantedNode !== undefined) requireNode(await readInventory(call), wantedNode);
     return readClusterLog(call, { ...query, node: wantedNode });
@@ -108,15 +108,15 @@ async function read(
   return { part: await readers[source](call, { ...query, node: name }), gaps: NO_GAPS };
 }
 
-async function readOfGuest(
+async function readGuestLog(
   call: Call,
   place: { readonly node?: string | undefined; readonly vmid: number },
   query: Omit<LogQuery, 'node'>,
 ): Promise<LogPart> {
   const { guest, inventory } = await resolveGuest(call, place);
   const node = requireOnlineNode(inventory, guest.node);
-  const may = await attempt({}, () => call.rights.has('VM.Console', `/vms/${guest.vmid}`));
-  if (may.data === false)
+  const allowed = await attempt({}, () => call.rights.has('VM.Console', `/vms/${guest.vmid}`));
+  if (allowed.data === false)
     throw new ApiError('forbidden', `The firewall log of guest ${guest.vmid} is hidden from this token.`, {
       needs: `VM.Console on /vms/${guest.vmid}`,
       hint: `get_node_log node=${node} source=firewall includes these lines and needs only Sys.Syslog. VM.Console also opens the guest's console.`,
@@ -126,8 +126,8 @@ async function readOfGuest(
 
 /** Fails early if the token lacks Sys.Syslog. If its privileges can't be read, the check is left to the API. */
 async function requireSyslog(call: Call, name: string): Promise<void> {
-  const may = await attempt({}, () => call.rights.has('Sys.Syslog', `/nodes/${name}`));
-  if (may.data !== false) return;
+  const allowed = await attempt({}, () => call.rights.has('Sys.Syslog', `/nodes/${name}`));
+  if (allowed.data !== false) return;
   throw new ApiError('forbidden', `The logs of node ${name} are hidden from this token: PVEAuditor does not include them.`, {
     needs: `Sys.Syslog on /nodes/${name}`,
     hint: 'check_token_access shows how to grant Sys.Syslog; get_task shows task logs without it.',

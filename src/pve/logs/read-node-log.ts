@@ -40,8 +40,12 @@ export async function readJournal(call: Call, query: LogQuery): Promise<LogPart>
   const { node, since, until } = query;
   const span = since !== undefined || until !== undefined;
   const from = spanStart(call, query);
-  const got = await call.get('/nodes/{node}/journal', { node }, span ? { since: from, until } : { lastentries: query.lines });
-  const all = parseJournal(got.data);
+  const response = await call.get(
+    '/nodes/{node}/journal',
+    { node },
+    span ? { since: from, until } : { lastentries: query.lines },
+  );
+  const all = parseJournal(response.data);
   return {
     lines: all.slice(-query.lines).reverse().map(cleanLine),
     // Fewer lines than requested means that there are no others.

@@ -3,7 +3,7 @@ import { bool, entries, int, list, prose, record, table, text, time } from '../.
 import type { Call } from '../../api/call.ts';
 import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { attempt, type Gaps, mergeGaps, NO_GAPS, nameRefused, type Reading, whole } from '../../api/reading.ts';
+import { attempt, deniedAsHidden, type Gaps, mergeGaps, NO_GAPS, type Reading, whole } from '../../api/reading.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { parseCorosyncNodes, parseQDevice } from '../inventory/read-cluster-status.ts';
@@ -38,7 +38,7 @@ const SECTIONS = [
 type Section = (typeof SECTIONS)[number];
 
 /** Notes are long free text, so they are shown only on request. */
-const USUAL: readonly Section[] = SECTIONS.filter((s) => s !== 'notes');
+const DEFAULT_SECTIONS: readonly Section[] = SECTIONS.filter((s) => s !== 'notes');
 const MAX_DETAILS = 12;
 
 export const getClusterConfig = defineTool({
@@ -89,26 +89,26 @@ export const getClusterConfig = defineTool({
   },
   async run(args, call) {
     const named = new Set<Section>(args.sections ?? []);
-    const wanted = new Set<Section>(named.size === 0 ? USUAL : named);
+    const wanted = new Set<Section>(named.size === 0 ? DEFAULT_SECTIONS : named);
     const read = <T>(section: Section, reader: () => Promise<Reading<T>>) => (wanted.has(section) ? reader() : NOTHING);
     const [options, corosync, notifications, metrics, realms, syncs, mappings, acme, models] = await Promise.all([
       wanted.has('options') || wanted.has('notes') ? readOptions(call) : NOTHING,
       read('corosync', () => readCorosync(call)),
-      read('notifications', () => whereKnown(() => readNotifications(call, named.has('notifications')))),
+      read('notifications', () => ifSupported(() => readNotifications(call, named.has('notifications')))),
       read('metrics', () => readMetrics(call, named.has('metrics'))),
       read('realms', () => attempt({}, () => readRealms(call))),
-      read('realms', () => whereKnown(() => attempt({}, () => readRealmSyncs(call)))),
+      read('realms', () => ifSupported(() => attempt({}, () => readRealmSyncs(call)))),
       read('mappings', () => whole(() => readMappings(call))),
       read('acme', () => readAcme(call, named.has('acme'))),
-      read('cpu_models', () => whereKnown(() => readModels(call))),
+      read('cpu_models', () => ifSupported(() => readModels(call))),
     ]);
     const gaps: Gaps = mergeGaps(
       options,
-      nameRefused(corosync, 'corosync configuration'),
-      nameRefused(notifications, 'notification targets and matchers'),
-      nameRefused(metrics, 'metric servers'),
+      deniedAsHidden(corosync, 'corosync configuration'),
+      deniedAsHidden(notifications, 'notification targets and matchers'),
+      deniedAsHidden(metrics, 'metric servers'),
       realms,
-      nameRefused(syncs, 'realm syncs'),
+      deniedAsHidden(syncs, 'realm syncs'),
       mappings,
       acme,
       models,
@@ -285,7 +285,7 @@ async function readModels(call: Call) {
 }
 
 /** Ignores a failed read if the only cause is that this release doesn't have the feature. */
-async function whereKnown<T>(read: () => Promise<Reading<T | undefined>>): Promise<Reading<T | undefined>> {
+async function ifSupported<T>(read: () => Promise<Reading<T | undefined>>): Promise<Reading<T | undefined>> {
   const reading = await read();
   const unknown = reading.problems.length > 0 && reading.problems.every((p) => p.kind === 'unsupported-by-this-release');
   return unknown ? NOTHING : reading;

@@ -3,7 +3,7 @@ import { bool, int, list, table, text } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { type Gaps, mergeGaps, NO_GAPS, nameRefused } from '../../api/reading.ts';
+import { deniedAsHidden, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { node } from '../../tool/params.ts';
 import { offlineGaps, onlineNodes, readInventory } from '../inventory/read-inventory.ts';
@@ -102,8 +102,8 @@ export const listUpdates = defineTool({
       gaps: mergeGaps(
         allowed.gaps,
         updates.gaps,
-        nameRefused(versions.gaps, 'package versions'),
-        nameRefused(repositories?.gaps ?? NO_GAPS, 'package sources'),
+        deniedAsHidden(versions.gaps, 'package versions'),
+        deniedAsHidden(repositories?.gaps ?? NO_GAPS, 'package sources'),
         args.node === undefined ? offlineGaps(inventory) : NO_GAPS,
       ),
       notes: [

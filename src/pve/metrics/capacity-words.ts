@@ -17,7 +17,7 @@ export interface NodeOutlook extends NodeCapacity {
 /** The headline mentions a storage only if it will be full within this time. */
 const SOON_SECONDS = 90 * 86_400;
 
-function whenWords(fullIn: number, confidence: Forecast['confidence']): string {
+function describeTimeToFull(fullIn: number, confidence: Forecast['confidence']): string {
   return fullIn === 0 ? 'full' : `full in ${formatDuration(fullIn)} (${confidence} confidence)`;
 }
 
@@ -33,11 +33,12 @@ export function headlineOf(
   visible: string,
 ): string {
   const online = nodes.filter((n) => n.status === 'online');
-  const words = online.length === 0 ? ['its load and the state of its guests are unknown'] : lossWords(online, onNode, visible);
+  const words =
+    online.length === 0 ? ['its load and the state of its guests are unknown'] : describeNodeLoss(online, onNode, visible);
   const next = soonest(forecasts);
   if (next?.forecast?.fullIn !== undefined && next.forecast.confidence !== 'low' && next.forecast.fullIn <= SOON_SECONDS)
     words.push(
-      `${placeName(next.storage)} ${next.forecast.fullIn === 0 ? 'is' : 'will be'} ${whenWords(next.forecast.fullIn, next.forecast.confidence)}`,
+      `${placeName(next.storage)} ${next.forecast.fullIn === 0 ? 'is' : 'will be'} ${describeTimeToFull(next.forecast.fullIn, next.forecast.confidence)}`,
     );
   const scope =
     onNode === undefined
@@ -46,10 +47,10 @@ export function headlineOf(
   return `${scope}: ${words.join('; ')}`;
 }
 
-function lossWords(online: readonly NodeOutlook[], onNode: string | undefined, visible: string): string[] {
+function describeNodeLoss(online: readonly NodeOutlook[], onNode: string | undefined, visible: string): string[] {
   const of = (verdict: Failover['verdict']) => online.filter((n) => n.down?.verdict === verdict).map((n) => n.node);
   const [bad, tight] = [of('does-not-fit'), of('fits-by-use')];
-  const whose = `the ${visible}guests of ${onNode ?? 'any one node'}`;
+  const subject = `the ${visible}guests of ${onNode ?? 'any one node'}`;
   const words: string[] = [];
   if (bad.length > 0) words.push(`if ${bad.join(' or ')} fails, the other nodes have too little memory for its ${visible}guests`);
   if (tight.length > 0)
@@ -60,7 +61,7 @@ function lossWords(online: readonly NodeOutlook[], onNode: string | undefined, v
       words.push(`can't tell whether the other nodes have enough memory if ${onNode ?? 'a node'} fails`);
     else if (of('no-other-node').length > 0) words.push('there is no other node to take over');
     // Without quorum, free memory is of no use.
-    else if (fatal.length < online.length) words.push(`the rest of the cluster has enough memory for ${whose}`);
+    else if (fatal.length < online.length) words.push(`the rest of the cluster has enough memory for ${subject}`);
   }
   if (fatal.length > 0)
     words.unshift(
@@ -85,7 +86,8 @@ export function tightPools(pools: readonly ThinPoolUse[]): readonly string[] {
 export function storageHeadline(forecasts: readonly StorageForecast[]): string {
   const words = forecasts.map(({ storage: s, forecast: f }) => {
     if (s.total === undefined) return `${placeName(s)}: ${s.state === 'unknown' ? "can't be read now" : s.state}`;
-    const when = f?.fullIn === undefined ? `no forecast (${f?.trend ?? 'history not read'})` : whenWords(f.fullIn, f.confidence);
+    const when =
+      f?.fullIn === undefined ? `no forecast (${f?.trend ?? 'history not read'})` : describeTimeToFull(f.fullIn, f.confidence);
     const used = shareOf(s.used, s.total);
     return `${placeName(s)}: ${used === undefined ? 'usage unknown' : `${Math.round(used * 100)}% used`}, ${when}`;
   });

@@ -10,7 +10,7 @@ function node(name: string, memGib: number, usedGib: number, extra: Partial<Node
     node: name,
     status: 'online',
     reports: true,
-    hasFigures: true,
+    hasMetrics: true,
     cpu: 0.2,
     maxCpu: 8,
     mem: usedGib * GIB,

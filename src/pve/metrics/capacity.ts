@@ -54,7 +54,7 @@ export interface Failover {
 }
 
 /** Minimum memory that a node needs for itself. */
-const LEAST_OVERHEAD = 2 ** 30;
+const MIN_OVERHEAD = 2 ** 30;
 
 /**
  * Whether the running guests of each online node fit into the memory of the other online nodes: placement is first-fit,
@@ -93,7 +93,7 @@ export function failovers(nodes: readonly Node[], guests: readonly Guest[], allG
 /** Memory left for further guests if the active ones use all the memory assigned to them. */
 function freeByAllocation(node: Node, guests: readonly Guest[]): number {
   const here = guests.filter((g) => g.node === node.node && isActive(g));
-  const overhead = Math.max(LEAST_OVERHEAD, (node.mem ?? 0) - sum(here.map((g) => g.mem)));
+  const overhead = Math.max(MIN_OVERHEAD, (node.mem ?? 0) - sum(here.map((g) => g.mem)));
   return (node.maxMem ?? 0) - overhead - sum(here.map((g) => g.maxMem));
 }
 

@@ -2,9 +2,9 @@ import { z } from 'zod';
 import { bytes, duration, int, list, number, percent, type RowOf, record, table, text } from '../../answer/spec.ts';
 import { counted, shareOf } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
-import { type Gaps, mergeGaps, NO_GAPS, visibleWord } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
 import { defineTool, type PageRequest } from '../../tool/define-tool.ts';
-import { goesOn, leftOf } from '../../tool/guest-by-guest.ts';
+import { remainingGuests, resumePoint } from '../../tool/guest-by-guest.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { node, storage } from '../../tool/params.ts';
 import { isActive, isManaged } from '../inventory/guest-state.ts';
@@ -161,7 +161,7 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
   const running = inventory.guests.filter((g) => isActive(g) && (onNode === undefined || g.node === onNode)).length;
   return {
     headline: [
-      about ? headlineOf(outlooks, onNode, forecasts, visibleWord(guests)) : storageHeadline(forecasts),
+      about ? headlineOf(outlooks, onNode, forecasts, visiblePrefix(guests)) : storageHeadline(forecasts),
       ...tightPools(thin.data),
     ].join('; '),
     sections: {
@@ -284,7 +284,7 @@ function thinRow(p: ThinPoolUse) {
 async function rightSizing(call: Call, inventory: Inventory, onNode: string | undefined, page: PageRequest) {
   const online = new Set(onlineNodes(inventory));
   const chosen = inventory.guests.filter((g) => isActive(g) && online.has(g.node) && (onNode === undefined || g.node === onNode));
-  const rest = leftOf(chosen, page.after, SIZING) ?? [];
+  const rest = remainingGuests(chosen, page.after, SIZING) ?? [];
   const continued = page.after !== undefined;
   const [scan, guests] = await Promise.all([readGuestHistories(call, rest, MAX_SIZED), guestCoverage(call)]);
   const looked = scan.results.map(({ guest, data }) => ({
@@ -292,7 +292,7 @@ async function rightSizing(call: Call, inventory: Inventory, onNode: string | un
     sizing: sizingOf({ type: guest.type, cores: guest.maxCpu, memory: guest.maxMem }, data),
   }));
   const wrong = looked.filter((s) => s.sizing.advice.length > 0);
-  const young = looked.filter((s) => s.sizing.days < 3).length;
+  const tooNew = looked.filter((s) => s.sizing.days < 3).length;
   const rows = wrong.map(
     ({ guest, sizing }): RowOf<typeof sizingColumns> => ({
       ...guest,
@@ -304,18 +304,18 @@ async function rightSizing(call: Call, inventory: Inventory, onNode: string | un
       advice: sizing.advice,
     }),
   );
-  const active = `${visibleWord(guests)}active guests`;
+  const active = `${visiblePrefix(guests)}active guests`;
   const found =
-    looked.length === young && rest.length > 0
+    looked.length === tooNew && rest.length > 0
       ? `None of ${rest.length} ${active} could be assessed`
-      : `${wrong.length} of ${looked.length} ${active} look oversized or undersized${young === 0 ? '' : `; ${young} have too little history`}`;
+      : `${wrong.length} of ${looked.length} ${active} look oversized or undersized${tooNew === 0 ? '' : `; ${tooNew} have too little history`}`;
   return {
     headline: `${scan.stoppedAfter !== undefined || continued ? 'On this page: ' : ''}${found}`,
     sections: {
       sizing: {
         rows,
         key: (row: RowOf<typeof sizingColumns>) => [SIZING, row.vmid ?? 0],
-        unfinished: goesOn(SIZING, scan.stoppedAfter, 'one request per guest'),
+        unfinished: resumePoint(SIZING, scan.stoppedAfter, 'one request per guest'),
       },
     },
     gaps: mergeGaps(guests, scan.gaps, reportGaps(inventory, onNode === undefined ? undefined : new Set([onNode]))),

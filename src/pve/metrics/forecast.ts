@@ -37,11 +37,11 @@ export interface Forecast {
 }
 
 const DAY = 86_400;
-const LEAST_DAYS = 4;
+const MIN_DAYS = 4;
 /** Monthly growth below this fraction of the total size counts as flat. */
 const FLAT_SHARE = 0.005;
 /** If the line fits worse than this, the trend is `noisy`. */
-const LEAST_FIT = 0.5;
+const MIN_FIT = 0.5;
 /** If it would take more days than this to fill up, the trend is `flat`. */
 const HORIZON_DAYS = 3_650;
 
@@ -66,14 +66,14 @@ export function forecast(points: readonly FillPoint[], total: number, free: numb
     days: days.length,
     span,
   });
-  if (first === undefined || last === undefined || days.length < LEAST_DAYS || span < LEAST_DAYS - 1 || total <= 0)
+  if (first === undefined || last === undefined || days.length < MIN_DAYS || span < MIN_DAYS - 1 || total <= 0)
     return none('short-history');
   const slope = median(slopes(days));
   const offset = median(days.map((d) => d.used - slope * d.day));
-  const fit = explained(days, slope, offset);
+  const fit = rSquared(days, slope, offset);
   // If there is little change overall, the trend is flat, however badly the line fits.
   if (Math.abs(slope) * 30 < total * FLAT_SHARE && range(days) < total * FLAT_SHARE * 4) return none('flat', fit);
-  if (fit < LEAST_FIT) return none('noisy', fit);
+  if (fit < MIN_FIT) return none('noisy', fit);
   if (slope <= 0) return { ...none('shrinking', fit), perDay: slope };
   const left = free / slope;
   if (left > HORIZON_DAYS) return { ...none('flat', fit), perDay: slope };
@@ -123,10 +123,10 @@ export function forecastStorages(
 
 /** The storage that will be full first. Low-confidence forecasts are used only if there are no others. */
 export function soonest(forecasts: readonly StorageForecast[]): StorageForecast | undefined {
-  const doubt = ({ forecast }: StorageForecast): number => Number(forecast?.confidence === 'low');
+  const uncertainty = ({ forecast }: StorageForecast): number => Number(forecast?.confidence === 'low');
   return forecasts
     .filter(({ forecast }) => forecast?.fullIn !== undefined)
-    .sort((a, b) => doubt(a) - doubt(b) || (a.forecast?.fullIn ?? 0) - (b.forecast?.fullIn ?? 0))[0];
+    .sort((a, b) => uncertainty(a) - uncertainty(b) || (a.forecast?.fullIn ?? 0) - (b.forecast?.fullIn ?? 0))[0];
 }
 
 function confidenceOf(fit: number, span: number): Confidence {
@@ -153,7 +153,7 @@ function slopes(days: readonly DayFill[]): readonly number[] {
 }
 
 /** Coefficient of determination of a given line; 0 if the mean would fit better. */
-function explained(days: readonly DayFill[], slope: number, offset: number): number {
+function rSquared(days: readonly DayFill[], slope: number, offset: number): number {
   const mean = days.reduce((sum, d) => sum + d.used, 0) / days.length;
   const all = days.reduce((sum, d) => sum + (d.used - mean) ** 2, 0);
   const rest = days.reduce((sum, d) => sum + (d.used - slope * d.day - offset) ** 2, 0);

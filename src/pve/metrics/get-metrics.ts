@@ -76,7 +76,7 @@ export const getMetrics = defineTool({
       resolution: text(),
       gaps: text('times without measurements'),
     }),
-    percentages: table({ series: text(), ...figures(percent), ...WORDS, ...WARN }, 'CPU usage is relative to its own cores'),
+    percentages: table({ series: text(), ...statColumns(percent), ...WORDS, ...WARN }, 'CPU usage is relative to its own cores'),
     sizes: table({
       series: text(),
       last: bytes(),
@@ -90,8 +90,8 @@ export const getMetrics = defineTool({
       ...WORDS,
       ...WARN,
     }),
-    rates: table({ series: text(), ...figures(rate), ...WORDS }, 'bytes per second'),
-    load: table({ series: text(), ...figures(number), cpus: number(), ...WORDS }),
+    rates: table({ series: text(), ...statColumns(rate), ...WORDS }, 'bytes per second'),
+    load: table({ series: text(), ...statColumns(number), cpus: number(), ...WORDS }),
     points: table({ time: time(), ...AVERAGES, ...LOWEST_AND_HIGHEST }),
   },
   async run(args, call) {
@@ -139,7 +139,7 @@ export const getMetrics = defineTool({
 });
 
 /** Summary columns that use the same unit as the series. */
-function figures<C>(unit: (about?: string) => C) {
+function statColumns<C>(unit: (about?: string) => C) {
   return {
     last: unit(),
     avg: unit(),

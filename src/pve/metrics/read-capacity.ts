@@ -1,6 +1,6 @@
 import type { Call } from '../../api/call.ts';
 import { eachNode, fanOut } from '../../api/fan-out.ts';
-import { cutGaps, type Gaps, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading, truncationGaps } from '../../api/reading.ts';
 import { type GuestScan, readByGuest } from '../../tool/guest-by-guest.ts';
 import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { readThinPools, type ThinPool } from '../nodes/read-disks.ts';
@@ -44,7 +44,7 @@ export async function readStorageHistories(
     ({ node, storage }) => readMetrics(call, { kind: 'storage', node, storage: storage.storage }, 'month'),
   );
   const found = new Map(out.results.map((r) => [r.item.storage, r.data]));
-  const left = cutGaps(
+  const left = truncationGaps(
     measured.length > asked.length,
     `history was read only for the ${MAX_HISTORIES} fullest of ${measured.length} storages`,
   );

@@ -7,7 +7,7 @@ import { forecastStorages } from './forecast.ts';
 import { readStorageHistories } from './read-capacity.ts';
 
 /** A storage's free space, and how long that space will last. */
-export interface Filling {
+export interface SpaceOutlook {
   readonly storage: Storage;
   /** Bytes that can still be written. */
   readonly free: number;
@@ -16,14 +16,14 @@ export interface Filling {
 }
 
 /** Only storages at least this full get a forecast. */
-const NEARLY = 0.85;
+const NEARLY_FULL = 0.85;
 
 /** Up to `most` nearly full storages, fullest first. */
 export function nearlyFull(storages: readonly Storage[], most: number): readonly Storage[] {
   return storages
     .flatMap((storage) => {
       const { state, used = 0, total = 0 } = storage;
-      return state === 'available' && total > 0 && used / total >= NEARLY ? [{ storage, share: used / total }] : [];
+      return state === 'available' && total > 0 && used / total >= NEARLY_FULL ? [{ storage, share: used / total }] : [];
     })
     .sort((a, b) => b.share - a.share)
     .slice(0, most)
@@ -31,25 +31,25 @@ export function nearlyFull(storages: readonly Storage[], most: number): readonly
 }
 
 /** Expected number of requests: one per node with a local storage (at least one), and one for each storage's history. */
-export function fillingCost(storages: readonly Storage[]): number {
+export function outlookCost(storages: readonly Storage[]): number {
   const homes = new Set(storages.flatMap(({ shared, nodes }) => (shared ? [] : nodes)));
   return storages.length === 0 ? 0 : Math.max(1, homes.size) + storages.length;
 }
 
 /** The free space on storages, and when it will run out. */
-export async function readFillings(
+export async function readSpaceOutlooks(
   call: Call,
   storages: readonly Storage[],
   inventory: Inventory,
-): Promise<Reading<readonly Filling[]>> {
+): Promise<Reading<readonly SpaceOutlook[]>> {
   const free = await readFreeSpace(call, storages, inventory);
   // A storage that is already full needs no forecast.
-  const filling = storages.filter((storage) => (free.data.get(storage) ?? 0) > 0);
-  const histories = await readStorageHistories(call, filling, inventory);
+  const withFreeSpace = storages.filter((storage) => (free.data.get(storage) ?? 0) > 0);
+  const histories = await readStorageHistories(call, withFreeSpace, inventory);
   const forecasts = forecastStorages(histories.data, free.data);
-  const fillings = [...free.data].map(([storage, left]): Filling => {
+  const outlooks = [...free.data].map(([storage, left]): SpaceOutlook => {
     const forecast = forecasts.find((one) => one.storage === storage)?.forecast;
     return { storage, free: left, fullIn: left === 0 ? 0 : forecast?.confidence === 'low' ? undefined : forecast?.fullIn };
   });
-  return withGaps(fillings, free, histories);
+  return withGaps(outlooks, free, histories);
 }

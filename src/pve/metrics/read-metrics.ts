@@ -99,8 +99,8 @@ export async function readMetrics(call: Call, target: MetricsTarget, timeframe: 
     }
   }
   const { vmid, type } = target;
-  const got = await call.get(`/nodes/{node}/${type}/{vmid}/rrddata`, { node, vmid }, query);
-  return parsePoints(got.data).map(withoutZeroDiskUsage);
+  const response = await call.get(`/nodes/{node}/${type}/{vmid}/rrddata`, { node, vmid }, query);
+  return parsePoints(response.data).map(withoutZeroDiskUsage);
 }
 
 /** Stopped containers and all virtual machines are recorded with a disk usage of 0, which means unknown. */

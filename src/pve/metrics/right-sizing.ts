@@ -22,9 +22,9 @@ export interface SizedGuest {
 const DAY = 86_400;
 const GIB = 2 ** 30;
 /** With fewer days of measurements, there is no advice. */
-const LEAST_DAYS = 3;
+const MIN_DAYS = 3;
 /** A guest with fewer cores never counts as having too many. */
-const LEAST_CORES = 4;
+const MIN_CORES = 4;
 /** The recommended size, as a multiple of the highest use. */
 const HEADROOM = 1.5;
 
@@ -47,7 +47,7 @@ export function sizingOf(guest: SizedGuest, points: readonly Point[]): Sizing {
     memMost: mem.length === 0 ? undefined : quantile(mem, 0.99),
     days,
   };
-  if (days < LEAST_DAYS) return { ...sizing, advice: [] };
+  if (days < MIN_DAYS) return { ...sizing, advice: [] };
   return { ...sizing, advice: [...cpuAdvice(guest, sizing), ...memoryAdvice(guest, sizing.memMost)] };
 }
 
@@ -56,7 +56,7 @@ function cpuAdvice(guest: SizedGuest, { cpuTypical, cpuMost }: Pick<Sizing, 'cpu
   if (cores === undefined || cpuTypical === undefined || cpuMost === undefined) return [];
   if (cpuTypical >= 0.85) return ['needs more cores'];
   const enough = Math.max(1, Math.ceil(cpuMost * cores * HEADROOM));
-  return cores >= LEAST_CORES && enough <= cores / 2 ? [`${enough} of its ${cores} cores would be enough`] : [];
+  return cores >= MIN_CORES && enough <= cores / 2 ? [`${enough} of its ${cores} cores would be enough`] : [];
 }
 
 function memoryAdvice(guest: SizedGuest, most: number | undefined): readonly string[] {

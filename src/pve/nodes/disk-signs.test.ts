@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { signsOf } from './disk-signs.ts';
+import { smartWarnings } from './disk-signs.ts';
 import { parseSmart } from './read-disks.ts';
 
 const attribute = (name: string, raw: string) => ({ name, raw, value: '100', threshold: '0' });
@@ -31,5 +31,5 @@ test.each<[string, Record<string, unknown>, readonly string[]]>([
   ['a SAS disk', { text: 'Elements in grown defect list: 7\n' }, ['7 grown defects']],
   ['a disk without SMART data', {}, []],
 ])('%s', (_, answer, signs) => {
-  expect(signsOf(parseSmart(answer))).toEqual(signs);
+  expect(smartWarnings(parseSmart(answer))).toEqual(signs);
 });

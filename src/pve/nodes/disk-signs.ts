@@ -13,7 +13,7 @@ const COUNTERS: readonly { readonly named: RegExp; readonly what: string }[] = [
  * Signs of failure such as `2216 reallocated sectors`. A disk with such errors may still pass its SMART health check. ATA disks
  * report a table; NVMe and SAS disks report plain text.
  */
-export function signsOf({ attributes, text }: Pick<Smart, 'attributes' | 'text'>): readonly string[] {
+export function smartWarnings({ attributes, text }: Pick<Smart, 'attributes' | 'text'>): readonly string[] {
   const reported = [...attributes.map(({ name, raw }) => ({ name, raw: raw ?? '' })), ...linesOf(text)];
   const signs = new Map<string, number>();
   for (const { name, raw } of reported) {

@@ -25,7 +25,7 @@ import {
 import { type CheckedDisk, DISK_SECTIONS, type DiskSection, type NodeDisks, readNodeDisks } from './read-node-disks.ts';
 
 /** Default sections when the answer covers all nodes: those that show whether a disk or its data is at risk. */
-const USUAL_OF_ALL: readonly DiskSection[] = ['disks', 'zfs'];
+const DEFAULT_CLUSTER_SECTIONS: readonly DiskSection[] = ['disks', 'zfs'];
 
 export const listNodeDisks = defineTool({
   name: 'list_node_disks',
@@ -111,7 +111,7 @@ export const listNodeDisks = defineTool({
       if (args.sections === undefined) return smartAnswer(call, only, path);
     }
     const health = args.health === true;
-    const usual = args.node === undefined ? USUAL_OF_ALL : DISK_SECTIONS;
+    const usual = args.node === undefined ? DEFAULT_CLUSTER_SECTIONS : DISK_SECTIONS;
     const wanted = new Set<DiskSection>(args.sections === undefined || args.sections.length === 0 ? usual : args.sections);
     const out = await eachNode(call, nodes, (c, name) => readNodeDisks(c, name, wanted, health));
     const parts = out.results.map(({ data }) => data.data);
@@ -131,7 +131,7 @@ export const listNodeDisks = defineTool({
     );
     const disks = rows((part) => part.disks?.map(diskRow));
     return {
-      headline: args.node === undefined ? headlineOfAll(parts, gaps) : headline(args.node, parts[0], gaps),
+      headline: args.node === undefined ? clusterHeadline(parts, gaps) : headline(args.node, parts[0], gaps),
       sections: {
         disks: args.node === undefined ? disks?.sort(worstFirst) : disks,
         lvm: rows((part) => part.groups?.map(groupRow)),
@@ -175,12 +175,12 @@ function readSmartOf(
 
 function headline(name: string, part: NodeDisks | undefined, gaps: Gaps): string {
   const parts =
-    part === undefined ? [] : [...(part.disks === undefined ? [] : [counted(part.disks.length, 'disk')]), ...troubles(part)];
+    part === undefined ? [] : [...(part.disks === undefined ? [] : [counted(part.disks.length, 'disk')]), ...diskIssues(part)];
   if (parts.length === 0) {
     if (gaps.hidden.length > 0) return `Node ${name}: this token can't see its disks`;
     return `Node ${name}: ${amounts(part) || "its disks can't be read now"}`;
   }
-  return `Node ${name}: ${parts.join('; ')}${unseen(gaps)}`;
+  return `Node ${name}: ${parts.join('; ')}${hiddenClause(gaps)}`;
 }
 
 /** Text such as `2 volume groups, 1 ZFS pool`, shown if the disks were not read and nothing is wrong. */
@@ -195,20 +195,20 @@ function amounts(part: NodeDisks | undefined): string {
 }
 
 /** Text such as `11 disks on 2 nodes; pve1: /dev/sdb failing, ZFS pool tank DEGRADED`. */
-function headlineOfAll(parts: readonly NodeDisks[], gaps: Gaps): string {
+function clusterHeadline(parts: readonly NodeDisks[], gaps: Gaps): string {
   const disks = parts.reduce((sum, part) => sum + (part.disks?.length ?? 0), 0);
   const words = parts.flatMap((part) => {
-    const found = troubles(part);
+    const found = diskIssues(part);
     return found.length === 0 ? [] : [`${part.node}: ${found.join(', ')}`];
   });
-  return `${[`${counted(disks, 'disk')} on ${counted(parts.length, 'node')}`, ...words].join('; ')}${unseen(gaps)}`;
+  return `${[`${counted(disks, 'disk')} on ${counted(parts.length, 'node')}`, ...words].join('; ')}${hiddenClause(gaps)}`;
 }
 
-function unseen({ hidden }: Gaps): string {
+function hiddenClause({ hidden }: Gaps): string {
   return hidden.length === 0 ? '' : `; hidden from this token: ${[...new Set(hidden.map((h) => h.what))].join(', ')}`;
 }
 
-function troubles({ disks, thin, zfs }: NodeDisks): readonly string[] {
+function diskIssues({ disks, thin, zfs }: NodeDisks): readonly string[] {
   const failing = disks?.filter(isFailing) ?? [];
   const full = (thin ?? []).flatMap((pool) => {
     const data = shareOf(pool.used, pool.size);

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { bool, int, list, prose, table, text } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
-import { visibleWord } from '../../api/reading.ts';
+import { visiblePrefix } from '../../api/reading.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { node } from '../../tool/params.ts';
@@ -48,7 +48,7 @@ export const listNodeNetwork = defineTool({
     const { interfaces, pending } = reading.data;
     const down = interfaces.filter((i) => i.autostart && !i.active).length;
     return {
-      headline: `${counted(interfaces.length, `${visibleWord(reading)}interface`)} on ${args.node}${kinds(interfaces)}${down === 0 ? '' : `; ${down} down despite autostart`}${pending === undefined ? '' : '; the table shows changes that are not applied yet'}`,
+      headline: `${counted(interfaces.length, `${visiblePrefix(reading)}interface`)} on ${args.node}${kinds(interfaces)}${down === 0 ? '' : `; ${down} down despite autostart`}${pending === undefined ? '' : '; the table shows changes that are not applied yet'}`,
       sections: {
         interfaces: { rows: interfaces.map(toRow), key: (row) => [row.iface ?? ''] },
         changes: args.changes === true && pending !== undefined ? scrubFreeText(pending.diff).text : undefined,
@@ -76,13 +76,13 @@ function toRow(i: NodeInterface) {
     ...i,
     iface: i.name,
     method: method(i),
-    addresses: some(i.addresses),
-    gateway: some(i.gateways),
-    ports: some(i.ports),
+    addresses: nonEmpty(i.addresses),
+    gateway: nonEmpty(i.gateways),
+    ports: nonEmpty(i.ports),
     vlan: vlan(i),
     bridge_vids: i.vlanAware === true ? (i.vids ?? 'yes') : undefined,
-    options: some(i.options),
-    altnames: some(i.altNames),
+    options: nonEmpty(i.options),
+    altnames: nonEmpty(i.altNames),
   };
 }
 
@@ -97,6 +97,6 @@ function vlan(i: NodeInterface): string | undefined {
   return i.vlanDevice === undefined ? String(i.vlanId) : `${i.vlanId} on ${i.vlanDevice}`;
 }
 
-function some(items: readonly string[]): readonly string[] | undefined {
+function nonEmpty(items: readonly string[]): readonly string[] | undefined {
   return items.length === 0 ? undefined : items;
 }

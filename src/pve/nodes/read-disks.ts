@@ -163,8 +163,8 @@ export function parseSmart(data: unknown): Smart {
 }
 
 function failedAttribute(row: Raw): string | undefined {
-  const told = cleaned(row['fail']);
-  if (told !== undefined && told !== '-') return told;
+  const failFlag = cleaned(row['fail']);
+  if (failFlag !== undefined && failFlag !== '-') return failFlag;
   const value = numberOf(row['value']);
   const threshold = numberOf(row['threshold']);
   return value !== undefined && threshold !== undefined && threshold > 0 && value <= threshold

@@ -1,7 +1,7 @@
 import type { Call } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { attempt, cutGaps, type Gaps, mergeGaps, NO_GAPS, nameRefused, type Reading } from '../../api/reading.ts';
-import { signsOf } from './disk-signs.ts';
+import { attempt, deniedAsHidden, type Gaps, mergeGaps, NO_GAPS, type Reading, truncationGaps } from '../../api/reading.ts';
+import { smartWarnings } from './disk-signs.ts';
 import {
   type Disk,
   type MountedDirectory,
@@ -60,7 +60,7 @@ export async function readNodeDisks(
   const read = async <T>(section: DiskSection, reader: () => Promise<T>): Promise<Reading<T | undefined>> => {
     if (!wanted.has(section)) return { data: undefined, ...NO_GAPS };
     const { data, ...gaps } = await attempt({ node }, reader);
-    return { data, ...nameRefused(gaps, WORDS[section]) };
+    return { data, ...deniedAsHidden(gaps, WORDS[section]) };
   };
   const [disks, groups, thin, zfs, directories] = await Promise.all([
     read('disks', () => readDisks(call, node, health)),
@@ -101,7 +101,7 @@ async function readDetails(
     () => ({ node }),
     (pool) => readZfsDetail(call, node, pool.name),
   );
-  const cut = cutGaps(
+  const cut = truncationGaps(
     pools.length > MAX_POOL_DETAILS,
     `device errors were not read for ${pools.length - MAX_POOL_DETAILS} ZFS pools on ${node}`,
   );
@@ -115,16 +115,16 @@ async function readCounters(
   disks: readonly Disk[],
 ): Promise<Reading<ReadonlyMap<string, readonly string[]>>> {
   // Disks that report no health have no counters either.
-  const telling = disks.filter((disk) => disk.health !== undefined);
+  const withHealth = disks.filter((disk) => disk.health !== undefined);
   const out = await fanOut(
     call,
-    telling.slice(0, MAX_SMART),
+    withHealth.slice(0, MAX_SMART),
     () => ({ node }),
     (disk) => readSmart(call, node, disks, disk.path),
   );
-  const cut: Gaps = cutGaps(
-    telling.length > MAX_SMART,
-    `error counters were not read for ${telling.length - MAX_SMART} disks on ${node}`,
+  const cut: Gaps = truncationGaps(
+    withHealth.length > MAX_SMART,
+    `error counters were not read for ${withHealth.length - MAX_SMART} disks on ${node}`,
   );
-  return { data: new Map(out.results.map(({ item, data }) => [item.path, signsOf(data)])), ...mergeGaps(out.gaps, cut) };
+  return { data: new Map(out.results.map(({ item, data }) => [item.path, smartWarnings(data)])), ...mergeGaps(out.gaps, cut) };
 }

@@ -206,8 +206,8 @@ export interface NodeClock {
 /** Source: GET /nodes/{node}/time (Sys.Audit on /nodes/{node}); the answering node's clock is in the Date header. */
 export async function readNodeClock(call: Call, node: string): Promise<NodeClock> {
   const asked = call.now();
-  const got = await call.get('/nodes/{node}/time', { node });
-  return parseNodeClock(got.data, asked, call.now() - asked, got.clockOffset);
+  const response = await call.get('/nodes/{node}/time', { node });
+  return parseNodeClock(response.data, asked, call.now() - asked, response.clockOffset);
 }
 
 /**

@@ -9,10 +9,10 @@ import { defineTool } from '../../tool/define-tool.ts';
 import { guest } from '../../tool/params.ts';
 import type { StorageBackups } from '../backups/read-guest-backups.ts';
 import { nicRow } from '../guests/get-guest-config.ts';
-import { addressWords } from '../guests/get-guest-network.ts';
+import { describeAddresses } from '../guests/get-guest-network.ts';
 import { isOffline, offlineNodeHint } from '../guests/get-guest-status.ts';
 import { cpuNotes, guestTitle } from '../guests/guest-words.ts';
-import { snapshotWords } from '../guests/list-snapshots.ts';
+import { describeSnapshots } from '../guests/list-snapshots.ts';
 import { fullness } from '../guests/read-agent.ts';
 import { hasCloudInit } from '../guests/read-cloud-init.ts';
 import { networkNotes } from '../guests/read-guest-network.ts';
@@ -24,27 +24,27 @@ import { JOBS_NAME_NO_GUEST } from '../tasks/read-tasks.ts';
 import {
   backupRows,
   diskCells,
+  featuresRow,
   fileSystemRow,
   firewallRow,
   guestRow,
   newestFirst,
   openTasks,
   pendingCells,
-  possibleRow,
   replicationRows,
   shortRow,
   snapshotCells,
   taskRow,
 } from './guest-rows.ts';
-import { isAtRest } from './migration-obstacles.ts';
-import { judgeMigration, type MigrationReadiness, migrationWords } from './migration-readiness.ts';
+import { isStopped } from './migration-obstacles.ts';
+import { describeMigration, judgeMigration, type MigrationReadiness } from './migration-readiness.ts';
 import { DOSSIER_SECTIONS, type Dossier, type DossierSection, readDossier } from './read-dossier.ts';
 import { readMigrationFacts } from './read-migration-facts.ts';
 import { readStartFacts } from './read-start-facts.ts';
-import { type StartFacts, startWords } from './start-obstacles.ts';
+import { describeStartObstacles, type StartFacts } from './start-obstacles.ts';
 
 /** Row limit for each section. A note says how many rows were omitted and which tool, if any, shows them. */
-const MOST = {
+const MAX_ROWS = {
   disks: 10,
   nics: 6,
   addresses: 10,
@@ -155,7 +155,7 @@ export const getGuest = defineTool({
       remarks: text(),
     }),
   },
-  async run(args, call, { amongOthers }) {
+  async run(args, call, { isMultiGuest }) {
     const { guest: target, inventory, notes } = await resolveGuest(call, args);
     const parts = args.sections?.filter((section) => section !== 'migration');
     const [reading, moving] = await Promise.all([
@@ -170,8 +170,8 @@ export const getGuest = defineTool({
     const intervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
     const more = new More(target.vmid);
     const { config, network, agent, pending } = dossier;
-    const headline = `${guestTitle(target)}: ${headlineWords(target, dossier, isOffline(inventory, target.node), call.now(), migration, start?.data)}`;
-    if (amongOthers && args.sections === undefined)
+    const headline = `${guestTitle(target)}: ${headlineText(target, dossier, isOffline(inventory, target.node), call.now(), migration, start?.data)}`;
+    if (isMultiGuest && args.sections === undefined)
       return {
         headline: [headline, ...plainAddresses(network)].join('; '),
         sections: { guest: shortRow(target, dossier) },
@@ -183,32 +183,32 @@ export const getGuest = defineTool({
       sections: {
         // If the caller selects sections, this record is included only with `agent`; other sections need only the headline.
         guest: wants('agent') ? guestRow(target, dossier) : undefined,
-        disks: wants('disks') ? more.cut(config?.disks.map(diskCells), MOST.disks, 'disks', 'get_guest_config') : undefined,
+        disks: wants('disks') ? more.cut(config?.disks.map(diskCells), MAX_ROWS.disks, 'disks', 'get_guest_config') : undefined,
         filesystems: more.cut(
           agent?.fileSystems?.filter((s) => fullness(s) !== undefined).map(fileSystemRow),
-          MOST.filesystems,
+          MAX_ROWS.filesystems,
           'file systems',
         ),
-        nics: more.cut(network?.nics.map(nicRow), MOST.nics, 'interfaces', 'get_guest_network'),
-        addresses: more.cut(network?.addresses, MOST.addresses, 'addresses', 'get_guest_network'),
-        users: more.cut(agent?.users, MOST.users, 'logged-in users'),
+        nics: more.cut(network?.nics.map(nicRow), MAX_ROWS.nics, 'interfaces', 'get_guest_network'),
+        addresses: more.cut(network?.addresses, MAX_ROWS.addresses, 'addresses', 'get_guest_network'),
+        users: more.cut(agent?.users, MAX_ROWS.users, 'logged-in users'),
         snapshots: more.cut(
           newestFirst(dossier.snapshots?.snapshots)?.map(snapshotCells),
-          MOST.snapshots,
+          MAX_ROWS.snapshots,
           'snapshots',
           'list_snapshots',
         ),
-        possible: possibleRow(dossier),
-        backups: more.cut(backupRows(dossier), MOST.backups, 'storages'),
+        possible: featuresRow(dossier),
+        backups: more.cut(backupRows(dossier), MAX_ROWS.backups, 'storages'),
         replication: more.cut(
           replicationRows(dossier, inventory.readAt, intervals),
-          MOST.replication,
+          MAX_ROWS.replication,
           'replication jobs',
           'list_replication',
         ),
         firewall: wants('firewall') ? firewallRow(dossier) : undefined,
         pending: wants('pending')
-          ? more.cut(pending?.changes.map(pendingCells), MOST.pending, 'pending changes', 'get_guest_config')
+          ? more.cut(pending?.changes.map(pendingCells), MAX_ROWS.pending, 'pending changes', 'get_guest_config')
           : undefined,
         notable_tasks: args.sections === undefined ? nonEmpty(openTasks(dossier.tasks ?? []).map(taskRow)) : undefined,
         tasks: args.sections === undefined ? undefined : nonEmpty(dossier.tasks?.map(taskRow)),
@@ -244,7 +244,7 @@ function migrationSections(guest: Guest, migration: MigrationReadiness | undefin
   const { live, off, recovery, copies, findings, targets } = migration;
   const rows = targets.map((t) => ({
     ...t,
-    live_migration: isAtRest(guest) ? undefined : t.live,
+    live_migration: isStopped(guest) ? undefined : t.live,
     offline_migration: t.off,
     ha_recovery: t.recovery,
     free_memory: t.freeMemory,
@@ -252,13 +252,13 @@ function migrationSections(guest: Guest, migration: MigrationReadiness | undefin
   }));
   return {
     migration: {
-      live_migration: isAtRest(guest) ? undefined : live,
+      live_migration: isStopped(guest) ? undefined : live,
       offline_migration: off,
       ha_recovery: recovery,
       data_to_copy: copies === 0 ? undefined : copies,
     },
     obstacles: findings.length === 0 ? undefined : findings,
-    targets: more.cut(rows, MOST.targets, 'nodes'),
+    targets: more.cut(rows, MAX_ROWS.targets, 'nodes'),
   };
 }
 
@@ -290,7 +290,7 @@ class More {
   }
 }
 
-function headlineWords(
+function headlineText(
   target: Guest,
   dossier: Dossier,
   offline: boolean,
@@ -299,7 +299,7 @@ function headlineWords(
   start: StartFacts | undefined,
 ): string {
   const { backups, snapshots, pending, replication, network, tasks } = dossier;
-  const starting = start === undefined ? undefined : startWords(start, nowMs);
+  const starting = start === undefined ? undefined : describeStartObstacles(start, nowMs);
   const lock = target.lock === undefined ? '' : `locked (${target.lock})`;
   const parts = [
     [
@@ -309,11 +309,11 @@ function headlineWords(
     ].join(', '),
     ...(starting === undefined ? [] : [starting]),
   ];
-  if (migration !== undefined) parts.push(migrationWords(migration, target));
+  if (migration !== undefined) parts.push(describeMigration(migration, target));
   // For a stopped guest, only static addresses are known.
-  if (network !== undefined && (isActive(target) || network.addresses.length > 0)) parts.push(addressWords(network));
-  if (backups !== undefined) parts.push(backupWords(dossier, nowMs));
-  if (snapshots !== undefined) parts.push(snapshotWords(snapshots, nowMs));
+  if (network !== undefined && (isActive(target) || network.addresses.length > 0)) parts.push(describeAddresses(network));
+  if (backups !== undefined) parts.push(describeBackups(dossier, nowMs));
+  if (snapshots !== undefined) parts.push(describeSnapshots(snapshots, nowMs));
   if (pending !== undefined && pending.changes.length > 0) parts.push(counted(pending.changes.length, 'pending change'));
   const failing = replication?.filter(isFailing).length ?? 0;
   if (failing > 0) parts.push(`${counted(failing, 'replication job')} failing`);
@@ -338,7 +338,7 @@ function plainAddresses(network: Dossier['network']): readonly string[] {
  * Text such as `newest backup found: 14 h old, on pbs-main (1 storage not read)`. Never says "none" about storages that were not
  * checked.
  */
-function backupWords({ backups }: Dossier, nowMs: number): string {
+function describeBackups({ backups }: Dossier, nowMs: number): string {
   if (backups === undefined || backups.storages.length === 0) return 'backups unknown';
   const good = backups.flaws.length > 0 ? 'good ' : '';
   const newest = backups.storages.find((s) => s.newest?.time !== undefined);

@@ -49,7 +49,7 @@ const SECTIONS = [
 type Section = (typeof SECTIONS)[number];
 
 /** Default sections: cheap to read, and what an administrator looks at first. */
-const USUAL: readonly Section[] = ['status', 'services', 'time'];
+const DEFAULT_SECTIONS: readonly Section[] = ['status', 'services', 'time'];
 
 export const getNodeStatus = defineTool({
   name: 'get_node_status',
@@ -233,7 +233,7 @@ export const getNodeStatus = defineTool({
 const NOTHING = { data: undefined, ...NO_GAPS };
 
 function wantedSections(asked: readonly (Section | 'all')[] | undefined): readonly Section[] {
-  if (asked === undefined || asked.length === 0) return USUAL;
+  if (asked === undefined || asked.length === 0) return DEFAULT_SECTIONS;
   return asked.includes('all') ? SECTIONS : SECTIONS.filter((s) => asked.includes(s));
 }
 

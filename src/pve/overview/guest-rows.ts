@@ -71,9 +71,9 @@ export function snapshotCells(snapshot: Snapshot) {
   return { ...snapshot, vmstate: snapshot.vmState, unfinished: snapshot.state };
 }
 
-export function possibleRow({ possible }: Dossier) {
-  if (possible === undefined) return undefined;
-  return { can_snapshot: possible.snapshot, can_clone_linked: possible.linkedClone, can_clone_full: possible.fullClone };
+export function featuresRow({ features }: Dossier) {
+  if (features === undefined) return undefined;
+  return { can_snapshot: features.snapshot, can_clone_linked: features.linkedClone, can_clone_full: features.fullClone };
 }
 
 export function backupRows({ backups }: Dossier) {

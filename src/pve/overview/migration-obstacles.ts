@@ -1,7 +1,7 @@
 import { formatBytes } from '../../answer/units.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
-import { deviceTies, diskNames, diskTies, localIsos, reachOf } from '../ha/guest-ties.ts';
+import { deviceDependencies, diskDependencies, diskNames, localIsos, localityOf } from '../ha/guest-ties.ts';
 import { isActive } from '../inventory/guest-state.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { volumeName } from '../storage/read-guest-volumes.ts';
@@ -46,10 +46,11 @@ export function findingsOf(facts: MigrationFacts): MigrationFinding[] {
 type Add = (effect: Effect, what: string, detail: string) => void;
 
 function diskFindings(facts: MigrationFacts, config: GuestConfig, add: Add): void {
-  const ties = diskTies(config, facts.storages, facts.inventory);
-  if (ties.paths.length > 0) add('blocks', 'host paths', diskNames(ties.paths));
-  if (ties.unseen.length > 0) add('unknown', 'storages', `${diskNames(ties.unseen)}: storage hidden or not defined`);
-  const clones = ties.local.filter((d) => d.cloneOf !== undefined);
+  const dependencies = diskDependencies(config, facts.storages, facts.inventory);
+  if (dependencies.paths.length > 0) add('blocks', 'host paths', diskNames(dependencies.paths));
+  if (dependencies.unseen.length > 0)
+    add('unknown', 'storages', `${diskNames(dependencies.unseen)}: storage hidden or not defined`);
+  const clones = dependencies.local.filter((d) => d.cloneOf !== undefined);
   if (clones.length > 0) {
     const bases = [...new Set(clones.map((d) => d.cloneOf))].join(', ');
     add('blocks', 'linked clone', `${diskNames(clones)}: linked clone of ${bases}, whose local base disk isn't copied`);
@@ -73,7 +74,7 @@ export function copiedDisks({ storages, inventory }: MigrationFacts, config: Gue
       d.kind !== 'bind' &&
       d.cloneOf === undefined &&
       d.storage !== undefined &&
-      reachOf(d.storage, storages, inventory) === 'local',
+      localityOf(d.storage, storages, inventory) === 'local',
   );
 }
 
@@ -87,7 +88,7 @@ export function total(disks: readonly GuestDisk[]): number {
  */
 function snapshotFindings(facts: MigrationFacts, config: GuestConfig, add: Add): void {
   const { snapshots, storages, inventory } = facts;
-  const { local } = diskTies(config, storages, inventory);
+  const { local } = diskDependencies(config, storages, inventory);
   if (snapshots === undefined) {
     if (local.length > 0) add('unknown', 'snapshots', 'could not be read, and with local disks they can block the migration');
     return;
@@ -101,7 +102,7 @@ function snapshotFindings(facts: MigrationFacts, config: GuestConfig, add: Add):
     add('note', 'snapshots', `${diskNames(held)}: with snapshots, live migration only works to a replication target`);
   if (fixed.length === 0 && local.length > 0 && facts.snapshotsLeft > 0)
     add('unknown', 'snapshots', `${facts.snapshotsLeft} of ${snapshots.length} were not checked`);
-  const states = facts.stateStorages.filter((s) => reachOf(s, storages, inventory) === 'local');
+  const states = facts.stateStorages.filter((s) => localityOf(s, storages, inventory) === 'local');
   const withMemory = snapshots.filter((s) => s.vmState === true);
   if (states.length > 0)
     add('blocks live', 'saved memory', `the RAM state of its snapshots is on ${states.join(', ')}, a local storage`);
@@ -124,10 +125,10 @@ function sendsSnapshots({ storages, inventory }: MigrationFacts, disk: GuestDisk
 }
 
 function deviceFindings(config: GuestConfig, add: Add): void {
-  const ties = deviceTies(config);
-  const mapped = ties.filter((t) => t.mapping !== undefined);
-  const own = ties.filter((t) => t.mapping === undefined);
-  const names = (list: typeof ties) => list.map((t) => t.key).join(', ');
+  const dependencies = deviceDependencies(config);
+  const mapped = dependencies.filter((t) => t.mapping !== undefined);
+  const own = dependencies.filter((t) => t.mapping === undefined);
+  const names = (list: typeof dependencies) => list.map((t) => t.key).join(', ');
   if (own.length > 0 && config.type === 'lxc') add('note', 'devices', `${names(own)}: must exist on the target, too`);
   else if (own.length > 0) add('blocks', 'host devices', `${names(own)}: passed through without a mapping`);
   if (mapped.length > 0) {
@@ -142,7 +143,7 @@ function deviceFindings(config: GuestConfig, add: Add): void {
 function driveFindings({ storages, inventory }: MigrationFacts, config: GuestConfig, add: Add): void {
   const drives = config.disks.filter((d) => d.kind === 'cdrom');
   const isos = localIsos(config, storages, inventory);
-  const unseen = drives.filter((d) => d.storage !== undefined && reachOf(d.storage, storages, inventory) === 'unknown');
+  const unseen = drives.filter((d) => d.storage !== undefined && localityOf(d.storage, storages, inventory) === 'unknown');
   if (isos.length > 0) {
     const names = isos.map((d) => `${d.key}: ${volumeName(d.volume)}`).join(', ');
     add('blocks', 'local ISO', `${names} is on a local storage: eject it`);
@@ -155,10 +156,10 @@ function driveFindings({ storages, inventory }: MigrationFacts, config: GuestCon
 
 function isLocalFile({ storages, inventory }: MigrationFacts, value: string | undefined): boolean {
   const named = [...(value ?? '').matchAll(/(?:^|[=,])([A-Za-z][\w.-]*):snippets\//g)].map((m) => m[1] ?? '');
-  return named.some((storage) => reachOf(storage, storages, inventory) === 'local');
+  return named.some((storage) => localityOf(storage, storages, inventory) === 'local');
 }
 
 /** Known to be stopped: there is nothing to migrate live. */
-export function isAtRest(guest: Guest): boolean {
+export function isStopped(guest: Guest): boolean {
   return !isActive(guest) && guest.status !== 'unknown';
 }

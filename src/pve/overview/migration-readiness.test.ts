@@ -9,7 +9,7 @@ import { parseMappings } from '../nodes/read-mappings.ts';
 import { parseInterfaces } from '../nodes/read-node-network.ts';
 import { parseSdnObjects } from '../sdn/read-sdn.ts';
 import { parseStorageDefinitions } from '../storage/read-storage.ts';
-import { judgeMigration, type MigrationReadiness, migrationWords } from './migration-readiness.ts';
+import { describeMigration, judgeMigration, type MigrationReadiness } from './migration-readiness.ts';
 import type { Verdict } from './migration-target.ts';
 import type { MigrationFacts, TargetFacts } from './read-migration-facts.ts';
 
@@ -40,7 +40,7 @@ const n2: TargetFacts = {
   node: 'n2',
   free: new Map([['lvm', 80 * GIB]]),
   interfaces: parseInterfaces([{ iface: 'vmbr0', type: 'bridge' }]),
-  bridgesSure: true,
+  allBridgesVisible: true,
   cpuModel: undefined,
 };
 
@@ -229,7 +229,7 @@ describe('the target', () => {
     ['lacks the bridge', on('vmbr9'), 'no no no: no bridge vmbr9 there'],
     [
       'may have a hidden bridge',
-      on('vmbr9', { targets: [{ ...n2, bridgesSure: false }] }),
+      on('vmbr9', { targets: [{ ...n2, allBridgesVisible: false }] }),
       "unknown unknown unknown: can't see whether bridge vmbr9 exists there",
     ],
     [
@@ -391,5 +391,5 @@ test.each<[MigrationFacts, string]>([
   [facts(vm({}), { targets: [] }), "can't migrate: there is no other node"],
   [facts(undefined), "can't tell whether it can migrate"],
 ])('summary in words, case %#', (given, words) => {
-  expect(migrationWords(judged(given), given.guest)).toBe(words);
+  expect(describeMigration(judged(given), given.guest)).toBe(words);
 });

@@ -1,6 +1,6 @@
 import { byText } from '../../api/lenient.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
-import { copiedDisks, type Effect, findingsOf, isAtRest, type MigrationFinding, total } from './migration-obstacles.ts';
+import { copiedDisks, type Effect, findingsOf, isStopped, type MigrationFinding, total } from './migration-obstacles.ts';
 import { judgeTarget, type TargetVerdict, type Verdict, WORSE } from './migration-target.ts';
 import type { MigrationFacts } from './read-migration-facts.ts';
 
@@ -39,7 +39,7 @@ export function judgeMigration(facts: MigrationFacts): MigrationReadiness {
     findings.some((f) => effects.includes(f.effect)) ? 'no' : findings.some((f) => f.effect === 'unknown') ? 'unknown' : 'yes';
   const live = general(['blocks', 'blocks live']);
   const off = general(['blocks']);
-  const recovery = recoveryInGeneral(facts, findings);
+  const recovery = baseRecoveryVerdict(facts, findings);
   const copies = facts.config === undefined ? 0 : total(copiedDisks(facts, facts.config));
   const targets = facts.targets.map((target) => judgeTarget(facts, target, { live, off, recovery }));
   const down = facts.inventory.nodes
@@ -85,7 +85,7 @@ export function judgeMigration(facts: MigrationFacts): MigrationReadiness {
 const EFFECTS: readonly Effect[] = ['blocks', 'blocks live', 'unknown', 'copies', 'note'];
 
 /** HA has to start the guest on another node without the lost node's disks and devices. */
-function recoveryInGeneral(facts: MigrationFacts, findings: readonly MigrationFinding[]): Verdict {
+function baseRecoveryVerdict(facts: MigrationFacts, findings: readonly MigrationFinding[]): Verdict {
   const fatal = ['host paths', 'linked clone', 'host devices', 'devices', 'local ISO', 'host drive'];
   if (findings.some((f) => fatal.includes(f.what))) return 'no';
   // Local disks are checked per target node, because a target may have replicas of them.
@@ -96,7 +96,7 @@ function recoveryInGeneral(facts: MigrationFacts, findings: readonly MigrationFi
 /**
  * One clause for a headline: `can migrate live to pve2, pve4`, `can migrate offline to pve2`, `can't migrate (local ISO, host devices)`.
  */
-export function migrationWords({ findings, targets, live, off }: MigrationReadiness, guest: Guest): string {
+export function describeMigration({ findings, targets, live, off }: MigrationReadiness, guest: Guest): string {
   const to = (key: 'live' | 'off', verdict: Verdict) =>
     targets
       .filter((t) => t[key] === verdict)
@@ -105,11 +105,11 @@ export function migrationWords({ findings, targets, live, off }: MigrationReadin
       .join(', ');
   const blockers = [...new Set(findings.filter((f) => f.effect === 'blocks').map((f) => f.what))];
   if (blockers.length > 0) return `can't migrate (${blockers.join(', ')})`;
-  const rests = isAtRest(guest);
-  if (!rests && live === 'yes') return `can migrate live to ${to('live', 'yes')}`;
+  const stopped = isStopped(guest);
+  if (!stopped && live === 'yes') return `can migrate live to ${to('live', 'yes')}`;
   // A stopped guest can only move offline, so the headline doesn't say how.
-  const how = rests ? '' : guest.type === 'lxc' ? ' in restart mode' : ' offline';
-  const risky = !rests && live === 'risky' ? `; live migration to ${to('live', 'risky')} is risky` : '';
+  const how = stopped ? '' : guest.type === 'lxc' ? ' in restart mode' : ' offline';
+  const risky = !stopped && live === 'risky' ? `; live migration to ${to('live', 'risky')} is risky` : '';
   if (off === 'yes') return `can migrate${how} to ${to('off', 'yes')}${risky}`;
   if (off === 'risky') return `migrating${how} to ${to('off', 'risky')} is risky${risky}`;
   if (off === 'unknown' || live === 'unknown') return "can't tell whether it can migrate";

@@ -2,7 +2,7 @@ import { formatBytes } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
-import { deviceTies, isNeeded, isReplicated, reachOf } from '../ha/guest-ties.ts';
+import { deviceDependencies, isNeeded, isReplicated, localityOf } from '../ha/guest-ties.ts';
 import { isManaged } from '../inventory/guest-state.ts';
 import { zoneNodes } from '../sdn/read-sdn.ts';
 import { copiedDisks, total } from './migration-obstacles.ts';
@@ -90,17 +90,17 @@ function judgeStorages(facts: MigrationFacts, config: GuestConfig, target: Targe
     isReplicated(d, [node], (storage) => storageAt(facts, storage, node) === 'yes', inventory.storages);
   const replicated = copied.every(hasReplica);
   for (const name of [...new Set(used.flatMap((d) => d.storage ?? []))].sort(byText)) {
-    const there = storageAt(facts, name, node);
-    const reach = reachOf(name, storages, inventory);
-    if (reach === 'shared' && there !== 'yes')
+    const onTarget = storageAt(facts, name, node);
+    const reach = localityOf(name, storages, inventory);
+    if (reach === 'shared' && onTarget !== 'yes')
       rule(
         judged,
-        there === 'unknown' ? 'unknown' : 'no',
-        `storage ${name} ${there === 'unknown' ? 'may not be' : 'is not'} available there`,
+        onTarget === 'unknown' ? 'unknown' : 'no',
+        `storage ${name} ${onTarget === 'unknown' ? 'may not be' : 'is not'} available there`,
       );
     const here = copied.filter((d) => d.storage === name);
     if (reach !== 'local' || here.length === 0) continue;
-    if (there === 'no') remark(judged, 'yes', `no storage ${name} there: choose a target storage`);
+    if (onTarget === 'no') remark(judged, 'yes', `no storage ${name} there: choose a target storage`);
     else if (!replicated) roomFor(target, name, total(here), judged);
   }
   if (copied.length === 0) return;
@@ -130,8 +130,8 @@ function roomFor(target: TargetFacts, storage: string, size: number, judged: Jud
 
 function judgeBridges(facts: MigrationFacts, config: GuestConfig, target: TargetFacts, judged: Judgement): void {
   for (const bridge of [...new Set(config.nics.flatMap((n) => n.bridge ?? []))].sort(byText)) {
-    const there = bridgeAt(facts, target, bridge);
-    if (there.verdict !== 'yes') rule(judged, there.verdict, there.remark);
+    const onTarget = bridgeAt(facts, target, bridge);
+    if (onTarget.verdict !== 'yes') rule(judged, onTarget.verdict, onTarget.remark);
   }
 }
 
@@ -152,14 +152,14 @@ function bridgeAt(
       ? { verdict: 'yes', remark: '' }
       : { verdict: 'risky', remark: `VNet ${bridge}: zone ${zone.id} is in state ${state ?? 'unknown'} there` };
   }
-  const sure = target.interfaces !== undefined && target.bridgesSure && vnets !== undefined;
+  const sure = target.interfaces !== undefined && target.allBridgesVisible && vnets !== undefined;
   return sure
     ? { verdict: 'no', remark: `no bridge ${bridge} there` }
     : { verdict: 'unknown', remark: `can't see whether bridge ${bridge} exists there` };
 }
 
 function judgeMappings({ mappings }: MigrationFacts, config: GuestConfig, { node }: TargetFacts, judged: Judgement): void {
-  for (const mapping of new Set(deviceTies(config).flatMap((t) => t.mapping ?? []))) {
+  for (const mapping of new Set(deviceDependencies(config).flatMap((t) => t.mapping ?? []))) {
     const entries = (mappings ?? []).filter((m) => m.id === mapping);
     if (entries.length === 0) rule(judged, 'unknown', `can't see whether mapping ${mapping} has a device there`);
     else if (!entries.some((m) => m.node === node)) rule(judged, 'no', `mapping ${mapping} has no device there`);

@@ -1,5 +1,5 @@
 import { counted } from '../../answer/units.ts';
-import { type Gaps, mergeGaps, type Reading, visibleWord } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, type Reading, visiblePrefix } from '../../api/reading.ts';
 import { isManaged } from '../inventory/guest-state.ts';
 import { type Inventory, type Node, offlineGaps } from '../inventory/read-inventory.ts';
 import type { LostGuest } from './read-lost-guests.ts';
@@ -25,7 +25,7 @@ export function offlineAnswer(
       `Node ${name} is ${known?.status ?? 'unknown'}: its current state can't be read`,
       ...(lost.data.length === 0
         ? []
-        : [`${counted(lost.data.length, `${visibleWord(seen)}guest`)} on it, ${managed} managed by HA`]),
+        : [`${counted(lost.data.length, `${visiblePrefix(seen)}guest`)} on it, ${managed} managed by HA`]),
       ...(gone.length === 0 ? [] : [`no backup or ${copy} of ${vmidsOf(gone)} found ${searched}`]),
       ...(unsure.length === 0 ? [] : [`${vmidsOf(unsure)} may have a replica, but no backup was found`]),
     ].join('; '),

@@ -3,11 +3,11 @@ import { attempt, type Gaps, type Hidden, mergeGaps, NO_GAPS, type Reading } fro
 import { type GuestBackups, readGuestBackups } from '../backups/read-guest-backups.ts';
 import { type FirewallOptions, readFirewallOptions } from '../firewall/read-rules.ts';
 import {
+  canQueryAgent,
   type FileSystem,
   type GuestCpus,
   type GuestUser,
   isAgentSilent,
-  mayAskAgent,
   type OsInfo,
   readAgentClock,
   readAgentCpus,
@@ -19,9 +19,9 @@ import {
 } from '../guests/read-agent.ts';
 import { hasCloudInit, readCloudInitNetwork } from '../guests/read-cloud-init.ts';
 import { agentEnabled, type GuestConfig, parseGuestConfig } from '../guests/read-guest-config.ts';
-import { assembleNetwork, type GuestNetwork, readLiveOfContainer, readLiveOfMachine } from '../guests/read-guest-network.ts';
+import { assembleNetwork, type GuestNetwork, readContainerAddresses, readVmAddresses } from '../guests/read-guest-network.ts';
 import { type PendingConfig, readPending } from '../guests/read-pending.ts';
-import { type Possible, readPossible, readSnapshots, type SnapshotTree } from '../guests/read-snapshots.ts';
+import { type GuestFeatures, readGuestFeatures, readSnapshots, type SnapshotTree } from '../guests/read-snapshots.ts';
 import { type GuestReplication, readGuestReplication } from '../ha/read-guest-replication.ts';
 import { type Guest, type Inventory, offlineGaps, onlineNodes } from '../inventory/read-inventory.ts';
 import { parseTasks, type Task } from '../tasks/read-tasks.ts';
@@ -63,7 +63,7 @@ export interface Dossier {
   readonly agent: AgentReport | undefined;
   readonly snapshots: SnapshotTree | undefined;
   /** Set only if the snapshots section was explicitly requested. */
-  readonly possible: Possible | undefined;
+  readonly features: GuestFeatures | undefined;
   /** Network part of the cloud-init data, as text; only if it was explicitly requested. */
   readonly cloudInit: string | undefined;
   readonly backups: GuestBackups | undefined;
@@ -111,17 +111,17 @@ export async function readDossier(
   const isContainer = guest.type === 'lxc';
 
   const snapshotsRead = plan(wants('snapshots'), 1, () => attempt(where, () => readSnapshots(call, guest)));
-  const possibleRead = plan(named('snapshots'), 3, () => readPossible(call, guest));
+  const featuresRead = plan(named('snapshots'), 3, () => readGuestFeatures(call, guest));
   const replicationRead = plan(wants('replication'), 1, () => attempt(where, () => readGuestReplication(call, guest)));
-  const tasksRead = plan(wants('tasks'), 1, () => readTasksOfGuest(call, guest, inventory));
+  const tasksRead = plan(wants('tasks'), 1, () => readGuestTasks(call, guest, inventory));
   // Two requests, because reading the interfaces needs the release first.
-  const containerRead = plan(isContainer && wants('network'), 2, () => readLiveOfContainer(call, guest));
+  const containerRead = plan(isContainer && wants('network'), 2, () => readContainerAddresses(call, guest));
   const pending = await plan(asked === undefined || NEED_CONFIG.some(named), 1, () =>
     attempt(where, () => readPending(call, guest)),
   );
   const config = pending.data === undefined ? undefined : parseGuestConfig(pending.data.running, guest.type);
 
-  const asksAgent = mayAskAgent(guest, agentEnabled(config?.values.get('agent')));
+  const asksAgent = canQueryAgent(guest, agentEnabled(config?.values.get('agent')));
   const filtered = isContainer && config === undefined ? true : (config?.nics.some((nic) => nic.firewall) ?? false);
   const firewallRead = plan(wants('firewall') && filtered, 1, () =>
     attempt(where, () => readFirewallOptions(call, { scope: 'guest', node: guest.node, vmid: guest.vmid, type: guest.type })),
@@ -136,11 +136,11 @@ export async function readDossier(
   );
   const fromGuest = isContainer
     ? containerRead.then((live) => ({ agent: undefined, live: live.data, gaps: live }))
-    : askMachine(call, guest, config, { network: wants('network'), agent: wants('agent'), everything: named('agent') });
+    : queryAgent(call, guest, config, { network: wants('network'), agent: wants('agent'), everything: named('agent') });
 
   const [snapshots, possible, cloudInit, replication, tasks, firewall, backups, inside] = await Promise.all([
     snapshotsRead,
-    possibleRead,
+    featuresRead,
     cloudInitRead,
     replicationRead,
     tasksRead,
@@ -155,7 +155,7 @@ export async function readDossier(
       network: wants('network') ? assembleNetwork(config?.nics, inside.live) : undefined,
       agent: inside.agent,
       snapshots: snapshots.data,
-      possible: possible.data,
+      features: possible.data,
       cloudInit: cloudInit.data,
       backups: backups.data,
       replication: replication.data,
@@ -172,7 +172,7 @@ const NOTHING: Dossier = {
   network: undefined,
   agent: undefined,
   snapshots: undefined,
-  possible: undefined,
+  features: undefined,
   cloudInit: undefined,
   backups: undefined,
   replication: undefined,
@@ -197,7 +197,7 @@ async function readOfflineDossier(
   return { data: { ...NOTHING, backups: read.data }, ...mergeGaps(offline, read) };
 }
 
-interface MachineOptions {
+interface AgentOptions {
   readonly network: boolean;
   readonly agent: boolean;
   readonly everything: boolean;
@@ -207,17 +207,17 @@ interface MachineOptions {
  * Sends the agent a single command first: if it doesn't respond, that costs one timeout instead of one per command. Addresses from
  * the configuration are still shown.
  */
-async function askMachine(call: Call, guest: Guest, config: GuestConfig | undefined, query: MachineOptions) {
+async function queryAgent(call: Call, guest: Guest, config: GuestConfig | undefined, query: AgentOptions) {
   const where = { node: guest.node, vmid: guest.vmid };
   const enabled = agentEnabled(config?.values.get('agent'));
-  if (!mayAskAgent(guest, enabled)) {
-    const live = query.network ? await readLiveOfMachine(call, guest, config) : undefined;
+  if (!canQueryAgent(guest, enabled)) {
+    const live = query.network ? await readVmAddresses(call, guest, config) : undefined;
     // Without the configuration, it is unknown whether there is an agent.
     const agent = query.agent && config !== undefined ? report(enabled ? 'enabled' : 'disabled') : undefined;
     return { agent, live: undefined, gaps: live ?? NO_GAPS };
   }
   if (!query.agent) {
-    const live = query.network ? await readLiveOfMachine(call, guest, config) : undefined;
+    const live = query.network ? await readVmAddresses(call, guest, config) : undefined;
     return { agent: undefined, live: live?.data, gaps: live ?? NO_GAPS };
   }
   const osRead = readOsInfo(call, guest);
@@ -228,7 +228,7 @@ async function askMachine(call: Call, guest: Guest, config: GuestConfig | undefi
     return { agent: report(silent ? 'not responding' : 'enabled'), live: undefined, gaps: os };
   }
   const [live, fileSystems, hostName, users, timezone, clock, cpus] = await Promise.all([
-    query.network ? readLiveOfMachine(call, guest, config) : undefined,
+    query.network ? readVmAddresses(call, guest, config) : undefined,
     attempt(where, () => readFileSystems(call, guest)),
     query.everything ? attempt(where, () => readAgentHostName(call, guest)) : undefined,
     query.everything ? attempt(where, () => readAgentUsers(call, guest)) : undefined,
@@ -267,14 +267,14 @@ function report(state: AgentReport['state'], facts: Partial<Omit<AgentReport, 's
 }
 
 /** Newest tasks of the guest on its current node; tasks of other users need Sys.Audit. */
-async function readTasksOfGuest(call: Call, guest: Guest, inventory: Inventory): Promise<Reading<readonly Task[] | undefined>> {
+async function readGuestTasks(call: Call, guest: Guest, inventory: Inventory): Promise<Reading<readonly Task[] | undefined>> {
   const { node, vmid } = guest;
   const read = await attempt({ node, vmid }, async () =>
     parseTasks((await call.get('/nodes/{node}/tasks', { node }, { vmid, limit: TASKS, source: 'all' })).data),
   );
   // The inventory has a node's usage figures only if the token has Sys.Audit there, which saves a privilege lookup.
   const home = inventory.nodes.find((n) => n.node === node);
-  const seesAll = home?.reports === false ? await call.rights.has('Sys.Audit', `/nodes/${node}`) : home?.hasFigures === true;
+  const seesAll = home?.reports === false ? await call.rights.has('Sys.Audit', `/nodes/${node}`) : home?.hasMetrics === true;
   const hidden: Hidden[] = seesAll ? [] : [{ what: "other users' tasks", privilege: 'Sys.Audit', path: `/nodes/${node}` }];
   return { ...read, ...mergeGaps(read, { problems: [], coverage: seesAll ? 'complete' : 'partial', hidden }) };
 }

@@ -1,7 +1,7 @@
 import type { Call } from '../../api/call.ts';
-import { cutGaps, mergeGaps, nameRefused, type Reading, whole } from '../../api/reading.ts';
+import { deniedAsHidden, mergeGaps, type Reading, truncationGaps, whole } from '../../api/reading.ts';
 import { backupsByGuest } from '../backups/coverage.ts';
-import { readBackupsEverywhere, readServerBackups } from '../backups/read-coverage.ts';
+import { readClusterBackups, readServerBackups } from '../backups/read-coverage.ts';
 import { type Replication, readReplication } from '../ha/read-replication.ts';
 import { type Guest, type Inventory, storageCoverage } from '../inventory/read-inventory.ts';
 import { flawOf } from '../storage/backup-flaws.ts';
@@ -32,7 +32,7 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
   const guests = inventory.guests.filter((g) => g.node === node);
   const [storages, everywhere, replication, volumes] = await Promise.all([
     storageCoverage(call),
-    readBackupsEverywhere(call, inventory),
+    readClusterBackups(call, inventory),
     whole(() => readReplication(call, inventory, node)),
     whole(() => readGuestVolumes(call, inventory)),
   ]);
@@ -58,12 +58,12 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
       everywhere,
       server.gaps,
       details,
-      cutGaps(
+      truncationGaps(
         server.stoppedAfter !== undefined,
         `${guests.length - server.asked.size} guests were not checked on backup servers; use check_backup_coverage node=${node}`,
       ),
-      nameRefused(replication, 'replication jobs'),
-      nameRefused(volumes, 'guest disks'),
+      deniedAsHidden(replication, 'replication jobs'),
+      deniedAsHidden(volumes, 'guest disks'),
     ),
   };
 }

@@ -24,13 +24,13 @@ describe('a guest on a VNet', () => {
 
   test('if VNets are hidden, a missing bridge is uncertain, and the answer says so', async () => {
     const { data, hidden, coverage } = await read({ ...localnetwork, '/sdn/zones': {} });
-    expect(data.targets).toMatchObject([{ node: 'other', bridgesSure: false }]);
+    expect(data.targets).toMatchObject([{ node: 'other', allBridgesVisible: false }]);
     expect(hidden).toMatchObject([{ privilege: 'SDN.Audit', path: '/sdn/zones' }]);
     expect(coverage).toBe('partial');
   });
   test('if all VNets are visible, a missing bridge is certain', async () => {
     const { data, coverage } = await read({ ...localnetwork, '/sdn/zones': { 'SDN.Audit': 1 } });
-    expect(data.targets).toMatchObject([{ node: 'other', bridgesSure: true }]);
+    expect(data.targets).toMatchObject([{ node: 'other', allBridgesVisible: true }]);
     expect(coverage).toBe('complete');
   });
 });

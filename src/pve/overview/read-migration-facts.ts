@@ -1,9 +1,9 @@
 import type { Call } from '../../api/call.ts';
 import { eachNode, fanOut } from '../../api/fan-out.ts';
-import { attempt, type Gaps, NO_GAPS, nameRefused, type Reading, whole, withGaps } from '../../api/reading.ts';
+import { attempt, deniedAsHidden, type Gaps, NO_GAPS, type Reading, whole, withGaps } from '../../api/reading.ts';
 import { type GuestConfig, readGuestConfig } from '../guests/read-guest-config.ts';
 import { readSnapshots, type Snapshot } from '../guests/read-snapshots.ts';
-import { reachOf } from '../ha/guest-ties.ts';
+import { localityOf } from '../ha/guest-ties.ts';
 import { readGuestReplication } from '../ha/read-guest-replication.ts';
 import { type HaOverview, readHa } from '../ha/read-ha.ts';
 import type { ReplicationJob } from '../ha/read-replication.ts';
@@ -55,7 +55,7 @@ export interface TargetFacts {
   readonly node: string;
   readonly interfaces: readonly NodeInterface[] | undefined;
   /** False if bridges may be hidden: one that isn't listed may still exist. */
-  readonly bridgesSure: boolean;
+  readonly allBridgesVisible: boolean;
   readonly cpuModel: string | undefined;
   /** Free bytes by storage; read only if disks have to be copied. */
   readonly free: ReadonlyMap<string, number> | undefined;
@@ -94,10 +94,10 @@ export async function readMigrationFacts(call: Call, guest: Guest, inventory: In
     config.data === undefined ? false : [...config.data.values.values()].some((v) => /(?:^|,)(?:mapping|dirid)=/.test(v));
   const host = config.data !== undefined && usesHostCpu(config.data);
   const copies = config.data?.disks.some(
-    (d) => d.storage !== undefined && reachOf(d.storage, storages.data, inventory) === 'local',
+    (d) => d.storage !== undefined && localityOf(d.storage, storages.data, inventory) === 'local',
   );
   const [states, mappings, spaces, cpus] = await Promise.all([
-    lookInto(call, guest, snapshots.data?.snapshots ?? []),
+    readSnapshotContents(call, guest, snapshots.data?.snapshots ?? []),
     claims ? whole(() => readMappings(call)) : undefined,
     eachNode(call, copies === true ? asked : [], readFreeOn),
     host ? eachNode(call, [guest.node, ...asked], readNodeStatus) : undefined,
@@ -122,7 +122,7 @@ export async function readMigrationFacts(call: Call, guest: Guest, inventory: In
         return {
           node,
           interfaces: network?.data.interfaces,
-          bridgesSure:
+          allBridgesVisible:
             sdn.coverage === 'complete' &&
             network !== undefined &&
             network.hidden.length === 0 &&
@@ -139,13 +139,13 @@ export async function readMigrationFacts(call: Call, guest: Guest, inventory: In
     storages,
     replication,
     sdn,
-    nameRefused(ha ?? NO_GAPS, 'HA rules and states'),
+    deniedAsHidden(ha ?? NO_GAPS, 'HA rules and states'),
     networks.gaps,
     ...networks.results.map(({ data }): Gaps => data),
     states,
     mappings ?? NO_GAPS,
     spaces.gaps,
-    cpus === undefined ? NO_GAPS : nameRefused(cpus.gaps, 'node CPU models'),
+    cpus === undefined ? NO_GAPS : deniedAsHidden(cpus.gaps, 'node CPU models'),
   );
 }
 
@@ -172,10 +172,14 @@ function targetsFirst(inventory: Inventory, nodes: readonly string[]): readonly 
   return [...nodes].sort((a, b) => (free.get(b) ?? 0) - (free.get(a) ?? 0) || (a < b ? -1 : 1));
 }
 
-type Inside = Pick<MigrationFacts, 'snapshotVolumes' | 'stateStorages' | 'snapshotsLeft'>;
+type SnapshotContents = Pick<MigrationFacts, 'snapshotVolumes' | 'stateStorages' | 'snapshotsLeft'>;
 
 /** Only a snapshot's own configuration shows its volumes; snapshots with saved memory are read first. */
-async function lookInto(call: Call, guest: Guest, snapshots: readonly Snapshot[]): Promise<Reading<Inside>> {
+async function readSnapshotContents(
+  call: Call,
+  guest: Guest,
+  snapshots: readonly Snapshot[],
+): Promise<Reading<SnapshotContents>> {
   const memoryFirst = [...snapshots].sort((a, b) => Number(b.vmState === true) - Number(a.vmState === true));
   const out = await fanOut(
     call,

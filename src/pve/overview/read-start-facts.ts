@@ -1,6 +1,6 @@
 import type { Call } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { cutGaps, NO_GAPS, type Reading, whole, withGaps } from '../../api/reading.ts';
+import { NO_GAPS, type Reading, truncationGaps, whole, withGaps } from '../../api/reading.ts';
 import { type ClaimedDevice, claimedDevices } from '../guests/claimed-devices.ts';
 import { scanGuestConfigs } from '../guests/config-scan.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
@@ -18,7 +18,7 @@ import type { Task } from '../tasks/read-tasks.ts';
 import type { StartFacts } from './start-obstacles.ts';
 
 /** Maximum number of running VMs whose configurations are searched for a PCI device that this guest needs. */
-const MAX_RIVALS = 40;
+const MAX_OTHER_VMS = 40;
 const STARTS: ReadonlySet<string> = new Set(['qmstart', 'vzstart', 'qmresume', 'hastart']);
 
 /**
@@ -40,8 +40,8 @@ export async function readStartFacts(
   const failed = last?.state === 'failed' ? last : undefined;
   const [definitions, lost, taken, causes] = await Promise.all([
     whole(() => readStorageDefinitions(call)),
-    readLost(call, guest, inventory, disks),
-    readTaken(call, guest, inventory, claimedDevices(config)),
+    readMissingVolumes(call, guest, inventory, disks),
+    readDevicesInUse(call, guest, inventory, claimedDevices(config)),
     failed === undefined ? undefined : readCauses(call, [failed], inventory.guests),
   ]);
   return withGaps(
@@ -62,7 +62,7 @@ export async function readStartFacts(
 }
 
 /** Disks and images missing from their storages. If a storage can't be read, nothing on it counts as missing. */
-async function readLost(
+async function readMissingVolumes(
   call: Call,
   guest: Guest,
   inventory: Inventory,
@@ -86,8 +86,8 @@ async function readLost(
       return new Set(parseVolumes(data).map(({ volid }) => volumeName(volid)));
     },
   );
-  const there = new Map(out.results.map(({ item: [key], data }) => [key, data]));
-  const lost = asked.filter((d) => there.get(`${d.storage} ${kindOf(d)}`)?.has(volumeName(d.volume)) === false);
+  const existing = new Map(out.results.map(({ item: [key], data }) => [key, data]));
+  const lost = asked.filter((d) => existing.get(`${d.storage} ${kindOf(d)}`)?.has(volumeName(d.volume)) === false);
   const hidden = { what: 'whether its disks exist', privilege: 'VM.Config.Disk', path: `/vms/${vmid}` };
   return withGaps(lost, out.gaps, { ...NO_GAPS, hidden: seesDisks || !disks.some(isNeeded) ? [] : [hidden] });
 }
@@ -96,7 +96,7 @@ async function readLost(
  * PCI devices that this guest needs and a running guest is using. Mediated devices don't count, because guests can share their
  * card.
  */
-async function readTaken(
+async function readDevicesInUse(
   call: Call,
   guest: Guest,
   inventory: Inventory,
@@ -104,11 +104,11 @@ async function readTaken(
 ): Promise<Reading<StartFacts['taken']>> {
   const wanted = claims.filter(isExclusive);
   if (wanted.length === 0) return withGaps([]);
-  const rivals = inventory.guests.filter((g) => g.node === guest.node && g.type === 'qemu' && g !== guest && isActive(g));
+  const otherVms = inventory.guests.filter((g) => g.node === guest.node && g.type === 'qemu' && g !== guest && isActive(g));
   const [pci, mappings, { configs, gaps }] = await Promise.all([
     whole(async () => withGaps(await readPciDevices(call, guest.node))),
     whole(() => readMappings(call)),
-    scanGuestConfigs(call, rivals.slice(0, MAX_RIVALS), { current: true }),
+    scanGuestConfigs(call, otherVms.slice(0, MAX_OTHER_VMS), { current: true }),
   ]);
   const entries = (mappings.data ?? []).filter((m) => m.node === guest.node);
   const addresses = (claim: ClaimedDevice) => addressesOf(claim, entries, pci.data ?? []);
@@ -119,8 +119,8 @@ async function readTaken(
     );
     return holder === undefined ? [] : [{ device, by: holder.guest }];
   });
-  const why = `only ${MAX_RIVALS} of ${rivals.length} running VMs were checked for its PCI devices`;
-  return withGaps(taken, pci, mappings, gaps, cutGaps(rivals.length > MAX_RIVALS, why));
+  const why = `only ${MAX_OTHER_VMS} of ${otherVms.length} running VMs were checked for its PCI devices`;
+  return withGaps(taken, pci, mappings, gaps, truncationGaps(otherVms.length > MAX_OTHER_VMS, why));
 }
 
 function isExclusive({ key, device }: ClaimedDevice): boolean {

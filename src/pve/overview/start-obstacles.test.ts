@@ -3,7 +3,7 @@ import { GIB, storage } from '../../../test/support/health-facts.ts';
 import { parseDisks } from '../guests/guest-disks.ts';
 import { parseInventory } from '../inventory/read-inventory.ts';
 import { parseStorageDefinitions } from '../storage/read-storage.ts';
-import { type StartFacts, startWords } from './start-obstacles.ts';
+import { describeStartObstacles, type StartFacts } from './start-obstacles.ts';
 
 const inventory = parseInventory([
   { type: 'node', node: 'a', status: 'online', mem: 20 * GIB, maxmem: 32 * GIB },
@@ -71,5 +71,5 @@ test.each<[string, Partial<StartFacts>, string | undefined]>([
     "CAN'T START: locked (migrate), scsi0 nas:100/vm-100-disk-0.raw does not exist",
   ],
 ])('%s', (_, change, said) => {
-  expect(startWords({ ...facts, ...change }, NOW * 1000)).toBe(said);
+  expect(describeStartObstacles({ ...facts, ...change }, NOW * 1000)).toBe(said);
 });

@@ -54,7 +54,7 @@ export function startObstacles(facts: StartFacts): readonly string[] {
 }
 
 /** Text such as `CAN'T START: locked (backup)`; without a known obstacle, names a failed last start or lack of memory. */
-export function startWords(facts: StartFacts, nowMs: number): string | undefined {
+export function describeStartObstacles(facts: StartFacts, nowMs: number): string | undefined {
   const obstacles = startObstacles(facts);
   if (obstacles.length > 0) return `CAN'T START: ${obstacles.join(', ')}`;
   const { failure, guest, node } = facts;

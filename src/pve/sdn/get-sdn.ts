@@ -57,9 +57,10 @@ export const getSdn = defineTool({
     const [problem] = [reading, ipam].flatMap((part) => part?.problems ?? []);
     const complete = [reading, ipam].every((part) => part === undefined || part.coverage === 'complete');
     if (problem !== undefined && parts.every((p) => p === undefined)) throw errorOf(problem, 'SDN');
-    const blind = [reading, ipam].some((part) => (part?.hidden.length ?? 0) > 0) && parts.every((p) => (p?.length ?? 0) === 0);
+    const allHidden =
+      [reading, ipam].some((part) => (part?.hidden.length ?? 0) > 0) && parts.every((p) => (p?.length ?? 0) === 0);
     return {
-      headline: blind ? 'SDN: nothing visible to this token' : headline(sdn, complete, inventory?.data, leases?.length),
+      headline: allHidden ? 'SDN: nothing visible to this token' : headline(sdn, complete, inventory?.data, leases?.length),
       sections: {
         zones: sdn.zones === undefined ? undefined : pendingFirst(sdn.zones).map((zone) => zoneRow(zone, inventory?.data)),
         vnets:
@@ -143,14 +144,14 @@ function statusOn(zone: SdnObject, inventory: Inventory): readonly string[] {
   const rows = inventory.networks.filter((n) => n.type === 'zone' && n.id === zone.id);
   return rows
     .map((n) => ({ ...n, status: isOnline(inventory.nodes, n.node) ? n.status : 'unknown (node not online)' }))
-    .sort((a, b) => Number(isWell(a.status)) - Number(isWell(b.status)) || byText(a.node, b.node))
+    .sort((a, b) => Number(isHealthy(a.status)) - Number(isHealthy(b.status)) || byText(a.node, b.node))
     .map((n) => `${n.node}${n.status === OUTDATED ? ': latest configuration not loaded' : ` ${n.status}`}`);
 }
 
 /** A zone's status on a node that has yet to load the latest configuration: not an error. */
 const OUTDATED = 'pending';
 
-function isWell(status: string): boolean {
+function isHealthy(status: string): boolean {
   return status === 'available' || status === 'ok';
 }
 
@@ -201,9 +202,9 @@ function headline(sdn: Sdn, complete: boolean, inventory: Inventory | undefined,
 /** Online nodes that have not loaded the latest configuration, and zones and fabrics with a problem on online nodes. */
 function faultText(inventory: Inventory | undefined): string {
   if (inventory === undefined) return '';
-  const unwell = inventory.networks.filter((n) => !isWell(n.status) && isOnline(inventory.nodes, n.node));
-  const waiting = [...new Set(unwell.filter((n) => n.status === OUTDATED).map((n) => n.node))].sort(byText);
-  const faulty = unwell.filter((n) => n.status !== OUTDATED);
+  const unhealthy = inventory.networks.filter((n) => !isHealthy(n.status) && isOnline(inventory.nodes, n.node));
+  const waiting = [...new Set(unhealthy.filter((n) => n.status === OUTDATED).map((n) => n.node))].sort(byText);
+  const faulty = unhealthy.filter((n) => n.status !== OUTDATED);
   const named = faulty.slice(0, 4).map((n) => `${n.id} on ${n.node} (${n.status})`);
   return [
     waiting.length === 0

@@ -1,7 +1,16 @@
 import type { Call } from '../../api/call.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { boolOf, byText, listOf, textOf, vmidOf } from '../../api/lenient.ts';
-import { attempt, cutGaps, mergeGaps, NO_GAPS, nameRefused, optional, type Reading, withGaps } from '../../api/reading.ts';
+import {
+  attempt,
+  deniedAsHidden,
+  mergeGaps,
+  NO_GAPS,
+  optional,
+  type Reading,
+  truncationGaps,
+  withGaps,
+} from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { normalMac } from '../guests/guest-nics.ts';
@@ -155,8 +164,8 @@ async function readMembership(call: Call): Promise<Reading<readonly NodeAddress[
       ),
     ],
     ...mergeGaps(
-      nameRefused(status, "the nodes' cluster addresses"),
-      alone ? NO_GAPS : nameRefused(links, "the nodes' cluster links"),
+      deniedAsHidden(status, "the nodes' cluster addresses"),
+      alone ? NO_GAPS : deniedAsHidden(links, "the nodes' cluster links"),
     ),
   };
 }
@@ -179,7 +188,7 @@ export async function readNetworks(
   const online = onlineNodes(inventory).filter((node) => only?.has(node) ?? true);
   const asked = online.slice(0, MAX_NETWORK_READS);
   const out = await eachNode(call, asked, readNodeNetwork);
-  const left = cutGaps(
+  const left = truncationGaps(
     online.length > asked.length,
     `only the interfaces of ${asked.length} of ${online.length} nodes were read`,
   );

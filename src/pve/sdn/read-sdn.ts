@@ -2,7 +2,7 @@ import type { Call } from '../../api/call.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { byText, commaList, isRaw, listOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, isNotHere, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
+import { attempt, type Gaps, isNotApplicable, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { lineOf } from '../../api/shown-text.ts';
 import { oneLine } from '../../redact/plain-text.ts';
@@ -122,7 +122,7 @@ interface Part<T> {
 async function part<T>(wanted: boolean, read: () => Promise<T>): Promise<Part<T>> {
   if (!wanted) return { asked: false, data: undefined, gaps: mergeGaps(), missing: false };
   const { data, ...gaps } = await attempt({}, read);
-  return { asked: true, data, gaps, missing: gaps.problems.some(isNotHere) };
+  return { asked: true, data, gaps, missing: gaps.problems.some(isNotApplicable) };
 }
 
 async function readSubnets(
@@ -170,8 +170,8 @@ export function parseSdnObjects(data: unknown, idKey: string): readonly SdnObjec
 }
 
 function sdnObject(row: Raw, idKey: string): SdnObject | undefined {
-  const coming = rawOf(row['pending']);
-  const id = textOf(row[idKey]) ?? textOf(row['id']) ?? textOf(coming[idKey]);
+  const pendingValues = rawOf(row['pending']);
+  const id = textOf(row[idKey]) ?? textOf(row['id']) ?? textOf(pendingValues[idKey]);
   if (id === undefined) return undefined;
   const state = textOf(row['state']);
   const settings = new Map<string, string>();
@@ -180,10 +180,10 @@ function sdnObject(row: Raw, idKey: string): SdnObject | undefined {
     if (text !== undefined) settings.set(key, text);
   }
   const changes: string[] = [];
-  for (const key of Object.keys(coming).sort(byText)) {
+  for (const key of Object.keys(pendingValues).sort(byText)) {
     if (HEAD_KEYS.has(key) || key === idKey) continue;
     const before = settings.get(key);
-    const after = coming[key] === 'deleted' ? undefined : valueText(coming[key]);
+    const after = pendingValues[key] === 'deleted' ? undefined : valueText(pendingValues[key]);
     if (before === after) continue;
     changes.push(`${key}: ${before ?? 'unset'} -> ${after ?? 'unset'}`);
     if (after === undefined) settings.delete(key);
@@ -193,7 +193,7 @@ function sdnObject(row: Raw, idKey: string): SdnObject | undefined {
     state === 'new' || state === 'changed' || state === 'deleted' ? state : changes.length > 0 ? 'changed' : 'applied';
   return {
     id: oneLine(id, 100),
-    type: textOf(row['type']) ?? textOf(coming['type']),
+    type: textOf(row['type']) ?? textOf(pendingValues['type']),
     pending,
     // A new object needs no list of changes: it would only repeat the settings.
     changes: pending === 'changed' ? changes : [],

@@ -4,13 +4,13 @@ import type { LiveInterfaces } from '../guests/read-guest-network.ts';
 import type { AddressSources } from '../sdn/read-address-sources.ts';
 import {
   type AddressEntry,
-  addressesOpen,
+  describeDuplicates,
+  describeEntries,
   duplicatesOf,
-  duplicateWords,
   entriesOfConfig,
   entriesOfLive,
   entriesOfSources,
-  entryWords,
+  hasUnknownAddresses,
   holdsVlan,
   matchEntries,
   parseAddressQuery,
@@ -54,7 +54,7 @@ describe('parsing a search', () => {
 
 function found(entries: readonly AddressEntry[], query: string): readonly string[] {
   const parsed = parseAddressQuery(query);
-  return parsed === undefined ? [] : entryWords(matchEntries(entries, parsed));
+  return parsed === undefined ? [] : describeEntries(matchEntries(entries, parsed));
 }
 
 describe('configurations', () => {
@@ -77,9 +77,9 @@ describe('configurations', () => {
     expect(found(entriesOfConfig(203, container), '10.20.0.53')).toEqual(['10.20.0.53/24: config net0']);
   });
   test('a guest with DHCP has addresses that its configuration does not show', () => {
-    expect(addressesOpen(machine)).toBe(true);
-    expect(addressesOpen(container)).toBe(false);
-    expect(addressesOpen(parseGuestConfig({}, 'qemu'))).toBe(false);
+    expect(hasUnknownAddresses(machine)).toBe(true);
+    expect(hasUnknownAddresses(container)).toBe(false);
+    expect(hasUnknownAddresses(parseGuestConfig({}, 'qemu'))).toBe(false);
   });
 });
 
@@ -152,7 +152,7 @@ describe('duplicates', () => {
       'BC:24:11:00:00:02',
       'BC:24:11:00:00:03',
     ]);
-    expect(duplicateWords(duplicates.slice(0, 1))).toEqual([
+    expect(describeDuplicates(duplicates.slice(0, 1))).toEqual([
       'Duplicate addresses: 192.0.2.10 used by guest 100 (cloud-init net0) and guest 101 (cloud-init net0). A virtual IP that moves between guests looks the same.',
     ]);
   });
@@ -185,7 +185,7 @@ describe('duplicates', () => {
     expect(duplicatesOf(inner)).toEqual([]);
     const vlans = [...entriesOfConfig(100, machine), ...copy].filter((e) => e.what === 'vlan');
     expect(duplicatesOf(vlans)).toEqual([]);
-    expect(duplicateWords([])).toEqual([]);
+    expect(describeDuplicates([])).toEqual([]);
   });
 });
 
@@ -212,5 +212,5 @@ test('many addresses of one guest are cut off and counted', () => {
       unique: true,
     }),
   );
-  expect(entryWords(entries).at(-1)).toBe('3 more addresses');
+  expect(describeEntries(entries).at(-1)).toBe('3 more addresses');
 });

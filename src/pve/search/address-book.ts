@@ -14,7 +14,7 @@ export type AddressQuery =
 const MAC = /^[0-9a-f]{2}(?:[:-][0-9a-f]{2}){2,5}$/i;
 const VLAN = /^(?:vlan|tag)[\s:=-]*(\d{1,4})$/i;
 /** `10.20.0` or `10.20.`: an address prefix. */
-const BEGINNING = /^(\d{1,3}\.\d{1,3})(?:\.|(\.\d{1,3})\.?)$/;
+const ADDRESS_PREFIX = /^(\d{1,3}\.\d{1,3})(?:\.|(\.\d{1,3})\.?)$/;
 
 /**
  * Parses a search string as an IP address, CIDR, range, IP prefix (`10.20.0`), MAC address, MAC prefix or `vlan 20`. Undefined for
@@ -27,9 +27,9 @@ export function parseAddressQuery(text: string): AddressQuery | undefined {
   if (MAC.test(given)) return { kind: 'mac', hex: hexOf(given) };
   const range = parseIpRange(given);
   if (range !== undefined) return { kind: 'ip', range };
-  const beginning = BEGINNING.exec(given);
-  if (beginning === null) return undefined;
-  const [, two = '', third] = beginning;
+  const prefixMatch = ADDRESS_PREFIX.exec(given);
+  if (prefixMatch === null) return undefined;
+  const [, two = '', third] = prefixMatch;
   const subnet = parseIpRange(third === undefined ? `${two}.0.0/16` : `${two}${third}.0/24`);
   return subnet === undefined ? undefined : { kind: 'ip', range: subnet };
 }
@@ -188,7 +188,7 @@ export function holdsVlan(vlans: string, vlan: number): boolean {
 const MAX_VALUES = 6;
 
 /** The addresses of one owner with their sources: `192.0.2.10/24: cloud-init net0, agent eth0 (net0)`. */
-export function entryWords(entries: readonly AddressEntry[]): readonly string[] {
+export function describeEntries(entries: readonly AddressEntry[]): readonly string[] {
   const values = new Map<string, { shown: string; sources: string[] }>();
   for (const entry of entries) {
     const key = canonical(entry);
@@ -258,7 +258,7 @@ export function holderName(holder: Holder): string {
 const MAX_DUPLICATES = 6;
 
 /** The duplicates as sentences; empty if there are none. */
-export function duplicateWords(duplicates: readonly Duplicate[]): readonly string[] {
+export function describeDuplicates(duplicates: readonly Duplicate[]): readonly string[] {
   const words = duplicates.slice(0, MAX_DUPLICATES).map(
     ({ value, holders }) =>
       `${value} used by ${holders
@@ -273,7 +273,7 @@ export function duplicateWords(duplicates: readonly Duplicate[]): readonly strin
 }
 
 /** Whether some interface has no address in the configuration, because it uses DHCP or is set up inside the guest. */
-export function addressesOpen(config: GuestConfig): boolean {
+export function hasUnknownAddresses(config: GuestConfig): boolean {
   return config.nics.some((nic) => ![nic.ip, nic.ip6].some((ip) => ip !== undefined && isIP(bare(ip)) !== 0));
 }
 

@@ -2,7 +2,15 @@ import { formatBytes } from '../../answer/units.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestNic } from '../guests/guest-nics.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
-import { deviceTies, diskNames, diskTies, isNeeded, isOnNode, isReplicated, localIsos } from '../ha/guest-ties.ts';
+import {
+  deviceDependencies,
+  diskDependencies,
+  diskNames,
+  isNeeded,
+  isOnNode,
+  isReplicated,
+  localIsos,
+} from '../ha/guest-ties.ts';
 import { neverSynced, type ReplicationState } from '../ha/read-replication.ts';
 import { isActive, isManaged, statusOf } from '../inventory/guest-state.ts';
 import { keepsQuorum } from '../inventory/read-cluster-status.ts';
@@ -33,11 +41,11 @@ function onStorage({ target, storages }: ImpactFacts, guest: Guest, config: Gues
   const disks = config.disks.filter((d) => (d.storage ?? storageAt(d.volume, storages ?? [])?.storage) === storage);
   const files = ['hookscript', 'cicustom'].filter((key) => (config.values.get(key) ?? '').includes(`${storage}:`));
   if (disks.length === 0 && files.length === 0) return undefined;
-  const why = [...disks.map(diskWords), ...files.map((key) => `${key} (snippet)`)];
+  const why = [...disks.map(describeDisk), ...files.map((key) => `${key} (snippet)`)];
   return row(guest, why, effectWithoutStorage(guest, config, disks, files));
 }
 
-function diskWords(disk: GuestDisk): string {
+function describeDisk(disk: GuestDisk): string {
   const size = disk.size === undefined ? '' : ` (${formatBytes(disk.size)})`;
   if (disk.kind === 'cdrom') return `${disk.key}: ${volumeName(disk.volume)} mounted`;
   if (disk.kind === 'unused') return `${disk.key}, not in use`;
@@ -75,17 +83,17 @@ function bootDisk(config: GuestConfig): string | undefined {
 }
 
 function onMapping(mapping: string, guest: Guest, config: GuestConfig): Dependent | undefined {
-  const claims = deviceTies(config).filter((tie) => tie.mapping === mapping);
+  const claims = deviceDependencies(config).filter((dependency) => dependency.mapping === mapping);
   if (claims.length === 0) return undefined;
-  const keys = claims.map((tie) => tie.key);
+  const keys = claims.map((dependency) => dependency.key);
   const effect = isActive(guest) ? `${keys.join(', ')}: device gone, so it can't start again` : "can't start";
   return row(guest, keys, effect);
 }
 
 function onNetwork(facts: ImpactFacts, guest: Guest, config: GuestConfig): Dependent | undefined {
   const hits = config.nics.flatMap((nic) => {
-    const way = wayOf(facts, nic);
-    return way === undefined ? [] : [{ nic, way }];
+    const route = routeOf(facts, nic);
+    return route === undefined ? [] : [{ nic, way: route }];
   });
   if (hits.length === 0) return undefined;
   const why = hits.map(({ nic, way }) => `${nic.key}${way === '' ? '' : ` ${way}`}${nic.linkDown ? ' (link down)' : ''}`);
@@ -102,7 +110,7 @@ function onNetwork(facts: ImpactFacts, guest: Guest, config: GuestConfig): Depen
 }
 
 /** How an interface reaches the target: `VLAN 20`, `via VNet office`; undefined if it doesn't. */
-function wayOf({ target, vnets, zones }: ImpactFacts, nic: GuestNic): string | undefined {
+function routeOf({ target, vnets, zones }: ImpactFacts, nic: GuestNic): string | undefined {
   const vnet = vnets?.find((v) => v.id === nic.bridge);
   const zone = vnet === undefined ? undefined : zones?.find((z) => z.id === vnet.settings.get('zone'));
   if (target.kind === 'vlan') {
@@ -141,12 +149,12 @@ function onNode(facts: ImpactFacts, guest: Guest, config: GuestConfig | undefine
   const jobs = (facts.replication ?? []).filter(
     ({ job }) => job.vmid === guest.vmid && job.target !== facts.target.id && !job.disabled,
   );
-  for (const { job, state } of jobs) why.push(replicaWords(job.target ?? '?', state));
+  for (const { job, state } of jobs) why.push(describeReplica(job.target ?? '?', state));
   const replicas = jobs.flatMap(({ job, state }) => (neverSynced(state) ? [] : [job.target ?? '?']));
   return row(guest, why, effectWithoutNode(facts, guest, config, strict !== undefined, replicas));
 }
 
-function replicaWords(node: string, state: ReplicationState | undefined): string {
+function describeReplica(node: string, state: ReplicationState | undefined): string {
   if (state === undefined) return `replication to ${node}, state unknown`;
   return neverSynced(state) ? `replication to ${node} never succeeded` : `replica on ${node}`;
 }
@@ -164,10 +172,13 @@ function effectWithoutNode(
     return managed
       ? `${stops}; its configuration was not read, so it is not known whether HA can start it elsewhere`
       : `${stops}; its configuration was not read`;
-  const ties = diskTies(config, facts.storages, facts.inventory);
-  const devices = deviceTies(config).filter((tie) => tie.mapping === undefined);
+  const dependencies = diskDependencies(config, facts.storages, facts.inventory);
+  const devices = deviceDependencies(config).filter((dependency) => dependency.mapping === undefined);
   const has = (storage: string, node: string): boolean => isOnNode(storage, node, facts.storages, facts.inventory);
-  const tied = [...ties.paths, ...ties.local.filter((disk) => !isReplicated(disk, replicas, has, facts.inventory.storages))];
+  const tied = [
+    ...dependencies.paths,
+    ...dependencies.local.filter((disk) => !isReplicated(disk, replicas, has, facts.inventory.storages)),
+  ];
   const isos = localIsos(config, facts.storages, facts.inventory);
   const reasons = [
     ...(tied.length > 0 ? [`disks only on this node: ${diskNames(tied)}`] : []),
@@ -177,10 +188,10 @@ function effectWithoutNode(
   if (managed && pinned) return `${stops}; HA can't start it elsewhere`;
   if (reasons.length > 0)
     return `${stops}${managed ? "; HA can't start it elsewhere" : ' until the node is back'} (${reasons.join('; ')})`;
-  if (ties.unseen.length > 0)
-    return `${stops}; unknown whether it can start elsewhere (${diskNames(ties.unseen)}: storage hidden or not defined)`;
+  if (dependencies.unseen.length > 0)
+    return `${stops}; unknown whether it can start elsewhere (${diskNames(dependencies.unseen)}: storage hidden or not defined)`;
   if (guest.template) return 'nothing lost: its disks are shared';
-  const loss = ties.local.length > 0 ? ', from its replica: changes since the last run are lost' : '';
+  const loss = dependencies.local.length > 0 ? ', from its replica: changes since the last run are lost' : '';
   const start = managed ? 'HA can start it on another node' : 'you can start it on another node';
   const still = facts.quorum === undefined || keepsQuorum(facts.quorum, facts.target.id) !== false;
   return `${stops}; ${still ? '' : 'once quorum is restored, '}${start}${loss}`;

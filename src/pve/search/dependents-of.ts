@@ -1,20 +1,20 @@
 import type { Paged, SortKey } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
-import { type Gaps, mergeGaps, NO_GAPS, visibleWord } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
 import type { PageRequest } from '../../tool/define-tool.ts';
-import { goesOn, leftOf } from '../../tool/guest-by-guest.ts';
+import { remainingGuests, resumePoint } from '../../tool/guest-by-guest.ts';
 import { readableGuests, scanGuestConfigs } from '../guests/config-scan.ts';
 import { isActive, runningText } from '../inventory/guest-state.ts';
 import { keepsQuorum } from '../inventory/read-cluster-status.ts';
 import { isOnline, readInventory } from '../inventory/read-inventory.ts';
 import { dependentGuest } from './dependent-guests.ts';
 import { type Dependent, dependentObjects, impactNext, impactNotes } from './impact.ts';
-import { guestsInQuestion, type ImpactFacts, parseTarget, readImpactFacts, type Target } from './read-impact-facts.ts';
+import { candidateGuests, type ImpactFacts, parseTarget, readImpactFacts, type Target } from './read-impact-facts.ts';
 
 /** Sort order: running guests, other guests, then jobs, rules and so on. The order is stable, so a cursor can resume it. */
 const RUNNING = 1;
-const RESTING = 2;
+const NOT_RUNNING = 2;
 const OBJECTS = 3;
 
 /** The objects that depend on a target, with the headline and remarks for the answer. */
@@ -34,15 +34,15 @@ export async function dependentsOf(call: Call, text: string, page: PageRequest):
   const target = parseTarget(text);
   const inventory = await readInventory(call);
   const facts = await readImpactFacts(call, target, inventory);
-  const candidates = guestsInQuestion(facts.data);
+  const candidates = candidateGuests(facts.data);
   const readable = new Set(readableGuests(inventory).map((g) => g.vmid));
   const rows: { key: SortKey; dependent: Dependent }[] = [];
   const gaps: Gaps[] = [facts];
   let unfinished: Paged<object>['unfinished'];
   let read = 0;
-  for (const at of [RUNNING, RESTING]) {
+  for (const at of [RUNNING, NOT_RUNNING]) {
     const here = candidates.filter((g) => isActive(g) === (at === RUNNING));
-    const rest = leftOf(here, page.after, at);
+    const rest = remainingGuests(here, page.after, at);
     if (unfinished !== undefined || rest === undefined) continue;
     const scan = await scanGuestConfigs(
       call,
@@ -56,7 +56,7 @@ export async function dependentsOf(call: Call, text: string, page: PageRequest):
       const dependent = dependentGuest(facts.data, guest, configs.get(guest.vmid));
       if (dependent !== undefined) rows.push({ key: [at, guest.vmid], dependent });
     }
-    unfinished = goesOn(at, scan.stoppedAfter, 'time ran out before every guest configuration was read');
+    unfinished = resumePoint(at, scan.stoppedAfter, 'time ran out before every guest configuration was read');
   }
   for (const dependent of dependentObjects(facts.data)) rows.push({ key: [OBJECTS, dependent.kind, dependent.id], dependent });
   const all = mergeGaps(NO_GAPS, ...gaps);
@@ -117,7 +117,7 @@ function headlineOf(
   const others = dependents.length - guests.length;
   const scope = `${counted(read, 'guest configuration')} read`;
   const title = `${target.kind} ${target.id}`;
-  const word = `${continued ? 'further ' : ''}${visibleWord(gaps)}`;
+  const word = `${continued ? 'further ' : ''}${visiblePrefix(gaps)}`;
   if (dependents.length === 0) {
     const sure = gaps.coverage === 'complete' && !continued && unfinished === undefined;
     return `${title}: ${sure ? 'nothing depends on it' : `no ${word}dependents found`} (${scope})`;

@@ -1,9 +1,9 @@
 import type { Paged, SortKey } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
-import { type Gaps, mergeGaps, NO_GAPS, visibleWord } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
 import type { PageRequest } from '../../tool/define-tool.ts';
-import { goesOn, leftOf } from '../../tool/guest-by-guest.ts';
+import { remainingGuests, resumePoint } from '../../tool/guest-by-guest.ts';
 import { type ConfigScan, readableGuests, scanGuestConfigs } from '../guests/config-scan.ts';
 import { agentEnabled, type GuestConfig } from '../guests/read-guest-config.ts';
 import {
@@ -19,18 +19,18 @@ import { type AddressSources, readAddressSources } from '../sdn/read-address-sou
 import {
   type AddressEntry,
   type AddressQuery,
-  addressesOpen,
+  describeDuplicates,
+  describeEntries,
   duplicatesOf,
-  duplicateWords,
   entriesOfConfig,
   entriesOfLive,
   entriesOfSources,
-  entryWords,
+  hasUnknownAddresses,
   matchEntries,
   parseAddressQuery,
 } from './address-book.ts';
 import { type Finding, foundGuest, parseSearch, type Search, searchConfig, searchInventory } from './inventory-search.ts';
-import { askable, type LiveAnswer, type LiveQuery, type LiveScan, scanLive } from './live-scan.ts';
+import { type LiveAnswer, type LiveQuery, type LiveScan, queryableGuests, scanLive } from './live-scan.ts';
 
 /**
  * The search stage that found a row, which also determines its position in the answer: 0 for sources that need no per-guest
@@ -74,7 +74,7 @@ function planOf(text: string, deep: boolean): Plan {
 }
 
 /** The rows of a text search, with notes on how to interpret them. */
-export interface Things {
+export interface SearchResults {
   readonly headline: string;
   readonly rows: Paged<ReturnType<typeof toRow>>;
   readonly gaps: Gaps;
@@ -86,7 +86,7 @@ export interface Things {
  * Searches the inventory; for an address or VLAN also the guests' configurations, the SDN and the nodes. With `deep`, it reads the
  * configurations for any text, and also asks running guests for their addresses or host names.
  */
-export async function findThings(call: Call, text: string, deep: boolean, page: PageRequest): Promise<Things> {
+export async function searchCluster(call: Call, text: string, deep: boolean, page: PageRequest): Promise<SearchResults> {
   const plan = planOf(text, deep);
   const { search, address } = plan;
   const [inventory, guests, storages] = await Promise.all([readInventory(call), guestCoverage(call), storageCoverage(call)]);
@@ -95,7 +95,7 @@ export async function findThings(call: Call, text: string, deep: boolean, page: 
       ? undefined
       : await readAddressSources(call, inventory, { addresses: address.kind !== 'vlan', vnets: address.kind === 'vlan' });
   const readable = readableGuests(inventory);
-  const toScan = plan.configs ? leftOf(readable, page.after, 1) : undefined;
+  const toScan = plan.configs ? remainingGuests(readable, page.after, 1) : undefined;
   // Addresses in use are those of the running configuration, not of pending changes.
   const scan = toScan === undefined ? undefined : await scanGuestConfigs(call, toScan, { current: address !== undefined });
   // Configurations that could not be read stay undefined, so that the next stage doesn't try again.
@@ -103,7 +103,7 @@ export async function findThings(call: Call, text: string, deep: boolean, page: 
   for (const { guest, config } of scan?.configs ?? []) configs.set(guest.vmid, config);
   const asked =
     plan.live !== undefined && scan?.stoppedAfter === undefined
-      ? await scanLive(call, leftOf(askable(readable, plan.live), page.after, 2) ?? [], configs, plan.live)
+      ? await scanLive(call, remainingGuests(queryableGuests(readable, plan.live), page.after, 2) ?? [], configs, plan.live)
       : undefined;
 
   const matched: AddressEntry[] = [];
@@ -124,12 +124,12 @@ export async function findThings(call: Call, text: string, deep: boolean, page: 
   const rows: Found[] = [...(further ? [] : mergeSame(first).map((finding) => ({ stage: 0 as const, finding }))), ...second];
   const nameless = address === undefined ? namelessNote(inventory) : undefined;
   const unfinished =
-    goesOn(1, scan?.stoppedAfter, 'time ran out before every guest configuration was read') ??
-    goesOn(2, asked?.stoppedAfter, 'time ran out before every running guest was queried');
+    resumePoint(1, scan?.stoppedAfter, 'time ran out before every guest configuration was read') ??
+    resumePoint(2, asked?.stoppedAfter, 'time ran out before every running guest was queried');
   return {
     headline: headlineOf(
       plan,
-      `${further ? 'further ' : ''}${visibleWord(mergeGaps(guests, storages))}result`,
+      `${further ? 'further ' : ''}${visiblePrefix(mergeGaps(guests, storages))}result`,
       rows.length,
       scan,
       asked,
@@ -143,19 +143,19 @@ export async function findThings(call: Call, text: string, deep: boolean, page: 
       sources ?? NO_GAPS,
       scan?.gaps ?? NO_GAPS,
       asked?.gaps ?? NO_GAPS,
-      unasked(plan, scan, asked),
+      unknownAddressGaps(plan, scan, asked),
     ),
     notes: [
-      ...duplicateWords(duplicatesOf(matched)),
+      ...describeDuplicates(duplicatesOf(matched)),
       ...(nameless === undefined ? [] : [nameless]),
-      ...(plan.configs ? foreignWords(address, sources?.data) : plainNotes(search, rows.length)),
+      ...(plan.configs ? externalIpamNotes(address, sources?.data) : plainNotes(search, rows.length)),
     ],
     next: unfinished === undefined ? nextStep(plan, rows.length, readable, scan) : [],
   };
 }
 
 /** Sorts stage 0 findings first, best match at the top, followed by the per-guest findings in scan order. */
-function paged(rows: readonly Found[], unfinished: Paged<object>['unfinished']): Things['rows'] {
+function paged(rows: readonly Found[], unfinished: Paged<object>['unfinished']): SearchResults['rows'] {
   const keys = new Map<object, SortKey>();
   const shown = rows.map(({ stage, finding }) => {
     const row = toRow(finding);
@@ -193,7 +193,7 @@ function sourceFindings(entries: readonly AddressEntry[], inventory: Inventory):
     const [first] = group;
     if (first === undefined) return [];
     const { holder } = first;
-    const match = entryWords(group);
+    const match = describeEntries(group);
     const bare = { name: undefined, node: undefined, status: undefined, pool: undefined, tags: [], match, rank: 0 as const };
     if (holder.kind === 'network') return [{ ...bare, kind: 'network', id: holder.id }];
     if (holder.kind === 'node')
@@ -249,7 +249,7 @@ function scannedFindings(
     if (own.length === 0 && texts.length === 0) continue;
     const answer = answers.get(guest.vmid);
     const live = answer === undefined ? [] : match(liveEntries(plan, answer));
-    rows.push({ stage: 1, finding: guestFinding(guest, [...entryWords([...own, ...live]), ...texts], 2) });
+    rows.push({ stage: 1, finding: guestFinding(guest, [...describeEntries([...own, ...live]), ...texts], 2) });
     answers.delete(guest.vmid);
   }
   for (const answer of answers.values()) {
@@ -260,7 +260,7 @@ function scannedFindings(
         ? hostNameHits(guest.vmid, hostName, plan.search, named.has(String(guest.vmid)))
         : match(entries);
     if (hits.length === 0 || (config !== undefined && matchesByConfig(plan, guest.vmid, config, vnets))) continue;
-    rows.push({ stage: 2, finding: guestFinding(guest, entryWords(hits), 2) });
+    rows.push({ stage: 2, finding: guestFinding(guest, describeEntries(hits), 2) });
   }
   return rows;
 }
@@ -304,10 +304,12 @@ function headlineOf(plan: Plan, word: string, count: number, scan: ConfigScan | 
  * Reports guests with unknown addresses (neither configured nor reported by the guest), because one of them may have the
  * address being searched for. VMs without an agent never report addresses.
  */
-function unasked(plan: Plan, scan: ConfigScan | undefined, asked: LiveScan | undefined): Gaps {
+function unknownAddressGaps(plan: Plan, scan: ConfigScan | undefined, asked: LiveScan | undefined): Gaps {
   if (plan.address?.kind !== 'ip' || scan === undefined) return NO_GAPS;
   const answered = new Set(asked?.answers.filter((a) => a.asked).map((a) => a.guest.vmid));
-  const open = scan.configs.filter(({ guest, config }) => !guest.template && !answered.has(guest.vmid) && addressesOpen(config));
+  const open = scan.configs.filter(
+    ({ guest, config }) => !guest.template && !answered.has(guest.vmid) && hasUnknownAddresses(config),
+  );
   if (open.length === 0) return NO_GAPS;
   const end = asked?.stoppedAfter ?? Number.POSITIVE_INFINITY;
   const silent = open.filter(({ guest }) => guest.status !== 'running' || guest.vmid <= end);
@@ -319,7 +321,7 @@ function unasked(plan: Plan, scan: ConfigScan | undefined, asked: LiveScan | und
   return { ...NO_GAPS, coverage: 'unknown', why };
 }
 
-function foreignWords(address: AddressQuery | undefined, sources: AddressSources | undefined): readonly string[] {
+function externalIpamNotes(address: AddressQuery | undefined, sources: AddressSources | undefined): readonly string[] {
   if (address?.kind !== 'ip' || sources === undefined || sources.foreignIpams.length === 0) return [];
   return [`Addresses in an external IPAM (${sources.foreignIpams.join(', ')}) can't be read through Proxmox VE.`];
 }

@@ -339,7 +339,7 @@ describe('networks', () => {
       ]),
     },
   ];
-  const rest = { zones, vnets, networks, bridgesSure: true };
+  const rest = { zones, vnets, networks, allBridgesVisible: true };
   const why = (on: string, config: GuestConfig, guest: Partial<Guest> = {}): readonly string[] | undefined => {
     const found: Dependent | undefined = dependentGuest(facts(on, rest), { ...guestOf(), ...guest }, config);
     return found === undefined ? undefined : [...found.why, found.effect];
@@ -398,7 +398,7 @@ describe('networks', () => {
     expect(impactNotes(facts('bridge:vmbr0', rest))[0]).toContain('is a bridge on n1');
     expect(impactNotes(facts('bridge:vmbr9', rest))).toEqual(['No bridge vmbr9 on n1.']);
     // Without SDN.Audit bridges are hidden, so a missing bridge is not reported.
-    expect(impactNotes(facts('bridge:vmbr9', { ...rest, bridgesSure: false }))).toEqual([]);
+    expect(impactNotes(facts('bridge:vmbr9', { ...rest, allBridgesVisible: false }))).toEqual([]);
   });
 });
 

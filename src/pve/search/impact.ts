@@ -261,15 +261,15 @@ function storageNotes({ target, inventory, storages }: ImpactFacts): readonly st
   return notes;
 }
 
-function bridgeNotes({ target, networks, bridgesSure }: ImpactFacts): readonly string[] {
-  const having = (networks ?? [])
+function bridgeNotes({ target, networks, allBridgesVisible }: ImpactFacts): readonly string[] {
+  const nodesWithBridge = (networks ?? [])
     .filter(({ interfaces }) => interfaces.some((i) => i.name === target.id))
     .map(({ node }) => node);
   if (networks === undefined || networks.length === 0) return [];
-  if (having.length === 0 && bridgesSure !== true) return [];
-  return having.length === 0
+  if (nodesWithBridge.length === 0 && allBridgesVisible !== true) return [];
+  return nodesWithBridge.length === 0
     ? [`No bridge ${target.id} on ${networks.map((n) => n.node).join(', ')}.`]
     : [
-        `${target.id} is a bridge on ${having.join(', ')}${having.length > 1 ? '; if one fails, only guests on that node are affected' : ''}.`,
+        `${target.id} is a bridge on ${nodesWithBridge.join(', ')}${nodesWithBridge.length > 1 ? '; if one fails, only guests on that node are affected' : ''}.`,
       ];
 }

@@ -3,7 +3,7 @@ import { guestOf } from '../../../test/support/guest-of.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { parseGuestConfig } from '../guests/read-guest-config.ts';
-import { askable, scanLive } from './live-scan.ts';
+import { queryableGuests, scanLive } from './live-scan.ts';
 
 const WISH = { interfaces: true, hostNames: false };
 const machines = (count: number) => Array.from({ length: count }, (_, i) => guestOf({ vmid: 100 + i }));
@@ -12,8 +12,8 @@ const without = parseGuestConfig({ agent: '0' }, 'qemu');
 
 test('running guests are asked, containers only for their addresses', () => {
   const guests = [guestOf(), guestOf({ vmid: 101, status: 'stopped' }), guestOf({ vmid: 200, type: 'lxc' })];
-  expect(askable(guests, WISH).map((g) => g.vmid)).toEqual([100, 200]);
-  expect(askable(guests, { interfaces: false, hostNames: true }).map((g) => g.vmid)).toEqual([100]);
+  expect(queryableGuests(guests, WISH).map((g) => g.vmid)).toEqual([100, 200]);
+  expect(queryableGuests(guests, { interfaces: false, hostNames: true }).map((g) => g.vmid)).toEqual([100]);
 });
 
 describe('privileges and releases', () => {

@@ -2,7 +2,7 @@ import type { Call } from '../../api/call.ts';
 import { attempt, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { readByGuest } from '../../tool/guest-by-guest.ts';
-import { agentRight, mayAskAgent, readAgentHostName, readAgentInterfaces } from '../guests/read-agent.ts';
+import { agentPrivilege, canQueryAgent, readAgentHostName, readAgentInterfaces } from '../guests/read-agent.ts';
 import { agentEnabled, type GuestConfig, readGuestConfig } from '../guests/read-guest-config.ts';
 import { type LiveInterfaces, parseLxcInterfaces } from '../guests/read-guest-network.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
@@ -38,7 +38,7 @@ const FEW = 24;
 const CHUNK = 16;
 
 /** The running guests that can answer. Containers can only be asked for their interfaces, not for their host names. */
-export function askable(guests: readonly Guest[], query: LiveQuery): readonly Guest[] {
+export function queryableGuests(guests: readonly Guest[], query: LiveQuery): readonly Guest[] {
   return guests.filter((g) => g.status === 'running' && (g.type === 'qemu' || query.interfaces));
 }
 
@@ -60,7 +60,7 @@ export async function scanLive(
 ): Promise<LiveScan> {
   const release = await call.release();
   const few = guests.filter((g) => g.type === 'qemu').length <= FEW;
-  const right = few ? undefined : await agentRight(call);
+  const right = few ? undefined : await agentPrivilege(call);
   const refused = right?.held === false;
   const containers = atLeast(release, '8.1');
   const asked = guests.filter((g) => (g.type === 'qemu' ? !refused : containers));
@@ -102,7 +102,7 @@ async function ask(
   const config = configs.has(guest.vmid) ? configs.get(guest.vmid) : await readConfig();
   const none = { guest, config, live: undefined, hostName: undefined };
   // The configuration says whether there is an agent; a VM without one isn't asked.
-  if (!mayAskAgent(guest, agentEnabled(config?.values.get('agent')))) return { ...none, asked: false };
+  if (!canQueryAgent(guest, agentEnabled(config?.values.get('agent')))) return { ...none, asked: false };
   const interfaces = query.interfaces ? await readAgentInterfaces(call, guest) : undefined;
   const hostName = query.hostNames ? await readAgentHostName(call, guest) : undefined;
   return {

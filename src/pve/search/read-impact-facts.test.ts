@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { guestOf } from '../../../test/support/guest-of.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { type Inventory, parseInventory } from '../inventory/read-inventory.ts';
-import { guestsInQuestion, parseTarget, readImpactFacts } from './read-impact-facts.ts';
+import { candidateGuests, parseTarget, readImpactFacts } from './read-impact-facts.ts';
 
 describe('parsing depends_on', () => {
   test.each([
@@ -47,8 +47,8 @@ describe('which guest configurations are read', () => {
     vgname: undefined,
     thinpool: undefined,
   };
-  const asked = (kind: Parameters<typeof guestsInQuestion>[0]['target']['kind'], id: string) =>
-    guestsInQuestion({ target: { kind, id }, inventory, storages: [limited] }).map((g) => g.vmid);
+  const asked = (kind: Parameters<typeof candidateGuests>[0]['target']['kind'], id: string) =>
+    candidateGuests({ target: { kind, id }, inventory, storages: [limited] }).map((g) => g.vmid);
   test.each([
     ['node', 'n1', [100, 200]],
     ['mapping', 'x', [100, 101]],

@@ -1,6 +1,6 @@
 import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { attempt, type Gaps, NO_GAPS, nameRefused, type Reading, whole, withGaps } from '../../api/reading.ts';
+import { attempt, deniedAsHidden, type Gaps, NO_GAPS, type Reading, whole, withGaps } from '../../api/reading.ts';
 import { checkSegment } from '../../api/segments.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { type BackupJob, readBackupJobs } from '../backups/read-jobs.ts';
@@ -31,8 +31,8 @@ export function parseTarget(text: string): Target {
   const [, word = '', id = ''] = /^\s*(\w+)\s*[:=]\s*(\S+)\s*$/.exec(text) ?? [];
   const kind = TARGET_KINDS.find((k) => k === word.toLowerCase());
   if (kind === undefined) {
-    const said = JSON.stringify(text.slice(0, 60));
-    throw new ApiError('bad-argument', `depends_on: ${said} does not specify a kind.`, { hint: HINT });
+    const quoted = JSON.stringify(text.slice(0, 60));
+    throw new ApiError('bad-argument', `depends_on: ${quoted} does not specify a kind.`, { hint: HINT });
   }
   if (kind === 'node') checkSegment('node', id);
   const valid = kind === 'vlan' ? /^\d{1,4}$/.test(id) && Number(id) >= 1 && Number(id) <= 4094 : NAME.test(id);
@@ -54,7 +54,7 @@ export interface ImpactFacts {
   readonly storages?: readonly StorageDefinition[] | undefined;
   readonly networks?: readonly NodeInterfaces[] | undefined;
   /** False if bridges may be hidden: one that isn't listed may still exist. */
-  readonly bridgesSure?: boolean | undefined;
+  readonly allBridgesVisible?: boolean | undefined;
   readonly zones?: readonly SdnObject[] | undefined;
   readonly vnets?: readonly SdnObject[] | undefined;
   readonly mappings?: readonly MappingEntry[] | undefined;
@@ -101,14 +101,14 @@ async function readNodeFacts(call: Call, target: Target, inventory: Inventory): 
       quorum: quorum?.data,
     },
     guests,
-    nameRefused(status, 'quorum'),
-    nameRefused(jobs, 'backup jobs'),
-    nameRefused(ha, 'HA rules and states'),
+    deniedAsHidden(status, 'quorum'),
+    deniedAsHidden(jobs, 'backup jobs'),
+    deniedAsHidden(ha, 'HA rules and states'),
     replication,
     storages,
     mappings,
     sdn,
-    nameRefused(quorum ?? NO_GAPS, 'quorum'),
+    deniedAsHidden(quorum ?? NO_GAPS, 'quorum'),
     offlineGaps(inventory, new Set([target.id])),
   );
 }
@@ -124,7 +124,7 @@ async function readStorageFacts(call: Call, target: Target, inventory: Inventory
   return withGaps(
     { target, inventory, jobs: jobs.data, storages: storages.data },
     guests,
-    nameRefused(jobs, 'backup jobs'),
+    deniedAsHidden(jobs, 'backup jobs'),
     storages,
     othersOffline(inventory),
   );
@@ -159,13 +159,13 @@ async function readNetworkFacts(call: Call, target: Target, inventory: Inventory
       zones: sdn.data?.zones,
       vnets,
       networks: networks?.data,
-      bridgesSure: networks !== undefined && networks.hidden.length === 0 && networks.coverage !== 'unknown',
+      allBridgesVisible: networks !== undefined && networks.hidden.length === 0 && networks.coverage !== 'unknown',
       memberIps: ips === undefined ? undefined : new Map(ips),
     },
     guests,
     sdn,
     networks ?? NO_GAPS,
-    nameRefused(status ?? NO_GAPS, "the nodes' cluster addresses"),
+    deniedAsHidden(status ?? NO_GAPS, "the nodes' cluster addresses"),
     // The interfaces of an offline node matter even if no guest is known there.
     networks === undefined ? othersOffline(inventory) : offlineGaps(inventory),
   );
@@ -184,7 +184,7 @@ function requireKnown(target: Target, names: readonly string[], list: Gaps): voi
 }
 
 /** Guests that can depend on the target. Only their configurations need to be read. */
-export function guestsInQuestion(facts: ImpactFacts): readonly Guest[] {
+export function candidateGuests(facts: ImpactFacts): readonly Guest[] {
   const { target, inventory, storages } = facts;
   if (target.kind === 'node') return inventory.guests.filter((g) => g.node === target.id);
   if (target.kind === 'mapping') return inventory.guests.filter((g) => g.type === 'qemu');

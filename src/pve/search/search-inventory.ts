@@ -4,7 +4,7 @@ import { ApiError } from '../../api/errors.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { query } from '../../tool/params.ts';
 import { dependentsOf } from './dependents-of.ts';
-import { findThings } from './find-things.ts';
+import { searchCluster } from './find-things.ts';
 import { TARGET_KINDS } from './read-impact-facts.ts';
 
 export const searchInventoryTool = defineTool({
@@ -56,7 +56,7 @@ export const searchInventoryTool = defineTool({
       const { headline, rows, gaps, notes, next } = await dependentsOf(call, args.depends_on, page);
       return { headline, sections: { dependents: rows }, gaps, notes, next };
     }
-    const { headline, rows, gaps, notes, next } = await findThings(call, args.query ?? '', args.deep === true, page);
+    const { headline, rows, gaps, notes, next } = await searchCluster(call, args.query ?? '', args.deep === true, page);
     return { headline, sections: { found: rows }, gaps, notes, next };
   },
 });

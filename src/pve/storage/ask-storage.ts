@@ -1,7 +1,7 @@
 import type { Call } from '../../api/call.ts';
 import type { QueryOf } from '../../api/endpoints.ts';
 import { toApiError } from '../../api/errors.ts';
-import type { Got } from '../../api/session.ts';
+import type { ApiResponse } from '../../api/session.ts';
 import { isOnline, readInventory } from '../inventory/read-inventory.ts';
 
 const CONTENT = '/nodes/{node}/storage/{storage}/content';
@@ -23,7 +23,7 @@ export async function askStorage<T>(call: Call, where: Where, ask: (where: Where
 }
 
 /** Source: GET /nodes/{node}/storage/{storage}/content. */
-export function readContent(call: Call, where: Where, query: QueryOf<typeof CONTENT>): Promise<Got> {
+export function readContent(call: Call, where: Where, query: QueryOf<typeof CONTENT>): Promise<ApiResponse> {
   return askStorage(call, where, (at) => call.get(CONTENT, at, query));
 }
 

@@ -5,12 +5,12 @@ import type { Backup } from './read-backups.ts';
  * Backups below this size count as empty. The backup of a VM without disks contains little more than its configuration; a
  * container backup always includes the container's files.
  */
-const LEAST_BYTES = { qemu: 1_024, lxc: 65_536 };
+const MIN_BYTES = { qemu: 1_024, lxc: 65_536 };
 
 /** Why a backup does not count, or undefined for a good one. What this token can't see doesn't count as a flaw. */
 export function flawOf(backup: Backup): string | undefined {
   if (backup.verification === 'failed') return 'failed verification';
-  if (backup.size !== undefined && backup.size < LEAST_BYTES[backup.type ?? 'qemu']) return `only ${backup.size} B`;
+  if (backup.size !== undefined && backup.size < MIN_BYTES[backup.type ?? 'qemu']) return `only ${backup.size} B`;
   return undefined;
 }
 

@@ -1,7 +1,7 @@
 import type { Node } from '../inventory/read-inventory.ts';
 import type { Storage } from './read-storage.ts';
 
-interface Fill {
+interface SpaceUsage {
   /** Bytes. */
   readonly used: number | undefined;
   readonly total: number | undefined;
@@ -19,7 +19,7 @@ const POOL_DRIFT = 0.001;
  * Whether two measurements on one node are of the same file system: equal in size and almost equal in used space. Nearly empty
  * ones don't count, because they may be two new disks of the same size.
  */
-export function isSameFileSystem(a: Fill, b: Fill): boolean {
+export function isSameFileSystem(a: SpaceUsage, b: SpaceUsage): boolean {
   if (a.total === undefined || a.total !== b.total || a.used === undefined || b.used === undefined) return false;
   const drift = a.total * DRIFT;
   return Math.abs(a.used - b.used) <= drift && Math.min(a.used, b.used) > drift;

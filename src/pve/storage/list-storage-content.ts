@@ -4,7 +4,16 @@ import { counted } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { cutGaps, type Gaps, type Hidden, mergeGaps, NO_GAPS, type Reading, visibleWord, withGaps } from '../../api/reading.ts';
+import {
+  type Gaps,
+  type Hidden,
+  mergeGaps,
+  NO_GAPS,
+  type Reading,
+  truncationGaps,
+  visiblePrefix,
+  withGaps,
+} from '../../api/reading.ts';
 import { checkSegment } from '../../api/segments.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { noSuch } from '../../tool/no-such.ts';
@@ -66,16 +75,16 @@ export const listStorageContent = defineTool({
     const all = mergeStorages(inventory, definitions.data);
     if (args.storage === undefined) {
       const isFirst = page.limit === undefined && page.fields === undefined && page.after === undefined;
-      return ofAll(call, { ...args, summed: isFirst && args.vmid === undefined }, inventory, withGaps(all, definitions));
+      return listAllContent(call, { ...args, summed: isFirst && args.vmid === undefined }, inventory, withGaps(all, definitions));
     }
     checkSegment('storage', args.storage);
     const candidates = all.filter((s) => s.storage === args.storage);
     // Multiple candidates mean a local storage that exists on several nodes, so read it on each of them.
     const answers = candidates.some((s) => s.state === 'available' && s.nodes.some((n) => isOnline(inventory.nodes, n)));
     if (candidates.length > 1 && args.node === undefined && answers)
-      return ofAll(call, args, inventory, withGaps(candidates, NO_GAPS));
+      return listAllContent(call, args, inventory, withGaps(candidates, NO_GAPS));
     const place = choose(inventory, candidates, args.storage, args.node, await seesStorage(call, args.storage));
-    const reading = await readPlace(call, place, args, inventory);
+    const reading = await readLocation(call, place, args, inventory);
     return {
       headline: `${describe(reading)} on ${args.storage}${place.storage.shared ? ' (shared)' : ` (${place.node})`}`,
       sections: { volumes: await volumeTable(call, reading.data, inventory) },
@@ -96,12 +105,12 @@ interface Filters {
 }
 
 /** Maximum number of storages read in one call; a local one counts once per node. */
-const MAX_PLACES = 60;
+const MAX_LOCATIONS = 60;
 
 /** The content of several storages; if one can't be reached, only its own rows are missing. */
-async function ofAll(call: Call, args: Filters, inventory: Inventory, storages: Reading<readonly Storage[]>) {
+async function listAllContent(call: Call, args: Filters, inventory: Inventory, storages: Reading<readonly Storage[]>) {
   if (args.node !== undefined) requireOnlineNode(inventory, args.node);
-  const { places, results, ...gaps } = await readPlaces(call, args, inventory, storages.data);
+  const { places, results, ...gaps } = await readLocations(call, args, inventory, storages.data);
   const volumes = results.flatMap((r) => r.volumes);
   const all = mergeGaps(storages, gaps);
   const read = new Set(results.filter((r) => r.isRead).map(({ storage: { storage: id } }) => id)).size;
@@ -150,7 +159,7 @@ function emptyNotes(
   return [`Nothing on ${empty.slice(0, 8).join(', ')}${rest}.`];
 }
 
-async function readPlaces(call: Call, args: Filters, inventory: Inventory, storages: readonly Storage[]) {
+async function readLocations(call: Call, args: Filters, inventory: Inventory, storages: readonly Storage[]) {
   const { node: wanted, content } = args;
   const matching = storages.filter(
     (s) =>
@@ -162,10 +171,10 @@ async function readPlaces(call: Call, args: Filters, inventory: Inventory, stora
   const offline = matching.filter((s) => !places.includes(s)).flatMap((s) => s.nodes);
   const dead = places.filter((s) => s.state === 'inactive');
   const alive = places.filter((s) => s.state !== 'inactive');
-  const out = await fanOut(call, alive.slice(0, MAX_PLACES), whereOf, async (s) => {
+  const out = await fanOut(call, alive.slice(0, MAX_LOCATIONS), whereOf, async (s) => {
     const place = choose(inventory, [s], s.storage, wanted, true);
-    const { data, ...gaps } = await readPlace(call, place, args, inventory);
-    const hidden = args.storage === undefined ? gaps.hidden.map((h) => ofGuests(h, s.storage)) : gaps.hidden;
+    const { data, ...gaps } = await readLocation(call, place, args, inventory);
+    const hidden = args.storage === undefined ? gaps.hidden.map((h) => withoutStorageName(h, s.storage)) : gaps.hidden;
     return { gaps: { ...gaps, hidden }, volumes: data.map((v) => ({ ...v, node: s.shared ? undefined : place.node })) };
   });
   return {
@@ -189,7 +198,10 @@ async function readPlaces(call: Call, args: Filters, inventory: Inventory, stora
         })),
       },
       offlineGaps(inventory, new Set(offline)),
-      cutGaps(alive.length > MAX_PLACES, `${alive.length - MAX_PLACES} storages were not read: give storage= or node=`),
+      truncationGaps(
+        alive.length > MAX_LOCATIONS,
+        `${alive.length - MAX_LOCATIONS} storages were not read: give storage= or node=`,
+      ),
     ),
   };
 }
@@ -199,7 +211,7 @@ function whereOf({ storage: id, shared, nodes: [home] }: Storage) {
 }
 
 /** A missing privilege on /vms hides guest volumes on every storage, so remove the storage name from the message. */
-function ofGuests(hidden: Hidden, id: string): Hidden {
+function withoutStorageName(hidden: Hidden, id: string): Hidden {
   return hidden.path === '/vms' ? { ...hidden, what: hidden.what.replace(` on ${id}`, '') } : hidden;
 }
 
@@ -219,7 +231,12 @@ function kindRows({ storage: id }: Storage, volumes: readonly PlacedVolume[]): r
   });
 }
 
-function readPlace(call: Call, { node: at, storage: s }: Place, { content, vmid: of }: Filters, { guests }: Inventory) {
+function readLocation(
+  call: Call,
+  { node: at, storage: s }: StorageLocation,
+  { content, vmid: of }: Filters,
+  { guests }: Inventory,
+) {
   return readStorageContent(call, {
     node: at,
     storage: s.storage,
@@ -243,7 +260,7 @@ async function volumeTable(call: Call, volumes: readonly PlacedVolume[], invento
 
 type PlacedVolume = Volume & { readonly node?: string | undefined };
 
-interface Place {
+interface StorageLocation {
   readonly node: string;
   readonly storage: Storage;
 }
@@ -261,7 +278,7 @@ function choose(
   id: string,
   wanted: string | undefined,
   visible: boolean,
-): Place {
+): StorageLocation {
   if (candidates.length === 0) {
     if (!visible)
       throw new ApiError('forbidden', `Storage ${id} does not exist, or this token can't see it.`, {
@@ -281,7 +298,7 @@ function choose(
         hint: `It is on ${candidates.flatMap((s) => s.nodes).join(', ')}.`,
       });
     }
-    refuseDead(storage, id, wanted);
+    requireAvailable(storage, id, wanted);
     return { node: wanted, storage };
   }
   for (const storage of candidates) {
@@ -290,11 +307,11 @@ function choose(
     if (online !== undefined) return { node: online, storage };
   }
   const [first] = candidates;
-  if (first !== undefined) refuseDead(first, id, first.nodes.join(', '));
+  if (first !== undefined) requireAvailable(first, id, first.nodes.join(', '));
   throw new ApiError('node-unreachable', `No online node has storage ${id}.`);
 }
 
-function refuseDead(storage: Storage, id: string, where: string): void {
+function requireAvailable(storage: Storage, id: string, where: string): void {
   if (storage.state === 'available') return;
   const text = {
     disabled: `Storage ${id} is disabled in the configuration; its content can't be read.`,
@@ -309,7 +326,7 @@ function refuseDead(storage: Storage, id: string, where: string): void {
 
 /** Counts the volumes, and says that the count is partial if some content is hidden or couldn't be read. */
 function describe({ data: volumes, ...gaps }: Reading<readonly Volume[]>): string {
-  const word = visibleWord(gaps);
+  const word = visiblePrefix(gaps);
   const partly = word === '' && gaps.problems.length > 0 ? ' could be listed' : '';
   const counts = new Map<string, number>();
   for (const v of volumes) counts.set(v.content, (counts.get(v.content) ?? 0) + 1);
@@ -317,7 +334,7 @@ function describe({ data: volumes, ...gaps }: Reading<readonly Volume[]>): strin
   return `${counted(volumes.length, `${word}volume`)}${kinds.length > 1 ? ` (${kinds.join(', ')})` : ''}${partly}`;
 }
 
-function notesFor({ storage: { storage: id, content: kinds, namespace } }: Place, { content }: Filters): string[] {
+function notesFor({ storage: { storage: id, content: kinds, namespace } }: StorageLocation, { content }: Filters): string[] {
   const notes: string[] = [];
   if (content !== undefined && kinds.length > 0 && !kinds.includes(content))
     notes.push(`${id} is not configured for ${content} content, only for ${kinds.join(', ')}.`);

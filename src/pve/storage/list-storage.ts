@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { bytes, extra, list, percent, table, text } from '../../answer/spec.ts';
 import { counted, formatBytes, shareOf } from '../../answer/units.ts';
-import { type Gaps, mergeGaps, visibleWord } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { node } from '../../tool/params.ts';
 import { readInventory, reportGaps } from '../inventory/read-inventory.ts';
@@ -62,7 +62,7 @@ export const listStorage = defineTool({
     const least = found.some((s) => s.state === 'available' && !free.data.has(s)) ? 'at least ' : '';
     const onRoot = found.filter((s) => isOnRoot(s, inventory.nodes));
     return {
-      headline: `${found.length === all.length ? '' : `${names(found)} of `}${counted(names(all), `${visibleWord(definitions)}storage`)}${args.state === undefined ? counts(found) : `: ${args.state}`}${left === 0 ? '' : `; ${least}${formatBytes(left)} free in total`}${forBackups === left ? '' : `, ${formatBytes(forBackups)} for backups`}`,
+      headline: `${found.length === all.length ? '' : `${names(found)} of `}${counted(names(all), `${visiblePrefix(definitions)}storage`)}${args.state === undefined ? counts(found) : `: ${args.state}`}${left === 0 ? '' : `; ${least}${formatBytes(left)} free in total`}${forBackups === left ? '' : `, ${formatBytes(forBackups)} for backups`}`,
       sections: {
         storages: {
           rows: found.map((s) => ({

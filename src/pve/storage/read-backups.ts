@@ -97,11 +97,11 @@ export async function readDryRunOf(
   { vmid, type }: Pick<Guest, 'vmid' | 'type'>,
   where: { readonly node: string; readonly storage: string },
 ): Promise<readonly Backup[]> {
-  return ofGuest(await readDryRun(call, where, { vmid, type }), { vmid, type });
+  return filterByGuest(await readDryRun(call, where, { vmid, type }), { vmid, type });
 }
 
 /** Removes the backups of other guests, in case a release ignores the filter. */
-export function ofGuest(backups: readonly Backup[], guest: Pick<Guest, 'vmid' | 'type'>): readonly Backup[] {
+export function filterByGuest(backups: readonly Backup[], guest: Pick<Guest, 'vmid' | 'type'>): readonly Backup[] {
   return backups.filter(
     (b) => (b.vmid === undefined || b.vmid === guest.vmid) && (b.type === undefined || b.type === guest.type),
   );
@@ -121,7 +121,7 @@ async function missingForDetails(call: Call, backups: readonly Backup[]): Promis
   const hidden: Hidden[] = [];
   for (const storage of [...storages].sort()) {
     const path = `/storage/${storage}`;
-    if (!(await call.rights.atSeen(path)).has('Datastore.AllocateSpace'))
+    if (!(await call.rights.atVisible(path)).has('Datastore.AllocateSpace'))
       hidden.push({ what, privilege: 'Datastore.AllocateSpace', path });
   }
   const guests = await call.rights.over({ privilege: 'VM.Backup', under: '/vms', what });
@@ -138,7 +138,7 @@ interface BackupRights {
 
 async function backupRights(call: Call, { storage, vmid, type }: BackupQuery): Promise<BackupRights> {
   const path = `/storage/${storage}`;
-  const [held, guests] = await Promise.all([call.rights.atSeen(path), backupOfGuests(call, vmid, type)]);
+  const [held, guests] = await Promise.all([call.rights.atVisible(path), backupOfGuests(call, vmid, type)]);
   if (held.has('Datastore.Allocate')) return { listedAll: true, some: true, missing: [] };
   const space = held.has('Datastore.AllocateSpace');
   const missing: Hidden[] = [];
@@ -155,7 +155,7 @@ async function backupOfGuests(call: Call, vmid: number | undefined, type: GuestT
   if (vmid === undefined) return call.rights.over({ privilege: 'VM.Backup', under: '/vms', what: 'backups' });
   const path = `/vms/${vmid}`;
   // A known type means that the token sees the guest, so `atSeen` is enough.
-  const held = await (type === undefined ? call.rights.at(path) : call.rights.atSeen(path));
+  const held = await (type === undefined ? call.rights.at(path) : call.rights.atVisible(path));
   return held.has('VM.Backup') ? NO_GAPS : { ...NO_GAPS, coverage: 'partial' };
 }
 

@@ -1,7 +1,7 @@
 import type { Call } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
-import { askableStorages, type GuestType, type Inventory, type StorageRow } from '../inventory/read-inventory.ts';
+import { type GuestType, type Inventory, queryableStorages, type StorageRow } from '../inventory/read-inventory.ts';
 import { parseVolumes } from './read-storage-content.ts';
 
 /** The volumes of guests on storages, as far as they were read. */
@@ -21,7 +21,7 @@ export interface GuestVolumes {
 export async function readGuestVolumes(call: Call, inventory: Inventory): Promise<Reading<GuestVolumes | undefined>> {
   const visible = await call.rights.over({ privilege: 'VM.Config.Disk', under: '/vms', what: 'guest disks' });
   if (visible.coverage !== 'complete') return { data: undefined, ...visible };
-  const rows = askableStorages(inventory);
+  const rows = queryableStorages(inventory);
   const places = new Map<string, { readonly row: StorageRow; readonly type: GuestType }>();
   for (const row of rows)
     for (const type of ['qemu', 'lxc'] as const)

@@ -16,15 +16,15 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
     answers.flatMap(({ matcher, sends }) => (sends === 'always' ? matcher.targets.filter((name) => !isOff(name)) : [])),
   );
   const anyHour = { ...job, schedule: undefined };
-  const perhaps = answers.flatMap(({ matcher, sends }) => {
+  const conditional = answers.flatMap(({ matcher, sends }) => {
     const others = matcher.targets.filter((name) => !always.has(name) && !isOff(name));
     // Also list targets that aren't notified at the time this job runs, because administrators rarely expect that.
     const depends = sends === 'sometimes' || (sends === 'never' && sendsFor(matcher, anyHour) !== 'never');
     return depends && others.length > 0 ? [{ sends, text: `${others.join(', ')} ${conditionText(matcher, anyHour)}` }] : [];
   });
   const parts = [
-    ...(always.size > 0 ? [[...always].join(', ')] : perhaps.some(({ sends }) => sends === 'sometimes') ? [] : ['nobody']),
-    ...perhaps.map(({ text }) => text),
+    ...(always.size > 0 ? [[...always].join(', ')] : conditional.some(({ sends }) => sends === 'sometimes') ? [] : ['nobody']),
+    ...conditional.map(({ text }) => text),
     ...[...new Set(answers.flatMap(({ matcher }) => matcher.targets))].filter(isOff).map((name) => `${name} is disabled`),
   ];
   return parts.join('; ');

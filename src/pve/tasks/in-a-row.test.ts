@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { inARow } from './in-a-row.ts';
+import { taskStreaks } from './in-a-row.ts';
 import { parseTasks, type TaskState } from './read-tasks.ts';
 
 const NIGHT = 1_795_000_000 - (1_795_000_000 % 86_400);
@@ -16,7 +16,7 @@ function history(...ends: readonly string[]) {
 }
 
 const rows = (ends: readonly string[], states: readonly TaskState[] = ['failed']) =>
-  inARow(history(...ends), states).map(({ last, count, since = 0 }) => [last.upid, count, (NIGHT - since) / 86_400]);
+  taskStreaks(history(...ends), states).map(({ last, count, since = 0 }) => [last.upid, count, (NIGHT - since) / 86_400]);
 
 test.each([
   ['repeated failures of the same task form one row', ['qmstart 100 bad', 'qmstart 100 worse'], [['0', 2, 1]]],
@@ -38,11 +38,11 @@ test('a job that starts a minute late continues the row', () => {
   const [first, second] = history('vzdump - bad', 'vzdump - bad');
   if (first === undefined || second === undefined) throw new Error('two tasks');
   for (const late of [-110, -60, 60, 110])
-    expect(inARow([first, { ...second, start: (second.start ?? 0) + late }], ['failed'])).toHaveLength(1);
+    expect(taskStreaks([first, { ...second, start: (second.start ?? 0) + late }], ['failed'])).toHaveLength(1);
 });
 
 test('a job at another time of day is a different job', () => {
   const [first, second] = history('vzdump - bad', 'vzdump - bad');
   if (first === undefined || second === undefined) throw new Error('two tasks');
-  expect(inARow([first, { ...second, start: (second.start ?? 0) + 3_600 }], ['failed'])).toHaveLength(2);
+  expect(taskStreaks([first, { ...second, start: (second.start ?? 0) + 3_600 }], ['failed'])).toHaveLength(2);
 });

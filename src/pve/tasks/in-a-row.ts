@@ -2,10 +2,10 @@ import type { Task, TaskState } from './read-tasks.ts';
 
 const DAY = 86_400;
 /** Seconds by which a job may start late: the scheduler needs up to a minute, and starts several jobs one after the other. */
-export const LATE = 120;
+export const MAX_START_DELAY_S = 120;
 
 /** A streak of consecutive failed runs of the same task. */
-export interface Row {
+export interface Streak {
   /** The newest run. */
   readonly last: Task;
   readonly count: number;
@@ -18,20 +18,20 @@ export interface Row {
  *
  * @param tasks newest first, including successful ones
  */
-export function inARow(tasks: readonly Task[], states: readonly TaskState[]): readonly Row[] {
-  const rows: Row[] = [];
+export function taskStreaks(tasks: readonly Task[], states: readonly TaskState[]): readonly Streak[] {
+  const streaks: Streak[] = [];
   /** The newest task of each streak that may still grow, with the streak's index in `rows`. */
   const open = new Map<Task, number>();
   for (const task of tasks) {
     const newest = [...open.keys()].find((one) => isRepeat(task, one));
     if (states.includes(task.state)) {
-      const at = newest === undefined ? rows.length : (open.get(newest) ?? rows.length);
-      const { last, count } = rows[at] ?? { last: task, count: 0 };
-      rows[at] = { last, count: count + 1, since: task.start };
+      const at = newest === undefined ? streaks.length : (open.get(newest) ?? streaks.length);
+      const { last, count } = streaks[at] ?? { last: task, count: 0 };
+      streaks[at] = { last, count: count + 1, since: task.start };
       open.set(last, at);
     } else if (newest !== undefined && (task.state === 'ok' || task.state === 'warning')) open.delete(newest);
   }
-  return rows;
+  return streaks;
 }
 
 /** Whether two tasks are runs of the same job: same node, type and id and, if they have no id, the same time of day. */
@@ -42,5 +42,5 @@ function isRepeat(a: Task, b: Task): boolean {
 /** Whether two tasks started at the same time of day, give or take LATE, like the runs of a daily job. */
 export function isSameTimeOfDay({ start: a = 0 }: Task, { start: b = 0 }: Task): boolean {
   const apart = Math.abs(a - b) % DAY;
-  return Math.min(apart, DAY - apart) <= LATE;
+  return Math.min(apart, DAY - apart) <= MAX_START_DELAY_S;
 }

@@ -7,11 +7,11 @@ const STATES: ReadonlySet<string> = new Set(['suspended']);
 /** Whether the guest's lock is left over from a task that no longer runs. */
 export function hasLeftOverLock(guest: Guest, running: readonly Task[]): boolean {
   const { lock } = guest;
-  return lock !== undefined && !STATES.has(lock) && !running.some((task) => worksOn(task, guest, lock));
+  return lock !== undefined && !STATES.has(lock) && !running.some((task) => explainsLock(task, guest, lock));
 }
 
 /** Whether a running task explains the guest's lock. Some locks belong to tasks that name another guest, or none. */
-function worksOn(task: Task, guest: Guest, lock: string): boolean {
+function explainsLock(task: Task, guest: Guest, lock: string): boolean {
   if (taskVmid(task) === guest.vmid) return true;
   // A backup task that covers several guests has no vmid.
   if (lock === 'backup') return task.type === 'vzdump' && task.id === undefined && task.node === guest.node;

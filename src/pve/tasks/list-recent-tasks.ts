@@ -3,14 +3,14 @@ import { compareSortKeys } from '../../answer/sort-key.ts';
 import { duration, int, type SortKey, table, text, time } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import { cutGaps, errorOf, type Gaps, mergeGaps, type Reading, visibleWord } from '../../api/reading.ts';
+import { errorOf, type Gaps, mergeGaps, type Reading, truncationGaps, visiblePrefix } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { node, since, until, vmid } from '../../tool/params.ts';
 import { parseTimeParam } from '../../tool/time-param.ts';
 import { type Inventory, readInventory } from '../inventory/read-inventory.ts';
 import { requireOnlineNode } from '../inventory/resolve.ts';
-import { inARow, type Row } from './in-a-row.ts';
+import { type Streak, taskStreaks } from './in-a-row.ts';
 import { readCauses } from './read-causes.ts';
 import {
   JOBS_NAME_NO_GUEST,
@@ -25,7 +25,7 @@ import {
 import { isVague } from './task-failure.ts';
 
 /** Higher than the number of tasks a node keeps, so all are counted. The node scans its whole list whatever the limit. */
-const KEPT = 5_000;
+const MAX_TASKS_PER_NODE = 5_000;
 /** How far back to look for consecutive failures, in seconds. */
 const ROW_SPAN = 30 * 86_400;
 /** Maximum number of logs that are read for one answer. */
@@ -87,7 +87,7 @@ export const listRecentTasks = defineTool({
       });
     // Repeated failures often began before the requested time span.
     const since = from === undefined || !isTrouble(args.state) ? from : from - ROW_SPAN;
-    const reading = await readTasks(call, inventory, { node: args.node, since, until: to, perNode: KEPT });
+    const reading = await readTasks(call, inventory, { node: args.node, since, until: to, perNode: MAX_TASKS_PER_NODE });
     if (reading.data.answered === 0) throw noneAnswered(reading, inventory);
     const { state, ...others } = args;
     const alike = reading.data.tasks.filter(filterOf(others));
@@ -95,8 +95,8 @@ export const listRecentTasks = defineTool({
     const tasks = alike.filter(filterOf(args)).filter(isInSpan);
     // In a list of problems, repeats are shown once; in a history, every task has a row.
     const rows = isTrouble(state)
-      ? inARow(alike, statesOf(state) ?? []).filter(({ last }) => isInSpan(last))
-      : tasks.map((last): Row => ({ last, count: 1, since: undefined }));
+      ? taskStreaks(alike, statesOf(state) ?? []).filter(({ last }) => isInSpan(last))
+      : tasks.map((last): Streak => ({ last, count: 1, since: undefined }));
     const { after, limit } = page;
     const shown = after === undefined ? rows : rows.filter(({ last }) => compareSortKeys(sortKey(last), after) > 0);
     const failed = shown.slice(0, limit).flatMap(({ last }) => (last.state === 'failed' ? [last] : []));
@@ -106,7 +106,7 @@ export const listRecentTasks = defineTool({
     const names = new Map(inventory.guests.map((g) => [g.vmid, g.name]));
     const [adjective, rest] = state === undefined ? ['', ''] : STATE_WORDS[state];
     return {
-      headline: `${counted(tasks.length, `${visibleWord(reading)}${adjective}task`)}${rest}${reading.problems.length === 0 ? '' : ' on the nodes that responded'}${state === undefined || state === 'problem' ? summary(tasks) : ''}`,
+      headline: `${counted(tasks.length, `${visiblePrefix(reading)}${adjective}task`)}${rest}${reading.problems.length === 0 ? '' : ' on the nodes that responded'}${state === undefined || state === 'problem' ? summary(tasks) : ''}`,
       sections: {
         tasks: {
           rows: rows.map(({ last: t, count, since }) => ({
@@ -120,10 +120,14 @@ export const listRecentTasks = defineTool({
           key: sortKey,
         },
       },
-      gaps: mergeGaps(reading, causes, cutGaps(reading.data.more, `only the newest ${KEPT} tasks of each node were read`)),
+      gaps: mergeGaps(
+        reading,
+        causes,
+        truncationGaps(reading.data.more, `only the newest ${MAX_TASKS_PER_NODE} tasks of each node were read`),
+      ),
       notes: [
         ...unmatched(args, reading),
-        ...(args.vmid === undefined || !mayBe('vzdump', args.type) ? [] : [JOBS_NAME_NO_GUEST]),
+        ...(args.vmid === undefined || !matchesType('vzdump', args.type) ? [] : [JOBS_NAME_NO_GUEST]),
         ...(unread === 0 ? [] : [`get_task shows why ${counted(unread, 'more task')} failed.`]),
         ...(from === undefined ? ['Each node keeps only its last 1,000 to 2,000 tasks.'] : []),
       ],
@@ -155,7 +159,7 @@ function filterOf({ state, type, user, vmid }: Filters): (task: Task) => boolean
   const states = statesOf(state);
   return (task) =>
     (states === undefined || states.includes(task.state)) &&
-    mayBe(task.type, type) &&
+    matchesType(task.type, type) &&
     (user === undefined || task.user?.toLowerCase().includes(user.toLowerCase()) === true) &&
     (vmid === undefined || taskVmid(task) === vmid);
 }
@@ -183,7 +187,7 @@ function unmatched({ type, user }: Filters, reading: Reading<TaskList>): readonl
 }
 
 /** Whether a word can mean this type: `start` means qmstart and vzstart, `migrate` means qmigrate and vzmigrate. */
-function mayBe(type: string, word: string | undefined): boolean {
+function matchesType(type: string, word: string | undefined): boolean {
   if (word === undefined) return true;
   return word === 'backup' ? type === 'vzdump' : ['', 'qm', 'vz', 'q'].some((prefix) => type === `${prefix}${word}`);
 }

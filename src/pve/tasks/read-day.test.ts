@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { parseInventory } from '../inventory/read-inventory.ts';
-import { readDay } from './read-day.ts';
+import { readLastDayTasks } from './read-day.ts';
 import { readTasks } from './read-tasks.ts';
 
 const now = Math.floor(Date.now() / 1000);
@@ -44,7 +44,7 @@ describe('failed tasks of a day', () => {
       ...many(33, 'a', 9 * HOUR, 'no space left'),
       ...many(2, 'b', HOUR, 'x'),
     ]);
-    const { data, coverage } = await readDay(call, inventory);
+    const { data, coverage } = await readLastDayTasks(call, inventory);
     expect(failed(data?.trouble)).toBe(35);
     expect(data?.cut).toEqual([]);
     expect(coverage).toBe('complete');
@@ -59,26 +59,28 @@ describe('failed tasks of a day', () => {
       ...many(20, 'a', HOUR, 'x'),
       ...many(9, 'a', 40 * HOUR, 'x'),
     ]);
-    const { data } = await readDay(call, inventory);
+    const { data } = await readLastDayTasks(call, inventory);
     expect([data?.running.length, failed(data?.trouble), asked]).toEqual([1, 20, []]);
   });
 
   test('include a task that began the day before', async () => {
     const late = task('a', now - 26 * HOUR, 'job errors', { end: now - HOUR });
-    expect(failed((await readDay(clusterOf([late]).call, inventory)).data?.trouble)).toBe(1);
-    expect(failed((await readDay(clusterOf([late, ...many(40, 'a', HOUR, 'OK')]).call, inventory)).data?.trouble)).toBe(1);
+    expect(failed((await readLastDayTasks(clusterOf([late]).call, inventory)).data?.trouble)).toBe(1);
+    expect(failed((await readLastDayTasks(clusterOf([late, ...many(40, 'a', HOUR, 'OK')]).call, inventory)).data?.trouble)).toBe(
+      1,
+    );
   });
 
   test('are incomplete if a busy node does not answer, or has more than the limit', async () => {
     const busy = many(30, 'a', HOUR, 'x');
-    const mute = await readDay(clusterOf(busy, false).call, inventory);
+    const mute = await readLastDayTasks(clusterOf(busy, false).call, inventory);
     expect([failed(mute.data?.trouble), mute.data?.cut, mute.coverage]).toEqual([25, ['a'], 'partial']);
-    const full = await readDay(clusterOf(many(501, 'a', HOUR, 'x')).call, inventory);
+    const full = await readLastDayTasks(clusterOf(many(501, 'a', HOUR, 'x')).call, inventory);
     expect([full.data?.cut, full.why]).toEqual([['a'], 'only the newest tasks of a were read']);
   });
 
   test('leave out consoles, which end with an error when someone closes them', async () => {
     const consoles = ['vncproxy', 'termproxy'].map((type) => task('a', now - HOUR, 'connection timed out', { type }));
-    expect((await readDay(clusterOf(consoles).call, inventory)).data?.trouble).toEqual([]);
+    expect((await readLastDayTasks(clusterOf(consoles).call, inventory)).data?.trouble).toEqual([]);
   });
 });

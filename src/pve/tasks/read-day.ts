@@ -1,5 +1,5 @@
 import type { Call } from '../../api/call.ts';
-import { attempt, cutGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
 import {
   LONG_TASK_S,
@@ -23,7 +23,7 @@ const PER_NODE = 500;
 const TROUBLE: readonly TaskState[] = ['failed', 'warning', 'unknown'];
 
 /** What is running, and what went wrong. Newest first. */
-export interface DayOfTasks {
+export interface LastDayTasks {
   readonly running: readonly Task[];
   /** Tasks that ended with a problem in the last 24 hours. */
   readonly trouble: readonly Task[];
@@ -39,7 +39,11 @@ export interface DayOfTasks {
  *
  * @param node limits the problems to this node
  */
-export async function readDay(call: Call, inventory: Inventory, node?: string): Promise<Reading<DayOfTasks | undefined>> {
+export async function readLastDayTasks(
+  call: Call,
+  inventory: Inventory,
+  node?: string,
+): Promise<Reading<LastDayTasks | undefined>> {
   const [all, audited] = await Promise.all([
     attempt({}, async () => parseTasks((await call.get('/cluster/tasks', {})).data)),
     attempt({}, () => call.rights.has('Sys.Audit', '/')),
@@ -72,7 +76,7 @@ export async function readDay(call: Call, inventory: Inventory, node?: string): 
     { running: running.sort(newestTaskFirst), trouble: trouble.sort(newestTaskFirst), cut },
     audited,
     ...archives,
-    cutGaps(cut.length > 0, `only the newest tasks of ${cut.join(', ')} were read`),
+    truncationGaps(cut.length > 0, `only the newest tasks of ${cut.join(', ')} were read`),
   );
 }
 

@@ -80,8 +80,8 @@ export async function readTaskLogForSearch(call: Call, node: string, upid: strin
 }
 
 async function readPage(call: Call, node: string, upid: string, start: number, limit: number): Promise<TaskLog> {
-  const got = await call.get('/nodes/{node}/tasks/{upid}/log', { node, upid }, { start, limit });
-  return parseTaskLog(got.data, got.total, start);
+  const response = await call.get('/nodes/{node}/tasks/{upid}/log', { node, upid }, { start, limit });
+  return parseTaskLog(response.data, response.total, start);
 }
 
 /** Parses a page of a log; for a missing file, the API returns one line that says so. */

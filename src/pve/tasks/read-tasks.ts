@@ -146,7 +146,7 @@ export async function readTasks(call: Call, inventory: Inventory, query: TaskQue
   const asked = new Set(query.node === undefined ? inventory.nodes.map((n) => n.node) : [query.node]);
   const [out, coverage] = await Promise.all([
     eachNode(call, nodes, async (_, node) => {
-      const got = await call.get(
+      const response = await call.get(
         '/nodes/{node}/tasks',
         { node },
         {
@@ -163,7 +163,7 @@ export async function readTasks(call: Call, inventory: Inventory, query: TaskQue
               : wanted.join(','),
         },
       );
-      return parseTasks(got.data);
+      return parseTasks(response.data);
     }),
     call.rights.over({ privilege: 'Sys.Audit', under: '/nodes', what: "other users' tasks" }),
   ]);

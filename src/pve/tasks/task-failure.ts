@@ -28,7 +28,7 @@ const HARMLESS =
   /\b(0 errors?|no errors?|errors?: 0|without errors?|failed: 0|0 failed|error correction|starting new error log)\b/i;
 
 /** Whether a line of a log is about something that went wrong. */
-export function tellsOfFailure(text: string): boolean {
+export function indicatesFailure(text: string): boolean {
   return RELEVANT.test(text) && !HARMLESS.test(text);
 }
 
@@ -101,7 +101,7 @@ const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = 
 
 /** Finds the cause of a failure in a log: not just in its last line, which often only says that there was an error. */
 export function explainFailure(lines: readonly LogLine[], exitStatus: string | undefined): FailureReading {
-  const matching = lines.filter((line) => tellsOfFailure(line.text));
+  const matching = lines.filter((line) => indicatesFailure(line.text));
   const picked = new Map<number, LogLine>();
   for (const line of matching.length > MAX_RELEVANT ? [...matching.slice(0, 10), ...matching.slice(10 - MAX_RELEVANT)] : matching)
     picked.set(line.n, line);
@@ -141,12 +141,16 @@ export function backupOutcomes(lines: readonly LogLine[]): readonly GuestOutcome
 const MAX_GUESTS = 3;
 
 /** Guests that were not backed up, and why: `122 dc01: no space left on device; 123 web: not finished; and 2 more`. */
-export function lostGuests(outcomes: readonly GuestOutcome[], isWhole: boolean, guests: readonly Guest[]): string | undefined {
+export function describeFailedGuests(
+  outcomes: readonly GuestOutcome[],
+  isWhole: boolean,
+  guests: readonly Guest[],
+): string | undefined {
   const lost = outcomes.filter(({ result }) => result !== 'ok');
-  const said = lost.slice(0, MAX_GUESTS).map(({ vmid, why }) => `${labelled(vmid, guests)}: ${why ?? 'not finished'}`);
-  if (lost.length > MAX_GUESTS) said.push(`and ${lost.length - MAX_GUESTS} more`);
-  if (!isWhole) said.push('its log is long, and only the beginning was read');
-  return said.length === 0 ? undefined : said.join('; ');
+  const messages = lost.slice(0, MAX_GUESTS).map(({ vmid, why }) => `${labelled(vmid, guests)}: ${why ?? 'not finished'}`);
+  if (lost.length > MAX_GUESTS) messages.push(`and ${lost.length - MAX_GUESTS} more`);
+  if (!isWhole) messages.push('its log is long, and only the beginning was read');
+  return messages.length === 0 ? undefined : messages.join('; ');
 }
 
 /** Whether a failed task's status doesn't give the reason, so that only its log can. */
@@ -160,9 +164,9 @@ export function isVague({ status }: { readonly status: string | undefined }): bo
  */
 export function causeIn({ lines, total }: TaskLog, status: string | undefined, guests: readonly Guest[]): string | undefined {
   const outcomes = backupOutcomes(lines);
-  if (outcomes.length > 0) return lostGuests(outcomes, lines.length >= total, guests);
+  if (outcomes.length > 0) return describeFailedGuests(outcomes, lines.length >= total, guests);
   const target = lines.flatMap(({ text }) => / to node '([^']+)'/.exec(text)?.[1] ?? [])[0];
-  const said = lines.map((line) => line.text.replace(/^(?:TASK )?ERROR: /, '')).filter(tellsOfFailure);
-  const cause = said.findLast((text) => !(status ?? '').includes(text) && !text.includes(status ?? text));
+  const messages = lines.map((line) => line.text.replace(/^(?:TASK )?ERROR: /, '')).filter(indicatesFailure);
+  const cause = messages.findLast((text) => !(status ?? '').includes(text) && !text.includes(status ?? text));
   return target === undefined ? cause : [`to ${target}`, cause].filter((part) => part !== undefined).join(': ');
 }

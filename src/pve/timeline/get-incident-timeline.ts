@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { extra, int, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, isoTime } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import { mergeGaps, visibleWord } from '../../api/reading.ts';
+import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { node, since, until, vmid } from '../../tool/params.ts';
 import { parseTimeParam } from '../../tool/time-param.ts';
@@ -84,7 +84,7 @@ export const getIncidentTimeline = defineTool({
       severity: e.grade,
     }));
     return {
-      headline: headline(all, from, to, visibleWord(gaps), gaps.problems.length > 0),
+      headline: headline(all, from, to, visiblePrefix(gaps), gaps.problems.length > 0),
       sections: {
         events: { rows, key: (row) => [row.time ?? 0, rankOf(row.source), row.node ?? '', startTicks(row.upid), row.what ?? ''] },
       },

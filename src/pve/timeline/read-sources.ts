@@ -1,7 +1,7 @@
 import { isoTime } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { attempt, cutGaps, mergeGaps, NO_GAPS, nameRefused, type Reading, whole, withGaps } from '../../api/reading.ts';
+import { attempt, deniedAsHidden, mergeGaps, NO_GAPS, type Reading, truncationGaps, whole, withGaps } from '../../api/reading.ts';
 import { type HaStatus, readHaStatus } from '../ha/read-ha.ts';
 import { type Replication, readReplication } from '../ha/read-replication.ts';
 import { type Guest, guestCoverage, type Inventory } from '../inventory/read-inventory.ts';
@@ -78,9 +78,9 @@ export async function readTimelineSources(
     ...mergeGaps(
       tasks,
       log ?? NO_GAPS,
-      nameRefused(ha ?? NO_GAPS, 'HA status'),
+      deniedAsHidden(ha ?? NO_GAPS, 'HA status'),
       replication,
-      nameRefused(metrics, 'metrics'),
+      deniedAsHidden(metrics, 'metrics'),
       // If the token can't see a guest, it can't see that guest's replication jobs either.
       coverage,
     ),
@@ -94,7 +94,7 @@ async function readLog(call: Call, from: number): Promise<Reading<readonly Clust
   ]);
   const times = (log.data ?? []).flatMap(({ time }) => time ?? []);
   const oldest = times.length < LOG_ENTRIES ? from : Math.min(...times);
-  return withGaps(log.data, log, coverage, cutGaps(oldest > from, `the cluster log only goes back to ${isoTime(oldest)}`));
+  return withGaps(log.data, log, coverage, truncationGaps(oldest > from, `the cluster log only goes back to ${isoTime(oldest)}`));
 }
 
 /** The highest-resolution RRD timeframe that reaches back far enough. */
@@ -125,7 +125,7 @@ async function readAllMetrics(
     ({ node }) => ({ node }),
     (target) => readMetrics(call, target, timeframe),
   );
-  const more = cutGaps(
+  const more = truncationGaps(
     guest === undefined && nodes.length > MAX_METRICS,
     `only the metrics of the first ${MAX_METRICS} of ${nodes.length} nodes were read (use node= for the others)`,
   );

@@ -55,7 +55,7 @@ export function taskEvents(tasks: readonly Task[], span: Span): readonly Timelin
     if (start === undefined) return [];
     const grade = TASK_GRADES[t.state];
     const atEnd = end !== undefined && (grade !== 'info' || start < span.from);
-    const what = `${t.type}${t.id === undefined ? '' : ` ${t.id}`}${t.user === undefined ? '' : ` by ${t.user}`}${endingOf(t, atEnd)}`;
+    const what = `${t.type}${t.id === undefined ? '' : ` ${t.id}`}${t.user === undefined ? '' : ` by ${t.user}`}${describeOutcome(t, atEnd)}`;
     return [{ time: atEnd ? end : start, source: 'task', grade, node: t.node, vmid: taskVmid(t), what, upid: t.upid }];
   });
 }
@@ -69,7 +69,7 @@ const TASK_GRADES: Readonly<Record<TaskState, Grade>> = {
   closed: 'info',
 };
 
-function endingOf(task: Task, atEnd: boolean): string {
+function describeOutcome(task: Task, atEnd: boolean): string {
   const { start = 0, end, status } = task;
   const took = end === undefined ? undefined : formatDuration(Math.max(0, end - start));
   const after = took === undefined ? '' : ` after ${took}`;
@@ -91,12 +91,12 @@ export function logEvents(entries: readonly ClusterLogEntry[], tasks: readonly T
     const upid = /\bUPID:\S+/.exec(message)?.[0];
     return upid === undefined || (gradeOf(priority) === 'error' && !known.has(upid));
   };
-  const told = entries
+  const relevant = entries
     .filter((e) => e.time !== undefined && isNews(e))
     .map((e) => ({ ...e, time: e.time ?? 0 }))
     .sort((a, b) => a.time - b.time);
-  const events: { time: number; last: number; count: number; entry: (typeof told)[number] }[] = [];
-  for (const entry of told) {
+  const events: { time: number; last: number; count: number; entry: (typeof relevant)[number] }[] = [];
+  for (const entry of relevant) {
     const same = events.findLast(
       (e) => e.entry.node === entry.node && e.entry.tag === entry.tag && e.entry.message === entry.message,
     );
@@ -122,7 +122,7 @@ function gradeOf(priority: number | undefined): Grade {
 }
 
 /** Guest starts on the same node within this many seconds are merged into one event. */
-const TOGETHER_S = 120;
+const MERGE_WINDOW_S = 120;
 
 /**
  * Starts of nodes and guests, calculated from their uptimes.
@@ -148,7 +148,8 @@ export function bootEvents(nodes: readonly Node[], guests: readonly Guest[], rea
   const groups: { time: number; guests: Guest[] }[] = [];
   for (const { guest, time } of starts) {
     const group = groups.at(-1);
-    if (group !== undefined && group.guests[0]?.node === guest.node && time - group.time <= TOGETHER_S) group.guests.push(guest);
+    if (group !== undefined && group.guests[0]?.node === guest.node && time - group.time <= MERGE_WINDOW_S)
+      group.guests.push(guest);
     else groups.push({ time, guests: [guest] });
   }
   for (const { time, guests: together } of groups) {
@@ -248,9 +249,9 @@ const BEFORE = 5;
 /** Number of points averaged after a possible jump. */
 const AFTER = 3;
 /** Minimum number of points between two jumps in the same series. */
-const APART = 8;
+const MIN_JUMP_DISTANCE = 8;
 /** Gaps of fewer points than this are normal. */
-const LEAST_HOLE = 3;
+const MIN_HOLE_POINTS = 3;
 
 /** Jumps and gaps in measurements. A gap that began earlier appears at the start of the span. */
 export function metricEvents(
@@ -259,10 +260,10 @@ export function metricEvents(
   span: Span,
 ): readonly TimelineEvent[] {
   const common = { source: 'metrics' as const, node: place.node, vmid: place.vmid };
-  const whose = place.vmid === undefined ? place.node : `guest ${place.vmid}`;
+  const subject = place.vmid === undefined ? place.node : `guest ${place.vmid}`;
   const step = Math.min(...points.slice(1).map((p, i) => p.time - (points[i]?.time ?? p.time)));
   const holes = holesOf(points)
-    .filter((h) => h.to - h.from >= LEAST_HOLE * step)
+    .filter((h) => h.to - h.from >= MIN_HOLE_POINTS * step)
     .map((h): TimelineEvent => {
       // A gap that starts at the first point may have begun earlier.
       const before = h.from === points[0]?.time || h.from < span.from;
@@ -278,17 +279,17 @@ export function metricEvents(
         ...common,
         time: Math.max(h.from, h.to >= span.from ? span.from : h.from),
         grade: 'error',
-        what: `no metrics from ${whose} ${words}`,
+        what: `no metrics from ${subject} ${words}`,
       };
     });
   const jumps = WATCHED.flatMap((watched) =>
     jumpsOf(points, watched).map(({ time, before, after }): TimelineEvent => {
-      const grave = watched.jump !== undefined && after > before && after >= 0.9;
+      const isSevere = watched.jump !== undefined && after > before && after >= 0.9;
       return {
         ...common,
         time,
-        grade: grave ? 'warning' : 'info',
-        what: `${whose}: ${watched.words} from ${figure(before, watched)} to ${figure(after, watched)}`,
+        grade: isSevere ? 'warning' : 'info',
+        what: `${subject}: ${watched.words} from ${formatValue(before, watched)} to ${formatValue(after, watched)}`,
       };
     }),
   );
@@ -312,7 +313,7 @@ function jumpsOf(points: readonly Point[], watched: Watched): readonly Jump[] {
     if (before === undefined || after === undefined || time === undefined || size < 1) continue;
     // Points next to a jump look like jumps, too, so only the steepest one counts.
     const last = found.at(-1);
-    if (last === undefined || i - last.index > APART) found.push({ index: i, size, time, before, after });
+    if (last === undefined || i - last.index > MIN_JUMP_DISTANCE) found.push({ index: i, size, time, before, after });
     else if (size > last.size) found[found.length - 1] = { index: i, size, time, before, after };
   }
   return found;
@@ -342,6 +343,6 @@ function mean(values: readonly (number | undefined)[]): number | undefined {
   return values.length === 0 ? undefined : sum / values.length;
 }
 
-function figure(value: number, { jump }: Watched): string {
+function formatValue(value: number, { jump }: Watched): string {
   return jump === undefined ? `${formatBytes(value)}/s` : `${Math.round(value * 100)}%`;
 }

@@ -71,7 +71,7 @@ export interface AuthFileOptions {
   /** True if callers authenticate with a token. Otherwise a proxy identifies them, and the file only sets their limits. */
   readonly tokens: boolean;
   /** Receives messages for the administrator: reloads, changes that can't be used, and warnings. */
-  readonly tell: (line: string) => void;
+  readonly printLine: (line: string) => void;
   /** Milliseconds between checks of the file. */
   readonly pollMs?: number | undefined;
 }
@@ -99,9 +99,9 @@ export function openAuthFile(options: AuthFileOptions): AuthFile {
       if (now === text) return;
       text = now;
       known = register(parseCallers(now, options));
-      options.tell(`--auth-file: reloaded, ${known.byName.size} callers`);
+      options.printLine(`--auth-file: reloaded, ${known.byName.size} callers`);
     } catch (thrown) {
-      options.tell(
+      options.printLine(
         `--auth-file: the new file is invalid; keeping the previous callers. ${thrown instanceof Error ? thrown.message : String(thrown)}`,
       );
     }
@@ -111,7 +111,7 @@ export function openAuthFile(options: AuthFileOptions): AuthFile {
   // `watchFile` misses changes made before its first poll, so the file is read once more.
   const early = setTimeout(reload, interval).unref();
   if (first.mode !== undefined && (first.mode & 0o022) !== 0) {
-    options.tell(`warning: --auth-file: ${first.shown} can be changed by other users; chmod 600 it`);
+    options.printLine(`warning: --auth-file: ${first.shown} can be changed by other users; chmod 600 it`);
   }
   return {
     byHash: (hash) =>
@@ -127,7 +127,7 @@ export function openAuthFile(options: AuthFileOptions): AuthFile {
 }
 
 /** Callers indexed for fast lookups, because anybody can trigger one, even without a valid token. */
-interface Register {
+interface CallerIndex {
   readonly byName: ReadonlyMap<string, RegisteredCaller>;
   /** Keyed by the first four bytes of each token hash. */
   readonly byStart: ReadonlyMap<number, readonly RegisteredCaller[]>;
@@ -138,7 +138,7 @@ function startOf(hash: Buffer): number {
   return hash.readUInt32BE(0);
 }
 
-function register(callers: readonly RegisteredCaller[]): Register {
+function register(callers: readonly RegisteredCaller[]): CallerIndex {
   const byStart = new Map<number, RegisteredCaller[]>();
   for (const entry of callers) {
     for (const start of entry.hashes.map(startOf)) byStart.set(start, [...(byStart.get(start) ?? []), entry]);

@@ -8,13 +8,13 @@ import type { AuthFile, RegisteredCaller } from './auth-file.ts';
 import type { AuthMode, CallerLimits } from './options.ts';
 import type { Refusal } from './refusal.ts';
 
-export interface Identified {
+export interface AuthenticatedCaller {
   readonly caller: Caller;
   readonly limits: CallerLimits;
 }
 
 export type Authentication =
-  { readonly who: Identified; readonly refusal?: undefined } | { readonly who?: undefined; readonly refusal: Refusal };
+  { readonly who: AuthenticatedCaller; readonly refusal?: undefined } | { readonly who?: undefined; readonly refusal: Refusal };
 
 /** Tokens created by `http-token` have 48 characters; a much shorter one could be guessed from its hash. */
 export const MIN_TOKEN_CHARS = 32;

@@ -24,7 +24,7 @@ import {
 import { createLimiter, type Overload } from './limiter.ts';
 import type { HttpOptions } from './options.ts';
 import { type Refusal, sendRefusal } from './refusal.ts';
-import { createTurns } from './turns.ts';
+import { createStartQueue } from './turns.ts';
 
 /** Maximum number of streams that only wait for change notifications. This server never sends any. */
 const MAX_SUBSCRIPTIONS = 256;
@@ -35,7 +35,7 @@ export interface EndpointParts {
   readonly authFile: AuthFile | undefined;
   readonly metrics: Metrics;
   readonly audit: Audit;
-  readonly tell: (line: string) => void;
+  readonly printLine: (line: string) => void;
   /** Receives the reason and the address of every refused request. */
   readonly refused: (reason: string, from: string | undefined) => void;
 }
@@ -44,7 +44,7 @@ export interface EndpointParts {
 export interface Endpoint {
   handle(request: IncomingMessage, response: ServerResponse): Promise<void>;
   /** Number of requests being read or answered; streams that only wait for notifications don't count. */
-  underWay(): number;
+  inFlight(): number;
   /** Refuses new requests from now on, and closes the streams that wait for notifications. */
   drain(): void;
   close(): Promise<void>;
@@ -59,14 +59,14 @@ interface Exchange {
 }
 
 export function createEndpoint(parts: EndpointParts): Endpoint {
-  const { runtime, options, authFile, metrics, audit, tell } = parts;
+  const { runtime, options, authFile, metrics, audit, printLine } = parts;
   const { clusters } = runtime.settings;
   const limiter = createLimiter();
   const lists = createToolLists();
-  const turn = createTurns();
+  const turn = createStartQueue();
   const callers = new WeakMap<AuthInfo, Caller>();
   const streams = new Set<ServerResponse>();
-  let underWay = 0;
+  let inFlight = 0;
   let draining = false;
 
   // A new MCP server for each request, so that no caller's state leaks into another's request.
@@ -80,7 +80,7 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
     },
     { maxSubscriptions: MAX_SUBSCRIPTIONS },
   );
-  const answer = toNodeHandler(mcp, { onerror: (error) => tell(`http: ${error.message}`) });
+  const answer = toNodeHandler(mcp, { onerror: (error) => printLine(`http: ${error.message}`) });
 
   /** Checks a request and answers it, or returns the first reason to refuse it. */
   async function admit(request: IncomingMessage, response: ServerResponse): Promise<Refusal | undefined> {
@@ -130,12 +130,12 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
   /** Counts a request until its answer is sent or its connection is gone. */
   function track(request: IncomingMessage, response: ServerResponse, release: () => void): Exchange {
     let over = false;
-    underWay += 1;
+    inFlight += 1;
     metrics.inFlight(1);
     closeWithConnection(request, response);
     response.once('close', () => {
       over = true;
-      if (!streams.delete(response)) underWay -= 1;
+      if (!streams.delete(response)) inFlight -= 1;
       metrics.inFlight(-1);
       metrics.answered(response.statusCode);
       release();
@@ -143,7 +143,7 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
     return {
       isOver: () => over,
       waits() {
-        underWay -= 1;
+        inFlight -= 1;
         streams.add(response);
         if (draining) response.destroy();
       },
@@ -157,7 +157,7 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
       parts.refused(refusal.reason, request.socket.remoteAddress);
       if (!response.headersSent && !response.destroyed) sendRefusal(request, response, refusal);
     },
-    underWay: () => underWay,
+    inFlight: () => inFlight,
     drain() {
       draining = true;
       for (const response of streams) response.destroy();

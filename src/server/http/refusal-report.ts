@@ -7,13 +7,13 @@ export interface RefusalReport {
   close(): void;
 }
 
-export function createRefusalReport(tell: (line: string) => void): RefusalReport {
+export function createRefusalReport(printLine: (line: string) => void): RefusalReport {
   const counts = new Map<string, { count: number; from: string }>();
   let timer: NodeJS.Timeout | undefined;
 
   function flush(): void {
     timer = undefined;
-    for (const [reason, { count, from }] of counts) tell(`http: ${count} refused (${reason}), the last from ${from}`);
+    for (const [reason, { count, from }] of counts) printLine(`http: ${count} refused (${reason}), the last from ${from}`);
     counts.clear();
   }
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { createTurns } from './turns.ts';
+import { createStartQueue } from './turns.ts';
 
 describe('requests that arrive together', () => {
   it('begin one after the other, in order, with time for other work in between', async () => {
-    const turn = createTurns();
+    const turn = createStartQueue();
     const log: string[] = [];
     const note = (): void => {
       log.push('other');
@@ -16,7 +16,7 @@ describe('requests that arrive together', () => {
   });
 
   it('begin again after a pause', async () => {
-    const turn = createTurns();
+    const turn = createStartQueue();
     await turn();
     await turn();
     await Promise.all([turn(), turn()]);

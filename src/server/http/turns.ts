@@ -2,7 +2,7 @@
  * When many requests arrive together, starts them one by one and lets Node handle the network in between. Each start blocks the
  * only thread for milliseconds, so hundreds in a row would delay the clusters' answers. Resolves in the order of the calls.
  */
-export function createTurns(): () => Promise<void> {
+export function createStartQueue(): () => Promise<void> {
   const waiting: (() => void)[] = [];
 
   function next(): void {

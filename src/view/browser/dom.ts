@@ -25,18 +25,18 @@ function update(element: Element, { attributes }: Drawn): void {
 export function show(parent: Element, drawn: readonly (Drawn | string)[]): void {
   const space = parent.namespaceURI === SVG ? SVG : null;
   drawn.forEach((node, index) => {
-    const there = parent.childNodes[index];
-    if (there === undefined) parent.append(build(node, space));
+    const existing = parent.childNodes[index];
+    if (existing === undefined) parent.append(build(node, space));
     else if (typeof node === 'string') {
-      if (!(there instanceof Text)) there.replaceWith(node);
-      else if (there.data !== node) there.data = node;
-    } else if (there instanceof Element && there.localName === node.tag) {
+      if (!(existing instanceof Text)) existing.replaceWith(node);
+      else if (existing.data !== node) existing.data = node;
+    } else if (existing instanceof Element && existing.localName === node.tag) {
       // A `<details>` element stays open or closed, as the reader left it.
-      const open = there instanceof HTMLDetailsElement ? there.open : undefined;
-      update(there, node);
-      if (there instanceof HTMLDetailsElement && open !== undefined) there.open = open;
-      show(there, node.children);
-    } else there.replaceWith(build(node, space));
+      const open = existing instanceof HTMLDetailsElement ? existing.open : undefined;
+      update(existing, node);
+      if (existing instanceof HTMLDetailsElement && open !== undefined) existing.open = open;
+      show(existing, node.children);
+    } else existing.replaceWith(build(node, space));
   });
   while (parent.childNodes.length > drawn.length) parent.lastChild?.remove();
 }

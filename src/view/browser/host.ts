@@ -32,7 +32,7 @@ export function connectHost({ called }: HostEvents): Host {
     return new Promise((resolve) => waiting.set(last, resolve));
   }
 
-  function dress(context: unknown): void {
+  function applyTheme(context: unknown): void {
     const { theme, styles, toolInfo } = Object(context);
     const { style } = document.documentElement;
     if (theme === 'light' || theme === 'dark') style.colorScheme = theme;
@@ -52,7 +52,7 @@ export function connectHost({ called }: HostEvents): Host {
     } else if (method === 'ui/notifications/tool-input') args = { ...Object(params).arguments };
     else if (method === 'ui/notifications/tool-result') called({ tool, args }, replyOf(params));
     else if (method === 'ui/notifications/tool-cancelled') called({ tool, args }, { error: 'The call was cancelled.' });
-    else if (method === 'ui/notifications/host-context-changed') dress(params);
+    else if (method === 'ui/notifications/host-context-changed') applyTheme(params);
     else if (id !== undefined) send({ id, result: {} });
   });
 
@@ -61,7 +61,7 @@ export function connectHost({ called }: HostEvents): Host {
     appInfo: { name: 'mcp-proxmox', version: '1' },
     appCapabilities: { availableDisplayModes: ['inline', 'fullscreen'] },
   }).then(({ result }) => {
-    dress(Object(result).hostContext);
+    applyTheme(Object(result).hostContext);
     send({ method: 'ui/notifications/initialized', params: {} });
     new ResizeObserver(() => {
       const { offsetWidth: width, offsetHeight: height } = document.body;

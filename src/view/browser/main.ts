@@ -1,12 +1,12 @@
 /** The view in a browser: makes its tool calls, draws what is already known, and redraws with each answer. */
 import { answerOf, type Reply, record, text } from '../answers.ts';
 import { OVERVIEW } from '../overview.ts';
-import { link, type Place } from '../parts.ts';
+import { link, type ViewContext } from '../parts.ts';
 import { h } from '../tree.ts';
 import { routeOf, viewAt } from '../views.ts';
 import { show } from './dom.ts';
 import { connectHost } from './host.ts';
-import { askProgram } from './source.ts';
+import { askServer } from './source.ts';
 
 const main = document.querySelector('main') ?? document.body;
 const card = main.classList.contains('card');
@@ -18,7 +18,7 @@ let route: string | undefined = card ? undefined : location.hash.slice(1);
 /** The message shown during a refresh, or after a failed one. */
 let notice = '';
 
-function learn(key: string, reply: Reply): void {
+function storeReply(key: string, reply: Reply): void {
   replies.set(key, reply);
   cluster ||= text(record(answerOf(reply)?.['verdict']), 'cluster') ?? '';
   draw();
@@ -32,12 +32,12 @@ function draw(): void {
     if (!replies.has(key)) {
       replies.set(key, undefined);
       void ask(question).then((reply) => {
-        learn(key, reply);
+        storeReply(key, reply);
       });
     }
     return [name, replies.get(key)] as const;
   });
-  const place: Place = { cluster, card, live: true };
+  const place: ViewContext = { cluster, card, live: true };
   // A chat has no back button.
   const above = h('p.m', card && route !== '' && link(place, '', '‹ Overview '), notice);
   show(main, [above, ...view.draw(place, Object.fromEntries(known))]);
@@ -61,7 +61,7 @@ async function readAgain(): Promise<void> {
     questions.map(async (question) => {
       const reply = await ask(question);
       if (reply !== undefined && 'error' in reply) return reply.error;
-      learn(JSON.stringify(question), reply);
+      storeReply(JSON.stringify(question), reply);
       return undefined;
     }),
   );
@@ -83,10 +83,10 @@ const ask = card
       called: (question, reply) => {
         route = routeOf(question, reply);
         // get_cluster_overview runs health checks, too, so its findings are shown without asking again.
-        learn(JSON.stringify(question.tool === 'get_cluster_overview' ? OVERVIEW['Health'] : question), reply);
+        storeReply(JSON.stringify(question.tool === 'get_cluster_overview' ? OVERVIEW['Health'] : question), reply);
       },
     }).ask
-  : askProgram;
+  : askServer;
 
 document.addEventListener('click', (event) => {
   const target = event.target instanceof Element ? event.target.closest('a, [data-copy]') : null;

@@ -6,7 +6,7 @@ export type Ask = (question: Question) => Promise<Reply>;
 const ENDED = 'The server for this page has stopped: start mcp-proxmox view again.';
 
 /** Sends the tool call to the server that served the page. */
-export const askProgram: Ask = async ({ tool, args }) => {
+export const askServer: Ask = async ({ tool, args }) => {
   try {
     const response = await fetch('call', {
       method: 'POST',

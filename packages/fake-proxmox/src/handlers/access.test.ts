@@ -3,10 +3,10 @@ import { permissionsAnswer } from '../permissions-answer.ts';
 import { rightsOf } from '../rights.ts';
 import type { DemoRelease, DemoRole } from '../types.ts';
 import { demoTokens } from '../world/access-data.ts';
-import { createAsker } from './area-request.fixture.ts';
+import { createHandlerClient } from './area-request.fixture.ts';
 
 const RELEASES: readonly DemoRelease[] = ['7.4', '8.4', '9.0', '9.2.11'];
-const asker = createAsker();
+const asker = createHandlerClient();
 const { ask, rows, row, world } = asker;
 const idOf = (role: DemoRole) => demoTokens(world)[role].id;
 const held = (role: DemoRole, path: string) => [...rightsOf(world, idOf(role))(path).keys()].sort();
@@ -68,7 +68,7 @@ describe('the demo tokens', () => {
   });
 
   it.each(RELEASES)("exist on %s, with that release's privileges", (release) => {
-    const other = createAsker({ release });
+    const other = createHandlerClient({ release });
     const privileges = new Set(Object.values(other.world.roles).flat());
     const nine = release.startsWith('9');
     expect(privileges.has('VM.Monitor')).toBe(!nine);

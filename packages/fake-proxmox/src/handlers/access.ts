@@ -4,7 +4,7 @@ import { DemoHttpError, type HandlerRequest, type HandlerTable, type WorldUser }
 import type { Realm, Row } from '../world/area-types.ts';
 import { digestOf } from '../world/digests.ts';
 import type { DemoWorld } from '../world/types.ts';
-import { badParameter, demand, directory, parameter } from './answers.ts';
+import { badParameter, directory, parameter, requirePrivilege } from './answers.ts';
 
 /** Users, groups, roles, ACL, realms and second factors. */
 export function accessHandlers(world: DemoWorld): HandlerTable {
@@ -177,7 +177,8 @@ function permissionsOf(world: DemoWorld, request: HandlerRequest): unknown {
   const { path, userid } = request.query;
   const identity = userid ?? request.identity;
   // Without Sys.Audit, a user can also query their own tokens, but a token can query only itself.
-  if (identity !== request.identity && identity.split('!')[0] !== request.identity) demand(request, '/access', 'Sys.Audit');
+  if (identity !== request.identity && identity.split('!')[0] !== request.identity)
+    requirePrivilege(request, '/access', 'Sys.Audit');
   if (path !== undefined && normalizeAclPath(path) === undefined) throw badParameter('path', `invalid ACL path '${path}'`);
   const [user, token] = identity.split('!');
   const known = world.users.find((candidate) => candidate.userid === user);

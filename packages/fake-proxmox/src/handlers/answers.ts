@@ -18,7 +18,7 @@ export function forbidden(path?: string, ...privileges: string[]): DemoHttpError
 }
 
 /** Throws 403 unless the caller has one of the privileges at the path. */
-export function demand(request: HandlerRequest, path: string, ...anyOf: string[]): void {
+export function requirePrivilege(request: HandlerRequest, path: string, ...anyOf: string[]): void {
   if (!request.may(path, ...anyOf)) throw forbidden(path, ...anyOf);
 }
 
@@ -75,6 +75,6 @@ export function seconds(request: HandlerRequest): number {
 }
 
 /** True for releases with HA rules, separate agent privileges and fabrics. */
-export function isNine(request: Pick<HandlerRequest, 'release'>): boolean {
+export function isPve9(request: Pick<HandlerRequest, 'release'>): boolean {
   return request.release !== '7.4' && request.release !== '8.4';
 }

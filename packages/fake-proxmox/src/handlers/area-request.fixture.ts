@@ -16,7 +16,7 @@ export interface AskOptions {
   readonly at?: number;
 }
 
-export interface Asker {
+export interface HandlerClient {
   readonly world: DemoWorld;
   /** The answer for a concrete path, as the engine would get it. Throws what the handler throws. */
   reply(path: string, options?: AskOptions): HandlerReply;
@@ -33,7 +33,7 @@ function isRow(value: unknown): value is Record<string, unknown> {
 }
 
 /** A data set, and functions that call its handlers. */
-export function createAsker(worldOptions: DemoOptions = {}): Asker {
+export function createHandlerClient(worldOptions: DemoOptions = {}): HandlerClient {
   const world = createWorld({ now: NOW, ...worldOptions });
   const table = createHandlers(world);
   const reply = (path: string, options: AskOptions = {}): HandlerReply => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { createAsker } from './area-request.fixture.ts';
+import { createHandlerClient } from './area-request.fixture.ts';
 import { AREA_SHAPES } from './area-shapes.fixture.ts';
 
 /** Values for the placeholders in a path template. All combinations are requested; those that don't exist are skipped. */
@@ -114,8 +114,8 @@ function pathsOf(template: string): string[] {
 }
 
 describe('answers have the same shape as those of a real cluster', () => {
-  const nine = createAsker();
-  const eight = createAsker({ release: '8.4' });
+  const nine = createHandlerClient();
+  const eight = createHandlerClient({ release: '8.4' });
   for (const { templates, shape: text } of AREA_SHAPES) {
     const shape = parseShape(text);
     for (const full of templates) {

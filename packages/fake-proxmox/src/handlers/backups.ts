@@ -1,7 +1,7 @@
 import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.ts';
 import { localOffset } from '../world/nights.ts';
 import type { ConfigValue, DemoBackupJob, DemoGuest, DemoWorld, GuestConfig } from '../world/types.ts';
-import { badParameter, demand, forbidden, nodeOf, parameter, seconds } from './answers.ts';
+import { badParameter, forbidden, nodeOf, parameter, requirePrivilege, seconds } from './answers.ts';
 import { nextEvents } from './calendar-event.ts';
 import { unordered } from './guest-lookup.ts';
 import type { Row } from './resource-rows.ts';
@@ -128,7 +128,7 @@ function volumesOf(guest: DemoGuest): Row[] {
 function defaults(world: DemoWorld, request: HandlerRequest): Row {
   nodeOf(world, request);
   const { storage } = request.query;
-  if (storage !== undefined) demand(request, `/storage/${storage}`, 'Datastore.Audit', 'Datastore.AllocateSpace');
+  if (storage !== undefined) requirePrivilege(request, `/storage/${storage}`, 'Datastore.Audit', 'Datastore.AllocateSpace');
   const found = world.storages.find((candidate) => candidate.storage === (storage ?? 'local'));
   if (found === undefined) throw new DemoHttpError(500, `storage '${storage}' does not exist`);
   const old = request.release === '7.4';
@@ -179,7 +179,7 @@ function extractConfig(world: DemoWorld, request: HandlerRequest): string {
   if (!request.may(path, 'Datastore.Allocate', 'Datastore.AllocateSpace')) throw forbidden(path, 'Datastore.AllocateSpace');
   const backup = world.backups(storage, node).find((candidate) => candidate.volid === volume);
   if (backup === undefined) throw new DemoHttpError(500, `volume '${volume}' does not exist`);
-  demand(request, `/vms/${backup.vmid}`, 'VM.Backup');
+  requirePrivilege(request, `/vms/${backup.vmid}`, 'VM.Backup');
   const guest = world.guests.get(backup.vmid);
   return guest === undefined ? `name: gone-${backup.vmid}\nmemory: 2048\n` : configText(guest.detail.config);
 }

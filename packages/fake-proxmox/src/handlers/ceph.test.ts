@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { createAsker } from './area-request.fixture.ts';
+import { createHandlerClient } from './area-request.fixture.ts';
 
-const asker = createAsker();
+const asker = createHandlerClient();
 const { ask, reply, rows, row, world } = asker;
 
 /** All `osd` leaves of a tree. */
@@ -48,7 +48,7 @@ describe('Ceph', () => {
   });
 
   it('can be absent, or installed but not initialised', () => {
-    const other = createAsker();
+    const other = createHandlerClient();
     other.world.areas.ceph.state = 'absent';
     expect(() => other.ask('/nodes/pve1/ceph/osd')).toThrow(
       expect.objectContaining({ status: 500, message: 'binary not installed: /usr/bin/ceph-mon' }),

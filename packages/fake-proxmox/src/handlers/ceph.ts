@@ -1,7 +1,7 @@
 import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.ts';
 import type { CephArea, CephOsd, CephPool, Row } from '../world/area-types.ts';
 import type { DemoWorld } from '../world/types.ts';
-import { directory, isNine, logPage, missingLog, nodeOf, parameter } from './answers.ts';
+import { directory, isPve9, logPage, missingLog, nodeOf, parameter } from './answers.ts';
 import { COMMIT, ipOf, metadata, status, versionText } from './ceph-status.ts';
 
 /** Throws the API's error if Ceph isn't installed or initialised. */
@@ -116,7 +116,7 @@ export function cephHandlers(world: DemoWorld): HandlerTable {
     '/nodes/{node}/ceph/fs': onNode((ceph, request) => [
       {
         data_pool: 'cephfs_data',
-        ...(isNine(request) ? { data_pool_ids: [4], data_pools: ['cephfs_data'], metadata_pool_id: 3 } : {}),
+        ...(isPve9(request) ? { data_pool_ids: [4], data_pools: ['cephfs_data'], metadata_pool_id: 3 } : {}),
         metadata_pool: 'cephfs_metadata',
         name: ceph.fileSystem,
       },

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { createAsker, NOW } from './area-request.fixture.ts';
+import { createHandlerClient, NOW } from './area-request.fixture.ts';
 
-const { ask, rows, row, world } = createAsker();
+const { ask, rows, row, world } = createHandlerClient();
 const noacl = { identity: world.areas.access.tokens.noacl.id };
 
 describe('cluster configuration', () => {
@@ -33,7 +33,7 @@ describe('cluster configuration', () => {
 
   it('the OpenTelemetry metric server exists since 9.0', () => {
     const ids = (release: '7.4' | '8.4' | '9.0') =>
-      createAsker({ release })
+      createHandlerClient({ release })
         .rows('/cluster/metrics/server')
         .map((server) => server.id);
     expect(ids('8.4')).not.toContain('otel');

@@ -3,9 +3,9 @@ import type { MetricServer, Row } from '../world/area-types.ts';
 import { digestOf } from '../world/digests.ts';
 import { localOffset } from '../world/nights.ts';
 import type { DemoGuest, DemoWorld } from '../world/types.ts';
-import { badParameter, ctime, directory, isNine, isSet, parameter, seconds } from './answers.ts';
+import { badParameter, ctime, directory, isPve9, isSet, parameter, seconds } from './answers.ts';
 import { nextEvents } from './calendar-event.ts';
-import { guestFiguresTime, uptimeOf } from './guest-lookup.ts';
+import { guestMetricsTime, uptimeOf } from './guest-lookup.ts';
 
 /** Datacenter options, corosync, metric servers, scheduled jobs, ACME and CPU models. */
 export function clusterConfigHandlers(world: DemoWorld): HandlerTable {
@@ -142,7 +142,7 @@ function exportMetrics(world: DemoWorld, request: HandlerRequest): Metric[] {
 type Sample = (id: string, type: Metric['type'], values: Readonly<Record<string, number>>) => Metric[];
 
 function guestMetrics(world: DemoWorld, guest: DemoGuest, timestamp: number, sample: Sample): Metric[] {
-  if (guest.template || guestFiguresTime(world, guest, timestamp) === undefined) return [];
+  if (guest.template || guestMetricsTime(world, guest, timestamp) === undefined) return [];
   const id = `${guest.type}/${guest.vmid}`;
   const fixed = sample(id, 'gauge', {
     uptime: uptimeOf(guest, timestamp),
@@ -250,7 +250,7 @@ function cpuModelHandlers(world: DemoWorld): HandlerTable {
       const { hidden: _defaultIsLeftOut, ...rest } = found;
       return { ...rest, digest };
     },
-    '/cluster/qemu/cpu-flags': (request) => cpuFlags(world, isNine(request)),
+    '/cluster/qemu/cpu-flags': (request) => cpuFlags(world, isPve9(request)),
   };
 }
 

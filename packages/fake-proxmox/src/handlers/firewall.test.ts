@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { createAsker } from './area-request.fixture.ts';
+import { createHandlerClient } from './area-request.fixture.ts';
 
-const { ask, reply, rows, row, world } = createAsker();
+const { ask, reply, rows, row, world } = createHandlerClient();
 
 describe('firewall', () => {
   it('gives the position as a number in lists and as text for one rule', () => {
@@ -63,7 +63,7 @@ describe('firewall', () => {
   });
 
   it('7.4 has no scopes, forward rules or nftables', () => {
-    const old = createAsker({ release: '7.4' });
+    const old = createHandlerClient({ release: '7.4' });
     expect(old.rows('/cluster/firewall/refs')[0]).not.toHaveProperty('scope');
     expect(old.rows('/cluster/firewall/rules').map((rule) => rule.type)).not.toContain('forward');
     expect(old.row('/nodes/pve1/firewall/options')).not.toHaveProperty('nftables');

@@ -2,7 +2,7 @@ import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.
 import type { FirewallScope, Row } from '../world/area-types.ts';
 import { digestOf } from '../world/digests.ts';
 import type { DemoWorld } from '../world/types.ts';
-import { badParameter, demand, directory, logPage, nodeOf, parameter } from './answers.ts';
+import { badParameter, directory, logPage, nodeOf, parameter, requirePrivilege } from './answers.ts';
 import { guestOf } from './guest-lookup.ts';
 
 /** SHA-1 of an empty file: a missing firewall file counts as empty. */
@@ -166,6 +166,6 @@ function vnetScope(world: DemoWorld, request: HandlerRequest): FirewallScope {
   if (found?.running === undefined) {
     throw new DemoHttpError(500, 'invalid vnet specified at /usr/share/perl5/PVE/API2/Firewall/Helpers.pm line 54.');
   }
-  demand(request, `/sdn/zones/${found.zone}/${found.id}`, 'SDN.Audit', 'SDN.Allocate');
+  requirePrivilege(request, `/sdn/zones/${found.zone}/${found.id}`, 'SDN.Audit', 'SDN.Allocate');
   return world.areas.firewall.vnet(name) ?? { options: {}, rules: [], aliases: [], ipsets: [] };
 }

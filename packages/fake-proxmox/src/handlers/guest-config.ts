@@ -1,7 +1,7 @@
 import { DemoHttpError, type HandlerRequest } from '../types.ts';
 import { digestOf } from '../world/digests.ts';
 import type { ConfigValue, DemoGuest, DemoSnapshot, GuestConfig, PendingChange } from '../world/types.ts';
-import { demand, isSet } from './answers.ts';
+import { isSet, requirePrivilege } from './answers.ts';
 import { unordered } from './guest-lookup.ts';
 import type { Row } from './resource-rows.ts';
 
@@ -33,7 +33,7 @@ export function snapshotOf(guest: DemoGuest, name: string): DemoSnapshot {
  * What /config returns: the configuration with pending changes applied (default), without them (`current=1`), or as saved in a
  * snapshot (`snapshot=`).
  */
-export function askedConfig(request: HandlerRequest, guest: DemoGuest): GuestConfig {
+export function requestedConfig(request: HandlerRequest, guest: DemoGuest): GuestConfig {
   const { config, changes } = guest.detail;
   const { snapshot } = request.query;
   if (snapshot !== undefined) return snapshotSection(snapshotOf(guest, snapshot));
@@ -70,8 +70,9 @@ export function vmValues(request: HandlerRequest): ValueRule {
 }
 
 /** If a container has an `env`, 9.2.11 refuses the whole request without VM.Config.Options (a bug). */
-export function demandEnv(request: HandlerRequest, guest: DemoGuest, config: GuestConfig): void {
-  if (config.env !== undefined && request.release === '9.2.11') demand(request, `/vms/${guest.vmid}`, 'VM.Config.Options');
+export function requireEnvPrivilege(request: HandlerRequest, guest: DemoGuest, config: GuestConfig): void {
+  if (config.env !== undefined && request.release === '9.2.11')
+    requirePrivilege(request, `/vms/${guest.vmid}`, 'VM.Config.Options');
 }
 
 /** Values of a container's configuration; the OCI keys were added in 9.1. */

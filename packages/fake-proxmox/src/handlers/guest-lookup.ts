@@ -24,15 +24,15 @@ export function shownName(guest: DemoGuest): string {
 const FIGURES_TTL = 300;
 
 /** When a node last reported metrics for itself, its guests and its storages (epoch seconds); undefined if missing or stale. */
-export function figuresTime(node: DemoNode, now: number): number | undefined {
+export function metricsTime(node: DemoNode, now: number): number | undefined {
   const time = Math.min(now, node.figuresUntil ?? now);
   return node.unheard === true || now - time > FIGURES_TTL ? undefined : time;
 }
 
 /** When a guest's metrics were last reported (epoch seconds); undefined if they are missing or stale. */
-export function guestFiguresTime(world: DemoWorld, guest: DemoGuest, now: number): number | undefined {
+export function guestMetricsTime(world: DemoWorld, guest: DemoGuest, now: number): number | undefined {
   const node = world.nodes.find((candidate) => candidate.node === guest.node);
-  return node === undefined ? undefined : figuresTime(node, now);
+  return node === undefined ? undefined : metricsTime(node, now);
 }
 
 /** Uptime in seconds; 0 if the guest isn't running. */

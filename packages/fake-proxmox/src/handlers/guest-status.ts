@@ -1,6 +1,6 @@
 import type { HandlerRequest } from '../types.ts';
 import type { DemoGuest, DemoWorld } from '../world/types.ts';
-import { isNine, seconds } from './answers.ts';
+import { isPve9, seconds } from './answers.ts';
 import { shownName, uptimeOf } from './guest-lookup.ts';
 import type { Row } from './resource-rows.ts';
 
@@ -36,14 +36,14 @@ function common(request: HandlerRequest, guest: DemoGuest): Row {
     ...(guest.lock === undefined ? {} : { lock: guest.lock }),
     ...(guest.template ? { template: 1 } : {}),
     ...(guest.pid === undefined ? {} : { pid: guest.pid }),
-    ...(guest.pid !== undefined && isNine(request) ? pressure(guest) : {}),
+    ...(guest.pid !== undefined && isPve9(request) ? pressure(guest) : {}),
   };
 }
 
 /** The disk counters come from QEMU. If QEMU isn't asked, they are 0 up to 8.4 and missing from 9.0 on. */
 function diskCounters(request: HandlerRequest, guest: DemoGuest, full: boolean): Row {
   if (full && guest.pid !== undefined) return { diskread: guest.diskread, diskwrite: guest.diskwrite };
-  return isNine(request) ? {} : { diskread: 0, diskwrite: 0 };
+  return isPve9(request) ? {} : { diskread: 0, diskwrite: 0 };
 }
 
 /** A VM as /nodes/{node}/qemu lists it; `full` asks QEMU itself. */
@@ -52,7 +52,7 @@ export function vmRow(request: HandlerRequest, guest: DemoGuest, full: boolean):
   return {
     ...common(request, guest),
     ...diskCounters(request, guest, full),
-    ...(isNine(request) ? { memhost: guest.memhost } : {}),
+    ...(isPve9(request) ? { memhost: guest.memhost } : {}),
     ...(guest.balloonMin !== undefined && guest.pid !== undefined ? { balloon_min: guest.balloonMin, shares: 1000 } : {}),
     ...(config.serial0 === undefined ? {} : { serial: 1 }),
     ...(full ? { qmpstatus: guest.power } : {}),

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { createAsker, NOW } from './area-request.fixture.ts';
+import { createHandlerClient, NOW } from './area-request.fixture.ts';
 
-const nine = createAsker();
-const eight = createAsker({ release: '8.4' });
+const nine = createHandlerClient();
+const eight = createHandlerClient({ release: '8.4' });
 
 describe('HA', () => {
   it('groups give an error since 9, and a list before', () => {

@@ -2,7 +2,7 @@ import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.
 import type { HaArea, HaGroup, HaResource, HaRule, LrmState, Row } from '../world/area-types.ts';
 import { digestOf } from '../world/digests.ts';
 import type { DemoWorld } from '../world/types.ts';
-import { ctime, directory, isNine, parameter, seconds } from './answers.ts';
+import { ctime, directory, isPve9, parameter, seconds } from './answers.ts';
 
 /** After this many seconds without a heartbeat, a manager counts as dead. */
 const DEAD_AFTER = 120;
@@ -13,7 +13,7 @@ export function haHandlers(world: DemoWorld): HandlerTable {
   const { ha } = world.areas;
   const indexNine = ['status', 'resources', 'groups', 'rules'];
   return {
-    '/cluster/ha': (request) => (isNine(request) ? indexNine : indexNine.slice(0, 3)).map((id) => ({ id })),
+    '/cluster/ha': (request) => (isPve9(request) ? indexNine : indexNine.slice(0, 3)).map((id) => ({ id })),
     '/cluster/ha/status': (request) =>
       directory('name', ['current', 'manager_status', ...(request.release === '9.2.11' ? ['disarm-ha', 'arm-ha'] : [])])(request),
 
@@ -29,11 +29,11 @@ export function haHandlers(world: DemoWorld): HandlerTable {
     },
 
     '/cluster/ha/groups': (request) => {
-      if (isNine(request)) throw new DemoHttpError(500, `cannot index groups: ${MIGRATED}`);
+      if (isPve9(request)) throw new DemoHttpError(500, `cannot index groups: ${MIGRATED}`);
       return ha.groups.map((group) => groupRow(ha, group));
     },
     '/cluster/ha/groups/{group}': (request) => {
-      if (isNine(request)) throw new DemoHttpError(500, `cannot read group: ${MIGRATED}`);
+      if (isPve9(request)) throw new DemoHttpError(500, `cannot read group: ${MIGRATED}`);
       const wanted = parameter(request, 'group');
       const found = ha.groups.find((group) => group.group === wanted);
       if (found === undefined) throw new DemoHttpError(500, `no such ha group '${wanted}'`);
@@ -68,8 +68,8 @@ function resourceRow(ha: HaArea, resource: HaResource, request: HandlerRequest):
   return {
     ...(comment === undefined ? {} : { comment }),
     digest: digestOf(ha.resources),
-    ...(isNine(request) && failback !== undefined ? { failback } : {}),
-    ...(!isNine(request) && group !== undefined ? { group } : {}),
+    ...(isPve9(request) && failback !== undefined ? { failback } : {}),
+    ...(!isPve9(request) && group !== undefined ? { group } : {}),
     ...(maxRelocate === undefined ? {} : { max_relocate: maxRelocate }),
     ...(maxRestart === undefined ? {} : { max_restart: maxRestart }),
     sid,
@@ -145,8 +145,8 @@ function serviceRow(resource: HaResource, request: HandlerRequest): Row {
   return {
     ...(comment === undefined ? {} : { comment }),
     ...(node === null ? {} : { crm_state: state }),
-    ...(isNine(request) ? { failback: resource.failback ?? 1 } : {}),
-    ...(!isNine(request) && group !== undefined ? { group } : {}),
+    ...(isPve9(request) ? { failback: resource.failback ?? 1 } : {}),
+    ...(!isPve9(request) && group !== undefined ? { group } : {}),
     id: `service:${sid}`,
     max_relocate: resource.maxRelocate ?? 1,
     max_restart: resource.maxRestart ?? 1,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { createAsker } from './area-request.fixture.ts';
+import { createHandlerClient } from './area-request.fixture.ts';
 
-const { ask, rows } = createAsker();
+const { ask, rows } = createHandlerClient();
 
 describe('hardware', () => {
   it('leaves out bridges, memory controllers and processors unless asked otherwise', () => {
@@ -20,7 +20,7 @@ describe('hardware', () => {
 
   it('machines and models depend on the release', () => {
     const ids = (release: '7.4' | '9.2.11') =>
-      createAsker({ release })
+      createHandlerClient({ release })
         .rows('/nodes/pve1/capabilities/qemu/machines')
         .map((machine) => machine.id);
     expect(ids('7.4')).toContain('pc-q35-7.2');

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { createAsker, NOW } from './area-request.fixture.ts';
+import { createHandlerClient, NOW } from './area-request.fixture.ts';
 
-const { ask, reply, rows, world } = createAsker();
+const { ask, reply, rows, world } = createHandlerClient();
 const logs = { identity: world.areas.access.tokens.logs.id };
 
 function lines(query: Record<string, string>): string[] {

@@ -1,5 +1,5 @@
 import { HandlerReply, type HandlerRequest, type HandlerTable } from '../types.ts';
-import type { NodeUpkeep } from '../world/area-types.ts';
+import type { NodeMaintenance } from '../world/area-types.ts';
 import { digestOf } from '../world/digests.ts';
 import type { DemoWorld } from '../world/types.ts';
 import { badParameter, logPage, nodeOf } from './answers.ts';
@@ -34,7 +34,7 @@ export function logsHandlers(world: DemoWorld): HandlerTable {
   };
 }
 
-type Entry = NodeUpkeep['journal'][number];
+type Entry = NodeMaintenance['journal'][number];
 
 /** `Nov 30 07:00:01 pve1 systemd[1]: text` */
 function lineOf(entry: Entry, node: string): string {

@@ -1,7 +1,7 @@
 import type { HandlerRequest, HandlerTable } from '../types.ts';
 import type { DemoGuest, DemoWorld } from '../world/types.ts';
-import { directory, isNine, nodeOf } from './answers.ts';
-import { askedConfig, configDigest, containerValues, demandEnv, mapConfig, pendingList } from './guest-config.ts';
+import { directory, isPve9, nodeOf } from './answers.ts';
+import { configDigest, containerValues, mapConfig, pendingList, requestedConfig, requireEnvPrivilege } from './guest-config.ts';
 import { guestOf, unordered } from './guest-lookup.ts';
 import { containerRow, containerStatus } from './guest-status.ts';
 import type { Row } from './resource-rows.ts';
@@ -55,13 +55,13 @@ export function lxcHandlers(world: DemoWorld): HandlerTable {
 }
 
 function containerConfig(request: HandlerRequest, guest: DemoGuest): Row {
-  const config = askedConfig(request, guest);
-  demandEnv(request, guest, config);
+  const config = requestedConfig(request, guest);
+  requireEnvPrivilege(request, guest, config);
   return { ...mapConfig(config, containerValues(request)), digest: configDigest(guest) };
 }
 
 function containerPending(request: HandlerRequest, guest: DemoGuest): Row[] {
-  demandEnv(request, guest, guest.detail.config);
+  requireEnvPrivilege(request, guest, guest.detail.config);
   return pendingList(guest, containerValues(request), 29);
 }
 
@@ -79,7 +79,7 @@ function interfaces(request: HandlerRequest, guest: DemoGuest): Row[] | null {
     const rows = (list: readonly string[], type: 'inet' | 'inet6') =>
       list.map((cidr) => ({ 'ip-address': cidr.split('/')[0], 'ip-address-type': type, prefix: cidr.split('/')[1] }));
     const row: Row = { name: device.name, hwaddr: device.hwaddr, ...last(device.inet, 'inet'), ...last(device.inet6, 'inet6') };
-    if (!isNine(request) && request.release !== '8.4') return row;
+    if (!isPve9(request) && request.release !== '8.4') return row;
     return {
       ...row,
       'hardware-address': device.hwaddr,

@@ -1,7 +1,7 @@
 import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.ts';
 import type { DemoPool, DemoWorld } from '../world/types.ts';
 import { parameter, seconds } from './answers.ts';
-import { guestFiguresTime, unordered } from './guest-lookup.ts';
+import { guestMetricsTime, unordered } from './guest-lookup.ts';
 import { guestResource, nodesOfStorage, type Row, storageResource } from './resource-rows.ts';
 
 /** /pools: the list, or with `poolid` one pool and its members. */
@@ -38,7 +38,7 @@ function poolDetail(world: DemoWorld, request: HandlerRequest, pool: DemoPool, t
     .filter((guest) => guest.pool === pool.poolid && (type === undefined || type === guest.type))
     .map((guest) => ({
       ...guestResource(world, request, guest, true),
-      ...(guestFiguresTime(world, guest, seconds(request)) === undefined ? { name: guest.name } : {}),
+      ...(guestMetricsTime(world, guest, seconds(request)) === undefined ? { name: guest.name } : {}),
     }));
   const storages = world.storages
     .filter((storage) => pool.storages.includes(storage.storage) && (type === undefined || type === 'storage'))

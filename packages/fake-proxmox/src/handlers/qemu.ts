@@ -2,7 +2,7 @@ import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.
 import type { DemoGuest, DemoWorld } from '../world/types.ts';
 import { directory, isSet, nodeOf } from './answers.ts';
 import { cloudinitDump, cloudinitRows } from './cloudinit.ts';
-import { askedConfig, configDigest, mapConfig, pendingList, vmValues } from './guest-config.ts';
+import { configDigest, mapConfig, pendingList, requestedConfig, vmValues } from './guest-config.ts';
 import { guestOf, unordered } from './guest-lookup.ts';
 import { vmRow, vmStatus } from './guest-status.ts';
 import { nodesOfStorage, type Row } from './resource-rows.ts';
@@ -50,7 +50,7 @@ export function qemuHandlers(world: DemoWorld): HandlerTable {
     '/nodes/{node}/qemu/{vmid}': directory('subdir', VM_DIRECTORY),
     '/nodes/{node}/qemu/{vmid}/config': (request) => {
       const found = guest(request);
-      return { ...mapConfig(askedConfig(request, found), vmValues(request)), digest: configDigest(found) };
+      return { ...mapConfig(requestedConfig(request, found), vmValues(request)), digest: configDigest(found) };
     },
     '/nodes/{node}/qemu/{vmid}/pending': (request) => pendingList(guest(request), vmValues(request), 19),
     '/nodes/{node}/qemu/{vmid}/cloudinit': (request) => unordered(cloudinitRows(request, guest(request)), 17),

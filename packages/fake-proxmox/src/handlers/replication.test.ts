@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { createAsker, NOW } from './area-request.fixture.ts';
+import { createHandlerClient, NOW } from './area-request.fixture.ts';
 
-const { ask, reply, rows, row, world } = createAsker();
+const { ask, reply, rows, row, world } = createHandlerClient();
 
 describe('replication', () => {
   it('shows only jobs of guests that the caller may see', () => {

@@ -2,7 +2,7 @@ import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.
 import type { ReplicationJob, Row } from '../world/area-types.ts';
 import { digestOf } from '../world/digests.ts';
 import type { DemoWorld } from '../world/types.ts';
-import { demand, directory, forbidden, logPage, missingLog, nodeOf, parameter, seconds } from './answers.ts';
+import { directory, forbidden, logPage, missingLog, nodeOf, parameter, requirePrivilege, seconds } from './answers.ts';
 
 /** How long the API waits for a cluster file system lock. */
 const LOCK_WAIT_MS = 9_900;
@@ -20,7 +20,7 @@ export function replicationHandlers(world: DemoWorld): HandlerTable {
     '/cluster/replication': (request) => jobs.filter((job) => request.may(`/vms/${job.guest}`, 'VM.Audit')).map(configured),
     '/cluster/replication/{id}': (request) => {
       const [vmid] = parameter(request, 'id').split('-');
-      demand(request, `/vms/${vmid}`, 'VM.Audit');
+      requirePrivilege(request, `/vms/${vmid}`, 'VM.Audit');
       return { ...configured(jobOf(request)), digest: digestOf(jobs) };
     },
     '/nodes/{node}/replication': (request) => {
@@ -39,7 +39,7 @@ export function replicationHandlers(world: DemoWorld): HandlerTable {
     '/nodes/{node}/replication/{id}': directory('name', ['schedule_now', 'log', 'status']),
     '/nodes/{node}/replication/{id}/status': (request) => {
       const job = jobOf(request);
-      demand(request, `/vms/${job.guest}`, 'VM.Audit');
+      requirePrivilege(request, `/vms/${job.guest}`, 'VM.Audit');
       return status(job, request);
     },
     '/nodes/{node}/replication/{id}/log': (request) => {

@@ -1,14 +1,14 @@
 import type { HandlerRequest } from '../types.ts';
 import type { DemoGuest, DemoNode, DemoStorage, DemoWorld } from '../world/types.ts';
-import { isNine, seconds } from './answers.ts';
-import { figuresTime, guestFiguresTime, shownName, uptimeOf } from './guest-lookup.ts';
+import { isPve9, seconds } from './answers.ts';
+import { guestMetricsTime, metricsTime, shownName, uptimeOf } from './guest-lookup.ts';
 
 export type Row = Record<string, unknown>;
 
 /** A guest in /cluster/resources or, with `inPool`, among a pool's members, where pool, tags, lock and HA state are missing. */
 export function guestResource(world: DemoWorld, request: HandlerRequest, guest: DemoGuest, inPool = false): Row {
   const row: Row = { id: `${guest.type}/${guest.vmid}`, node: guest.node, type: guest.type, vmid: guest.vmid };
-  const time = guestFiguresTime(world, guest, seconds(request));
+  const time = guestMetricsTime(world, guest, seconds(request));
   if (!inPool) {
     if (guest.pool !== undefined) row.pool = guest.pool;
     if (guest.tags !== undefined && guest.tags !== '') row.tags = guest.tags;
@@ -26,7 +26,7 @@ export function guestResource(world: DemoWorld, request: HandlerRequest, guest: 
     maxcpu: guest.cpus,
     mem: guest.mem,
     maxmem: guest.maxmem,
-    ...(isNine(request) ? { memhost: guest.memhost } : {}),
+    ...(isPve9(request) ? { memhost: guest.memhost } : {}),
     disk: guest.disk,
     maxdisk: guest.maxdisk,
     diskread: guest.diskread,
@@ -41,7 +41,7 @@ export function guestResource(world: DemoWorld, request: HandlerRequest, guest: 
  * has only just gone offline still shows its capacity.
  */
 export function nodeRow(request: HandlerRequest, node: DemoNode, place: 'index' | 'resources'): Row {
-  const time = figuresTime(node, seconds(request));
+  const time = metricsTime(node, seconds(request));
   const row: Row = { id: `node/${node.node}`, node: node.node, type: 'node', status: 'offline' };
   if (node.online) row.status = time === undefined ? 'unknown' : 'online';
   if (place === 'index') row.ssl_fingerprint = node.fingerprint;
@@ -62,7 +62,7 @@ export function nodesOfStorage(world: DemoWorld, storage: DemoStorage): DemoNode
 /** A storage on a node in /cluster/resources. */
 export function storageResource(request: HandlerRequest, storage: DemoStorage, node: DemoNode): Row {
   const use = storage.use(node.node);
-  const available = figuresTime(node, seconds(request)) !== undefined && use.active;
+  const available = metricsTime(node, seconds(request)) !== undefined && use.active;
   return {
     id: `storage/${node.node}/${storage.storage}`,
     type: 'storage',
@@ -84,7 +84,7 @@ export function poolResource(world: DemoWorld, request: HandlerRequest, poolid: 
     (guest) =>
       guest.pool === poolid &&
       guest.startedAt !== undefined &&
-      guestFiguresTime(world, guest, now) !== undefined &&
+      guestMetricsTime(world, guest, now) !== undefined &&
       request.may(`/vms/${guest.vmid}`, 'VM.Audit'),
   );
   if (members.length === 0) return row;
@@ -108,7 +108,7 @@ export function networkResources(world: DemoWorld, request: HandlerRequest): Row
   if (request.release === '7.4') return [];
   const { zones, fabrics, zoneState } = world.areas.sdn;
   const modern = request.release === '9.2.11';
-  const reporting = world.nodes.filter((node) => figuresTime(node, seconds(request)) !== undefined);
+  const reporting = world.nodes.filter((node) => metricsTime(node, seconds(request)) !== undefined);
   const zoneRow = (node: DemoNode, zone: string, status: string, extra: Row): Row =>
     modern
       ? {

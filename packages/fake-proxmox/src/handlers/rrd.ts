@@ -1,7 +1,7 @@
 import type { DemoRelease, HandlerRequest, HandlerTable } from '../types.ts';
 import { hash } from '../world/random.ts';
 import type { DemoGuest, DemoNode, DemoStorage, DemoWorld } from '../world/types.ts';
-import { badParameter, isNine, nodeOf, parameter, seconds } from './answers.ts';
+import { badParameter, isPve9, nodeOf, parameter, seconds } from './answers.ts';
 import { guestOf } from './guest-lookup.ts';
 import type { Row } from './resource-rows.ts';
 
@@ -86,7 +86,7 @@ function moments(release: DemoRelease, timeframe: string, now: number): [number,
   };
   const old = OLD_GRID[timeframe];
   const modern = NEW_GRID[timeframe];
-  if (!isNine({ release }) || modern === undefined) return old ? aligned(old, false) : [];
+  if (!isPve9({ release }) || modern === undefined) return old ? aligned(old, false) : [];
   const points = aligned(modern, true);
   if (release !== '9.0' || old === undefined) return points;
   const upgraded = now - UPGRADED_AGO;
@@ -108,7 +108,7 @@ function makeSeries(request: HandlerRequest, point: Point): Row[] {
     if (peak !== 1) for (const key of ['cpu', 'netin', 'netout', 'loadavg']) if (typeof row[key] === 'number') row[key] *= peak;
     return row;
   });
-  return isNine(request) && request.release !== '9.0' ? rows.slice(0, -1) : rows;
+  return isPve9(request) && request.release !== '9.0' ? rows.slice(0, -1) : rows;
 }
 
 /** Noise in [-1, 1] that depends only on name and time. */

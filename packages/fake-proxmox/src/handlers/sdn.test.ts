@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { createAsker } from './area-request.fixture.ts';
+import { createHandlerClient } from './area-request.fixture.ts';
 
-const { ask, rows, row, world } = createAsker();
+const { ask, rows, row, world } = createHandlerClient();
 const pending = (path: string) => rows(path, { query: { pending: '1' } });
 
 describe('SDN', () => {

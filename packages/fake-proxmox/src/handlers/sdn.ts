@@ -2,7 +2,7 @@ import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.
 import type { Row, SdnObject, SdnSubnet, SdnVnet } from '../world/area-types.ts';
 import { digestOf, longDigestOf } from '../world/digests.ts';
 import type { DemoWorld } from '../world/types.ts';
-import { badParameter, demand, directory, isNine, isSet, nodeOf, parameter } from './answers.ts';
+import { badParameter, directory, isPve9, isSet, nodeOf, parameter, requirePrivilege } from './answers.ts';
 
 const LOOK = ['SDN.Audit', 'SDN.Use', 'SDN.Allocate'];
 
@@ -52,7 +52,7 @@ export function sdnHandlers(world: DemoWorld): HandlerTable {
     const id = parameter(request, 'vnet');
     const found = sdn.vnets.find((vnet) => vnet.id === id);
     if (found === undefined) throw new DemoHttpError(500, `sdn '${id}' does not exist`);
-    demand(request, vnetPath(found), 'SDN.Audit', 'SDN.Allocate');
+    requirePrivilege(request, vnetPath(found), 'SDN.Audit', 'SDN.Allocate');
     return found;
   };
 
@@ -79,7 +79,7 @@ export function sdnHandlers(world: DemoWorld): HandlerTable {
 
   return {
     '/cluster/sdn': (request) =>
-      directory('id', ['vnets', 'zones', 'controllers', 'ipams', 'dns', ...(isNine(request) ? ['fabrics'] : [])])(request),
+      directory('id', ['vnets', 'zones', 'controllers', 'ipams', 'dns', ...(isPve9(request) ? ['fabrics'] : [])])(request),
 
     '/cluster/sdn/zones': (request) => list(request, sdn.zones, 'zone', digests.zones, (zone) => `/sdn/zones/${zone.id}`),
     '/cluster/sdn/zones/{zone}': (request) => item(request, sdn.zones, 'zone', digests.zones),

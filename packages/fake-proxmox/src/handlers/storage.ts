@@ -1,7 +1,7 @@
 import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.ts';
 import { digestOf } from '../world/digests.ts';
 import type { DemoBackup, DemoStorage, DemoVolume, DemoWorld } from '../world/types.ts';
-import { badParameter, demand, directory, isSet, nodeOf, parameter } from './answers.ts';
+import { badParameter, directory, isSet, nodeOf, parameter, requirePrivilege } from './answers.ts';
 import { unordered } from './guest-lookup.ts';
 import { type GuestVolume, guestVolumes } from './guest-volumes.ts';
 import type { Row } from './resource-rows.ts';
@@ -250,10 +250,10 @@ function volumeDetail(world: DemoWorld, request: HandlerRequest): Row {
   const check = (kind: string, vmid: number | undefined): void => {
     if (mayAccess(request, storage.storage, kind, vmid)) return;
     if (kind === 'backup' && request.may(`/storage/${storage.storage}`, 'Datastore.AllocateSpace'))
-      demand(request, `/vms/${vmid}`, 'VM.Backup');
-    if (kind === 'backup') demand(request, `/storage/${storage.storage}`, 'Datastore.AllocateSpace');
-    if (kind === 'images' || kind === 'rootdir') demand(request, `/vms/${vmid}`, 'VM.Config.Disk');
-    demand(request, `/storage/${storage.storage}`, 'Datastore.Allocate');
+      requirePrivilege(request, `/vms/${vmid}`, 'VM.Backup');
+    if (kind === 'backup') requirePrivilege(request, `/storage/${storage.storage}`, 'Datastore.AllocateSpace');
+    if (kind === 'images' || kind === 'rootdir') requirePrivilege(request, `/vms/${vmid}`, 'VM.Config.Disk');
+    requirePrivilege(request, `/storage/${storage.storage}`, 'Datastore.Allocate');
   };
   const backup = world.backups(storage.storage, node).find((candidate) => candidate.volid === volid);
   if (backup) {
@@ -278,7 +278,7 @@ function volumeDetail(world: DemoWorld, request: HandlerRequest): Row {
     return { path, size: disk.size, used: Math.floor(disk.size * 0.43), format: /\.(qcow2|vmdk)$/.exec(volid)?.[1] ?? 'raw' };
   }
   // A missing file has no known owner, so only callers with a privilege on the storage learn that it is missing.
-  demand(request, `/storage/${storage.storage}`, 'Datastore.Allocate', 'Datastore.AllocateSpace');
+  requirePrivilege(request, `/storage/${storage.storage}`, 'Datastore.Allocate', 'Datastore.AllocateSpace');
   throw new DemoHttpError(500, `volume '${volid}' does not exist`);
 }
 
@@ -301,7 +301,7 @@ function pruneDryRun(world: DemoWorld, request: HandlerRequest): Row[] {
 
 function importMetadata(world: DemoWorld, request: HandlerRequest): Row {
   const { storage, node } = usableStorage(world, request);
-  demand(request, `/storage/${storage.storage}`, ...AUDIT);
+  requirePrivilege(request, `/storage/${storage.storage}`, ...AUDIT);
   const volume = parameter(request, 'volume').replace(`${storage.storage}:`, '');
   if (
     !world.volumes(storage.storage, node).some((row) => row.volid === `${storage.storage}:${volume}` && row.content === 'import')

@@ -1,6 +1,6 @@
 import { HandlerReply, type HandlerRequest, type HandlerTable } from '../types.ts';
 import type { DemoTask, DemoWorld } from '../world/types.ts';
-import { badParameter, demand, directory, isSet, logPage, missingLog, nodeOf, parameter } from './answers.ts';
+import { badParameter, directory, isSet, logPage, missingLog, nodeOf, parameter, requirePrivilege } from './answers.ts';
 import type { Row } from './resource-rows.ts';
 import { doubleEncoded, nodeTaskRow, taskIdentity } from './task-rows.ts';
 
@@ -64,7 +64,7 @@ function taskOf(world: DemoWorld, request: HandlerRequest): DemoTask | undefined
   const upid = parameter(request, 'upid');
   if (!UPID.test(upid)) throw badParameter('upid', 'unable to parse worker upid');
   const who = upid.split(':')[7] ?? '';
-  if (who !== request.identity) demand(request, `/nodes/${node}`, 'Sys.Audit');
+  if (who !== request.identity) requirePrivilege(request, `/nodes/${node}`, 'Sys.Audit');
   return world.tasks.get(node)?.find((candidate) => candidate.upid === upid);
 }
 

@@ -3,7 +3,7 @@ import type { DemoWorld } from '../world/types.ts';
 /** Owner of the read-only tokens. */
 const READER = 'mcp@pve';
 
-export function withdrawRights(world: DemoWorld): DemoWorld {
+export function revokeRights(world: DemoWorld): DemoWorld {
   return { ...world, acl: world.acl.filter((entry) => entry.type !== 'token' || !entry.ugid.startsWith(`${READER}!`)) };
 }
 

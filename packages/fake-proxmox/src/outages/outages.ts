@@ -1,5 +1,5 @@
 import type { DemoWorld } from '../world/types.ts';
-import { extendRights, moveGuest, revokeTokens, withdrawRights } from './changes.ts';
+import { extendRights, moveGuest, revokeRights, revokeTokens } from './changes.ts';
 
 /** The components of a node that can be broken, and how. Omitted components work normally. */
 export interface BrokenParts {
@@ -65,7 +65,7 @@ const TABLE = {
     on: 'all but pve1',
     broken: { corosync: 'stopped', pmxcfs: 'stopped' },
   },
-  'rights-withdrawn': { what: 'the read-only tokens have lost their privileges', change: withdrawRights },
+  'rights-withdrawn': { what: 'the read-only tokens have lost their privileges', change: revokeRights },
   'rights-extended': { what: 'the auditor token can also read logs and backups', change: extendRights },
   'token-revoked': { what: 'the read-only tokens are deleted', change: revokeTokens },
   'guest-moved': { what: 'VM 124 has moved from pve2 to pve1', change: moveGuest(124, 'pve1') },

@@ -2,7 +2,7 @@ import type { AclEntry, DemoRole, DemoToken, WorldUser } from '../types.ts';
 import type { AccessArea, AccessScenario, Realm, TfaUser, UserDetail } from './area-types.ts';
 import { plant } from './canaries.ts';
 import { hex, uuidOf } from './random.ts';
-import { builtinRoles, OWN_ROLES } from './roles-data.ts';
+import { builtinRoles, CUSTOM_ROLES } from './roles-data.ts';
 import type { DemoWorld, WorldCore } from './types.ts';
 
 const DAY = 86_400;
@@ -251,7 +251,7 @@ export function createAccess(core: WorldCore): AccessArea {
     entry(`/vms/${someVmid}`, 'user', 'gustav@corp-ldap', 'PVEVMAdmin'),
   ];
 
-  const roles = { ...builtinRoles(core.release), ...OWN_ROLES };
+  const roles = { ...builtinRoles(core.release), ...CUSTOM_ROLES };
   return {
     users,
     acl,

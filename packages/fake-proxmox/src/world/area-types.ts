@@ -3,7 +3,7 @@
  * configuration files and the state of the daemons; the handlers turn them into answers for each release.
  */
 
-import type { AccessBasis, DemoRole, DemoToken } from '../types.ts';
+import type { BaseAccessData, DemoRole, DemoToken } from '../types.ts';
 
 /** A row or section that handlers pass through without inspecting it. */
 export type Row = Readonly<Record<string, unknown>>;
@@ -46,7 +46,7 @@ export interface AccessScenario {
   readonly blindVmid: number;
 }
 
-export interface AccessArea extends AccessBasis {
+export interface AccessArea extends BaseAccessData {
   readonly details: ReadonlyMap<string, UserDetail>;
   readonly groups: readonly { readonly groupid: string; readonly comment?: string }[];
   readonly realms: readonly Realm[];
@@ -313,7 +313,7 @@ export interface Certificate {
   readonly notAfter: number;
 }
 
-export interface NodeUpkeep {
+export interface NodeMaintenance {
   readonly versions: readonly Row[];
   readonly updates: readonly Row[];
   readonly repositories: Row;
@@ -338,7 +338,7 @@ export interface NodeUpkeep {
 
 export interface MaintenanceArea {
   /** Computed at first use. */
-  node(node: string): NodeUpkeep;
+  node(node: string): NodeMaintenance;
 }
 
 export interface DemoAreas {

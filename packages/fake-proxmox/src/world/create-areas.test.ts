@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { type Asker, createAsker, NOW } from '../handlers/area-request.fixture.ts';
+import { createHandlerClient, type HandlerClient, NOW } from '../handlers/area-request.fixture.ts';
 import { collectCanaries } from './canaries.ts';
 
 /** The answers that contain the areas' secrets, as one string. */
-function everythingLeaky(asker: Asker): string {
+function everythingLeaky(asker: HandlerClient): string {
   const identity = asker.world.areas.access.tokens.full.id;
   const get = (path: string, query: Record<string, string> = {}) => JSON.stringify(asker.reply(path, { identity, query }));
   return [
@@ -33,7 +33,7 @@ function everythingLeaky(asker: Asker): string {
 const OWN = /^\/access|^\/cluster\/(sdn|metrics|notifications|options|log|acme)|\/(ceph|report|apt|journal|syslog)/;
 
 describe('planted secrets', () => {
-  const asker = createAsker();
+  const asker = createHandlerClient();
 
   it('every secret planted by an area appears in an answer', () => {
     const text = everythingLeaky(asker);
@@ -61,11 +61,11 @@ describe('planted secrets', () => {
   });
 
   it('are the same in every run', () => {
-    expect(collectCanaries(createAsker().world)).toEqual(collectCanaries(asker.world));
+    expect(collectCanaries(createHandlerClient().world)).toEqual(collectCanaries(asker.world));
   });
 
   it("a generated node reveals no secret that isn't on the list", () => {
-    const { world, reply } = createAsker({ nodes: 12, guests: 50 });
+    const { world, reply } = createHandlerClient({ nodes: 12, guests: 50 });
     const listed = collectCanaries(world);
     const journal = JSON.stringify(reply('/nodes/pve11/journal').data);
     const password = /--password=(\w+)/.exec(journal)?.[1];
@@ -76,7 +76,7 @@ describe('planted secrets', () => {
 
 describe('other clusters', () => {
   it('a standalone node has no corosync, HA, replication or Ceph', () => {
-    const { ask, rows } = createAsker({ standalone: true });
+    const { ask, rows } = createHandlerClient({ standalone: true });
     expect(() => ask('/cluster/config/join')).toThrow('node is not in a cluster, no join info available!');
     expect(() => ask('/cluster/config/nodes')).toThrow(/does not exist/);
     expect(rows('/cluster/ha/resources')).toEqual([]);
@@ -86,7 +86,7 @@ describe('other clusters', () => {
   });
 
   it('a generated cluster answers for all its nodes and guests', () => {
-    const { rows, row, world } = createAsker({ nodes: 30, guests: 300 });
+    const { rows, row, world } = createHandlerClient({ nodes: 30, guests: 300 });
     expect(rows('/cluster/config/nodes')).toHaveLength(world.nodes.length);
     expect(rows('/nodes/pve28/services').length).toBeGreaterThan(10);
     expect(rows('/nodes/pve28/certificates/info').map((certificate) => certificate.filename)).toContain('pve-ssl.pem');
@@ -97,7 +97,7 @@ describe('other clusters', () => {
 });
 
 describe('findings for the health checks', () => {
-  const { row, rows, world } = createAsker();
+  const { row, rows, world } = createHandlerClient();
   const now = NOW / 1000;
 
   it('pve2 has an expiring certificate, version drift, a pending reboot, a wrong clock and a failed service', () => {

@@ -1,6 +1,6 @@
 /*
- * What is wrong with the demo cluster, for the health checks to find, and next to each the near miss that they must not report.
- * The ids name the findings, and tests refer to them. Guests and nodes are those of the hand-made cluster.
+ * The demo cluster's deliberate problems, which the health checks must find, each with a near miss that they must not report.
+ * Tests refer to the findings by id. Guests and nodes belong to the hand-made cluster.
  *
  * id                    fault                                                     near miss
  * --------------------  --------------------------------------------------------  -------------------------------------------
@@ -46,9 +46,9 @@
  * C-flag                noscrub set                                               the other flags
  * C-versions            19.2.3 on pve1, 19.2.2 on pve2                            (same major release)
  * M-certificate         pve2 pveproxy-ssl.pem: 9 days                             pve1 pve-ssl.pem: 74 days
- * M-package-drift       pve2: older pve-manager and QEMU than pve1                smartmontools: equal everywhere
+ * M-package-drift       pve2: older pve-manager and QEMU than pve1                smartmontools: same everywhere
  * M-reboot              pve2: current kernel installed, previous one running      pve1: the older kernel is installed, too
- * M-updates             pve2: 6 updates, 3 of them Debian fixes                   pve1: 2, none of Proxmox
+ * M-updates             pve2: 6 updates, 3 of them Debian fixes                   pve1: 2, none from Proxmox
  * M-clock               pve2: 47 s ahead, chrony stopped                          pve1: 0 s
  * M-service             pve2: pve-ha-lrm failed                                   postfix `exited`, syslog `not-found`
  * M-no-subscription     pve2                                                      pve1: community level

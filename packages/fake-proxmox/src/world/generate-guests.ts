@@ -1,5 +1,5 @@
 import { agentAnswers } from './agent-data.ts';
-import { assembleGuest, type GuestFigures, type GuestIdentity } from './guest-builder.ts';
+import { assembleGuest, type GuestCapacity, type GuestIdentity } from './guest-builder.ts';
 import { createRandom, hex, uuidOf } from './random.ts';
 import type { AgentState, DemoGuest, DemoSnapshot, GuestConfig, GuestDetail, LxcInterface } from './types.ts';
 import { DAY, GIB, HOUR, MIB } from './units.ts';
@@ -43,7 +43,7 @@ export function generatedGuest(vmid: number, node: string, seed: string, now: nu
     template,
     power: running ? 'running' : 'stopped',
   };
-  const figures: GuestFigures = {
+  const figures: GuestCapacity = {
     cpus,
     maxmem: memory * MIB,
     maxdisk: disk * GIB,
@@ -58,7 +58,7 @@ export function generatedGuest(vmid: number, node: string, seed: string, now: nu
   return assembleGuest(identity, figures, load, now, () => detailOf(identity, figures, seed, now));
 }
 
-function detailOf(guest: GuestIdentity, figures: GuestFigures, seed: string, now: number): GuestDetail {
+function detailOf(guest: GuestIdentity, figures: GuestCapacity, seed: string, now: number): GuestDetail {
   const random = createRandom(`${seed}/detail/${guest.vmid}`);
   const config = guest.type === 'qemu' ? vmConfig(guest, figures, seed) : containerConfig(guest, figures);
   const snapshots: DemoSnapshot[] = random.chance(0.12)
@@ -98,7 +98,7 @@ function detailOf(guest: GuestIdentity, figures: GuestFigures, seed: string, now
   };
 }
 
-function vmConfig(guest: GuestIdentity, figures: GuestFigures, seed: string): GuestConfig {
+function vmConfig(guest: GuestIdentity, figures: GuestCapacity, seed: string): GuestConfig {
   const base = guest.template ? 'base' : 'vm';
   return {
     ...(guest.vmid % 4 === 0 ? {} : { agent: '1' }),
@@ -121,7 +121,7 @@ function vmConfig(guest: GuestIdentity, figures: GuestFigures, seed: string): Gu
   };
 }
 
-function containerConfig(guest: GuestIdentity, figures: GuestFigures): GuestConfig {
+function containerConfig(guest: GuestIdentity, figures: GuestCapacity): GuestConfig {
   const base = guest.template ? 'base' : 'vm';
   return {
     arch: 'amd64',

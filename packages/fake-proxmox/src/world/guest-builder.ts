@@ -38,7 +38,7 @@ export interface GuestSpec {
 }
 
 /** A guest's CPU, memory and disk capacity. Separate from the configuration, which is built lazily for generated guests. */
-export interface GuestFigures {
+export interface GuestCapacity {
   readonly cpus: number;
   readonly maxmem: number;
   readonly maxdisk: number;
@@ -79,7 +79,7 @@ function bootDiskBytes(config: GuestConfig): number {
   return 0;
 }
 
-function qemuFigures(config: GuestConfig, hostCpus: number): GuestFigures {
+function qemuFigures(config: GuestConfig, hostCpus: number): GuestCapacity {
   const configured = Number(
     textOf(config, 'vcpus') ?? Number(textOf(config, 'sockets') ?? 1) * Number(textOf(config, 'cores') ?? 1),
   );
@@ -93,7 +93,7 @@ function qemuFigures(config: GuestConfig, hostCpus: number): GuestFigures {
   };
 }
 
-function lxcFigures(config: GuestConfig, hostCpus: number): GuestFigures {
+function lxcFigures(config: GuestConfig, hostCpus: number): GuestCapacity {
   const configured = Number(textOf(config, 'cores') ?? textOf(config, 'cpulimit') ?? 0);
   return {
     cpus: Math.min(configured > 0 ? configured : hostCpus, hostCpus),
@@ -158,7 +158,7 @@ export interface GuestLoad {
 /** Combines identity, capacity and load; `detail` is computed once, on first use. */
 export function assembleGuest(
   identity: GuestIdentity,
-  figures: GuestFigures,
+  figures: GuestCapacity,
   load: GuestLoad,
   now: number,
   detail: () => GuestDetail,

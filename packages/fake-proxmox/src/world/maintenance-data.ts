@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { Certificate, MaintenanceArea, NodeUpkeep, Row } from './area-types.ts';
+import type { Certificate, MaintenanceArea, NodeMaintenance, Row } from './area-types.ts';
 import { plant } from './canaries.ts';
 import { packageUpdates, packageVersions, repositories } from './package-data.ts';
 import { fingerprintOf, hex, uuidOf } from './random.ts';
@@ -9,7 +9,7 @@ const DAY = 86_400;
 
 /** Certificates, packages, services, devices and logs of each node, computed at first use. */
 export function createMaintenance(core: WorldCore): MaintenanceArea {
-  const cache = new Map<string, NodeUpkeep>();
+  const cache = new Map<string, NodeMaintenance>();
   // Node data is built lazily, but its secrets must be registered before the first request. Only the first three nodes get their
   // own secrets; the rest reuse the third node's.
   const planted = core.nodes.slice(0, 3).map((node) => plantSecrets(core, node.node));
@@ -45,7 +45,7 @@ function plantSecrets(core: WorldCore, node: string): NodeSecrets {
   };
 }
 
-function createUpkeep(core: WorldCore, node: DemoNode, secrets: NodeSecrets): NodeUpkeep {
+function createUpkeep(core: WorldCore, node: DemoNode, secrets: NodeSecrets): NodeMaintenance {
   return {
     versions: packageVersions(core.release, node),
     updates: packageUpdates(core.release, node),
@@ -235,7 +235,7 @@ function createServices(core: WorldCore, node: DemoNode): Row[] {
 }
 
 /** The node's interfaces; `pve2` also has an Open vSwitch bridge for the lab. */
-function createNetwork(core: WorldCore, node: DemoNode): NodeUpkeep['network'] {
+function createNetwork(core: WorldCore, node: DemoNode): NodeMaintenance['network'] {
   const rows = node.network.map((row) => ({ ...row, iface: String(row.iface), type: String(row.type) }));
   if (node.node !== 'pve2' || core.standalone) return rows;
   const common = { method: 'manual', method6: 'manual', families: ['inet'], autostart: 1 };
@@ -274,7 +274,7 @@ function createHosts(core: WorldCore, node: DemoNode): string {
   );
 }
 
-function createJournal(core: WorldCore, node: DemoNode, secrets: NodeSecrets): NodeUpkeep['journal'] {
+function createJournal(core: WorldCore, node: DemoNode, secrets: NodeSecrets): NodeMaintenance['journal'] {
   const now = Math.floor(core.now / 1000);
   const lines: { time: number; priority: number; unit: string; text: string }[] = [];
   const say = (ago: number, unit: string, text: string, priority = 6): void => {

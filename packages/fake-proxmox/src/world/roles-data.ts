@@ -89,7 +89,7 @@ export function builtinRoles(release: DemoRelease): Record<string, readonly stri
   return roles;
 }
 
-export const OWN_ROLES: Record<string, readonly string[]> = {
+export const CUSTOM_ROLES: Record<string, readonly string[]> = {
   BackupReader: ['Datastore.AllocateSpace', 'VM.Backup'],
   LogReader: ['Sys.Syslog'],
   Watcher: ['Sys.Audit', 'VM.Audit'],

@@ -1,7 +1,7 @@
 import { byText } from '../../../api/lenient.ts';
 import type { AclRow } from '../../../api/rights.ts';
-import { type AccessFinding, entryWords } from '../../access/access-review.ts';
-import { type Check, defineCheck, type Finding, onThing, some } from '../check.ts';
+import { type AccessFinding, aclArguments } from '../../access/access-review.ts';
+import { type Check, defineCheck, type Finding, onObject, shortList } from '../check.ts';
 
 interface AccessCheck {
   readonly id: string;
@@ -169,7 +169,7 @@ export const accessChecks: readonly Check[] = [
       entries(
         facts.acl.filter((row) => !row.propagate && !LEAF.test(row.path)),
         (row) => `${row.role} on ${row.path}`,
-        (row) => `pveum acl modify ${entryWords(row)} --propagate 1`,
+        (row) => `pveum acl modify ${aclArguments(row)} --propagate 1`,
       ),
   }),
   defineCheck({
@@ -200,16 +200,20 @@ export const accessChecks: readonly Check[] = [
 ].sort((a, b) => byText(a.id, b.id));
 
 /** One finding for each user, token or group in `rows`. Its command covers only the first of their permissions. */
-function entries(rows: readonly AclRow[], say: (row: AclRow) => string, commandOf?: (row: AclRow) => string): readonly Finding[] {
+function entries(
+  rows: readonly AclRow[],
+  describe: (row: AclRow) => string,
+  commandOf?: (row: AclRow) => string,
+): readonly Finding[] {
   const byWho = new Map<string, AclRow[]>();
   for (const row of rows) byWho.set(row.ugid, [...(byWho.get(row.ugid) ?? []), row]);
   return [...byWho].map(([who, own]) => ({
-    on: onThing(who),
-    evidence: some(own.map(say), 3),
+    on: onObject(who),
+    evidence: shortList(own.map(describe), 3),
     command: commandOf === undefined ? undefined : own.map(commandOf)[0],
   }));
 }
 
 function found({ subject, severity, evidence, fix }: AccessFinding): Finding {
-  return { on: onThing(subject), evidence, severity, command: fix };
+  return { on: onObject(subject), evidence, severity, command: fix };
 }

@@ -7,12 +7,22 @@ import { labelOf } from '../../inventory/guest-names.ts';
 import { type Guest, isOnline } from '../../inventory/read-inventory.ts';
 import { flawsOf } from '../../storage/backup-flaws.ts';
 import { newestFirst } from '../../storage/read-backups.ts';
-import { lostGuests } from '../../tasks/task-failure.ts';
-import { type Check, CLUSTER, defineCheck, type Finding, type Judging, onGuest, onStorage, some, type Target } from '../check.ts';
+import { describeFailedGuests } from '../../tasks/task-failure.ts';
+import {
+  type Check,
+  type CheckContext,
+  CLUSTER,
+  defineCheck,
+  type Finding,
+  onGuest,
+  onStorage,
+  shortList,
+  type Target,
+} from '../check.ts';
 import type { FactData } from '../facts.ts';
 
 /** After this many failed runs in a row, the finding is critical. */
-const IN_A_ROW = 3;
+const CRITICAL_STREAK = 3;
 
 /** Backup jobs, and with a deep check the backups themselves. */
 export const backupChecks: readonly Check[] = [
@@ -31,7 +41,7 @@ export const backupChecks: readonly Check[] = [
       const evidence =
         templates.length === 0
           ? 'not selected by any enabled job'
-          : `templates without a job: ${some(templates.map(labelOf), 2)}`;
+          : `templates without a job: ${shortList(templates.map(labelOf), 2)}`;
       return uncovered.map((g) => ({ on: onGuest(g), evidence: disabledFor(jobs, g) ?? evidence }));
     },
   }),
@@ -99,7 +109,7 @@ export const backupChecks: readonly Check[] = [
       const vmids = new Set(allGuests.map((g) => g.vmid));
       return jobs.flatMap((j) => {
         const gone = j.selection.kind === 'guests' ? j.selection.vmids.filter((v) => !vmids.has(v)) : [];
-        return gone.length === 0 ? [] : [{ on: onJob(j), evidence: some(gone) }];
+        return gone.length === 0 ? [] : [{ on: onJob(j), evidence: shortList(gone) }];
       });
     },
   }),
@@ -116,7 +126,7 @@ export const backupChecks: readonly Check[] = [
         const writers = jobs.filter((j) => j.enabled && targetsOf(j).includes(d.storage) && j.retention === undefined);
         return d.retention !== undefined || writers.length === 0
           ? []
-          : [{ on: onStorage(d.storage), evidence: `job ${some(writers.map((j) => j.id))}` }];
+          : [{ on: onStorage(d.storage), evidence: `job ${shortList(writers.map((j) => j.id))}` }];
       }),
   }),
   defineCheck({
@@ -189,7 +199,7 @@ export const backupChecks: readonly Check[] = [
           ? [
               {
                 on: onGuest(c.guest),
-                evidence: c.issues[0] ?? `job ${some(c.jobs ?? [], 2)}`,
+                evidence: c.issues[0] ?? `job ${shortList(c.jobs ?? [], 2)}`,
                 // Backups run on the guest's node, so an offline node must be brought back first.
                 command: isOnline(facts.nodes, c.guest.node) ? undefined : 'ssh <node> systemctl status corosync pve-cluster',
               },
@@ -253,14 +263,16 @@ export const backupChecks: readonly Check[] = [
     judge: ({ failedRuns, guests: known }) =>
       failedRuns.map(({ job, last, count, since, guests, isWhole }) => {
         const first = new Date(since * 1000).toISOString().slice(0, 10);
-        const often = count === 1 ? 'last run failed' : `${count} failures in a row since ${first}`;
+        const failureText = count === 1 ? 'last run failed' : `${count} failures in a row since ${first}`;
         const lost = guests.map((g) => g.vmid);
         // If the log names no guest, the run failed before reaching any, so all of the job's guests are affected.
         const on = onJob(job, known);
         return {
           on: { ...on, node: last.node, vmids: lost.length === 0 ? on.vmids : lost },
-          severity: count < IN_A_ROW ? ('warning' as const) : ('critical' as const),
-          evidence: [`${often}, on ${last.node}`, lostGuests(guests, isWhole, known ?? [])].filter(Boolean).join('; '),
+          severity: count < CRITICAL_STREAK ? ('warning' as const) : ('critical' as const),
+          evidence: [`${failureText}, on ${last.node}`, describeFailedGuests(guests, isWhole, known ?? [])]
+            .filter(Boolean)
+            .join('; '),
           // Quoted twice, because ssh hands the command to a second shell.
           command: `ssh ${last.node} pvenode task log ${shellWord(shellWord(last.upid))}`,
         };
@@ -280,7 +292,7 @@ function onJob(job: BackupJob, guests: readonly Guest[] = []): Target {
 
 function disabledFor(jobs: readonly BackupJob[], guest: Guest): string | undefined {
   const off = jobs.filter((j) => !j.enabled && jobSelects(j, guest)).map((j) => j.id);
-  return off.length === 0 ? undefined : `only in disabled job ${some(off, 2)}`;
+  return off.length === 0 ? undefined : `only in disabled job ${shortList(off, 2)}`;
 }
 
 /** How well each guest is backed up. */
@@ -292,11 +304,11 @@ function judged(
     backups,
     definitions,
     allStorages,
-  }: Needed & { readonly allStorages: FactData['allStorages'] | undefined },
-  by: Judging,
+  }: RequiredFacts & { readonly allStorages: FactData['allStorages'] | undefined },
+  by: CheckContext,
 ): readonly GuestCoverage[] {
   const facts = { jobs, nodes, definitions, everywhere: backups, server: backups.server, allStorages: allStorages !== undefined };
   return guests.map(backupJudge(facts, by));
 }
 
-type Needed = Pick<FactData, 'jobs' | 'nodes' | 'guests' | 'backups' | 'definitions'>;
+type RequiredFacts = Pick<FactData, 'jobs' | 'nodes' | 'guests' | 'backups' | 'definitions'>;

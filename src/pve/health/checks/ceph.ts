@@ -1,9 +1,9 @@
 import { counted, shareOf } from '../../../answer/units.ts';
 import type { CephCheck } from '../../ceph/read-ceph.ts';
-import { type Check, defineCheck, type Finding, limitCheck, onThing, type Severity, some } from '../check.ts';
+import { type Check, defineCheck, type Finding, limitCheck, onObject, type Severity, shortList } from '../check.ts';
 import type { CephFacts } from '../read-combined.ts';
 
-const CEPH = onThing('Ceph');
+const CEPH = onObject('Ceph');
 /** Ceph's own check for OSDs that are down. */
 const OSD_DOWN = 'OSD_DOWN';
 /** Flags that affect the data or its redundancy; the others only pause background work such as scrubbing. */
@@ -32,8 +32,10 @@ export const cephChecks: readonly Check[] = [
       if (status.health === 'HEALTH_OK') return [];
       const severity: Severity = status.health === 'HEALTH_ERR' ? 'critical' : 'warning';
       // Down OSDs are reported by a separate check.
-      const said = status.checks.filter((c) => !c.muted && c.check !== OSD_DOWN).map((c) => c.summary);
-      return [{ on: CEPH, severity, evidence: `${status.health}${said.length === 0 ? '' : `: ${some(said, 3)}`}` }];
+      const summaries = status.checks.filter((c) => !c.muted && c.check !== OSD_DOWN).map((c) => c.summary);
+      return [
+        { on: CEPH, severity, evidence: `${status.health}${summaries.length === 0 ? '' : `: ${shortList(summaries, 3)}`}` },
+      ];
     },
   ),
   cephCheck(
@@ -58,7 +60,7 @@ export const cephChecks: readonly Check[] = [
     ({ flags }) => {
       const set = flags ?? [];
       if (set.length === 0) return [];
-      return [{ on: CEPH, severity: set.some((f) => DATA_FLAGS.has(f)) ? 'warning' : 'info', evidence: some(set) }];
+      return [{ on: CEPH, severity: set.some((f) => DATA_FLAGS.has(f)) ? 'warning' : 'info', evidence: shortList(set) }];
     },
   ),
   cephCheck(
@@ -76,7 +78,7 @@ export const cephChecks: readonly Check[] = [
         : [
             {
               on: CEPH,
-              evidence: some(
+              evidence: shortList(
                 [...running].map(
                   ([version, who]) => `${version}: ${who.length > 2 ? counted(who.length, 'daemon') : who.join(', ')}`,
                 ),
@@ -96,7 +98,7 @@ export const cephChecks: readonly Check[] = [
       const out = status.monitors.filter((m) => !status.inQuorum.includes(m));
       if (out.length === 0) return [];
       const left = status.monitors.length - out.length;
-      return [{ on: CEPH, severity: left * 2 <= status.monitors.length + 1 ? 'critical' : 'warning', evidence: some(out) }];
+      return [{ on: CEPH, severity: left * 2 <= status.monitors.length + 1 ? 'critical' : 'warning', evidence: shortList(out) }];
     },
   ),
   cephCheck(
@@ -134,7 +136,7 @@ export const cephChecks: readonly Check[] = [
 /** Turns `osd.3 (root=default,host=pve2) is down` into `osd.3 on pve2`. */
 function downIn(checks: readonly CephCheck[]): readonly string[] {
   const named = checks.find(({ check }) => check === OSD_DOWN)?.details ?? [];
-  return named.length === 0 ? [] : [some(named.map((text) => text.replace(/ \(.*host=([^,)]+).*\) is down$/, ' on $1')))];
+  return named.length === 0 ? [] : [shortList(named.map((text) => text.replace(/ \(.*host=([^,)]+).*\) is down$/, ' on $1')))];
 }
 
 function cephCheck(

@@ -1,6 +1,6 @@
 import { formatDuration } from '../../../answer/units.ts';
 import type { Certificate } from '../../maintenance/read-certificates.ts';
-import { type Check, CLUSTER, defineCheck, type Finding, type Judging, onNode, type Severity } from '../check.ts';
+import { type Check, type CheckContext, CLUSTER, defineCheck, type Finding, onNode, type Severity } from '../check.ts';
 
 const DAY = 86_400;
 /** Minimum number of bits for an RSA key to count as strong. */
@@ -16,7 +16,7 @@ export const certificateChecks: readonly Check[] = [
     command: 'ssh <node> pvenode acme cert renew; ssh <node> pvecm updatecerts --force (if it is the built-in one)',
     needs: ['certificates'],
     thresholds: ['certificate-warning', 'certificate-critical'],
-    judge: ({ certificates }, by) => [...certificates].flatMap(([node, list]) => ending(node, list, 'web', by)),
+    judge: ({ certificates }, by) => [...certificates].flatMap(([node, list]) => expiryFindings(node, list, 'web', by)),
   }),
   defineCheck({
     id: 'PVE-C02',
@@ -29,7 +29,7 @@ export const certificateChecks: readonly Check[] = [
     thresholds: ['certificate-critical'],
     judge: ({ certificates }, by) =>
       [...certificates].flatMap(([node, list]) =>
-        ending(node, list, 'node', by)
+        expiryFindings(node, list, 'node', by)
           .filter((f) => f.severity === 'critical')
           .map((f) => ({ ...f, severity: 'warning' as const })),
       ),
@@ -44,9 +44,9 @@ export const certificateChecks: readonly Check[] = [
     needs: ['certificates'],
     thresholds: ['authority-warning'],
     judge: ({ certificates }, by) => {
-      const ends = [...certificates.values()].flat().flatMap((c) => (c.use === 'ca' ? (c.notAfter ?? []) : []));
-      const first = Math.min(...ends);
-      return first - by.now <= by.threshold('authority-warning') * DAY ? [{ on: CLUSTER, evidence: endText(first, by) }] : [];
+      const expiries = [...certificates.values()].flat().flatMap((c) => (c.use === 'ca' ? (c.notAfter ?? []) : []));
+      const first = Math.min(...expiries);
+      return first - by.now <= by.threshold('authority-warning') * DAY ? [{ on: CLUSTER, evidence: expiryText(first, by) }] : [];
     },
   }),
   defineCheck({
@@ -67,17 +67,22 @@ export const certificateChecks: readonly Check[] = [
   }),
 ];
 
-function ending(node: string, list: readonly Certificate[], use: Certificate['use'], by: Judging): readonly Finding[] {
+function expiryFindings(
+  node: string,
+  list: readonly Certificate[],
+  use: Certificate['use'],
+  by: CheckContext,
+): readonly Finding[] {
   return list.flatMap((c): Finding[] => {
     if (c.use !== use || c.notAfter === undefined) return [];
     const left = c.notAfter - by.now;
     if (left > by.threshold('certificate-warning') * DAY) return [];
     const severity: Severity = left <= by.threshold('certificate-critical') * DAY ? 'critical' : 'warning';
-    return [{ on: onNode(node), severity, evidence: `${c.file} ${endText(c.notAfter, by)}` }];
+    return [{ on: onNode(node), severity, evidence: `${c.file} ${expiryText(c.notAfter, by)}` }];
   });
 }
 
-function endText(end: number, by: Judging): string {
+function expiryText(end: number, by: CheckContext): string {
   const left = end - by.now;
   return left <= 0 ? `expired ${formatDuration(-left)} ago` : `expires in ${formatDuration(left)}`;
 }

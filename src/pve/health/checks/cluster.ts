@@ -1,7 +1,7 @@
 import { counted, formatDuration } from '../../../answer/units.ts';
 import { type HaStatus, heartbeatAge } from '../../ha/read-ha.ts';
 import { labelOf } from '../../inventory/guest-names.ts';
-import { type Check, CLUSTER, defineCheck, type Judging, onNode, some } from '../check.ts';
+import { type Check, type CheckContext, CLUSTER, defineCheck, onNode, shortList } from '../check.ts';
 
 /** Quorum, votes and links. */
 export const clusterChecks: readonly Check[] = [
@@ -37,11 +37,11 @@ export const clusterChecks: readonly Check[] = [
         .filter((n) => n.status !== 'online')
         .map((n) => {
           const here = (guests ?? []).filter((g) => g.node === n.node && !g.template).map(labelOf);
-          const lost = ha === undefined ? undefined : lastSign(n.node, ha.status, by);
+          const lost = ha === undefined ? undefined : lastHeartbeat(n.node, ha.status, by);
           const parts = [
             n.status === 'offline' ? undefined : n.status,
             lost,
-            here.length === 0 ? undefined : `${counted(here.length, 'guest')} on it: ${some(here)}`,
+            here.length === 0 ? undefined : `${counted(here.length, 'guest')} on it: ${shortList(here)}`,
           ];
           return { on: onNode(n.node), evidence: parts.filter((part) => part !== undefined).join(', ') || n.status };
         }),
@@ -142,13 +142,13 @@ export const clusterChecks: readonly Check[] = [
       const configured = new Set(nodes.map((n) => n.node));
       const members = new Set(membership.members.map((m) => m.node));
       const odd = [...[...configured].filter((n) => !members.has(n)), ...[...members].filter((n) => !configured.has(n))];
-      return odd.length === 0 ? [] : [{ on: CLUSTER, evidence: some(odd) }];
+      return odd.length === 0 ? [] : [{ on: CLUSTER, evidence: shortList(odd) }];
     },
   }),
 ];
 
 /** When HA last heard from a node. Each node's HA manager reports every few seconds, even if it has no guests to manage. */
-function lastSign(node: string, status: HaStatus, by: Judging): string | undefined {
+function lastHeartbeat(node: string, status: HaStatus, by: CheckContext): string | undefined {
   const manager = status.managers.find((m) => m.role === 'lrm' && m.node === node);
   const age = manager === undefined ? undefined : heartbeatAge(manager, status, by.now * 1000);
   return age === undefined ? undefined : `HA last heard from it ${formatDuration(age)} ago`;

@@ -1,7 +1,7 @@
 import { counted } from '../../../answer/units.ts';
 import { boolOf } from '../../../api/lenient.ts';
 import { type FirewallOptions, type FirewallRule, levelEnabled, policies } from '../../firewall/read-rules.ts';
-import { type Check, CLUSTER, defineCheck, type Finding, onGuest, onNode, onThing, some, type Target } from '../check.ts';
+import { type Check, CLUSTER, defineCheck, type Finding, onGuest, onNode, onObject, shortList, type Target } from '../check.ts';
 import type { FactData } from '../facts.ts';
 import type { GuestDetail } from '../read-guests.ts';
 
@@ -54,7 +54,7 @@ export const firewallChecks: readonly Check[] = [
         .map((d) => d.guest.vmid);
       const parts = [
         ...(own === 0 ? [] : [`${counted(own, 'datacenter rule')}`]),
-        ...(nodes.length === 0 ? [] : [`rules on ${some(nodes)}`]),
+        ...(nodes.length === 0 ? [] : [`rules on ${shortList(nodes)}`]),
         ...(guests.length === 0 ? [] : [`rules on ${counted(guests.length, 'guest')}`]),
       ];
       return parts.length === 0 ? [] : [{ on: CLUSTER, evidence: parts.join(', ') }];
@@ -109,7 +109,7 @@ export const firewallChecks: readonly Check[] = [
       eachGuest(details, (d) => {
         const nics = d.config?.nics ?? [];
         if (!guestOn(d) || nics.length === 0 || nics.some((n) => n.firewall)) return undefined;
-        return `firewall=0 on ${some(nics.map((n) => n.key))}`;
+        return `firewall=0 on ${shortList(nics.map((n) => n.key))}`;
       }),
   }),
   defineCheck({
@@ -128,8 +128,8 @@ export const firewallChecks: readonly Check[] = [
           ? []
           : [
               {
-                on: onThing(`VNet ${vnet}`),
-                evidence: `${counted(rules, 'rule')}, nftables off on ${some([...nodeFirewalls.keys()])}`,
+                on: onObject(`VNet ${vnet}`),
+                evidence: `${counted(rules, 'rule')}, nftables off on ${shortList([...nodeFirewalls.keys()])}`,
               },
             ];
       });
@@ -179,7 +179,7 @@ export const firewallChecks: readonly Check[] = [
         levelEnabled('node', f.options) ? open(onNode(node), `/nodes/${node}/firewall/rules`, f.rules) : [],
       ),
       ...(securityGroups ?? []).flatMap((group) =>
-        open(onThing(`group ${group.name}`), `/cluster/firewall/groups/${group.name}`, group.rules ?? []),
+        open(onObject(`group ${group.name}`), `/cluster/firewall/groups/${group.name}`, group.rules ?? []),
       ),
     ],
   }),
@@ -195,7 +195,7 @@ export const firewallChecks: readonly Check[] = [
     judge: ({ clusterFirewall, nodeFirewalls, securityGroups }) => [
       ...dead(CLUSTER, clusterFirewall.rules),
       ...[...(nodeFirewalls ?? [])].flatMap(([node, f]) => dead(onNode(node), f.rules)),
-      ...(securityGroups ?? []).flatMap((group) => dead(onThing(`group ${group.name}`), group.rules ?? [])),
+      ...(securityGroups ?? []).flatMap((group) => dead(onObject(`group ${group.name}`), group.rules ?? [])),
     ],
   }),
   defineCheck({
@@ -213,16 +213,16 @@ export const firewallChecks: readonly Check[] = [
         ...[...guestFirewalls.values()].flatMap((d) => d.firewall?.rules ?? []),
       ];
       const used = new Set(all.filter((r) => r.type === 'group').map((r) => r.action));
-      const dark = nodes.map((n) => n.node).filter((node) => !nodeFirewalls.has(node));
+      const unreadNodes = nodes.map((n) => n.node).filter((node) => !nodeFirewalls.has(node));
       const missed = [
-        ...(dark.length === 0 ? [] : [`${dark.length === 1 ? 'node' : 'nodes'} ${some(dark)}`]),
+        ...(unreadNodes.length === 0 ? [] : [`${unreadNodes.length === 1 ? 'node' : 'nodes'} ${shortList(unreadNodes)}`]),
         ...(everyFirewall.unreachable.length === 0
           ? []
-          : [`${everyFirewall.unreachable.length === 1 ? 'guest' : 'guests'} ${some(everyFirewall.unreachable)}`]),
+          : [`${everyFirewall.unreachable.length === 1 ? 'guest' : 'guests'} ${shortList(everyFirewall.unreachable)}`]),
       ];
-      const but = missed.length === 0 ? '' : ` (${missed.join(' and ')} could not be read)`;
+      const caveat = missed.length === 0 ? '' : ` (${missed.join(' and ')} could not be read)`;
       return securityGroups.flatMap((g) =>
-        used.has(g.name) ? [] : [{ on: onThing(g.name), evidence: `${counted(g.rules?.length ?? 0, 'rule')}${but}` }],
+        used.has(g.name) ? [] : [{ on: onObject(g.name), evidence: `${counted(g.rules?.length ?? 0, 'rule')}${caveat}` }],
       );
     },
   }),
@@ -271,9 +271,9 @@ function guestOn({ firewall }: GuestDetail): boolean {
   return firewall !== undefined && levelEnabled('guest', firewall.options satisfies FirewallOptions);
 }
 
-function eachGuest(details: FactData['details'], say: (detail: GuestDetail) => string | undefined): readonly Finding[] {
+function eachGuest(details: FactData['details'], describe: (detail: GuestDetail) => string | undefined): readonly Finding[] {
   return [...details.values()].flatMap((detail) => {
-    const evidence = say(detail);
+    const evidence = describe(detail);
     return evidence === undefined ? [] : [{ on: onGuest(detail.guest), evidence }];
   });
 }
@@ -282,7 +282,7 @@ function open(on: Target, path: string, rules: readonly FirewallRule[]): readonl
   const found = active(rules).flatMap((rule) => openPorts(rule).map((port) => ({ port, pos: rule.pos })));
   const [first] = found;
   if (first === undefined) return [];
-  const evidence = `${some(
+  const evidence = `${shortList(
     found.map(({ port }) => port),
     3,
   )} from anywhere`;
@@ -291,7 +291,7 @@ function open(on: Target, path: string, rules: readonly FirewallRule[]): readonl
 
 function dead(on: Target, rules: readonly FirewallRule[]): readonly Finding[] {
   const found = rules.flatMap((r) => (r.enabled && r.errors !== undefined ? [`rule ${r.pos}: ${r.errors}`] : []));
-  return found.length === 0 ? [] : [{ on, evidence: some(found, 2) }];
+  return found.length === 0 ? [] : [{ on, evidence: shortList(found, 2) }];
 }
 
 /** What an incoming rule opens to any source: services listed above, or everything. */

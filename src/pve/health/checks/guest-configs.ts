@@ -1,11 +1,11 @@
 import { formatBytes, formatDuration } from '../../../answer/units.ts';
 import { fullness } from '../../guests/read-agent.ts';
 import { agentEnabled, type GuestConfig } from '../../guests/read-guest-config.ts';
-import { deviceTies, isNeeded, isOwnBind, isReplicated } from '../../ha/guest-ties.ts';
+import { deviceDependencies, isNeeded, isOwnBind, isReplicated } from '../../ha/guest-ties.ts';
 import type { Storage } from '../../storage/read-storage.ts';
 import { unusableStorage } from '../../storage/unusable-storage.ts';
 import { taskVmid } from '../../tasks/read-tasks.ts';
-import { type Check, defineCheck, type Finding, limitCheck, onGuest, some } from '../check.ts';
+import { type Check, defineCheck, type Finding, limitCheck, onGuest, shortList } from '../check.ts';
 import type { FactData } from '../facts.ts';
 import type { GuestDetail } from '../read-guests.ts';
 
@@ -23,7 +23,7 @@ export const guestConfigChecks: readonly Check[] = [
     needs: ['details'],
     judge: ({ details }) =>
       each(details, ({ changes }) =>
-        changes === undefined || changes.length === 0 ? undefined : some(changes.map((c) => c.key)),
+        changes === undefined || changes.length === 0 ? undefined : shortList(changes.map((c) => c.key)),
       ),
   }),
   defineCheck({
@@ -44,7 +44,7 @@ export const guestConfigChecks: readonly Check[] = [
           .sort((a, b) => b.age - a.age);
         return old.length === 0
           ? undefined
-          : some(
+          : shortList(
               old.map(({ name, age }) => `${name} ${formatDuration(age)}`),
               2,
             );
@@ -63,7 +63,7 @@ export const guestConfigChecks: readonly Check[] = [
       each(guests, ({ snapshots }, { vmid }) => {
         if (running.some((task) => taskVmid(task) === vmid && task.type.endsWith('snapshot'))) return undefined;
         const stuck = (snapshots?.snapshots ?? []).filter((s) => s.state !== undefined);
-        return stuck.length === 0 ? undefined : some(stuck.map((s) => `${s.name} (${s.state})`));
+        return stuck.length === 0 ? undefined : shortList(stuck.map((s) => `${s.name} (${s.state})`));
       }),
   }),
   defineCheck({
@@ -103,7 +103,7 @@ export const guestConfigChecks: readonly Check[] = [
     judge: ({ details, ha, definitions }) =>
       underHa(details, ha, ({ config }) => {
         const bound = config === undefined ? [] : hostDevices(config, definitions);
-        return bound.length === 0 ? undefined : some(bound);
+        return bound.length === 0 ? undefined : shortList(bound);
       }),
   }),
   defineCheck({
@@ -136,7 +136,7 @@ export const guestConfigChecks: readonly Check[] = [
           .filter((d) => isNeeded(d) && (d.storage === undefined || isLocal(d.storage, storages)))
           .filter((d) => !isReplicated(d, targets, has, storages))
           .map((d) => d.key);
-        return local.length === 0 ? undefined : some(local);
+        return local.length === 0 ? undefined : shortList(local);
       }).map((finding) => ({
         ...finding,
         command:
@@ -160,7 +160,7 @@ export const guestConfigChecks: readonly Check[] = [
         );
         return mounted.length === 0
           ? undefined
-          : some(
+          : shortList(
               mounted.map((d) => `${d.key} ${d.volume}`),
               2,
             );
@@ -186,7 +186,7 @@ export const guestConfigChecks: readonly Check[] = [
           : [
               {
                 on: { name: mac, nodes: [...new Set(guests.values())], vmids: [...guests.keys()] },
-                evidence: `guests ${some([...guests.keys()])}`,
+                evidence: `guests ${shortList([...guests.keys()])}`,
               },
             ],
       );
@@ -211,7 +211,7 @@ export const guestConfigChecks: readonly Check[] = [
         if (tagged.length === 0) return [];
         const words = tagged.map((n) => `${n.key} ${n.bridge} ${n.vlan === undefined ? `trunks ${n.trunks}` : `tag ${n.vlan}`}`);
         const severity = tagged.some((n) => n.trunks !== undefined) ? ('warning' as const) : ('info' as const);
-        return [{ on: onGuest(guest), severity, evidence: some(words, 2) }];
+        return [{ on: onGuest(guest), severity, evidence: shortList(words, 2) }];
       }),
   }),
   defineCheck({
@@ -228,9 +228,11 @@ export const guestConfigChecks: readonly Check[] = [
         const interfaces = networks.get(guest.node)?.interfaces;
         // The API hides bridges from tokens without SDN.Audit, so a list without bridges proves nothing.
         if (interfaces === undefined || !interfaces.some((i) => /bridge/i.test(i.type))) return undefined;
-        const there = new Set(interfaces.map((i) => i.name));
-        const lost = (config?.nics ?? []).filter((n) => n.bridge !== undefined && !there.has(n.bridge) && !vnets.has(n.bridge));
-        return lost.length === 0 ? undefined : some(lost.map((n) => `${n.key} ${n.bridge}`));
+        const existing = new Set(interfaces.map((i) => i.name));
+        const lost = (config?.nics ?? []).filter(
+          (n) => n.bridge !== undefined && !existing.has(n.bridge) && !vnets.has(n.bridge),
+        );
+        return lost.length === 0 ? undefined : shortList(lost.map((n) => `${n.key} ${n.bridge}`));
       });
     },
   }),
@@ -266,7 +268,7 @@ export const guestConfigChecks: readonly Check[] = [
           const why = unusableStorage(d.storage, guest.node, allStorages, storages);
           return why === undefined ? [] : [`${d.key}: ${d.storage} ${why}`];
         });
-        return lost.length === 0 ? undefined : some(lost, 2);
+        return lost.length === 0 ? undefined : shortList(lost, 2);
       }),
   }),
   defineCheck({
@@ -280,7 +282,7 @@ export const guestConfigChecks: readonly Check[] = [
     judge: ({ details }) =>
       each(details, ({ config }) => {
         const unused = (config?.disks ?? []).filter((d) => d.kind === 'unused').map((d) => d.key);
-        return unused.length === 0 ? undefined : some(unused);
+        return unused.length === 0 ? undefined : shortList(unused);
       }),
   }),
   defineCheck({
@@ -309,7 +311,7 @@ export const guestConfigChecks: readonly Check[] = [
     judge: ({ details }) =>
       each(details, ({ config }) => {
         const unsafe = (config?.disks ?? []).filter((d) => d.options.includes('cache=unsafe')).map((d) => d.key);
-        return unsafe.length === 0 ? undefined : some(unsafe);
+        return unsafe.length === 0 ? undefined : shortList(unsafe);
       }),
   }),
   limitCheck({
@@ -342,7 +344,7 @@ export const guestConfigChecks: readonly Check[] = [
     judge: ({ details, volumes }) =>
       each(details, ({ config }, guest) => {
         const lost = (config?.disks ?? []).filter((d) => isNeeded(d) && volumes.has(d.volume, guest) === false);
-        return lost.length === 0 ? undefined : some(lost.map((d) => `${d.key} ${d.volume}`));
+        return lost.length === 0 ? undefined : shortList(lost.map((d) => `${d.key} ${d.volume}`));
       }),
   }),
 ];
@@ -352,10 +354,10 @@ type Details = FactData['details'];
 /** One finding per guest for which the function returns something. */
 function each(
   details: Details,
-  say: (detail: GuestDetail, guest: GuestDetail['guest']) => string | undefined,
+  describe: (detail: GuestDetail, guest: GuestDetail['guest']) => string | undefined,
 ): readonly Finding[] {
   return [...details.values()].flatMap((detail) => {
-    const evidence = say(detail, detail.guest);
+    const evidence = describe(detail, detail.guest);
     return evidence === undefined ? [] : [{ on: onGuest(detail.guest), evidence }];
   });
 }
@@ -369,15 +371,15 @@ function managedVmids(ha: FactData['ha']): ReadonlySet<number> {
 function underHa(
   details: Details,
   ha: FactData['ha'],
-  say: (detail: GuestDetail, guest: GuestDetail['guest']) => string | undefined,
+  describe: (detail: GuestDetail, guest: GuestDetail['guest']) => string | undefined,
 ): readonly Finding[] {
   const managed = managedVmids(ha);
-  return each(details, (detail, guest) => (managed.has(guest.vmid) ? say(detail, guest) : undefined));
+  return each(details, (detail, guest) => (managed.has(guest.vmid) ? describe(detail, guest) : undefined));
 }
 
 /** Devices and directories that tie the guest to its node. A mapping doesn't, because it can name a device on each node. */
 function hostDevices(config: GuestConfig, definitions: FactData['definitions'] = []): readonly string[] {
-  const devices = deviceTies(config).filter(({ mapping }) => mapping === undefined);
+  const devices = deviceDependencies(config).filter(({ mapping }) => mapping === undefined);
   return [...devices, ...config.disks.filter((disk) => isOwnBind(disk, definitions))].map(({ key }) => key).sort();
 }
 

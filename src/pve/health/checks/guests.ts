@@ -2,7 +2,7 @@ import { counted } from '../../../answer/units.ts';
 import { HALTED } from '../../inventory/guest-state.ts';
 import type { Guest } from '../../inventory/read-inventory.ts';
 import { hasLeftOverLock } from '../../tasks/left-over-lock.ts';
-import { bytesUsed, type Check, defineCheck, limitCheck, onGuest, some } from '../check.ts';
+import { bytesUsed, type Check, defineCheck, limitCheck, onGuest, shortList } from '../check.ts';
 
 /** Checks of guests that don't need their configurations. */
 export const guestChecks: readonly Check[] = [
@@ -84,7 +84,7 @@ export const guestChecks: readonly Check[] = [
           : [
               {
                 on: { name, nodes: same.map((g) => g.node), vmids: same.map((g) => g.vmid) },
-                evidence: some(same.map((g) => g.vmid)),
+                evidence: shortList(same.map((g) => g.vmid)),
               },
             ],
       );

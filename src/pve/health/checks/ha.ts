@@ -2,7 +2,17 @@ import { formatDuration } from '../../../answer/units.ts';
 import { type HaGroup, type HaManager, type HaRule, type HaStatus, silentFor } from '../../ha/read-ha.ts';
 import { isManaged } from '../../inventory/guest-state.ts';
 import { isOnline } from '../../inventory/read-inventory.ts';
-import { type Check, CLUSTER, defineCheck, type Finding, type Judging, onNode, onThing, some, type Target } from '../check.ts';
+import {
+  type Check,
+  type CheckContext,
+  CLUSTER,
+  defineCheck,
+  type Finding,
+  onNode,
+  onObject,
+  shortList,
+  type Target,
+} from '../check.ts';
 
 export const haChecks: readonly Check[] = [
   defineCheck({
@@ -101,7 +111,7 @@ export const haChecks: readonly Check[] = [
     needs: ['ha'],
     judge: ({ ha: { rules } }) =>
       (rules ?? []).flatMap((rule) =>
-        rule.errors.length === 0 ? [] : [{ on: onThing(`rule ${rule.rule}`), evidence: some(rule.errors, 2) }],
+        rule.errors.length === 0 ? [] : [{ on: onObject(`rule ${rule.rule}`), evidence: shortList(rule.errors, 2) }],
       ),
   }),
   defineCheck({
@@ -116,7 +126,7 @@ export const haChecks: readonly Check[] = [
       const known = new Set(status.resources.map((r) => r.sid));
       return (rules ?? []).flatMap((rule) => {
         const unknown = rule.enabled ? rule.resources.filter((sid) => !known.has(sid)) : [];
-        return unknown.length === 0 ? [] : [{ on: onThing(`rule ${rule.rule}`), evidence: some(unknown) }];
+        return unknown.length === 0 ? [] : [{ on: onObject(`rule ${rule.rule}`), evidence: shortList(unknown) }];
       });
     },
   }),
@@ -162,7 +172,7 @@ export const haChecks: readonly Check[] = [
 ];
 
 function onResource(r: HaStatus['resources'][number]): Target {
-  return onThing(r.sid, { vmid: r.vmid, node: r.node });
+  return onObject(r.sid, { vmid: r.vmid, node: r.node });
 }
 
 function inStates(status: HaStatus, states: readonly string[]): readonly Finding[] {
@@ -177,7 +187,7 @@ function managers(status: HaStatus, role: HaManager['role']): readonly HaManager
   return status.managers.filter((m) => m.role === role);
 }
 
-function silent(manager: HaManager, status: HaStatus, by: Judging): readonly Finding[] {
+function silent(manager: HaManager, status: HaStatus, by: CheckContext): readonly Finding[] {
   const age = silentFor(manager, status, by.now * 1000);
   return age === undefined ? [] : [{ on: onNode(manager.node), evidence: `no heartbeat for ${formatDuration(age)}` }];
 }
@@ -185,13 +195,18 @@ function silent(manager: HaManager, status: HaStatus, by: Judging): readonly Fin
 /** Findings if the online nodes can't satisfy a rule. Disabled rules, and conflicting ones that HA ignores, are skipped. */
 function unsatisfiable(rule: HaRule, known: ReadonlySet<string>, online: readonly string[]): readonly Finding[] {
   if (!rule.enabled || rule.errors.length > 0) return [];
-  const on = onThing(`rule ${rule.rule}`);
+  const on = onObject(`rule ${rule.rule}`);
   const managed = rule.resources.filter((sid) => known.has(sid));
   if (rule.affinity === 'apart' && managed.length > online.length)
     return [{ on, evidence: `${managed.length} resources to keep apart, ${online.length} nodes online` }];
   const nodes = rule.nodes.map(withoutPriority);
   if (rule.strict === true && managed.length > 0 && nodes.length > 0 && !nodes.some((n) => online.includes(n)))
-    return [{ on, evidence: `${some(managed)} only on ${some(nodes)}, which ${nodes.length === 1 ? 'is' : 'are'} not online` }];
+    return [
+      {
+        on,
+        evidence: `${shortList(managed)} only on ${shortList(nodes)}, which ${nodes.length === 1 ? 'is' : 'are'} not online`,
+      },
+    ];
   return [];
 }
 
@@ -201,8 +216,8 @@ function strandedGroup(group: HaGroup, status: HaStatus, online: readonly string
   if (!group.restricted || members.length === 0 || nodes.some((n) => online.includes(n))) return [];
   return [
     {
-      on: onThing(`group ${group.group}`),
-      evidence: `${some(members)} only on ${some(nodes)}, not online`,
+      on: onObject(`group ${group.group}`),
+      evidence: `${shortList(members)} only on ${shortList(nodes)}, not online`,
       command: 'ha-manager groupconfig',
     },
   ];

@@ -1,7 +1,7 @@
 import { counted } from '../../../answer/units.ts';
 import { isOnline } from '../../inventory/read-inventory.ts';
 import type { SdnObject } from '../../sdn/read-sdn.ts';
-import { type Check, defineCheck, type Finding, onNode, onPart, onThing, some } from '../check.ts';
+import { type Check, defineCheck, type Finding, onNode, onObject, onPart, shortList } from '../check.ts';
 
 /** Checks of the nodes' networks and of SDN. */
 export const networkChecks: readonly Check[] = [
@@ -41,7 +41,7 @@ export const networkChecks: readonly Check[] = [
     judge: ({ zones, nodes }) =>
       zones.flatMap((z) =>
         z.status === 'error' && isOnline(nodes, z.node)
-          ? [{ on: onThing(`${z.type} ${z.id.split('/').at(-1) ?? z.id} on ${z.node}`, { node: z.node }), evidence: z.status }]
+          ? [{ on: onObject(`${z.type} ${z.id.split('/').at(-1) ?? z.id} on ${z.node}`, { node: z.node }), evidence: z.status }]
           : [],
       ),
   }),
@@ -56,7 +56,7 @@ export const networkChecks: readonly Check[] = [
     judge: ({ networks }) =>
       [...networks].flatMap(([node, { interfaces }]) => {
         const down = interfaces.filter((i) => /bridge|bond/i.test(i.type) && i.autostart && !i.active).map((i) => i.name);
-        return down.length === 0 ? [] : [{ on: onNode(node), evidence: some(down) }];
+        return down.length === 0 ? [] : [{ on: onNode(node), evidence: shortList(down) }];
       }),
   }),
   defineCheck({
@@ -75,7 +75,7 @@ export const networkChecks: readonly Check[] = [
           const down = members.flatMap((m) => (m === undefined || m.active ? [] : [m.name]));
           return down.length === 0
             ? []
-            : [{ on: onPart(node, bond.name), evidence: `${some(down)} is down (members: ${some(bond.ports)})` }];
+            : [{ on: onPart(node, bond.name), evidence: `${shortList(down)} is down (members: ${shortList(bond.ports)})` }];
         }),
       ),
   }),
@@ -87,8 +87,8 @@ function pending(objects: readonly SdnObject[], kind: string): readonly Finding[
       ? []
       : [
           {
-            on: onThing(`${kind} ${o.id}`),
-            evidence: `${o.pending}${o.changes.length === 0 ? '' : `: ${some(o.changes, 2)}`}`,
+            on: onObject(`${kind} ${o.id}`),
+            evidence: `${o.pending}${o.changes.length === 0 ? '' : `: ${shortList(o.changes, 2)}`}`,
           },
         ],
   );

@@ -10,9 +10,9 @@ import {
   type Finding,
   limitCheck,
   onNode,
-  onThing,
+  onObject,
   type Severity,
-  some,
+  shortList,
 } from '../check.ts';
 
 /** Services that a node needs to work as a cluster member. */
@@ -230,7 +230,7 @@ export const nodeChecks: readonly Check[] = [
       const zones = new Map([...clocks].flatMap(([node, c]) => (c.timezone === undefined ? [] : [[node, c.timezone] as const])));
       return new Set(zones.values()).size < 2
         ? []
-        : [{ on: CLUSTER, evidence: some([...zones].map(([node, zone]) => `${node} ${zone}`)) }];
+        : [{ on: CLUSTER, evidence: shortList([...zones].map(([node, zone]) => `${node} ${zone}`)) }];
     },
   }),
   defineCheck({
@@ -261,9 +261,9 @@ export const nodeChecks: readonly Check[] = [
         ? []
         : [
             {
-              on: onThing('name servers'),
-              evidence: some(
-                [...groups].map(([servers, nodes]) => `${some(nodes, 3)}: ${servers}`),
+              on: onObject('name servers'),
+              evidence: shortList(
+                [...groups].map(([servers, nodes]) => `${shortList(nodes, 3)}: ${servers}`),
                 3,
               ),
             },

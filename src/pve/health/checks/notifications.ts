@@ -1,5 +1,5 @@
 import { counted } from '../../../answer/units.ts';
-import { type Check, CLUSTER, defineCheck, onThing, some, type Target } from '../check.ts';
+import { type Check, CLUSTER, defineCheck, onObject, shortList, type Target } from '../check.ts';
 
 /** Checks of notification targets, matchers and metric servers. */
 export const notificationChecks: readonly Check[] = [
@@ -16,7 +16,7 @@ export const notificationChecks: readonly Check[] = [
         const [first] = off;
         if (first === undefined) return [];
         const command = `pvesh set /cluster/notifications/endpoints/${first.type}/${first.name} --disable 0`;
-        return [{ on: onMatcher(m), evidence: `target ${some(off.map((t) => t.name))}`, command }];
+        return [{ on: onMatcher(m), evidence: `target ${shortList(off.map((t) => t.name))}`, command }];
       }),
   }),
   defineCheck({
@@ -31,7 +31,7 @@ export const notificationChecks: readonly Check[] = [
       const known = new Set(targets.map((t) => t.name));
       return matchers.flatMap((m) => {
         const gone = m.enabled ? m.targets.filter((t) => !known.has(t)) : [];
-        return gone.length === 0 ? [] : [{ on: onMatcher(m), evidence: `target ${some(gone)}` }];
+        return gone.length === 0 ? [] : [{ on: onMatcher(m), evidence: `target ${shortList(gone)}` }];
       });
     },
   }),
@@ -66,7 +66,8 @@ export const notificationChecks: readonly Check[] = [
               {
                 on: onMatcher(m),
                 evidence:
-                  m.comment ?? (m.conditions.length === 0 ? `everything, to ${some(m.targets, 2)}` : some(m.conditions, 2)),
+                  m.comment ??
+                  (m.conditions.length === 0 ? `everything, to ${shortList(m.targets, 2)}` : shortList(m.conditions, 2)),
               },
             ],
       ),
@@ -81,7 +82,7 @@ export const notificationChecks: readonly Check[] = [
     needs: ['metricServers'],
     judge: ({ metricServers }) =>
       metricServers.flatMap((s) =>
-        s.enabled ? [] : [{ on: onThing(s.id), evidence: `${s.type}${s.server === undefined ? '' : ` at ${s.server}`}` }],
+        s.enabled ? [] : [{ on: onObject(s.id), evidence: `${s.type}${s.server === undefined ? '' : ` at ${s.server}`}` }],
       ),
   }),
 ];

@@ -2,7 +2,7 @@ import { counted, formatDuration } from '../../../answer/units.ts';
 import type { Replication, ReplicationReading } from '../../ha/read-replication.ts';
 import { isFailing, type ReplicationStatus, replicationStatus } from '../../ha/replication-status.ts';
 import { isOnline } from '../../inventory/read-inventory.ts';
-import { type Check, defineCheck, type Judging, onThing, type Target } from '../check.ts';
+import { type Check, type CheckContext, defineCheck, onObject, type Target } from '../check.ts';
 
 /** Storage replication. A disabled job is not a problem. */
 export const replicationChecks: readonly Check[] = [
@@ -98,7 +98,7 @@ export const replicationChecks: readonly Check[] = [
 ];
 
 /** Age in seconds of a timestamp from a node, measured against the cluster's clock rather than ours. */
-function ageOf(time: number, { clockOffset }: ReplicationReading, { now }: Judging): number {
+function ageOf(time: number, { clockOffset }: ReplicationReading, { now }: CheckContext): number {
   return now + clockOffset / 1000 - time;
 }
 
@@ -106,10 +106,10 @@ function active(jobs: readonly Replication[]): readonly Replication[] {
   return jobs.filter((r) => !r.job.disabled);
 }
 
-function statusOf(r: Replication, { clockOffset }: ReplicationReading, by: Judging): ReplicationStatus {
+function statusOf(r: Replication, { clockOffset }: ReplicationReading, by: CheckContext): ReplicationStatus {
   return replicationStatus(r, by.now + clockOffset / 1000, by.threshold('replication-intervals'));
 }
 
 function onJob(r: Replication): Target {
-  return onThing(r.job.id, { vmid: r.job.vmid, node: r.job.source });
+  return onObject(r.job.id, { vmid: r.job.vmid, node: r.job.source });
 }

@@ -1,10 +1,10 @@
 import { formatBytes, formatDuration, shareOf } from '../../../answer/units.ts';
 import { isOnline } from '../../inventory/read-inventory.ts';
-import type { Filling } from '../../metrics/read-fillings.ts';
+import type { SpaceOutlook } from '../../metrics/read-fillings.ts';
 import { isOnRoot } from '../../storage/file-systems.ts';
 import { RESERVED } from '../../storage/read-space.ts';
 import type { Storage } from '../../storage/read-storage.ts';
-import { bytesUsed, type Check, defineCheck, type Finding, limitCheck, onPart, onStorage, some } from '../check.ts';
+import { bytesUsed, type Check, defineCheck, type Finding, limitCheck, onPart, onStorage, shortList } from '../check.ts';
 
 export const storageChecks: readonly Check[] = [
   defineCheck({
@@ -22,7 +22,7 @@ export const storageChecks: readonly Check[] = [
         const [first] = parts;
         const holds = parts.some((p) => p.content.includes('images') || p.content.includes('rootdir'));
         const nodes = parts.flatMap((p) => p.nodes);
-        const where = first?.shared === true ? ' on all nodes' : ` on ${some(nodes)}`;
+        const where = first?.shared === true ? ' on all nodes' : ` on ${shortList(nodes)}`;
         return {
           on: { ...onStorage(storage, first?.shared === true || parts.length > 1 ? undefined : first?.nodes[0]), nodes },
           severity: holds ? ('critical' as const) : ('warning' as const),
@@ -50,7 +50,7 @@ export const storageChecks: readonly Check[] = [
                   node: s.unreachableFrom.length === 1 ? s.unreachableFrom[0] : undefined,
                   nodes: s.unreachableFrom,
                 },
-                evidence: `unreachable from ${some(s.unreachableFrom)}`,
+                evidence: `unreachable from ${shortList(s.unreachableFrom)}`,
               },
             ],
       ),
@@ -88,7 +88,7 @@ export const storageChecks: readonly Check[] = [
       const known = new Set(nodes.map((n) => n.node));
       return definitions.flatMap((d) => {
         const gone = d.nodes.filter((n) => !known.has(n));
-        return gone.length === 0 ? [] : [{ on: onStorage(d.storage), evidence: some(gone) }];
+        return gone.length === 0 ? [] : [{ on: onStorage(d.storage), evidence: shortList(gone) }];
       });
     },
   }),
@@ -156,8 +156,8 @@ export const storageChecks: readonly Check[] = [
   }),
 ];
 
-function whenFull(storage: Storage, fillings: readonly Filling[]): string | undefined {
-  const filling = fillings.find((f) => f.storage.storage === storage.storage && f.storage.nodes[0] === storage.nodes[0]);
-  if (filling?.fullIn === undefined) return undefined;
-  return filling.free === 0 ? RESERVED : `full in ${formatDuration(filling.fullIn)}`;
+function whenFull(storage: Storage, outlooks: readonly SpaceOutlook[]): string | undefined {
+  const outlook = outlooks.find((f) => f.storage.storage === storage.storage && f.storage.nodes[0] === storage.nodes[0]);
+  if (outlook?.fullIn === undefined) return undefined;
+  return outlook.free === 0 ? RESERVED : `full in ${formatDuration(outlook.fullIn)}`;
 }

@@ -1,7 +1,7 @@
 import { counted, formatDuration } from '../../../answer/units.ts';
-import { inARow } from '../../tasks/in-a-row.ts';
+import { taskStreaks } from '../../tasks/in-a-row.ts';
 import { isConsole, type Task, type TaskState, taskVmid } from '../../tasks/read-tasks.ts';
-import { type Check, defineCheck, type Finding, onNode, onThing } from '../check.ts';
+import { type Check, defineCheck, type Finding, onNode, onObject } from '../check.ts';
 
 export const taskChecks: readonly Check[] = [
   defineCheck({
@@ -39,7 +39,7 @@ export const taskChecks: readonly Check[] = [
         if (age === undefined || age < by.threshold('task-hours') * 3_600 || isConsole(t)) return [];
         return [
           {
-            on: onThing(`${t.type}${t.id === undefined ? '' : ` ${t.id}`}`, { node: t.node, vmid: taskVmid(t) }),
+            on: onObject(`${t.type}${t.id === undefined ? '' : ` ${t.id}`}`, { node: t.node, vmid: taskVmid(t) }),
             evidence: `on ${t.node} for ${formatDuration(age)}`,
           },
         ];
@@ -53,10 +53,10 @@ const MAX_NAMED = 4;
 
 /** One finding per node, with the number of tasks, their types and, if there are only a few, their exit statuses. */
 function byNode(tasks: readonly Task[], state: TaskState): readonly Finding[] {
-  const rows = inARow(tasks, [state]);
+  const rows = taskStreaks(tasks, [state]);
   return [...new Set(rows.map(({ last }) => last.node))].map((node) => {
     const own = rows.filter(({ last }) => last.node === node);
-    const said = own.map(({ last: { type, id, status }, count }) =>
+    const descriptions = own.map(({ last: { type, id, status }, count }) =>
       [
         type,
         id,
@@ -67,7 +67,7 @@ function byNode(tasks: readonly Task[], state: TaskState): readonly Finding[] {
         .join(' '),
     );
     const count = own.reduce((sum, row) => sum + row.count, 0);
-    const named = `${said.slice(0, MAX_NAMED).join(', ')}${said.length > MAX_NAMED ? ' and others' : ''}`;
+    const named = `${descriptions.slice(0, MAX_NAMED).join(', ')}${descriptions.length > MAX_NAMED ? ' and others' : ''}`;
     return { on: onNode(node), evidence: `${counted(count, 'task')}: ${named}` };
   });
 }

@@ -1,6 +1,6 @@
 import { counted } from '../../../answer/units.ts';
 import { coreUpdates, isDebianFix, type Repository } from '../../maintenance/read-updates.ts';
-import { type Check, defineCheck, onNode, some } from '../check.ts';
+import { type Check, defineCheck, onNode, shortList } from '../check.ts';
 
 /** Updates, subscriptions and package sources. */
 export const updateChecks: readonly Check[] = [
@@ -15,7 +15,7 @@ export const updateChecks: readonly Check[] = [
     judge: ({ updates }) =>
       [...updates].flatMap(([node, list]) => {
         const fixes = list.filter(isDebianFix).map((u) => u.name);
-        return fixes.length === 0 ? [] : [{ on: onNode(node), evidence: some(fixes) }];
+        return fixes.length === 0 ? [] : [{ on: onNode(node), evidence: shortList(fixes) }];
       }),
   }),
   defineCheck({
@@ -44,7 +44,7 @@ export const updateChecks: readonly Check[] = [
       [...versions].flatMap(([node, v]) => {
         // If the full list of updates is known, PVE-U01 and PVE-U02 report them.
         const core = updates?.has(node) === true ? [] : coreUpdates(v).map((u) => u.name);
-        return core.length === 0 ? [] : [{ on: onNode(node), evidence: some(core) }];
+        return core.length === 0 ? [] : [{ on: onNode(node), evidence: shortList(core) }];
       }),
   }),
   defineCheck({
@@ -83,7 +83,7 @@ export const updateChecks: readonly Check[] = [
     needs: ['repositories'],
     judge: ({ repositories }) =>
       [...repositories].flatMap(([node, r]) =>
-        r.remarks.length === 0 ? [] : [{ on: onNode(node), evidence: some(r.remarks, 2) }],
+        r.remarks.length === 0 ? [] : [{ on: onNode(node), evidence: shortList(r.remarks, 2) }],
       ),
   }),
   defineCheck({

@@ -1,6 +1,6 @@
 import { type Drift, findDrift } from '../../maintenance/read-updates.ts';
 import { kernelPending } from '../../nodes/read-node-versions.ts';
-import { type Check, CLUSTER, defineCheck, onNode, onThing, some } from '../check.ts';
+import { type Check, CLUSTER, defineCheck, onNode, onObject, shortList } from '../check.ts';
 
 /** When support for major releases ends, in seconds since the epoch. */
 const END_OF_SUPPORT: Readonly<Record<number, number>> = {
@@ -20,7 +20,7 @@ export const versionChecks: readonly Check[] = [
     needs: ['versions', 'everyNode'],
     judge: ({ versions }) =>
       driftOf(versions).flatMap((d) =>
-        d.name === 'pve-manager' ? [{ on: onThing('pve-manager'), evidence: driftText(d) }] : [],
+        d.name === 'pve-manager' ? [{ on: onObject('pve-manager'), evidence: driftText(d) }] : [],
       ),
   }),
   defineCheck({
@@ -32,7 +32,7 @@ export const versionChecks: readonly Check[] = [
     command: 'pveversion -v',
     needs: ['versions', 'everyNode'],
     judge: ({ versions }) =>
-      driftOf(versions).flatMap((d) => (d.name === 'pve-manager' ? [] : [{ on: onThing(d.name), evidence: driftText(d) }])),
+      driftOf(versions).flatMap((d) => (d.name === 'pve-manager' ? [] : [{ on: onObject(d.name), evidence: driftText(d) }])),
   }),
   defineCheck({
     id: 'PVE-V03',
@@ -80,7 +80,9 @@ export const versionChecks: readonly Check[] = [
       // Nodes that need a reboot into a newer kernel are reported by a separate check.
       const settled = [...versions].filter(([, v]) => kernelPending(v.runningKernel, v.newestKernel) === false);
       const kernels = new Set(settled.map(([, v]) => v.runningKernel));
-      return kernels.size < 2 ? [] : [{ on: CLUSTER, evidence: some(settled.map(([node, v]) => `${node} ${v.runningKernel}`)) }];
+      return kernels.size < 2
+        ? []
+        : [{ on: CLUSTER, evidence: shortList(settled.map(([node, v]) => `${node} ${v.runningKernel}`)) }];
     },
   }),
 ];
@@ -90,5 +92,5 @@ function driftOf(versions: ReadonlyMap<string, Parameters<typeof findDrift>[0][n
 }
 
 function driftText(drift: Drift): string {
-  return [...drift.versions].map(([version, nodes]) => `${version} on ${some(nodes, 3)}`).join('; ');
+  return [...drift.versions].map(([version, nodes]) => `${version} on ${shortList(nodes, 3)}`).join('; ');
 }
