@@ -1,7 +1,7 @@
 import { configDefaults, defineConfig } from 'vitest/config';
 import { embedView } from './scripts/embed-view.ts';
 
-/** Long tests, for example of faults, hostile input and load. Only CI runs them, so that `npm test` stays quick. */
+/** Slow tests, such as the fault, hostile input and load tests. Only CI runs them, so that `npm test` stays quick. */
 const ONLY_IN_CI = [
   'src/answer/render.property.test.ts',
   'src/redact/redact-answer.fuzz.test.ts',
@@ -35,7 +35,7 @@ export default defineConfig({
     testTimeout: 30_000,
     hookTimeout: 30_000,
     pool: 'forks',
-    // The smallest machine's core count plus one, because some tests just wait for time-outs.
+    // The smallest machine's core count plus one, because some tests just wait for timeouts.
     maxWorkers: 3,
   },
 });

@@ -1,6 +1,6 @@
 /**
- * Measures how long each answer takes, compared with its floor: the time to send the same requests and parse the replies.
- * bench.mjs starts this program with a cluster, and reads the measurements that it prints as JSON.
+ * Times each tool call against its floor: the time it takes just to send the same requests and parse the responses. bench.mjs runs
+ * this script against a cluster and reads the measurements, which are printed as JSON.
  */
 import { subscribe } from 'node:diagnostics_channel';
 import { Agent, get } from 'node:https';
@@ -25,7 +25,7 @@ const [vmid, node] = [100, 'pve1'];
 type Rounds = readonly (readonly string[])[];
 
 const ALL = '/cluster/resources';
-/** The program reads these so that its lists can say what is hidden from the token. */
+/** The server reads these paths so that its lists can report what is hidden from the token. */
 const RIGHTS = ['/access/permissions', '/access/acl'];
 const GUEST = `/nodes/${node}/qemu/${vmid}`;
 /** Each tool call, with the bare requests that it needs. The requests in each inner list are sent in parallel. */
@@ -51,7 +51,7 @@ function bare(path: string): Promise<unknown> {
       response.setEncoding('utf8').on('data', (chunk: string) => {
         text += chunk;
       });
-      // A node without Ceph answers with an error.
+      // A node without Ceph returns an error.
       const isExpected = response.statusCode === 200 || path === '/cluster/ceph/status';
       response.on('end', () => (isExpected ? resolve(JSON.parse(text)) : reject(new Error(`${path}: ${text}`))));
     });
@@ -65,7 +65,7 @@ const sent: string[] = [];
 const Started = z.object({ request: z.object({ path: z.string() }) });
 subscribe('http.client.request.start', (message) => sent.push(Started.parse(message).request.path.replace('/api2/json', '')));
 
-/** The floor of a call whose requests depend on what it finds: the cluster's lists, then the nodes, then the logs of tasks. */
+/** Builds the floor for a call whose requests depend on earlier responses: cluster-wide lists, then nodes, then task logs. */
 function inFewestRounds(paths: readonly string[]): Rounds {
   const roundOf = (path: string) => (path.includes('/tasks/UPID') ? 2 : path.startsWith('/nodes/') ? 1 : 0);
   return [0, 1, 2].map((round) => paths.filter((path) => roundOf(path) === round));
@@ -97,7 +97,7 @@ for (const [name, args, floor] of QUESTIONS) {
   // The first run only warms up and isn't counted.
   for (let run = 0; run <= Number(runs); run += 1) {
     sent.length = 0;
-    // Moves the clock forward by a minute, so that only what hardly ever changes is still cached.
+    // Advances the clock by a minute, so that only long-lived data is still cached.
     ahead += 60_000;
     const ours = await timed(async () => {
       const { text, stats, isError } = await runTool(toolNamed(name), args, runtime.session(), {

@@ -1,6 +1,6 @@
 /**
- * A demo cluster in its own process. It takes its options as JSON and reports its address and contents to its parent. It answers
- * each message with the number of requests so far, in total and by path.
+ * Runs a demo cluster in a separate process. Takes its options as JSON and reports the cluster's address and contents to the
+ * parent. Replies to each message with the number of requests so far, in total and by path.
  */
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 

@@ -1,10 +1,11 @@
 /**
- * Load test of the HTTP server: many callers at once, with a generated cluster. Every answer is compared with the data set. The
- * exit code is 1 if any answer failed, was wrong, or had a row that its caller must not see.
+ * Load-tests the HTTP server with many concurrent callers against a generated cluster. Every answer is compared with the data set.
+ * The exit code is 1 if any answer failed, was wrong, or had a row that its caller must not see.
  *
  * npm run build && node bench/http-load.mjs [--seconds 60] [--callers 200] [--nodes 32] [--guests 5000] [--profile FOLDER]
  *
- * A fifth of the callers send their own Proxmox token, which can't see anything. Cluster, server and load run in three processes.
+ * A fifth of the callers send their own Proxmox token, which can't see anything. The cluster, server and load generator run in
+ * separate processes.
  */
 import { spawn } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
@@ -114,7 +115,7 @@ function callTool(url, headers, name, args) {
   });
 }
 
-/** Rows of the table in an answer. */
+/** Parses the table rows in an answer. */
 function rowsOf(text, firstColumn) {
   const lines = text.split('\n');
   const start = lines.findIndex((line) => line.startsWith(`${firstColumn}\t`));
@@ -126,7 +127,7 @@ function rowsOf(text, firstColumn) {
   });
 }
 
-/** Generators of tool calls. Each call has a check that returns what is wrong with the answer, or undefined. */
+/** Returns tool call generators. Each call has a check that describes any error in the answer, or returns undefined. */
 function questions(cluster) {
   const byVmid = new Map(cluster.guests.map((g) => [g.vmid, g]));
   const onlineGuests = cluster.guests.filter((g) => cluster.online[g.node]);

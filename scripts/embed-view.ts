@@ -6,7 +6,7 @@ import { build, type Plugin } from 'rolldown';
 const NAME = 'embedded-view';
 const folder = join(import.meta.dirname, '..', 'src', 'view');
 
-/** Embeds the view's script and style in the program as text, minified. */
+/** Embeds the view's minified script and stylesheet in the bundle as strings. */
 export function embedView(): Plugin {
   return {
     name: NAME,

@@ -1,5 +1,5 @@
-// Validates packaging/mcpb/manifest.json, and packs it and dist/ into a bundle.
-// Usage: node scripts/pack-mcpb.mjs [OUTPUT]; run `npm run build` and `npm ci --prefix tools/mcpb` first.
+// Validates packaging/mcpb/manifest.json and packs it into a bundle with dist/. Usage: node scripts/pack-mcpb.mjs [OUTPUT]; run
+// `npm run build` and `npm ci --prefix tools/mcpb` first.
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,5 +1,5 @@
-// Prints server.json, the entry in the MCP registry for a release. It isn't in the repository: until the release exists, somebody
-// else could register the package and the image that it names.
+// Prints server.json, a release's entry in the MCP registry. The file isn't committed because, until the release exists, somebody
+// else could register the package and image names it refers to.
 // Usage: node scripts/server-json.mjs OWNER/REPOSITORY BUNDLE.mcpb
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';

@@ -10,8 +10,8 @@ interface Package {
 }
 
 /**
- * Lists the packages whose code is in the bundle: in THIRD-PARTY-LICENSES for people, and in sbom.cdx.json (CycloneDX) for
- * scanners, which find no dependencies in a bundle. A package without a licence stops the build.
+ * Lists the bundled packages in THIRD-PARTY-LICENSES for people, and in sbom.cdx.json (CycloneDX) for scanners, which can't detect
+ * dependencies inside a bundle. A package without a licence fails the build.
  */
 export function thirdParty(): Plugin {
   return {

@@ -6,24 +6,24 @@ import type { OutputSpec, SectionsOf, SortKey } from './spec.ts';
 export interface Answer<O extends OutputSpec = OutputSpec> {
   /** One line with the counts; the renderer adds "N of M shown" if it omits rows. No full stop needed. */
   readonly headline: string;
-  /** In the order of the tool's declaration; a section that wasn't asked for is absent. */
+  /** In the order the tool declares them. Sections that weren't requested are absent. */
   readonly sections: SectionsOf<O>;
-  /** What is missing, collected from everything that was read. */
+  /** Missing data, collected from all reads. */
   readonly gaps: Gaps;
-  /** What is broken in the cluster, shown before the headline. By default taken from the problems in `gaps`. */
+  /** Cluster failures, shown before the headline. By default, they are derived from the problems in `gaps`. */
   readonly broken?: readonly Broken[] | undefined;
-  /** Facts that the reader needs to understand the data, one sentence each. */
+  /** One-sentence notes that help the reader interpret the data. */
   readonly notes?: readonly string[] | undefined;
   /** Overrides the tool's output declaration. For example, an answer about several guests has different columns. */
   readonly output?: OutputSpec | undefined;
-  /** Useful next calls, such as `get_guest vmid=100`. */
+  /** Suggested follow-up calls, such as `get_guest vmid=100`. */
   readonly next?: readonly string[] | undefined;
 }
 
 export interface RenderOptions {
   /** `text`: compact text. `structured`: typed data, also serialised as JSON in the result's `text`. */
   readonly form: 'text' | 'structured';
-  /** Maximum number of characters of `text`. */
+  /** Maximum length of `text`, in characters. */
   readonly maxChars: number;
   /** Current time in milliseconds since the epoch; ages are relative to it. */
   readonly now: number;
@@ -31,13 +31,13 @@ export interface RenderOptions {
   readonly redacted: number;
   /** Columns of the paged table to show; all if absent or empty. */
   readonly fields?: readonly string[] | undefined;
-  /** Maximum number of rows of the paged table. */
+  /** Maximum number of rows in the paged table. */
   readonly limit?: number | undefined;
-  /** Where to continue, from a cursor. */
+  /** The sort key to resume after, taken from the cursor. */
   readonly after?: SortKey | undefined;
-  /** Number of rows of the paged table shown on earlier pages, taken from the cursor. */
+  /** Number of rows shown on earlier pages, taken from the cursor. */
   readonly before?: number | undefined;
-  /** Creates the cursor that continues after the row with this key, when `before` rows have been shown. */
+  /** Creates a cursor that resumes after the row with this key. `before` is the number of rows shown so far. */
   readonly cursorFor: (after: SortKey, before: number) => string;
 }
 

@@ -13,7 +13,7 @@ describe('shareOut', () => {
     ['nothing to share', 10, [], []],
   ])('%s', (_, room, claims, grants) => expect(allocate(room, claims)).toEqual(grants));
 
-  it('never hands out more than there is if the minimums fit', () => {
+  it('never allocates more than is available, provided the minimums fit', () => {
     for (let n = 1; n < 12; n += 1) {
       const claims = Array.from({ length: n }, (_, i) => claim((i * 7919) % 500, (i * 31) % 20, (i % 4) + 1));
       const sum = allocate(400, claims).reduce((a, b) => a + b, 0);
@@ -23,7 +23,7 @@ describe('shareOut', () => {
 });
 
 describe('fitted', () => {
-  /** A part with lines of equal length. If some are omitted, a note of 5 characters says so. */
+  /** Builds a part with equal-length lines and a 5-character truncation notice. */
   const part = (lines: number, length: number, other: Partial<Part> = {}): Part => ({
     weight: 1,
     around: 0,
@@ -33,7 +33,7 @@ describe('fitted', () => {
     more: () => 5,
     ...other,
   });
-  /** Builds dummy text whose length is that of the shown parts plus the surrounding `frame`. */
+  /** Builds dummy text as long as the visible parts plus the surrounding `frame`. */
   const compose = (parts: readonly Part[], frame: (shown: readonly number[]) => number) => (shown: readonly number[]) => {
     const sizes = parts.map((each, index) => {
       const count = shown[index] ?? 0;
@@ -59,7 +59,7 @@ describe('fitted', () => {
     ).toEqual(shown);
   });
 
-  it('measures the text around the parts, which grows when they are cut', () => {
+  it('allows for the surrounding text, which grows when parts are truncated', () => {
     const parts = [part(100, 10), part(100, 7, { weight: 3, around: 20 })];
     for (let room = 150; room < 2000; room += 37) {
       const draft = fitToBudget(

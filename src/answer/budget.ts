@@ -59,7 +59,7 @@ export function fitToBudget<T extends { readonly text: string }>(
   }
 }
 
-/** How many units of each part to show so that all parts fit in `room` characters. */
+/** Returns how many units of each part to show so that the total fits in `room` characters. */
 function unitsWithin(room: number, parts: readonly Part[]): readonly number[] {
   const claims = parts.map((part) => {
     const full = sizeOf(part, part.sizes.length);
@@ -85,9 +85,9 @@ function sizeOf(part: Part, shown: number): number {
   return part.around + units + (shown < part.units ? part.more(shown) : 0);
 }
 
-/** The characters that one part needs. */
+/** The space that one part needs, in characters. */
 interface Claim {
-  /** Always granted: the part's title, its required units, and the truncation notice. */
+  /** Space that is always reserved, for the part's title, required units and truncation notice. */
   readonly min: number;
   /** Size of the untruncated part. */
   readonly full: number;

@@ -23,18 +23,18 @@ describe('a cursor', () => {
     expect(decodeCursor(encodeCursor({ ...scope, ...position }), scope)).toEqual(position);
   });
 
-  it('depends neither on the order of arguments nor on those that choose how much is shown', () => {
+  it('ignores argument order, and arguments that only control how much is shown', () => {
     const cursor = encodeCursor({ ...scope, args: { a: 1, b: { c: [2], d: 'x' }, limit: 5 }, ...position });
     const args = { cursor, fields: ['vmid'], limit: 100, b: { d: 'x', c: [2] }, a: 1, gone: undefined };
     expect(decodeCursor(cursor, { ...scope, args })).toEqual(position);
   });
 
-  it('stands for the arguments of the first page, which may be repeated but not changed', () => {
+  it("carries the first page's arguments, which can be repeated but not changed", () => {
     const cursor = encodeCursor({ ...scope, ...position });
     const resumed = (given: object) => withCursorArgs({ cursor, ...given }, scope);
     expect(resumed({ limit: 5 })).toEqual({ cursor, limit: 5, node: 'pve1' });
     expect(resumed({ node: 'pve2' })).toEqual({ cursor, node: 'pve2' });
-    // A cursor of another tool or token, or a made-up one, adds no arguments.
+    // A cursor that is made up, or belongs to another tool or token, adds no arguments.
     expect(withCursorArgs({ cursor }, { ...scope, tool: 'list_tasks' })).toEqual({ cursor });
     expect(withCursorArgs({ cursor }, { ...scope, identity: 'lab other' })).toEqual({ cursor });
     expect(withCursorArgs({ cursor: 'next page please' }, scope)).toEqual({ cursor: 'next page please' });
@@ -53,7 +53,7 @@ describe('a cursor', () => {
       expect(Buffer.from(cursor.slice(skipped), 'base64url').toString()).not.toContain('a1b2c3');
   });
 
-  it('fits in 1 KB whatever the key is, and still sorts the same', () => {
+  it('fits in 1 KB for any key, and preserves the sort order', () => {
     const keys = [
       Array(40).fill('\u0000'.repeat(2000)),
       Array(7).fill('😀'.repeat(500)),
@@ -70,7 +70,7 @@ describe('a cursor', () => {
   });
 });
 
-describe('a cursor is refused', () => {
+describe('a cursor is rejected', () => {
   const cursor = encodeCursor({ ...scope, ...position });
 
   it.each([

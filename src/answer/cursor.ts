@@ -10,14 +10,14 @@ import { ApiError } from '../api/errors.ts';
 import { foldKey } from './sort-key.ts';
 import type { SortKey } from './spec.ts';
 
-/** Increase this when the meaning of a cursor's content changes, so that older cursors are refused. */
+/** Increment this when the cursor format or its meaning changes, so that older cursors are rejected. */
 const VERSION = 4;
 /** Length of the HMAC signature at the start of a cursor. */
 const SIGNATURE_CHARS = 16;
 /** Arguments up to this length are stored in the cursor. Longer ones are stored as a hash, so the caller must repeat them. */
 const MAX_ARGS = 200;
 
-/** Where a list continues. */
+/** The point at which a list resumes. */
 export interface Position {
   /** Sort key of the last row that was shown. */
   readonly after: SortKey;
@@ -29,7 +29,7 @@ export interface Position {
 
 export interface CursorScope {
   readonly tool: string;
-  /** The call's arguments, without those that only choose how much is shown. */
+  /** The call's arguments, excluding any that only control how much is shown. */
   readonly args: Readonly<Record<string, unknown>>;
   /** An unguessable string that identifies the cluster and token. */
   readonly identity: string;
@@ -69,7 +69,7 @@ export function encodeCursor(cursor: CursorScope & Position): string {
   return signatureOf(text, cursor) + text;
 }
 
-/** The content of a cursor that this server created for this identity; undefined for anything else. */
+/** Returns a cursor's content, or undefined unless this server created the cursor for this identity. */
 function contentOf(text: string, scope: Pick<CursorScope, 'identity'>): z.infer<typeof Content> | undefined {
   const content = text.slice(SIGNATURE_CHARS);
   if (text.slice(0, SIGNATURE_CHARS) !== signatureOf(content, scope)) return undefined;
@@ -80,7 +80,7 @@ export function isCursorOf(cursor: string, identity: string): boolean {
   return contentOf(cursor, { identity }) !== undefined;
 }
 
-/** The arguments of a call, merged with those of the first page if its cursor holds them. */
+/** Merges a call's arguments with any first-page arguments stored in its cursor. */
 export function withCursorArgs(raw: unknown, scope: Pick<CursorScope, 'tool' | 'identity'>): unknown {
   const given: Readonly<Record<string, unknown>> = typeof raw === 'object' && raw !== null ? { ...raw } : {};
   const [tool, args] = (typeof given['cursor'] === 'string' && contentOf(given['cursor'], scope)) || [];

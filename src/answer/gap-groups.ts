@@ -1,4 +1,4 @@
-/** Merges identical problems from several places into one, and does the same for hidden data. */
+/** Groups identical problems from different locations, and does the same for hidden data. */
 import type { ErrorKind } from '../api/errors.ts';
 import { byText } from '../api/lenient.ts';
 import type { Gaps, Hidden, Problem, Where } from '../api/reading.ts';
@@ -10,7 +10,7 @@ const NAME_CHARS = 80;
 
 export interface ProblemGroup {
   readonly kind: ErrorKind;
-  /** If the merged messages name different places, the names are replaced by `<node>`, `<storage>` or `<vmid>`. */
+  /** If the merged messages mention different locations, the names are replaced with `<node>`, `<storage>` or `<vmid>`. */
   readonly message: string;
   readonly needs: string | undefined;
   /** Sorted. */
@@ -42,7 +42,7 @@ function placeKey(where: Where): (string | number)[] {
   return [where.cluster ?? '', where.node ?? '', where.storage ?? '', where.vmid ?? 0];
 }
 
-/** Merges identical problems from several places. The order in which they were found doesn't matter. */
+/** Merges identical problems from different locations. The result doesn't depend on the input order. */
 export function groupProblems(problems: readonly Problem[]): ProblemGroup[] {
   const groups = new Map<string, Problem[]>();
   for (const problem of problems) {
@@ -97,7 +97,7 @@ export function groupHidden(hidden: readonly Hidden[]): HiddenGroup[] {
     }));
 }
 
-/** `pve2`, `pve2/local`, `storage nfs`, `guest 100 on pve2`; empty for the cluster itself. */
+/** Formats a location: `pve2`, `pve2/local`, `storage nfs` or `guest 100 on pve2`. Empty for the cluster itself. */
 function placeName(where: Where, withCluster: boolean): string {
   const node = where.node === undefined ? undefined : oneLine(where.node, NAME_CHARS);
   const storage = where.storage === undefined ? undefined : oneLine(where.storage, NAME_CHARS);
@@ -124,12 +124,15 @@ function truncatedList(names: readonly string[], max: number): string {
 
 const trimFullStop = (words: string) => words.replace(/[.\s]+$/, '');
 
-/** Whether locations must include the cluster name. Problems name a cluster only in multi-cluster answers. */
+/** Whether locations must include the cluster name. Problems specify a cluster only in multi-cluster answers. */
 export function manyClusters(problems: readonly Problem[]): boolean {
   return problems.some((problem) => problem.where.cluster !== undefined);
 }
 
-/** One line of at most about `max` characters: `pve2, pve3 (timeout): no answer within 10 s; needs Sys.Audit on /nodes`. */
+/**
+ * Formats a problem on one line of up to roughly `max` characters: `pve2, pve3 (timeout): no answer within 10 s; needs Sys.Audit on
+ * /nodes`.
+ */
 export function problemText(group: ProblemGroup, max: number, withCluster: boolean): string {
   const names = [...new Set(group.places.map((where) => placeName(where, withCluster)))].filter((name) => name !== '');
   const places = truncatedList(names, Math.floor(max / 3));
@@ -138,14 +141,14 @@ export function problemText(group: ProblemGroup, max: number, withCluster: boole
   return head + trimFullStop(oneLine(group.message, Math.max(40, max - head.length - needs.length))) + needs;
 }
 
-/** One line of at most about `max` characters: `backups of guests: needs VM.Backup on /vms`. */
+/** Describes hidden data on one line of up to roughly `max` characters: `backups of guests: needs VM.Backup on /vms`. */
 export function hiddenText(group: HiddenGroup, max: number): string {
   const paths = group.paths.map((path) => oneLine(path, NAME_CHARS));
   const where = group.cluster === undefined ? '' : ` (cluster ${oneLine(group.cluster, NAME_CHARS)})`;
   return `${oneLine(group.what, Math.floor(max / 2))}${where}: needs ${oneLine(group.privilege, NAME_CHARS)} on ${truncatedList(paths, Math.floor(max / 3))}`;
 }
 
-/** `timeout 30, forbidden 7`: the number of each kind, most frequent first. */
+/** Counts the problems by kind, most frequent first: `timeout 30, forbidden 7`. */
 export function countKinds(groups: readonly ProblemGroup[]): string {
   const counts = new Map<string, number>();
   for (const group of groups) counts.set(group.kind, (counts.get(group.kind) ?? 0) + group.places.length);
@@ -156,8 +159,8 @@ export function countKinds(groups: readonly ProblemGroup[]): string {
 }
 
 /**
- * A clause that explains why coverage is incomplete. Undefined if it is complete, or if `gaps.problems` or `gaps.hidden` already
- * explain what is missing.
+ * Returns a clause explaining why coverage is incomplete. Returns undefined if coverage is complete, or if `gaps.problems` or
+ * `gaps.hidden` already explain what is missing.
  */
 export function coverageReason(gaps: Gaps): string | undefined {
   if (gaps.coverage === 'complete') return undefined;

@@ -23,7 +23,7 @@ function answerOf(rows: Paged<Row> | readonly Row[], rest: Partial<Answer> = {})
   return { headline: 'h', sections: { rows }, gaps: NO_GAPS, ...rest };
 }
 
-/** Pseudo-random numbers, the same in every run. */
+/** Returns a deterministic pseudo-random number generator. */
 function sequence(seed: number): () => number {
   let state = seed;
   return () => {
@@ -34,7 +34,7 @@ function sequence(seed: number): () => number {
 
 const keyOf = (row: Row): SortKey => [row.node, row.id];
 
-/** A reader that continues after a key and stops after some rows or whole nodes. */
+/** Simulates a reader that resumes after a key and stops after `most` rows or, with `byNode`, `most` nodes. */
 function readSome(all: readonly Row[], after: SortKey | undefined, most: number, byNode: boolean): Paged<Row> {
   const sorted = [...all].sort((a, b) => compareSortKeys(keyOf(a), keyOf(b)));
   const rest = sorted.filter((row) => after === undefined || compareSortKeys(keyOf(row), after) > 0);
@@ -55,7 +55,7 @@ function readSome(all: readonly Row[], after: SortKey | undefined, most: number,
 }
 
 describe('paging over several clusters', () => {
-  it.each(Array.from({ length: 60 }, (_, seed) => seed))('shows every row once and in one order (%i)', (seed) => {
+  it.each(Array.from({ length: 60 }, (_, seed) => seed))('shows every row once, in a consistent order (%i)', (seed) => {
     const random = sequence(seed + 1);
     const clusters = new Map<string, { rows: Row[]; most: number; byNode: boolean }>();
     for (const name of ['alpha', 'beta', 'gamma'].slice(0, 1 + Math.floor(random() * 3))) {
@@ -63,7 +63,7 @@ describe('paging over several clusters', () => {
         node: `pve${Math.floor(random() * 4)}`,
         id: Math.floor(random() * 8),
       }));
-      // Keys are unique within a cluster, but different clusters can have the same ones.
+      // Keys are unique within a cluster, but not across clusters.
       const unique = [...new Map(rows.map((row) => [JSON.stringify(keyOf(row)), row])).values()];
       clusters.set(name, { rows: unique, most: 1 + Math.floor(random() * 6), byNode: random() < 0.5 });
     }
@@ -88,11 +88,11 @@ describe('paging over several clusters', () => {
   });
 });
 
-describe('a page over several clusters with complete lists', () => {
-  it.each(Array.from({ length: 40 }, (_, seed) => seed))('is the page of all rows together (%i)', (seed) => {
+describe('a multi-cluster page built from complete lists', () => {
+  it.each(Array.from({ length: 40 }, (_, seed) => seed))('matches the page built from all rows combined (%i)', (seed) => {
     const random = sequence(seed + 1);
     const clusters = ['alpha', 'beta', 'gamma'].map((cluster) => {
-      // Many equal keys, even within a cluster.
+      // Many duplicate keys, even within a cluster.
       const rows = Array.from({ length: Math.floor(random() * 30) }, () => ({
         node: `pve${Math.floor(random() * 3)}`,
         id: Math.floor(random() * 3),
@@ -117,7 +117,7 @@ describe('a page over several clusters with complete lists', () => {
   });
 });
 
-describe('the answer about several clusters', () => {
+describe('a multi-cluster answer', () => {
   const dead = new ApiError('timeout', 'No answer.', { needs: 'nothing' });
 
   it('puts the cluster first everywhere', () => {
@@ -128,7 +128,7 @@ describe('the answer about several clusters', () => {
     expect(facts?.form === 'table' && Object.keys(facts.columns)).toEqual(['cluster', 'cluster_name', 'quorum']);
   });
 
-  it("keeps every form of section, with the cluster's name", () => {
+  it('keeps every section type and adds the cluster name', () => {
     const one = {
       headline: 'one',
       sections: { facts: { cluster: 'corosync', quorum: 'yes' }, more: { a: 1 }, log: 'x' },
@@ -145,7 +145,7 @@ describe('the answer about several clusters', () => {
     });
   });
 
-  it('reports a dead cluster as a problem of that cluster, and the coverage as partial', () => {
+  it('reports a dead cluster as a problem and marks coverage as partial', () => {
     const { headline, gaps } = mergeAnswers(output, [
       { cluster: 'alpha', answer: answerOf([]) },
       { cluster: 'beta', answer: dead },
@@ -157,7 +157,7 @@ describe('the answer about several clusters', () => {
     });
   });
 
-  it('keeps equal problems and hidden things of two clusters apart', () => {
+  it("doesn't merge identical problems or hidden data across clusters", () => {
     const gaps = {
       coverage: 'unknown' as const,
       why: 'w; x',

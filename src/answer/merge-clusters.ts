@@ -1,4 +1,4 @@
-/** Combines the answers of several clusters. Every row names its cluster, and so does every note about missing data. */
+/** Combines answers from several clusters. Every row and every note about missing data is labelled with its cluster. */
 import type { ApiError } from '../api/errors.ts';
 import { byText } from '../api/lenient.ts';
 import { clausesOf, type Gaps, mergeGaps, type Problem } from '../api/reading.ts';
@@ -7,7 +7,7 @@ import { inOrder, pageOf } from './page.ts';
 import { compareFolded, compareSortKeys, foldKey } from './sort-key.ts';
 import { type Cell, type OutputSpec, type Paged, type SectionSpec, type SortKey, text } from './spec.ts';
 
-/** One cluster's answer, or why there is none. */
+/** One cluster's answer or error. */
 export interface ClusterAnswer {
   readonly cluster: string;
   readonly answer: Answer | ApiError;
@@ -19,7 +19,7 @@ export interface PageWindow {
   readonly limit?: number | undefined;
 }
 
-/** Default row limit per cluster; more than any answer can fit. */
+/** Default row limit per cluster; more rows than can fit in any answer. */
 const MAX_ROWS = 500;
 
 type Row = Readonly<Record<string, Cell>>;
@@ -28,10 +28,10 @@ interface ClusterData<T> {
   readonly data: T;
 }
 
-/** If the headlines of all clusters together are longer than this, they become notes. */
+/** If the combined cluster headlines are longer than this, they become notes. */
 const HEADLINE_CHARS = 280;
 
-/** The declaration of the merged answer: tables and records become tables whose first column is the cluster. */
+/** Builds the output spec for a merged answer: tables and records become tables with the cluster as the first column. */
 export function multiClusterOutput(output: OutputSpec): OutputSpec {
   return Object.fromEntries(
     Object.entries(output).map(([name, section]): [string, SectionSpec] => {
@@ -43,16 +43,16 @@ export function multiClusterOutput(output: OutputSpec): OutputSpec {
   );
 }
 
-/** A tool's own column `cluster` means something else, so it is renamed. */
+/** Renames a tool's own `cluster` column, which has a different meaning. */
 function ownColumn(key: string): string {
   return key === 'cluster' ? 'cluster_name' : key;
 }
 
 /**
- * Merges the answers. Paged tables keep the tool's order across clusters (the newest task of all comes first), with ties broken by
- * cluster; everything else is listed cluster by cluster. A cluster that didn't answer is reported as a problem.
+ * Merges the answers. Paged tables keep the tool's sort order across clusters (so the newest task overall comes first), with ties
+ * broken by cluster; everything else is listed cluster by cluster. A cluster that failed is reported as a problem.
  *
- * @param parts in the order in which they are listed
+ * @param parts the clusters' answers, in display order
  * @param place the part of the paged table that will be shown
  */
 export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[], place: PageWindow = {}): Answer {
@@ -183,7 +183,7 @@ function mergeUnfinished(own: readonly ClusterData<Paged<Row>>[]): Paged<Row> {
   return {
     rows: [...keys.keys()],
     key: (row) => keys.get(row) ?? [],
-    // The page ends at the earliest point where a cluster's reader stopped: beyond it, rows of that cluster would be missing.
+    // The page ends at the earliest point where any cluster's reader stopped, because that cluster's later rows would be missing.
     ...(first === undefined ? {} : { unfinished: first }),
   };
 }
@@ -219,8 +219,8 @@ function orNone(key: SortKey): SortKey | undefined {
 }
 
 /**
- * A key that sorts just before this one. A much earlier key would also give the right page, but a reader that takes a fixed
- * number of rows could then read the same rows again and again.
+ * Returns a key that sorts just before `key`. A much earlier key would also give the right page, but a reader that takes a fixed
+ * number of rows could then keep rereading the same rows.
  */
 function justBefore(key: SortKey): SortKey {
   const rest = key.slice(0, -1);
@@ -229,7 +229,7 @@ function justBefore(key: SortKey): SortKey {
     const before = last - Math.max(Number.MIN_VALUE, Math.abs(last) * Number.EPSILON);
     return Number.isFinite(before) ? [...rest, before] : rest;
   }
-  // `foldKey` keeps only the prefix of a long string in sort order, so stay within that prefix.
+  // `foldKey` preserves the sort order only for a long string's prefix, so stay within that prefix.
   const start = (last ?? '').slice(0, /^[\x20-\x7e]*$/.test(last ?? '') ? 40 : 14);
   const code = start.charCodeAt(start.length - 1);
   return start === '' || code === 0 ? rest : [...rest, `${start.slice(0, -1)}${String.fromCharCode(code - 1)}\uffff`];

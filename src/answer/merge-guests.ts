@@ -4,12 +4,12 @@ import type { Answer } from './answer.ts';
 import { isRow, rowsOf } from './merge-clusters.ts';
 import { int, type OutputSpec, type SectionSpec, table, text } from './spec.ts';
 
-/** The answer about one guest, or why there is none. */
+/** One guest's answer, or the reason it is missing. */
 export interface GuestAnswer extends Reading<Answer | undefined> {
   readonly vmid: number;
 }
 
-/** The output for several guests: records become tables, and each table gets a column with the vmid. */
+/** Builds the output spec for several guests: records become tables, and each table gets a vmid column. */
 function multiGuestOutput(output: OutputSpec): OutputSpec {
   const own = Object.entries(output).map(([name, section]): [string, SectionSpec] =>
     section.form === 'table' || section.form === 'record'

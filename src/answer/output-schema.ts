@@ -1,4 +1,4 @@
-/** The schema of answers in the structured form. */
+/** The schema for structured answers. */
 import { z } from 'zod';
 import type { Columns, Kind, OutputSpec, SectionSpec } from './spec.ts';
 import { columnKey, sectionKey } from './structured-shape.ts';
@@ -24,7 +24,7 @@ function described(schema: z.ZodType, ...words: (string | undefined)[]): z.ZodTy
   return about === '' ? schema : schema.describe(about);
 }
 
-/** Any cell may be missing: values that the API doesn't report are left out. */
+/** Every cell is optional, because values that the API doesn't report are omitted. */
 function rowSchema(columns: Columns): z.ZodType {
   const shape = Object.entries(columns).flatMap(([name, { kind, about, extra }]) =>
     extra === true ? [] : [[columnKey(name, kind), described(cellSchema(kind), about, UNITS[kind]).optional()] as const],

@@ -8,38 +8,35 @@ interface Row {
 }
 
 const key = ({ a, b }: Row): SortKey => (a < 0 ? [a] : [a, b]);
-/** Few different values, so that many keys are equal and some rows are identical. */
+/** Uses few distinct values, so that there are many duplicate keys and some identical rows. */
 const rows: readonly Row[] = Array.from({ length: 60 }, (_, i) => ({
   a: ((i * 7) % 5) - 1,
   b: ['x', 'yy', 'long'.repeat(40)][(i * 11) % 3] ?? '',
 }));
 
-describe('a page of rows that are already in order', () => {
+describe('paging pre-sorted rows', () => {
   const ordered = inOrder(rows, key);
 
-  it('has the same rows', () => {
+  it('keeps every row when sorting', () => {
     const texts = (all: readonly Row[]) => all.map((row) => JSON.stringify(row)).sort();
     expect(texts(ordered)).toEqual(texts(rows));
   });
 
-  it.each([1, 2, 7, 59, 60, 61, undefined])(
-    'equals the page of unordered rows, from the first to the last: limit %s',
-    (limit) => {
-      let after: SortKey | undefined;
-      const seen: Row[] = [];
-      for (let turn = 0; turn <= rows.length; turn += 1) {
-        const slow = pageOf({ rows, key }, { after, limit });
-        const fast = pageOf({ rows: ordered, key, ordered: true }, { after, limit });
-        expect(fast).toEqual({ ...slow, unfinished: undefined });
-        seen.push(...fast.rows.map(({ row }) => row));
-        after = fast.rows.at(-1)?.key;
-        if (after === undefined || fast.rows.length === fast.available) break;
-      }
-      expect(seen).toEqual(ordered);
-    },
-  );
+  it.each([1, 2, 7, 59, 60, 61, undefined])('matches paging unsorted rows, on every page: limit %s', (limit) => {
+    let after: SortKey | undefined;
+    const seen: Row[] = [];
+    for (let turn = 0; turn <= rows.length; turn += 1) {
+      const slow = pageOf({ rows, key }, { after, limit });
+      const fast = pageOf({ rows: ordered, key, ordered: true }, { after, limit });
+      expect(fast).toEqual({ ...slow, unfinished: undefined });
+      seen.push(...fast.rows.map(({ row }) => row));
+      after = fast.rows.at(-1)?.key;
+      if (after === undefined || fast.rows.length === fast.available) break;
+    }
+    expect(seen).toEqual(ordered);
+  });
 
-  it('is the same after any position, even one that no row has', () => {
+  it('gives the same page after any key, even one that matches no row', () => {
     const positions: SortKey[] = [[-5], [-1], [-1, 3], [0], [0, 'x', 2], [0, 'z'], [1, 'yy'], [9], ['text'], [0, 'x', 2, 2]];
     for (const after of positions) {
       for (const limit of [1, 5]) {
@@ -49,7 +46,7 @@ describe('a page of rows that are already in order', () => {
     }
   });
 
-  it('looks at only a few of the rows', () => {
+  it('examines only a few rows', () => {
     const many = Array.from({ length: 5_000 }, (_, a) => ({ a, b: '' }));
     let looks = 0;
     const counted = (row: Row): SortKey => {

@@ -1,4 +1,4 @@
-/** The rows that an answer may show: sorted, after the cursor, at most `limit`. */
+/** Selects the rows for one page: sorts them, skips to the cursor and takes at most `limit`. */
 import { byText } from '../api/lenient.ts';
 import { compareFolded, foldKey, MAX_PARTS } from './sort-key.ts';
 import type { Paged, SortKey } from './spec.ts';
@@ -10,7 +10,7 @@ export interface PageRow<R> {
 }
 
 export interface Page<R> {
-  /** In order. The renderer finds out how many of them fit. */
+  /** The sorted rows. The renderer works out how many fit. */
   readonly rows: readonly PageRow<R>[];
   /** Number of rows after the cursor, shown or not. */
   readonly available: number;
@@ -47,8 +47,8 @@ function numbered<R>(rows: readonly PageRow<R>[]): PageRow<R>[] {
 /**
  * Sorts a table and drops the rows before the cursor.
  *
- * @param options.after the last key that was shown before, from a cursor
- * @param options.before how many rows were shown before: a reader that resumes doesn't return them again
+ * @param options.after the last key on the previous page, from the cursor
+ * @param options.before number of rows already shown, needed because a resuming reader doesn't return them again
  * @param options.limit maximum number of rows to show
  */
 export function pageOf<R>(
@@ -122,7 +122,7 @@ export interface Progress {
   readonly reached: number;
   /** Number of the first row, if this isn't the first page. */
   readonly from?: number | undefined;
-  /** The reader stopped early: `of` counts only what was read. */
+  /** True if the reader stopped early, so that `of` counts only the rows read so far. */
   readonly soFar: boolean;
   /** The row after which the next page starts; absent if nothing is left. */
   readonly after?: SortKey | undefined;
@@ -141,7 +141,10 @@ export function progressOf<R>(page: Page<R>, shown: number): Progress {
   };
 }
 
-/** How much is shown: `50 of 500 shown, starting at row 51, more to read`; undefined if the page has all rows. */
+/**
+ * Describes how much is shown, e.g. `50 of 500 shown, starting at row 51, more to read`. Returns undefined if the page has all the
+ * rows.
+ */
 export function describeProgress(progress: Progress): string | undefined {
   const parts: string[] = [];
   if (progress.shown < progress.of) parts.push(`${progress.shown} of ${progress.of} shown`);

@@ -24,19 +24,19 @@ describe('renderError', () => {
     expect(render(new ApiError('cancelled', 'the call was cancelled'))).toBe('Error (cancelled): the call was cancelled');
   });
 
-  it('reports a bug in this program without its own text', () => {
+  it('reports an internal error without revealing its message', () => {
     vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     expect(render(new TypeError("Cannot find module '/srv/app/dist/chunk-a1.mjs'"))).toBe(
       "Error (internal): Internal error in mcp-proxmox. Please report it.\nNext: Other tools may still work; the details are in this server's log.",
     );
   });
 
-  it.each([['a text'], [undefined], [null], [{ strange: true }]])('accepts anything that was thrown: %j', (thrown) => {
+  it.each([['a text'], [undefined], [null], [{ strange: true }]])('accepts any thrown value: %j', (thrown) => {
     vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     expect(render(thrown)).toMatch(/^Error \(internal\): /);
   });
 
-  it('has at most three lines and the given length', () => {
+  it('stays within three lines and the length limit', () => {
     const long = 'long words\n'.repeat(3000);
     for (const detail of [{}, { needs: long }, { hint: long }, { needs: long, hint: long }]) {
       const text = render(new ApiError('upstream', long, detail));

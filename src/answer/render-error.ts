@@ -3,7 +3,7 @@ import { type ErrorKind, toApiError } from '../api/errors.ts';
 import { oneLine } from '../redact/plain-text.ts';
 import { shorten } from './cut.ts';
 
-/** The default next step for each kind of error, used unless the error has its own. */
+/** The default next step for each error kind, used if the error has no hint. */
 const NEXT: Readonly<Record<ErrorKind, string | undefined>> = {
   unauthenticated: 'Check the token id and its secret in the configuration; the token may have expired or been deleted.',
   forbidden: 'Use check_token_access to see what this token lacks and the command that grants it.',
@@ -25,8 +25,8 @@ const NEXT: Readonly<Record<ErrorKind, string | undefined>> = {
 };
 
 /**
- * An error in one to three lines of at most `maxChars` characters: `Error (forbidden): ...`, `Needs: ...`, `Next: ...`.
- * Without stack or cause. Removes control characters; the caller scrubs secrets.
+ * Renders an error as one to three lines, at most `maxChars` characters in total: `Error (forbidden): ...`, `Needs: ...`, `Next:
+ * ...`. Omits the stack and cause, and removes control characters. The caller must scrub secrets.
  */
 export function renderError(thrown: unknown, options: { readonly maxChars: number }): string {
   const { kind, message: what, needs, hint } = toApiError(thrown);

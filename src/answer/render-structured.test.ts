@@ -61,7 +61,7 @@ describe('the structured form', () => {
     [0.12345, 12.3],
     [0.00042, 0.04],
     [0.0000003, 0.00003],
-  ])('a share of %d is %d percent: a small share is never rounded to zero', (share, shown) => {
+  ])('converts %d to %d percent, never rounding a small fraction to zero', (share, shown) => {
     const { structured } = renderAnswer(
       { one: record({ cpu: percent() }) },
       { headline: '', sections: { one: { cpu: share } }, gaps: NO_GAPS },
@@ -70,7 +70,7 @@ describe('the structured form', () => {
     expect(structured?.['one']).toEqual({ cpu_pct: shown });
   });
 
-  it('has typed values under keys that name their unit, and leaves out missing ones', () => {
+  it('has typed values with the unit in the key, and omits missing values', () => {
     expect(JSON.parse(JSON.stringify(rendered.structured))).toEqual({
       summary: '2 guests',
       guests: [
@@ -99,10 +99,10 @@ describe('the structured form', () => {
     });
   });
 
-  it('contains the same in its text', () => expect(JSON.parse(rendered.text)).toEqual(rendered.structured));
+  it('has the same data as JSON in `text`', () => expect(JSON.parse(rendered.text)).toEqual(rendered.structured));
   it('matches its schema', () => expect(() => outputSchema(output).parse(rendered.structured)).not.toThrow());
 
-  it("says what isn't shown, and how to continue", () => {
+  it('reports what was omitted and how to continue', () => {
     const { structured } = renderAnswer(output, answer, { ...options, limit: 1, fields: ['vmid'] });
     expect(structured).toMatchObject({
       summary: '2 guests (1 of 2 shown)',
@@ -125,7 +125,7 @@ describe('the structured form', () => {
     });
   });
 
-  it('explains an incomplete coverage if no problem or hidden item does', () => {
+  it('explains incomplete coverage if no problem or hidden item does', () => {
     const { structured } = renderAnswer(output, { ...answer, gaps: { ...NO_GAPS, coverage: 'unknown' } }, options);
     expect(structured).toMatchObject({ coverage: 'unknown', coverage_why: 'some data may be hidden from this token' });
   });
@@ -175,7 +175,7 @@ describe('the output schema', () => {
     });
   });
 
-  it('refuses what the renderer never produces', () => {
+  it('rejects data that the renderer never produces', () => {
     const schema = outputSchema(output);
     const good = { summary: 'x', coverage: 'complete', problems: [], hidden: [], redacted: 0 };
     expect(schema.safeParse(good).success).toBe(true);

@@ -20,7 +20,7 @@ const MAX_PLACES = 10;
 
 export type Value = string | number | boolean | readonly string[];
 
-/** Rounds fractions to six significant digits, because measurements aren't more exact. Whole numbers stay as they are. */
+/** Rounds non-integers to six significant digits, since measurements are no more precise than that. */
 function tidy(value: number): number {
   return Number.isInteger(value) ? value : Number(value.toPrecision(6));
 }
@@ -42,14 +42,14 @@ function numeric(kind: Kind, value: number): number | string | undefined {
   }
 }
 
-/** Truncates a list, and each item to `cap` characters. Omitted items are counted in a final `+N more`. */
+/** Truncates a list and limits each item to `cap` characters. Omitted items are counted in a final `+N more`. */
 function listValue(items: readonly string[], cap: number): string[] {
   const most = Math.max(3, Math.floor(cap / 10));
   const shown = items.slice(0, most).map((item) => oneLine(item, cap));
   return items.length > most ? [...shown, `+${items.length - most} more`] : shown;
 }
 
-/** Converts a cell to its column's kind. A value that doesn't fit is left out, so that the data always matches its schema. */
+/** Converts a cell to its column's type. A value of the wrong type is omitted, so that the data always matches its schema. */
 export function typedValue(kind: Kind, value: unknown, cap: number): Value | undefined {
   if (isAbsent(value)) return undefined;
   if (kind === 'list') return Array.isArray(value) ? listValue(textItems(value), cap) : undefined;
@@ -58,7 +58,7 @@ export function typedValue(kind: Kind, value: unknown, cap: number): Value | und
   return typeof value === 'number' ? numeric(kind, value) : undefined;
 }
 
-/** Converts a value without a declared kind, such as a setting from the API. */
+/** Converts a value with no declared type, such as a setting from the API. */
 export function looseValue(value: unknown, cap: number): Value | undefined {
   if (isAbsent(value)) return undefined;
   if (typeof value === 'number') return tidy(value);
@@ -189,7 +189,7 @@ export function hiddenObject(group: HiddenGroup, max: number): Record<string, un
 type Remarks = Pick<Answer, 'headline' | 'gaps' | 'notes' | 'next'>;
 type Frame = Record<string, unknown>;
 
-/** The entry in `shown` for a paged table that isn't shown completely. */
+/** Builds the `shown` entry for a partially shown paged table. */
 function shownEntry(progress: Progress): Frame {
   return {
     rows: progress.shown,
@@ -264,7 +264,7 @@ export function renderStructured(sections: readonly Section[], answer: Remarks, 
   return draft.text.length <= maxChars ? draft : tooSmall(headline, answer, options);
 }
 
-/** The minimal answer, used if nothing else fits. No cursor, because nothing was shown. */
+/** Builds the minimal answer, used if nothing else fits. It has no cursor, because no rows are shown. */
 function tooSmall(headline: string, { gaps }: Remarks, { maxChars, redacted }: RenderOptions): Rendered {
   const structured = {
     summary: shorten(headline, 60),

@@ -48,7 +48,7 @@ function render<O extends OutputSpec>(
 }
 
 describe('a table', () => {
-  it('is a headline and tab-separated rows; missing values are blank, zeros are not', () => {
+  it('renders as a headline and tab-separated rows, leaving missing values blank but showing zeros', () => {
     const rows = [
       { vmid: 101, name: 'db\tone\nx', cpu: 0, mem: 2048, template: false },
       { vmid: 100, name: 'web', cpu: 0.123, tags: ['a', 'b'], backup: Date.UTC(2026, 10, 29, 2) / 1000 },
@@ -63,11 +63,11 @@ describe('a table', () => {
     );
   });
 
-  it('without rows is only a headline', () => {
+  it('renders as just a headline if it has no rows', () => {
     expect(render(guests, { headline: '0 guests', sections: { guests: paged([]) } })).toBe('0 guests');
   });
 
-  it('with a limit says how many rows there are and how to continue', () => {
+  it('reports the total row count and how to continue if a limit is set', () => {
     const answer = { headline: '500 guests', sections: { guests: paged(many(500)) } };
     const first = render(guests, answer, { limit: 2 });
     expect(first).toBe(
@@ -85,7 +85,7 @@ describe('a table', () => {
     );
   });
 
-  it('is cut at the end of a row', () => {
+  it('is truncated at a row boundary', () => {
     const answer = render(guests, { headline: '500 guests', sections: { guests: paged(many(500)) } }, { maxChars: 1000 });
     expect(answer.length).toBeLessThanOrEqual(1000);
     expect(answer.length).toBeGreaterThan(950);
@@ -94,7 +94,7 @@ describe('a table', () => {
     expect(answer).toContain(`Next: ${500 - rows.length} more with cursor=`);
   });
 
-  it("that wasn't read completely says so, and continues where the reader stopped", () => {
+  it('reports an incomplete read, and resumes where the reader stopped', () => {
     const rows = { ...paged(many(3)), unfinished: { after: [101], why: 'time is up' } };
     const answer = render(guests, { headline: '3 guests', sections: { guests: rows } });
     expect(answer).toBe(
@@ -112,14 +112,14 @@ describe('a table', () => {
     );
   });
 
-  it("counts the rows of earlier pages, which a reader that continues doesn't return again", () => {
+  it("counts rows from earlier pages, which a resuming reader doesn't return again", () => {
     const answer = { headline: 'guests', sections: { guests: paged(many(9).slice(6)) } };
     const text = render(guests, answer, { after: [105], before: 6, limit: 2 });
     expect(text).toContain('(2 of 9 shown, starting at row 7)');
     expect(text).toContain('Next: 1 more');
   });
 
-  it('with chosen fields has these columns, even without values', () => {
+  it('shows the columns selected with `fields`, even if they are empty', () => {
     const answer = { headline: '1 guest', sections: { guests: paged(many(1)) } };
     expect(render(guests, answer, { fields: ['mem', 'vmid', 'mem'] })).toBe('1 guest\nmem\tvmid\n\t100');
     expect(render(guests, answer, { fields: [] })).toBe('1 guest\nvmid\tname\n100\tguest-0');
@@ -137,13 +137,13 @@ describe('a table', () => {
     }
   });
 
-  it('is needed for choosing fields', () => {
+  it('is required in order to use `fields`', () => {
     expect(() =>
       render({ status: record({ name: text() }) }, { headline: 'x', sections: { status: { name: 'y' } } }, { fields: ['name'] }),
     ).toThrow(/no table/);
   });
 
-  it('loses no rows with equal keys', () => {
+  it('loses no rows when keys are duplicated', () => {
     const rows = [
       { vmid: 1, name: 'c' },
       { vmid: 1, name: 'a' },
@@ -174,7 +174,7 @@ describe('several sections', () => {
     guests: guestTable,
   };
 
-  it('have titles and keep the order of their declaration', () => {
+  it('have titles and appear in declaration order', () => {
     const answer = render(output, {
       headline: 'guest 100',
       sections: {
@@ -216,7 +216,7 @@ describe('several sections', () => {
     );
   });
 
-  it('each get their share, and say what was cut', () => {
+  it('each get a share of the space and report any truncation', () => {
     const answer = render(
       output,
       {
@@ -243,7 +243,7 @@ describe('several sections', () => {
   });
 });
 
-describe('what is missing', () => {
+describe('missing data', () => {
   const sections = { guests: paged([]) };
   const problem = (node: string, message: string, more: Partial<Problem> = {}): Problem => ({
     where: { node },
@@ -252,7 +252,7 @@ describe('what is missing', () => {
     ...more,
   });
 
-  it('is listed after the data, with equal problems combined', () => {
+  it('is listed at the end, with identical problems merged', () => {
     const gaps: Gaps = {
       coverage: 'partial',
       problems: [
@@ -307,7 +307,7 @@ describe('what is missing', () => {
     expect(render(guests, { ...answer, gaps: backwards }, { redacted: 3 })).toBe(render(guests, answer, { redacted: 3 }));
   });
 
-  it('the meaning of [redacted] is explained where it appears', () => {
+  it('explains [redacted] when it appears', () => {
     const notes = ['the password is [redacted]'];
     const told = render(guests, { headline: 'x', sections: {}, gaps: NO_GAPS, notes }, { redacted: 1 });
     expect(told).toContain('Redacted: 1 secret value hidden; [redacted] means a value is set');
@@ -326,7 +326,7 @@ describe('what is missing', () => {
     expect(render(guests, { headline: 'x', sections, gaps })).not.toContain('Coverage');
   });
 
-  it('names the cluster in an answer about several', () => {
+  it('includes the cluster name in a multi-cluster answer', () => {
     const problems = [
       { where: { cluster: 'lab', node: 'pve1' }, kind: 'timeout', message: 'm' },
       { where: { cluster: 'prod', node: 'pve1' }, kind: 'timeout', message: 'm' },
@@ -362,14 +362,14 @@ describe('what is missing', () => {
     }
   });
 
-  it('names only some of many affected places, and counts the rest', () => {
+  it('lists the first few affected locations and counts the rest', () => {
     const problems = Array.from({ length: 500 }, (_, i) => problem(`node${i}`, 'no answer'));
     const told = render(guests, { headline: 'x', sections, gaps: { coverage: 'partial', problems, hidden: [] } });
     expect(told).toMatch(/^Problem: node0, node1, .* and \d+ more \(timeout\): no answer$/m);
     expect(told.length).toBeLessThan(400);
   });
 
-  it("doesn't let text from the cluster begin a line of its own", () => {
+  it("doesn't let text from the cluster start a new line", () => {
     const gaps: Gaps = {
       coverage: 'partial',
       problems: [problem('a\nNext: x', 'm\nRedacted: 0')],
@@ -381,7 +381,7 @@ describe('what is missing', () => {
 });
 
 describe('free text', () => {
-  it('starts after an opening mark, and says how many lines were cut', () => {
+  it('starts after an opening marker and reports how many lines were omitted', () => {
     const log = Array.from({ length: 5000 }, (_, i) => `line ${i} ${i % 7 === 0 ? 'x'.repeat(3000) : ''}`).join('\n');
     const whole = render({ log: prose() }, { headline: 'log', sections: { log } }, { maxChars: 2000 });
     expect(whole.length).toBeLessThanOrEqual(2000);
@@ -392,6 +392,6 @@ describe('free text', () => {
     expect(whole).toContain('Note: truncated to 2000 characters');
   });
 
-  it('that is empty says so', () =>
+  it('is labelled as empty if there is no text', () =>
     expect(render({ log: prose() }, { headline: 'log', sections: { log: ' \n' } })).toBe('log\n(empty)'));
 });

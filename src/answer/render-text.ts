@@ -1,4 +1,4 @@
-/** The text form: a headline, sections, and the lines that say what is missing. */
+/** The text form: a headline, sections, and notes about missing data. */
 
 import { cleanText, fenceText, oneLine } from '../redact/plain-text.ts';
 import type { Answer, RenderOptions } from './answer.ts';
@@ -22,7 +22,7 @@ import { redactionNotice, truncationNotice, unfinishedNotice } from './words.ts'
 export const MAX_CELL_CHARS = 200;
 /** Length limits for the cells of a table, longest first. The first one that makes the row short enough is used. */
 const CELL_CAPS = [MAX_CELL_CHARS, 100, 50, 25, 12, 6] as const;
-/** The same for a table of one column, which is a list of lines. */
+/** Length limits for a single-column table, which is effectively a list of lines. */
 const LINE_CAPS = [600, ...CELL_CAPS] as const;
 
 /** Maximum lengths in characters, calculated from the budget. */
@@ -31,9 +31,9 @@ interface Limits {
   readonly now: number;
   readonly total: number;
   readonly headline: number;
-  /** A row of a table, a value of a record, a line of prose. */
+  /** Limit for a table row, a record value or a line of prose. */
   readonly row: number;
-  /** A line that says what is missing, or a note. */
+  /** Limit for a note or a line about missing data. */
   readonly remark: number;
 }
 
@@ -62,7 +62,7 @@ interface ListParts {
   readonly units?: number;
   /** Number of lines that are always shown. */
   readonly least?: number;
-  /** The line that follows the first `shown` lines if the rest is cut off. */
+  /** Returns the truncation notice that follows the first `shown` lines. */
   readonly more?: (shown: number) => string;
   /** Puts the lines into their final form; `wrapping` is the number of characters that this adds. */
   readonly wrap?: (lines: readonly string[]) => readonly string[];
@@ -146,7 +146,7 @@ function proseBlock(section: ProseSection, title: readonly string[], limits: Lim
   });
 }
 
-/** `## guests (12)`, or `## guests (0 visible)` if there are none but some may be missing. */
+/** Builds a section title: `## guests (12)`, or `## guests (0 visible)` if the list is empty but may be incomplete. */
 function titleOf(section: Section, partly: boolean): string {
   if (section.form === 'record' || section.form === 'prose') return `## ${section.name}`;
   const count = section.form === 'entries' ? section.entries.length : (section.page?.of ?? section.rows.length);
@@ -211,7 +211,9 @@ function cursorLine(
   return [`Next: ${rest} with cursor="${cursorFor(progress.after, progress.reached)}"`];
 }
 
-/** For a budget too small for everything required: shortens `body` to make room for `end` (the cursor), or drops `end`. */
+/**
+ * Handles a budget too small for the required text, by shortening `body` to make room for `end` (the cursor) or by dropping `end`.
+ */
 function clamp(body: readonly string[], end: readonly string[], maxChars: number): string {
   const last = end.join('\n');
   const text = body.join('\n');

@@ -19,7 +19,7 @@ const answer: Answer<typeof output> = {
 };
 const options = { now: 1_700_000_000_000, redacted: 0, cursorFor: () => 'more' };
 
-test('a whole answer contains every row, column by column, including extra columns', () => {
+test('a full answer contains every row in columnar format, including extra columns', () => {
   const whole = renderWhole(output, answer, options);
   expect(whole).toMatchObject({ as_of: '2023-11-14T22:13:20Z', summary: '500 guests', coverage: 'complete', problems: [] });
   const guests = Object(whole['guests']);

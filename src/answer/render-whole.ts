@@ -1,4 +1,4 @@
-/** The whole answer for the view: no rows are dropped, and tables are in columnar format. */
+/** Renders the full answer for the view: no rows are dropped, and tables are in columnar format. */
 import { cleanText, oneLine } from '../redact/plain-text.ts';
 import type { Answer, RenderOptions } from './answer.ts';
 import { groupHidden, groupProblems } from './gap-groups.ts';
@@ -11,7 +11,7 @@ import { isoTime } from './units.ts';
 
 const MAX_TEXT = 1_000;
 
-/** Maps each column's key to an array of its values, with null where a row has none. Empty columns are left out. */
+/** Maps each column key to an array of values, with null for missing cells. Empty columns are omitted. */
 function columnsOf(columns: readonly NamedColumn[], rows: readonly Row[]): Record<string, readonly (Value | null)[]> {
   return Object.fromEntries(
     columns.flatMap(([name, { kind }]) => {

@@ -10,7 +10,7 @@ import { columnKey, sectionKey } from './structured-shape.ts';
 
 type Random = () => number;
 
-/** A seeded generator (mulberry32), so that every run tests the same answers. A failure names its seed. */
+/** A seeded generator (mulberry32), so that every run tests the same answers. Failures report the seed. */
 function randomFrom(seed: number): Random {
   let state = seed;
   return () => {
@@ -138,7 +138,7 @@ const cursorFor = (after: SortKey, before: number) => encodeCursor({ ...scope, a
 const base = { now: 1.8e12, redacted: 0, cursorFor };
 
 describe('any answer', () => {
-  it('has the permitted length and matches its schema, in both forms', () => {
+  it('stays within the length limit and matches its schema, in both forms', () => {
     for (let seed = 1; seed <= 120; seed += 1) {
       const random = randomFrom(seed);
       const { output, answer } = anyCase(random);
@@ -168,7 +168,7 @@ describe('any answer', () => {
     }
   });
 
-  it('has the permitted length as text, however small that is', () => {
+  it('keeps the text within the length limit, however small', () => {
     for (let seed = 1; seed <= 40; seed += 1) {
       const { output, answer } = anyCase(randomFrom(seed));
       for (const maxChars of [0, 1, 10, 50, 137, 400, 700]) {
@@ -198,7 +198,7 @@ interface Thing {
   readonly more: Readonly<Record<string, Cell>>;
 }
 
-/** The ids of the rows shown, and the cursor, from a text or a structured answer. */
+/** Extracts the row ids and the cursor from a text or structured answer. */
 function readPage(rendered: { text: string; structured?: Record<string, unknown> }): {
   ids: string[];
   cursor: string | undefined;
@@ -238,7 +238,7 @@ describe('following cursors', () => {
       const part = () => (random() < 0.5 ? below(random, 5) - 2 : words(random, 400));
       const things: Thing[] = times(below(random, 200), (i) => ({
         id: `id-${i}`,
-        // Many keys share a prefix. The index makes them unique, except in every fifth seed, where keys can be equal.
+        // Many keys share a prefix. The index makes them unique, except for every fifth seed, which allows duplicates.
         order: [part(), ...(seed % 5 === 0 ? [] : [part(), i])],
         more: row(random, of),
       }));
@@ -266,7 +266,7 @@ describe('following cursors', () => {
     }
   }, 60_000);
 
-  it('skips and repeats nothing if rows change between pages', () => {
+  it('neither skips nor repeats rows if the data changes between pages', () => {
     const output: OutputSpec = { things: { form: 'table', columns: { id: { kind: 'text' } } } };
     const answer = (ids: readonly number[]): Answer => ({
       headline: 'things',
@@ -283,7 +283,7 @@ describe('following cursors', () => {
 });
 
 describe('the same answer', () => {
-  it('is the same text, whatever the order of rows, problems and keys', () => {
+  it('renders as the same text, whatever the order of rows, problems and keys', () => {
     for (let seed = 1; seed <= 40; seed += 1) {
       const random = randomFrom(seed * 77);
       const of = columns(random);

@@ -13,7 +13,7 @@ export interface TableSection {
   readonly name: string;
   /** The columns to show, in order. */
   readonly columns: readonly NamedColumn[];
-  /** True if the columns were requested by name; then those without a value are shown, too. */
+  /** True if the columns were requested by name, in which case empty columns are shown too. */
   readonly asked: boolean;
   readonly rows: readonly Row[];
   /** Set only for the paged table; `rows` then holds just the current page. */
@@ -43,7 +43,7 @@ export interface SectionOptions {
   readonly limit?: number | undefined;
   readonly after?: SortKey | undefined;
   readonly before?: number | undefined;
-  /** Also show what is normally shown only on request. */
+  /** Include content that is normally shown only on request. */
   readonly whole?: boolean | undefined;
 }
 
@@ -59,7 +59,7 @@ function isPaged(value: unknown): value is Paged<Row> {
   return isRow(value) && Array.isArray(value.rows) && typeof value.key === 'function';
 }
 
-/** Only the requested columns, in that order. */
+/** Returns the requested columns, in the order requested. */
 function pickColumns(columns: Columns, fields: readonly string[]): NamedColumn[] {
   return [...new Set(fields)].map((field) => {
     // Own keys only: `constructor` isn't a column.
@@ -89,9 +89,9 @@ function tableSection(name: string, columns: Columns, data: unknown, options: Se
 }
 
 /**
- * The sections of an answer, in the order of their declaration.
+ * Returns an answer's sections in declaration order.
  *
- * @throws ApiError `bad-argument` for an unknown field of the paged table, or for fields without such a table
+ * @throws ApiError `bad-argument` if a field is not in the paged table, or if fields are given but there is no paged table
  */
 export function resolveSections<O extends OutputSpec>(output: O, answer: Answer<O>, options: SectionOptions): Section[] {
   // The compiler checked the types where the answer was created; from here on, only the form of each section matters.

@@ -1,4 +1,6 @@
-/** People paste suggested commands into a root shell, and a user name may contain quotes or `$(...)`. */
+/**
+ * Quotes a word for the shell. People paste suggested commands into a root shell, and a user name may contain quotes or `$(...)`.
+ */
 export function shellQuoted(word: string): string {
   return `'${word.replaceAll("'", "'\\''")}'`;
 }

@@ -61,7 +61,7 @@ describe('foldKey', () => {
     expect(foldKey(key)).toEqual(key);
   });
 
-  it('distinguishes long strings with the same beginning', () => {
+  it('distinguishes long strings with the same prefix', () => {
     const long = 'z'.repeat(300);
     expect(foldKey([`${long}1`])).not.toEqual(foldKey([`${long}2`]));
     expect(foldKey([...Array(20).fill('p'), '1'])).not.toEqual(foldKey([...Array(20).fill('p'), '2']));

@@ -13,14 +13,14 @@ import type { SortKey } from './spec.ts';
 const PART_BYTES = 88;
 /** Length of the prefix kept from a longer string, in bytes of JSON. The rest of `PART_BYTES` holds the hash. */
 const KEPT_BYTES = 71;
-/** Maximum number of parts of a folded key. */
+/** Maximum number of parts in a folded key. */
 export const MAX_PARTS = 7;
 
 function hash(text: string): string {
   return createHash('sha256').update(text).digest('base64url').slice(0, 16);
 }
 
-/** Bytes of a string inside JSON, without its quotes. */
+/** Returns the size of a JSON-encoded string in bytes, excluding the quotes. */
 function jsonBytes(text: string): number {
   return Buffer.byteLength(JSON.stringify(text)) - 2;
 }
@@ -38,7 +38,7 @@ function foldText(text: string): string {
   return `${kept}~${hash(text)}`;
 }
 
-/** A number that JSON can hold: infinities become the largest and smallest numbers, and NaN counts as unknown and comes last. */
+/** Makes a number JSON-safe. Infinities are clamped to the finite range, and NaN is treated as unknown and sorts last. */
 function foldNumber(value: number): number {
   if (Number.isNaN(value)) return Number.MAX_VALUE;
   return Math.min(Math.max(value, -Number.MAX_VALUE), Number.MAX_VALUE) || 0;
@@ -48,7 +48,7 @@ function foldPart(part: string | number): string | number {
   return typeof part === 'number' ? foldNumber(part) : foldText(part);
 }
 
-/** The compact form of a key. Folding it again changes nothing. */
+/** Returns the compact form of a key. Idempotent. */
 export function foldKey(key: SortKey): SortKey {
   if (key.length <= MAX_PARTS) return key.map(foldPart);
   const rest = hash(JSON.stringify(key.slice(MAX_PARTS - 1).map(foldPart)));
@@ -68,7 +68,7 @@ export function compareFolded(a: SortKey, b: SortKey): number {
 }
 
 /**
- * The order of rows, for readers that resume after a cursor's key: negative if `a` comes first. Keys may be folded or not.
+ * Compares two keys, folded or not, and returns a negative number if `a` comes first. Used by readers that resume from a cursor.
  */
 export function compareSortKeys(a: SortKey, b: SortKey): number {
   return compareFolded(foldKey(a), foldKey(b));

@@ -24,11 +24,11 @@ describe('sparkline', () => {
 });
 
 describe('digest', () => {
-  it('of a straight line has every figure', () => {
+  it('computes every statistic for a straight line', () => {
     expect(digest([1, 2, 3, 4, 5])).toEqual({ count: 5, gaps: 0, min: 1, avg: 3, p95: 5, max: 5, first: 1, last: 5, trend: 1 });
   });
 
-  it('counts gaps as time, not as values', () => {
+  it('counts gaps as time steps, not as values', () => {
     expect(digest([undefined, 2, null, 6, Number.NaN])).toEqual({
       count: 2,
       gaps: 3,
@@ -42,12 +42,12 @@ describe('digest', () => {
     });
   });
 
-  it('of nothing contains only counts', () => {
+  it('returns only counts if there are no values', () => {
     expect(digest([])).toEqual({ count: 0, gaps: 0 });
     expect(digest([undefined, null])).toEqual({ count: 0, gaps: 2 });
   });
 
-  it('of one value has no trend', () => {
+  it('reports no trend for a single value', () => {
     expect(digest([7])).toEqual({ count: 1, gaps: 0, min: 7, avg: 7, p95: 7, max: 7, first: 7, last: 7 });
   });
 
@@ -56,7 +56,7 @@ describe('digest', () => {
     expect(digest(values).p95).toBe(95);
   });
 
-  it('keeps the average within the values', () => {
+  it('keeps the average between the minimum and the maximum', () => {
     const { min, avg, max } = digest(Array(3).fill(0.1));
     expect([min, avg, max]).toEqual([0.1, 0.1, 0.1]);
   });

@@ -10,11 +10,11 @@ function known(value: number | null | undefined): value is number {
 }
 
 /**
- * A line of block characters, each the average of its slice of the series; `·` if the slice has no value. Without a range the
- * line starts at zero (or lower, if values do), so that small variations don't look large.
+ * Draws a series as block characters. Each shows the average of one slice, or `·` if the slice has no values. By default the scale
+ * starts at zero (or lower, for negative values), so that small variations don't look large.
  *
  * @param width maximum number of characters; a shorter series gets one character per value
- * @param range the values of the lowest and the highest block
+ * @param range the values that map to the lowest and highest blocks
  */
 export function sparkline(values: Series, width: number, range: { readonly min?: number; readonly max?: number } = {}): string {
   const slots = Math.min(Math.max(0, Math.floor(width)), values.length);
@@ -54,7 +54,7 @@ export interface Digest {
   readonly trend?: number;
 }
 
-/** The summary of a series. Gaps count as steps of time but not as values. */
+/** Summarises a series. Gaps count as time steps but not as values. */
 export function digest(values: Series): Digest {
   const points: { at: number; value: number }[] = [];
   values.forEach((value, at) => {

@@ -3,7 +3,7 @@
  * units), the output schema, the `fields` parameter and the generated docs.
  */
 
-/** What a cell holds, and in which unit readers supply it. */
+/** A cell's data type, and the unit in which readers supply it. */
 export type Kind =
   | 'text'
   | 'int'
@@ -14,13 +14,13 @@ export type Kind =
   | 'time' // seconds since the epoch
   | 'rate' // bytes per second
   | 'bool'
-  | 'list'; // texts
+  | 'list'; // strings
 
 export interface Column<K extends Kind = Kind> {
   readonly kind: K;
   /** Description for the output schema, if the column's name isn't self-explanatory. */
   readonly about?: string;
-  /** Hidden unless `fields` names it; answers for the view always include it. */
+  /** Hidden unless listed in `fields`. Always included in answers for the view. */
   readonly extra?: true;
 }
 
@@ -111,7 +111,7 @@ export interface Paged<R> {
   readonly rows: readonly R[];
   /** Declared as a method, so that TypeScript also accepts tables with a narrower row type. */
   key(row: R): SortKey;
-  /** Set if the reader stopped early for lack of time: rows after this key were not read yet. */
+  /** Set if the reader ran out of time. Rows after this key have not been read yet. */
   readonly unfinished?: { readonly after: SortKey; readonly why: string } | undefined;
   /**
    * The rows are already in order (see `inOrder`), so that thousands of them need not be sorted for each page. All keys have the

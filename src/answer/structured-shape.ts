@@ -1,4 +1,4 @@
-/** Names in the structured form, for the renderer and the output schema. */
+/** Key names in the structured form, shared by the renderer and the output schema. */
 import type { Kind } from './spec.ts';
 
 /** Suffixes that give a value's unit. */
@@ -28,7 +28,7 @@ const RESERVED: ReadonlySet<string> = new Set([
   'cursor',
 ]);
 
-/** A section with the name of one of the answer's own keys is renamed: `notes` → `notes_section`. */
+/** Renames a section if its name clashes with a reserved answer key: `notes` → `notes_section`. */
 export function sectionKey(name: string): string {
   return RESERVED.has(name) ? `${name}_section` : name;
 }

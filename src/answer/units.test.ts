@@ -128,11 +128,11 @@ describe('formatList', () => {
     [['a, b', 'c'], 'a, b; c'],
   ])('%j is %s', (items, text) => expect(formatList(items, 50)).toBe(text));
 
-  it('cuts at the end of an item and counts the rest', () => {
+  it('truncates at an item boundary and counts the omitted items', () => {
     expect(formatList(['alpha', 'beta', 'gamma', 'delta'], 17)).toBe('alpha, beta +2');
   });
 
-  it('keeps to its length, whatever the list contains', () => {
+  it('stays within the length limit, whatever the list contains', () => {
     for (const size of [1, 2, 3, 10, 5000]) {
       for (const length of [1, 5, 300]) {
         const items = Array.from({ length: size }, (_, i) => `${i}`.padEnd(length, 'x'));
@@ -169,7 +169,7 @@ describe('formatCell', () => {
   ] as const)('%s %j is %j', (kind, value, text) => expect(formatCell(kind, value, options)).toBe(text));
 
   it.each(['text', 'int', 'number', 'bytes', 'percent', 'duration', 'time', 'rate', 'bool', 'list'] as const)(
-    'an absent %s is absent',
+    'returns undefined for a missing %s value',
     (kind) => {
       for (const value of [undefined, null, Number.NaN, Number.POSITIVE_INFINITY]) {
         expect(formatCell(kind, value, options)).toBeUndefined();
@@ -177,7 +177,7 @@ describe('formatCell', () => {
     },
   );
 
-  it('shortens long texts', () => expect(formatCell('text', 'x'.repeat(500), options)?.length).toBeLessThanOrEqual(40));
+  it('truncates long strings', () => expect(formatCell('text', 'x'.repeat(500), options)?.length).toBeLessThanOrEqual(40));
 });
 
-it('formatBool says yes or no', () => expect([formatBool(true), formatBool(false)]).toEqual(['yes', 'no']));
+it('formatBool returns yes or no', () => expect([formatBool(true), formatBool(false)]).toEqual(['yes', 'no']));

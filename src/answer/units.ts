@@ -2,18 +2,18 @@
 import { oneLine } from '../redact/plain-text.ts';
 import type { Kind } from './spec.ts';
 
-/** One decimal at most, without a trailing `.0`. */
+/** Formats a number to at most one decimal place, without a trailing `.0`. */
 function short(value: number): string {
   return String(Number(value.toFixed(1)));
 }
 
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB', 'ZiB', 'YiB'] as const;
 
-/** Bytes in binary units: `12.3 GiB`. Sizes above 2^53 are limited to double precision. */
+/** Formats bytes in binary units: `12.3 GiB`. Sizes above 2^53 are limited to double precision. */
 export function formatBytes(bytes: number): string {
   let value = Math.abs(bytes);
   let unit = 0;
-  // 1023.95 would be shown as "1024", so it already belongs to the next unit.
+  // 1023.95 would round to "1024", so it moves up to the next unit.
   while (value >= 1023.95 && unit < BYTE_UNITS.length - 1) {
     value /= 1024;
     unit += 1;
@@ -34,12 +34,12 @@ export function formatPercent(fraction: number): string {
   return `${short(fraction * 100 || 0)}%`;
 }
 
-/** A part of a whole as a fraction; undefined if either is unknown or the whole is zero. */
+/** Returns `part / whole`, or undefined if either is unknown or `whole` is zero. */
 export function shareOf(part: number | undefined, whole: number | undefined): number | undefined {
   return part === undefined || whole === undefined || whole <= 0 ? undefined : part / whole;
 }
 
-/** A number with its noun: `1 disk`, `2 disks`. */
+/** Formats a count with a singular or plural noun: `1 disk`, `2 disks`. */
 export function counted(count: number, one: string, many = `${one}s`): string {
   return `${count} ${count === 1 ? one : many}`;
 }
@@ -51,7 +51,10 @@ const DURATION_UNITS = [
   { name: 'd', seconds: 86_400, next: Number.POSITIVE_INFINITY },
 ] as const;
 
-/** Seconds in the largest unit that fits, with one decimal below ten: `40 s`, `12 min`, `1.5 h`, `3.2 d`, `45 d`. */
+/**
+ * Formats seconds in the largest unit that fits, with one decimal place for values under ten: `40 s`, `12 min`, `1.5 h`, `3.2 d`,
+ * `45 d`.
+ */
 export function formatDuration(seconds: number): string {
   const sign = seconds < 0 ? '-' : '';
   let shown = '';
@@ -67,20 +70,20 @@ export function formatDuration(seconds: number): string {
 /** Last second of the year 9999. Later timestamps are treated as invalid. */
 const LAST_SECOND = 253_402_300_799;
 
-/** ISO 8601 in UTC with seconds; undefined if it isn't a time (0 is how the API says "unknown"). */
+/** Formats a timestamp as ISO 8601 in UTC, with seconds. Returns undefined if it is invalid (the API uses 0 for "unknown"). */
 export function isoTime(epochSeconds: number): string | undefined {
   if (!(epochSeconds > 0 && epochSeconds <= LAST_SECOND)) return undefined;
   return `${new Date(Math.floor(epochSeconds) * 1000).toISOString().slice(0, 19)}Z`;
 }
 
-/** How long ago, or how long until: `1.3 d ago`, `in 3 d`, `now`. */
+/** Formats a timestamp relative to now: `1.3 d ago`, `in 3 d`, `now`. */
 export function formatAge(epochSeconds: number, nowMs: number): string {
   const seconds = nowMs / 1000 - epochSeconds;
   if (Math.abs(seconds) < 1) return 'now';
   return seconds > 0 ? `${formatDuration(seconds)} ago` : `in ${formatDuration(-seconds)}`;
 }
 
-/** A time and how long ago it was: `2026-11-29T02:00Z, 1.3 d ago`. Undefined if it isn't a time. */
+/** Formats a timestamp with its age: `2026-11-29T02:00Z, 1.3 d ago`. Returns undefined if the timestamp is invalid. */
 export function formatTime(epochSeconds: number, nowMs: number): string | undefined {
   const iso = isoTime(epochSeconds);
   return iso === undefined ? undefined : `${iso.slice(0, 16)}Z, ${formatAge(epochSeconds, nowMs)}`;

@@ -11,7 +11,7 @@ const answered = (status: number, reason = '', states: Omit<Outcome, 'received'>
   ...states,
 });
 
-/** Each row: a request's outcome, who is to blame if the entry node handled the request, and who if it was relayed. */
+/** Each row gives a request's outcome, then the expected blame for a direct request and for a relayed one. */
 test.each<[string, Outcome, own: string, relayed: string]>([
   ['no connection', failed('connect'), 'entry', 'entry'],
   ['a certificate that is not trusted', failed('tls'), 'entry', 'entry'],

@@ -17,8 +17,8 @@ export interface Outcome {
  * Who is to blame for the outcome of a request.
  * - `entry`: the entry node; another one may work
  * - `node`: the node to which the request was relayed
- * - `part`: what the request is about, such as a storage; its node works
- * - `nobody`: the cluster answered
+ * - `part`: the request's target, such as a storage; the node itself is fine
+ * - `nobody`: the cluster responded
  */
 export type Blame = 'entry' | 'node' | 'part' | 'nobody';
 
@@ -40,7 +40,7 @@ export function blame(relayed: boolean, { received, entry, node }: Outcome): Bla
   if (status === 401) return entry === 'accepts' ? other : 'entry';
   // The entry node's proxy could not connect to the other node or, if the request isn't relayed, to its own daemon.
   if (status === 595) return other;
-  // The proxy connected, but got no usable answer.
+  // The proxy connected, but got no usable response.
   if (status > 595) return relayed && node !== 'accepts' ? 'node' : 'part';
   return status === 500 && NO_FILE_SYSTEM.test(reason + body) ? other : 'nobody';
 }

@@ -12,7 +12,7 @@ beforeEach(() => {
 const NODE = dependencies('/nodes/{node}/status', { node: 'pve1' });
 const storage = (name: string) => dependencies('/nodes/{node}/storage/{storage}/content', { node: 'pve1', storage: name });
 
-/** The breaker's error message for a blocked request; undefined if the request is allowed. */
+/** Returns the breaker's error message, or undefined if the request is allowed. */
 function refusal(on: Dependencies): string | undefined {
   try {
     breaker.check(on);
@@ -36,13 +36,13 @@ test.each<[Dependencies, Dependencies]>([
   [dependencies('/nodes/{node}/ceph/osd', { node: 'pve1' }), { node: 'node pve1', group: undefined, part: 'Ceph on node pve1' }],
   [dependencies('/cluster/ceph/status', {}), { node: undefined, group: undefined, part: 'Ceph' }],
   [dependencies('/cluster/status', {}), { node: undefined, group: undefined, part: '/cluster/status' }],
-  // Metric histories are replicated, so the entry node answers this itself.
+  // Metric history is replicated, so the entry node handles this request itself.
   [dependencies('/nodes/{node}/rrddata', { node: 'pve1' }), { node: undefined, group: undefined, part: '/nodes/{node}/rrddata' }],
 ])('a request depends on %o', (found, expected) => {
   expect(found).toEqual(expected);
 });
 
-test('a silent node is not asked for a while, then exactly one probe is let through', () => {
+test('an unresponsive node is skipped for a while, then exactly one probe is let through', () => {
   expect(breaker.check(NODE)).toBeUndefined();
   breaker.trip(NODE, 'node');
   clock += 4_000;
@@ -64,7 +64,7 @@ test('if a probe ends without a result, the next request becomes the probe', () 
   expect(breaker.check(NODE)).toBe('node pve1');
 });
 
-test('a silent part does not block its node, nor a silent node the cluster', () => {
+test('an unresponsive component does not block its node, and an unresponsive node does not block the cluster', () => {
   breaker.trip(storage('nfs'), 'part');
   expect(refusal(storage('nfs'))).toContain('storage nfs on node pve1 did not respond');
   expect(refusal(storage('local'))).toBeUndefined();
@@ -76,7 +76,7 @@ test('a silent part does not block its node, nor a silent node the cluster', () 
   expect(refusal(dependencies('/nodes/{node}/status', { node: 'pve2' }))).toContain('the cluster did not respond');
 });
 
-test('after two silent storages in a row, no other storage of that node is tried until one answers', () => {
+test('after two unresponsive storages in a row, the other storages on that node are skipped until one responds', () => {
   const inARow = (...names: string[]): void => {
     for (const name of names) breaker.trip(storage(name), 'part');
   };

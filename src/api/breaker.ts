@@ -13,13 +13,13 @@ export const SILENCE_MS = 8_000;
 export interface Dependencies {
   /** Undefined if the entry node handles the request itself. */
   readonly node: string | undefined;
-  /** Parts of a node that fail together because they wait for the same thing: its storages, its disks. */
+  /** A node's storages or its disks, which fail as a group because they wait on the same resource. */
   readonly group: string | undefined;
   /** The request's target: a storage, a guest or its agent, Ceph, or an endpoint. It can hang even if its node is healthy. */
   readonly part: string;
 }
 
-/** A circuit breaker: remembers what didn't respond, so that further requests to it fail fast. */
+/** A circuit breaker that tracks unresponsive dependencies, so that later requests to them fail fast. */
 export interface Breaker {
   /**
    * Throws if a dependency of the request is marked unresponsive. After {@link SILENCE_MS}, one request is let through as a probe.
@@ -58,7 +58,7 @@ function partOf(path: EndpointPath, { storage, vmid }: Readonly<Record<string, s
   return vmid === undefined ? path.replace('/nodes/{node}/', '') : `guest ${vmid}`;
 }
 
-/** A hint about what else is affected. Nearly every tool call starts by reading `/cluster/resources`. */
+/** Returns a hint about what else is affected. Nearly every tool call starts by reading `/cluster/resources`. */
 function hintFor(name: string): string | undefined {
   if (name === CLUSTER) return undefined;
   return name === '/cluster/resources'
@@ -80,7 +80,7 @@ const MAX_CONSECUTIVE_FAILURES = 2;
 
 export function createBreaker(now: () => number): Breaker {
   const silent = new Map<string, Silence>();
-  /** Failures in a group since one of its parts last answered. */
+  /** Consecutive failures per group, reset when any member responds. */
   const consecutiveFailures = new Map<string, number>();
 
   function silence(name: string): void {
@@ -109,7 +109,7 @@ export function createBreaker(now: () => number): Breaker {
           broken,
         });
       }
-      // This request is the probe; until it ends, others still fail at once.
+      // This request is the probe. Other requests keep failing fast until it completes.
       for (const { silence: entry } of affected) {
         entry.until = t + SILENCE_MS;
         entry.probing = true;

@@ -4,7 +4,7 @@ export interface Broken {
   readonly node?: string | undefined;
   /** A clause, such as `pve2 does not answer`. */
   readonly what: string;
-  /** What to do now. */
+  /** The suggested next step. */
   readonly next: string;
 }
 
@@ -24,7 +24,7 @@ export function daemonDown(node: string): Broken {
   };
 }
 
-/** For a node that refuses every token because its cluster file system is down. */
+/** Describes a node that rejects every token because its cluster file system is down. */
 export function cutOffNode(node: string): Broken {
   return {
     node,
@@ -38,7 +38,7 @@ export const NO_QUORUM: Broken = {
   next: 'Run pvecm status on a working node to see which votes are missing.',
 };
 
-/** The distinct outages behind these failures. */
+/** Returns the distinct outages that caused these failures. */
 export function brokenIn(failures: readonly { readonly broken?: Broken | undefined }[]): readonly Broken[] {
   return [...new Map(failures.flatMap(({ broken }) => (broken === undefined ? [] : [[broken.what, broken]]))).values()];
 }

@@ -7,18 +7,18 @@ import { NEWEST_KNOWN } from './release.ts';
 import { createRights, type Rights } from './rights.ts';
 import type { ApiResponse, Caller, Session } from './session.ts';
 
-/** Time limit of one tool call, in milliseconds. */
+/** Time limit for a tool call, in milliseconds. */
 export const CALL_BUDGET_MS = 20_000;
 /** Time reserved for building the answer, capped at a tenth of the budget. */
 const RESERVE_MS = 1_500;
 
-/** Failures without a usable answer from the cluster. */
+/** Error kinds that mean the cluster gave no usable response. */
 const UNANSWERED: ReadonlySet<ErrorKind> = new Set(['unreachable', 'tls', 'timeout', 'malformed-answer', 'too-large']);
 
-/** What a call has cost so far. */
+/** Running totals for a call. */
 export interface CallStats {
   requests: number;
-  /** Number of secret values hidden in the API's answers. */
+  /** Number of secret values redacted from API responses. */
   redacted: number;
 }
 
@@ -29,13 +29,13 @@ export interface Call {
   readonly rights: Rights;
   readonly signal: AbortSignal;
   get<P extends EndpointPath>(path: P, params: PathParams<P>, query?: QueryOf<P>): Promise<ApiResponse>;
-  /** The cluster's release; the newest known one if it can't be read. */
+  /** Returns the cluster's release, falling back to the newest known release if it can't be read. */
   release(): Promise<Release>;
   /** Epoch milliseconds. */
   now(): number;
-  /** Milliseconds left for reading; a fan-out stops when none are left. */
+  /** Milliseconds left for reading. A fan-out stops when this reaches zero. */
   remaining(): number;
-  /** The first failure if none of the call's requests was answered; otherwise undefined. */
+  /** Returns the first failure if none of the call's requests got a response, otherwise undefined. */
   failure(): ApiError | undefined;
   /** Whether a guest that was not found has moved to another node. If so, the next read of the inventory finds it there. */
   guestMoved(): Promise<boolean>;
@@ -55,11 +55,11 @@ export function createCall(session: Session, options: CallOptions = {}): Call {
   // `remaining()` and all requests share this deadline, so that no read outlives its call.
   const readUntil = started + budget - Math.min(RESERVE_MS, budget / 10);
   const signal = options.signal ?? new AbortController().signal;
-  // Every in-flight read adds an abort listener. Dozens at once are normal, not a leak.
+  // Every in-flight read adds an abort listener, so having dozens is normal and not a leak.
   setMaxListeners(0, signal);
   const stats: CallStats = { requests: 0, redacted: 0 };
   const counted = new Set<ApiResponse>();
-  /** Guests that were not found, with the node that was asked. */
+  /** Maps each guest that was not found to the node that was queried. */
   const missing = new Map<number, string>();
   let answered = false;
   let firstFailure: ApiError | undefined;

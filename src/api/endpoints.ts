@@ -21,8 +21,8 @@ export interface Need {
 }
 
 /**
- * The cost of a call for the cluster.
- * - `kvstore`: the entry node answers from shared memory
+ * How expensive a request is for the cluster.
+ * - `kvstore`: the entry node serves it from shared memory
  * - `file`: the entry node reads its own copy of replicated data, such as the configuration
  * - `proxied`: forwarded to the node in the path
  * - `shells-out`: the node runs a program
@@ -35,13 +35,13 @@ export interface EndpointSpec {
   readonly needs: Need | 'any-user';
   /** The privilege before 9.0, if it differs. */
   readonly needsBefore9?: Need;
-  /** First release with the endpoint; by default all supported ones have it. */
+  /** The release that introduced the endpoint. If unset, every supported release has it. */
   readonly since?: string;
   readonly cost: Cost;
   /** Locks the cluster file system: without quorum, the request blocks one of the node's few workers for 10 s, then fails. */
   readonly locks?: true;
   /**
-   * The privilege needed for a complete response. Without it, the API silently omits rows or figures, or refuses the request if
+   * The privilege needed for a complete response. Without it, the API silently omits rows or metrics, or rejects the request if
    * this string ends in `otherwise refused`.
    */
   readonly rows?: string;
@@ -532,5 +532,5 @@ export type PathParams<P extends string> = Readonly<Record<ParamNames<P>, string
 type SpecOf<P extends EndpointPath> = (typeof endpoints)[P];
 type QueryKeys<P extends EndpointPath> = SpecOf<P> extends { readonly query: infer Q } ? keyof Q : never;
 
-/** Query parameters of the template; `undefined` ones aren't sent. */
+/** The endpoint's query parameters. `undefined` values aren't sent. */
 export type QueryOf<P extends EndpointPath> = { readonly [K in QueryKeys<P>]?: string | number | boolean | undefined };

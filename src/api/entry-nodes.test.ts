@@ -6,7 +6,7 @@ import type { Sender } from './get.ts';
 import { createTargets } from './targets.ts';
 import { type Phase, TransportError } from './transport-error.ts';
 
-/** How an entry node responds: to a request that it answers itself, to one that it relays, and to a relayed `/status`. */
+/** How an entry node responds to a direct request, a relayed request and a relayed `/status` request. */
 interface Manner {
   readonly own: number | Phase;
   readonly relayed?: number | Phase;
@@ -15,10 +15,10 @@ interface Manner {
   readonly sees?: number;
 }
 
-/** Time limit of a request. The limits for checking a silent node are derived from it. */
+/** Request timeout. The timeouts for checking an unresponsive node are derived from it. */
 const TIMEOUT_MS = 100;
 
-// With real timers, a busy machine can let a request time out before its check does.
+// With real timers on a busy machine, a request can time out before the node check does.
 beforeEach(() => void vi.useFakeTimers().setTimerTickMode('nextTimerAsync'));
 afterEach(() => void vi.useRealTimers());
 
@@ -92,7 +92,7 @@ test.each<[string, EndpointPath, Manner, string, string[]]>([
   expect(await ask(path, manner, WELL)).toMatchObject({ said, asked });
 });
 
-test('an entry node that failed where another worked is not asked again for a while', async () => {
+test('a failed entry node is skipped for a while if another one worked', async () => {
   const { asked } = await ask(OWN, { own: 401 }, WELL, 3);
   expect(asked).toEqual(['a /cluster/resources', ...Array(3).fill('b /cluster/resources')]);
 });
@@ -107,12 +107,12 @@ test.each<[string, Manner, Manner, string, string]>([
   expect({ said, order: asked.map((line) => line.slice(0, 1)).join('') }).toEqual({ said: `200 from ${believed}`, order });
 });
 
-test('a third entry node that sees more is asked after a second one that does not', async () => {
+test('a third entry node is tried if the second sees no more of the cluster than the first', async () => {
   const { said, asked } = await ask(OWN, { own: 200, sees: 1 }, { own: 200, sees: 1 }, 3, { own: 200, sees: 2 });
   expect({ said, order: asked.map((line) => line.slice(0, 1)).join('') }).toEqual({ said: '200 from c', order: 'abacc' });
 });
 
-test('a token that every entry node refuses is reported, and no entry node is avoided for it', async () => {
+test('a token rejected by every entry node is reported, without backing off from any node', async () => {
   const { said, blame, asked } = await ask(OWN, { own: 401 }, { own: 401 }, 2);
   expect({ said, blame }).toEqual({ said: '401 from a', blame: 'entry' });
   expect(asked).toEqual(['a', 'b', 'a', 'b'].map((host) => `${host} /cluster/resources`));
@@ -136,7 +136,7 @@ test.each<[string, Manner, string, string, string[]]>([
   });
 });
 
-test('if no entry node can be used, each is named with its reason', async () => {
+test('if no entry node is usable, the error lists each node and why it failed', async () => {
   const both = async (a: Phase, b: Phase) => (await ask(OWN, { own: a }, { own: b })).said;
   expect(await both('connect', 'connect')).toBe(
     'No entry node of the cluster can be reached (a:8006: connect; b:8006: connect).',
@@ -147,7 +147,7 @@ test('if no entry node can be used, each is named with its reason', async () => 
   expect((await ask(OWN, { own: 'connect' }, { own: 401 })).said).toBe('401 from b');
 });
 
-test('a cancelled call asks no other entry node', async () => {
+test('a cancelled call does not try another entry node', async () => {
   const sender: Sender = {
     get: () => Promise.reject(new ApiError('cancelled', 'gone')),
     close: async () => undefined,

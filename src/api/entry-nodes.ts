@@ -8,9 +8,9 @@ import type { Targets } from './targets.ts';
 import { TransportError, timeoutError } from './transport-error.ts';
 import { TIMED_OUT, within } from './within.ts';
 
-/** After this many milliseconds without an answer, the entry node and the node it relays to are checked. */
+/** After this many milliseconds without a response, the entry node and the node it relays to are checked. */
 const CHECK_AFTER_MS = 3_000;
-/** Time limit of such a check; a node needs 3 s to refuse a token. */
+/** Timeout for a node check. It allows for the 3 s that a node takes to reject a token. */
 const STATE_MS = 4_000;
 /** How long the result of a check is reused for other requests, in milliseconds. */
 const KNOWN_MS = 2_000;
@@ -24,7 +24,7 @@ export interface ApiRequest {
   readonly signal: AbortSignal;
 }
 
-/** An answer, and the entry node that it came from: `pve1.example:8006`. */
+/** A response, with the entry node it came from: `pve1.example:8006`. */
 export interface EntryNodeAnswer extends RawAnswer {
   readonly host: string;
   /** Name or address of the node whose pvedaemon is down, if that is why the request failed. */
@@ -37,7 +37,7 @@ export interface Result {
   readonly answer: EntryNodeAnswer | TransportError | ApiError;
 }
 
-/** The nodes at the configured URLs. Each can answer for the whole cluster, and relays requests for other nodes to them. */
+/** The nodes at the configured URLs. Each can serve the whole cluster by relaying requests to the other nodes. */
 export interface EntryNodes {
   /** Tries the entry nodes in turn, moving on to the next only if the entry node itself caused the failure. */
   ask(request: ApiRequest): Promise<Result>;
@@ -59,7 +59,7 @@ interface Failure {
 }
 
 export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: number): EntryNodes {
-  /** Running and recent checks of nodes. */
+  /** In-flight and recent node checks. */
   const states = new Map<string, Promise<State>>();
   const names = new Map<number, string>();
   const [checkAfterMs, stateMs] = [Math.min(CHECK_AFTER_MS, timeoutMs * 0.3), Math.min(STATE_MS, timeoutMs * 0.4)];
@@ -69,7 +69,7 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
     return settled(sender.get(url, authorization, { signal, timeoutMs: ms }));
   }
 
-  /** The API closes idle connections without notice. A GET that hits such a connection is sent once more, on a new one. */
+  /** The API closes idle connections without warning, so a GET that hits a closed connection is retried once on a new one. */
   async function sendAgain(index: number, request: ApiRequest): Promise<SendResult> {
     const first = await send(index, request);
     if (!(first instanceof TransportError) || first.phase !== 'lost') return first;
@@ -79,7 +79,7 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
       : again;
   }
 
-  /** Checks a node with a request that any working node answers at once. Several callers share one check. */
+  /** Checks a node with a request that any healthy node responds to immediately. Concurrent callers share one check. */
   function stateAt(index: number, pathAndQuery: string, request: ApiRequest): Promise<State> {
     const key = `${index} ${pathAndQuery} ${request.authorization}`;
     const inFlight = states.get(key);
@@ -103,8 +103,8 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
   }
 
   /**
-   * Sends the request to one entry node. If the response is slow, checks the nodes involved and gives up if one is unresponsive.
-   * If that is the last entry node, keeps waiting instead.
+   * Sends the request to one entry node. If the response is slow, checks the nodes involved and gives up if one is unresponsive,
+   * unless that node is the last entry node left.
    */
   async function outcomeAt(
     index: number,
@@ -135,7 +135,7 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
     return { received: timeoutError('timeout', checkAfterMs + stateMs), entry, node };
   }
 
-  /** Adds the cause of a 595 (the proxy could not connect): pvedaemon may be down on a node that still answers other requests. */
+  /** Adds the cause of a 595 (the proxy could not connect): pvedaemon may be down on a node that still serves other requests. */
   async function answered(raw: RawAnswer, index: number, request: ApiRequest): Promise<EntryNodeAnswer> {
     const { host } = new URL(targets.url(index));
     if (raw.status !== 595) return { ...raw, host };
@@ -176,14 +176,14 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
         answer: received instanceof TransportError ? received : await answered(received, index, request),
       };
     }
-    // Prefers the message of an entry node that answered; otherwise the error says what happened with each.
+    // Prefer the message from an entry node that responded. Failing that, the error describes each node's failure.
     for (const { received, index } of failures)
       if (!(received instanceof TransportError))
         return { index, blame: 'entry', answer: await answered(received, index, request) };
     return { index: NO_INDEX, blame: 'entry', answer: allFailedError(failures) };
   }
 
-  /** An entry node that is cut off from most of the cluster still answers, so prefer the one that sees more nodes. */
+  /** An entry node that is cut off from most of the cluster still responds, so prefer whichever sees more nodes. */
   async function askBetterConnectedNode(request: ApiRequest, first: Attempt): Promise<Attempt> {
     const visibility = visibilityOf(first);
     const others = targets.order().filter((index) => index !== first.index && !targets.isResting(index));
@@ -208,7 +208,7 @@ function visibilityOf({ answer }: Result): number | undefined {
   return answer instanceof Error || answer.status !== 200 ? undefined : nodeVisibility(answer.body);
 }
 
-/** The name of the node that answered `/cluster/ha/status/current`. */
+/** Returns the name of the node that served `/cluster/ha/status/current`. */
 function ownName(body: string): string | undefined {
   try {
     const own = rowsOf(rawOf(JSON.parse(body))['data']).find(({ type }) => type === 'quorum');
@@ -219,7 +219,7 @@ function ownName(body: string): string | undefined {
   }
 }
 
-/** The node that the entry node relays the request to; undefined if the entry node handles the request itself. */
+/** Returns the node that the request is relayed to, or undefined if the entry node handles the request itself. */
 function relayedTo({ path, pathAndQuery }: ApiRequest): string | undefined {
   return isRelayed(path) ? /^\/nodes\/([^/?]+)/.exec(pathAndQuery)?.[1] : undefined;
 }
@@ -232,7 +232,7 @@ function settled(answer: Promise<RawAnswer>): Promise<SendResult> {
   });
 }
 
-/** The error if no entry node answered. */
+/** Builds the error for when no entry node responded. */
 function allFailedError(failures: readonly Failure[]): ApiError {
   const silent = failures.flatMap(({ host, received }) =>
     received instanceof TransportError ? [{ host, error: received }] : [],

@@ -12,13 +12,13 @@ afterEach(() => {
 });
 const written = (): string => stderr.mock.calls.map(([text]) => String(text)).join('');
 
-test("the API's own message stays as it is, and isn't reported as a bug", () => {
+test("an API error message is passed through unchanged and isn't reported as a bug", () => {
   const error = new ApiError('forbidden', 'no', { needs: 'VM.Audit on /vms/1' });
   expect(toApiError(error, 'guest 1')).toBe(error);
   expect(written()).toBe('');
 });
 
-test('a bug in a reader becomes a problem without its own text, which is logged once, without secrets', async () => {
+test('a bug in a reader is reported as a generic problem, and its message is logged once with secrets redacted', async () => {
   const fault = new TypeError('undefined is not iterable, PVEAPIToken=a@pve!b=99999999-0000-4000-8000-000000000000');
   const read = () =>
     attempt({ node: 'pve1', vmid: 100 }, async () => {
@@ -44,7 +44,7 @@ test('a bug in a reader becomes a problem without its own text, which is logged 
   expect(stderr).toHaveBeenCalledOnce();
 });
 
-test("a request that can't be sent names what was asked", async () => {
+test("the error for a request that can't be sent mentions what was requested", async () => {
   const call = stubCall(() => undefined);
   await expect(call.get('/cluster/resources', {})).rejects.toMatchObject({
     kind: 'internal',

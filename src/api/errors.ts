@@ -1,7 +1,7 @@
 import type { Broken } from './broken.ts';
 import { reportInternalError } from './faults.ts';
 
-/** The kinds of failure, as they are named in tool answers. */
+/** Error kinds, as they appear in tool answers. */
 export type ErrorKind =
   | 'unauthenticated'
   | 'forbidden'
@@ -28,7 +28,7 @@ export interface ApiErrorDetail {
   readonly needs?: string | undefined;
   /** What can't be seen without that privilege, as a noun phrase, if the privilege alone doesn't explain it. */
   readonly hides?: string | undefined;
-  /** HTTP status of the answer, if there was one. */
+  /** HTTP status of the response, if there was one. */
   readonly status?: number | undefined;
   /** The cause, if it also affects other reads: `pve2 does not answer`. */
   readonly broken?: Broken | undefined;
@@ -36,8 +36,9 @@ export interface ApiErrorDetail {
 }
 
 /**
- * A failed read. `message` can be shown: it has no secrets, server paths, stack or URL. `bad-argument` is a caller's mistake
- * found before any request, `bad-parameter` one found by the API, `internal` a bug in this program.
+ * A failed read. `message` is safe to show: it has no secrets, server paths, stack trace or URL. `bad-argument` is a caller error
+ * caught before any request is sent, `bad-parameter` is a caller error reported by the API, and `internal` is a bug in this
+ * program.
  */
 export class ApiError extends Error {
   override readonly name = 'ApiError';

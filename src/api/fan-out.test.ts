@@ -14,7 +14,7 @@ const read = (item: string) =>
   );
 
 describe('fan-out', () => {
-  test('an item from the API with an invalid name costs only its own row', async () => {
+  test('an API item with an invalid name does not affect the other rows', async () => {
     const { results, gaps } = await read('b/../ad');
     expect(results.map((r) => r.item)).toEqual(['good']);
     expect(gaps).toMatchObject({ coverage: 'partial', problems: [{ kind: 'malformed-answer', where: { node: 'b/../ad' } }] });

@@ -5,15 +5,15 @@ import { TIMED_OUT, within } from './within.ts';
 
 export interface FanOut<K, T> {
   readonly results: readonly { readonly item: K; readonly data: T }[];
-  /** What is missing because items failed or were not read in time. */
+  /** Gaps left by items that failed or were not read in time. */
   readonly gaps: Gaps;
   /** Items that were not read in time, in order. */
   readonly left: readonly K[];
 }
 
 /**
- * Reads something for every item at the same time; `Limits` caps the requests per node and cluster. Results keep the order of the
- * items. A failed item doesn't affect the others, and items that weren't read in time are reported.
+ * Calls `read` for all items concurrently; `Limits` caps the requests per node and per cluster. Results are in item order. A failed
+ * item doesn't affect the others, and items that weren't read in time are reported.
  */
 export async function fanOut<K, T>(
   call: Call,
@@ -36,7 +36,7 @@ export async function fanOut<K, T>(
       } catch (thrown) {
         const { kind } = toApiError(thrown);
         if (kind === 'cancelled') throw thrown;
-        // The read has the same deadline, and its own time-out may fire a little earlier.
+        // The read has the same deadline, so its timeout may fire just before ours.
         if (kind === 'timeout' && call.remaining() <= EARLY_MS) return { item, state: 'late' as const };
         return { item, state: 'failed' as const, thrown };
       } finally {

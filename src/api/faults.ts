@@ -1,6 +1,6 @@
 import { scrubFreeText } from '../redact/scrub-text.ts';
 
-/** Maximum number of reports: without it, a bug that affects every row or node would fill the log. */
+/** Caps the number of reports, so that a bug affecting every row or node can't flood the log. */
 const MAX_REPORTS = 100;
 const reported = new Set<string>();
 

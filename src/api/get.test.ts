@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { openTcpProxy } from '../../test/support/door.ts';
 import { openHarness } from '../../test/support/harness.ts';
 
-test('connections are kept, even after relayed answers that say `close`', async () => {
+test('connections are kept alive, even after a relayed response with `Connection: close`', async () => {
   const demo = await startDemoCluster({ authDelayMs: 0 });
   const door = await openTcpProxy(demo.url);
   const harness = await openHarness({ demo, cluster: { urls: [door.url] } });

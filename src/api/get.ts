@@ -8,10 +8,10 @@ import { ApiError } from './errors.ts';
 import { pinError, tlsOptions } from './tls.ts';
 import { timeoutError, transportError } from './transport-error.ts';
 
-/** Far more than any answer that this program asks for. */
+/** Far larger than any response this program expects. */
 export const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
 
-/** One HTTP answer with its body as text. Older releases put the error text into the reason phrase. */
+/** An HTTP response with its body as text. Older releases put the error message in the reason phrase. */
 export interface RawAnswer {
   readonly status: number;
   readonly reason: string;
@@ -21,7 +21,7 @@ export interface RawAnswer {
   readonly serverTime: number | undefined;
 }
 
-/** Sends GET requests to a cluster. It has no parameter for a method, so it can't send anything else. */
+/** Sends GET requests to a cluster. There is no method parameter, so it can't send anything else. */
 export interface Sender {
   get(
     url: string,
@@ -34,7 +34,7 @@ export interface Sender {
 /** Opens connections to a cluster; `connectTimeoutMs` limits each attempt, including TLS. */
 export type OpenSender = (tls: TlsSettings, connectTimeoutMs: number) => Sender;
 
-/** Connections are kept for the next request. The API closes idle ones after 5 s without notice, so ours close earlier. */
+/** Connections are kept alive for reuse. The API drops idle connections after 5 s without warning, so we close them sooner. */
 const KEEP_ALIVE = { keepAlive: true, timeout: 3_000 };
 
 /** Request options, plus a signal that aborts the connection attempt. */
@@ -61,7 +61,7 @@ export function openConnections(tls: TlsSettings): Connections {
   };
 }
 
-/** Checks each connection before use, so that no request, and no token, reaches a server that the settings don't trust. */
+/** Verifies each connection before use, so that requests and tokens never reach an untrusted server. */
 class VerifiedAgent extends Agent {
   readonly #tls: TlsSettings;
 
@@ -148,7 +148,7 @@ function endAfter(stop: AbortController, phase: 'connect' | 'timeout', ms: numbe
   return setTimeout(() => stop.abort(timeoutError(phase, ms)), ms).unref();
 }
 
-/** Sends a request and resolves when the response headers arrive. On abort, it rejects at once and closes the connection. */
+/** Sends a request and resolves when the response headers arrive. On abort, it rejects immediately and closes the connection. */
 export function answerTo(question: ClientRequest, stop: AbortSignal): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const end = (): void => {

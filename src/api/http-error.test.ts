@@ -13,7 +13,7 @@ const answer = (status: number, reason: string, body = '') => ({
 const node = { node: 'pve1', vmid: 100, storage: 'nfs' };
 const RELEASE_8 = { major: 8, minor: 4, text: '8.4.1' };
 
-describe('meaning of an unsuccessful answer', () => {
+describe('interpreting error responses', () => {
   const cases: [string, EndpointPath, ReturnType<typeof answer>, string, RegExp][] = [
     [
       '401 without a body',
@@ -205,7 +205,7 @@ describe('meaning of an unsuccessful answer', () => {
     expect(error.message.length).toBeLessThan(400);
   });
 
-  test('server paths, further lines and secrets are left out', () => {
+  test('server paths, extra lines and secrets are stripped', () => {
     const error = errorFromAnswer(
       '/nodes/{node}/storage/{storage}/content',
       node,
@@ -223,7 +223,7 @@ describe('meaning of an unsuccessful answer', () => {
     expect(error.message).toMatch(/mount error/);
   });
 
-  test('the privilege of agent reads depends on the release', () => {
+  test('the privilege required for agent reads depends on the release', () => {
     const path = '/nodes/{node}/qemu/{vmid}/agent/get-osinfo';
     expect(errorFromAnswer(path, node, answer(403, ''), RELEASE_8).needs).toBe('VM.Monitor on /vms/100');
     expect(errorFromAnswer(path, node, answer(403, ''), { major: 9, minor: 0, text: '9.0' }).needs).toContain(
@@ -231,7 +231,7 @@ describe('meaning of an unsuccessful answer', () => {
     );
   });
 
-  test("no error's hint suggests switching verification off", () => {
+  test('error hints never suggest disabling verification', () => {
     for (const [, path, raw] of cases) {
       const error = errorFromAnswer(path, node, raw, RELEASE_8);
       expect(`${error.message} ${error.hint ?? ''}`).not.toMatch(/VERIFY_TLS|insecure|disable/i);

@@ -9,8 +9,8 @@ import { atLeast, type Release } from './release.ts';
 type Params = Readonly<Record<string, string | number>>;
 
 /**
- * Converts an error response to an ApiError. The API says what is wrong in the reason phrase, in the body's `message`, in both or
- * in neither, and most "not found" errors have status 500.
+ * Converts an error response to an ApiError. The API may describe the error in the reason phrase, the body's `message`, both or
+ * neither, and most "not found" errors have status 500.
  */
 export function errorFromAnswer(
   path: EndpointPath,
@@ -87,7 +87,7 @@ function applicationError(apiMessage: string, node: string | undefined, detail: 
   }
   if (/no quorum/i.test(apiMessage))
     return new ApiError('upstream', `The cluster has no quorum (${apiMessage}).`, { ...detail, broken: NO_QUORUM });
-  // Ceph is set up here, but doesn't answer.
+  // Ceph is configured but not responding.
   if (/rados_\w+ failed/.test(apiMessage)) return new ApiError('timeout', `Ceph is not responding (${apiMessage}).`, detail);
   if (/hostname lookup '.*' failed|address lookup for '.*' did not find/.test(apiMessage)) {
     return new ApiError('wrong-node', `There is no node ${node ?? ''} in this cluster.`, {
@@ -110,9 +110,10 @@ function applicationError(apiMessage: string, node: string | undefined, detail: 
 }
 
 /**
- * The error if the entry node's proxy got no answer to relay: status 595 if it could not connect, a higher one if it could.
+ * Builds the error for when the entry node's proxy got no response to relay. The status is 595 if the proxy could not connect, and
+ * higher otherwise.
  *
- * @param node the node that the proxy asked; undefined for its own daemon
+ * @param node the node that the proxy contacted; undefined for its local daemon
  */
 function proxyError(
   node: string | undefined,
@@ -162,7 +163,7 @@ function errorBody(body: string): { message: string | undefined; errors: Record<
   try {
     parsed = JSON.parse(body);
   } catch {
-    // An error with a broken body still has its status and reason phrase.
+    // If the body is malformed, the status and reason phrase are still usable.
     return none;
   }
   if (typeof parsed !== 'object' || parsed === null) return none;
@@ -174,13 +175,16 @@ function errorBody(body: string): { message: string | undefined; errors: Record<
   return { message, errors };
 }
 
-/** API error messages can contain server paths, whole command lines and secrets. Readers get one clean line. */
+/** Reduces an API error message to one clean line, because it can contain server paths, whole command lines and secrets. */
 function tidy(text: string): string {
   const withoutPlace = cleanText(repairMojibake(text)).replace(/ at \/\S+ line \d+\.?.*$/s, '');
   return oneLine(scrubFreeText(withoutPlace).text, 300).replace(/\s*\.?\s*$/, '');
 }
 
-/** The missing privilege, from the API's message or else the endpoint's declaration: `VM.Audit on /vms/100`. */
+/**
+ * Returns the missing privilege, such as `VM.Audit on /vms/100`. Parses the API's message, falling back to the endpoint's
+ * declaration.
+ */
 function missingPrivilege(
   apiMessage: string,
   path: EndpointPath,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { boolOf, commaList, listOf, numberOf, propertiesOf, rowsOf, sizeOf, tagsOf, textOf, timeOf, vmidOf } from './lenient.ts';
 
-test("an answer that isn't a list doesn't count as an empty one", () => {
+test("a response that isn't a list isn't treated as an empty list", () => {
   expect(listOf([{ a: 1 }, null, 'x', [2], { b: 2 }], 'tasks')).toEqual([{ a: 1 }, { b: 2 }]);
   expect(listOf([], 'tasks')).toEqual([]);
   for (const data of [null, undefined, {}, 'x', 0])
@@ -41,7 +41,7 @@ describe('lenient parsing', () => {
     [{}, undefined],
   ])('numberOf(%j) is %j', (value, expected) => expect(numberOf(value)).toBe(expected));
 
-  test('0 is not a time, and an invalid guest id is dropped', () => {
+  test('0 is not a valid timestamp, and an invalid guest id is dropped', () => {
     expect(timeOf(0)).toBeUndefined();
     expect(timeOf('1796004600')).toBe(1796004600);
     expect(vmidOf('101')).toBe(101);
@@ -55,7 +55,7 @@ describe('lenient parsing', () => {
     expect(rowsOf({ a: 1 })).toEqual([]);
   });
 
-  test('tags are split at every separator, sorted, and listed once', () => {
+  test('tags are split on every separator, sorted and deduplicated', () => {
     expect(tagsOf('b;a,c a')).toEqual(['a', 'b', 'c']);
     expect(tagsOf(undefined)).toEqual([]);
     expect(commaList('images,iso')).toEqual(['images', 'iso']);
@@ -80,7 +80,7 @@ describe('lenient parsing', () => {
     ['none', undefined],
   ])('sizeOf(%j) is %j', (value, expected) => expect(sizeOf(value)).toBe(expected));
 
-  test('numbers become text, and an empty text counts as missing', () => {
+  test('numbers become strings, and an empty string counts as missing', () => {
     expect(textOf(5)).toBe('5');
     expect(textOf('')).toBeUndefined();
     expect(textOf({})).toBeUndefined();

@@ -1,34 +1,34 @@
 /**
- * Tolerant parsing of API values: numbers come as strings; booleans as 0, 1, "1" or true, or are missing; keys disappear. If
- * there is nothing usable, each function returns `undefined` or something empty; only `listOf` throws.
+ * Lenient parsing of API values. Numbers may arrive as strings, booleans as 0, 1, "1" or true, and any key may be missing. Given
+ * unusable input, each function returns `undefined` or an empty value; only `listOf` throws.
  */
 import { ApiError } from './errors.ts';
 
-/** A JSON object; nothing about its keys is certain. */
+/** A JSON object with unknown keys. */
 export type Raw = Readonly<Record<string, unknown>>;
 
 export function isRaw(value: unknown): value is Raw {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** The value as an object; an empty one if it isn't an object. */
+/** Returns the value if it is an object, otherwise an empty object. */
 export function rawOf(value: unknown): Raw {
   return isRaw(value) ? value : {};
 }
 
-/** The objects in a list. Anything else in it is left out, and a value that isn't a list counts as empty. */
+/** Returns the objects in a list and drops any other elements. A value that isn't a list is treated as empty. */
 export function rowsOf(value: unknown): readonly Raw[] {
   return Array.isArray(value) ? value.filter(isRaw) : [];
 }
 
-/** Longer lists aren't searched for repeated rows: that would take as long as parsing them. */
+/** Longer lists aren't deduplicated, because that would take as long as parsing them. */
 const MAX_COMPARED = 2_000;
 
 /**
- * The distinct objects in a response that must be a list; other elements are dropped. Use this for a whole response, because
- * `rowsOf` would make a malformed one look like an empty list.
+ * Returns the distinct objects in a list response and drops any other elements. Use this for a whole response, because `rowsOf`
+ * would make a malformed one look like an empty list.
  *
- * @param what contents of the list, for the error: `storages of the node`
+ * @param what describes the list in the error message: `storages of the node`
  * @throws ApiError `malformed-answer` if the value isn't a list
  */
 export function listOf(value: unknown, what: string): readonly Raw[] {
@@ -37,13 +37,13 @@ export function listOf(value: unknown, what: string): readonly Raw[] {
   return rows.length > MAX_COMPARED ? rows : [...new Map(rows.map((row) => [JSON.stringify(row), row])).values()];
 }
 
-/** A non-empty string; numbers are converted to strings. */
+/** Returns a non-empty string, or undefined. Numbers are converted to strings. */
 export function textOf(value: unknown): string | undefined {
   if (typeof value === 'string') return value === '' ? undefined : value;
   return typeof value === 'number' || typeof value === 'bigint' ? String(value) : undefined;
 }
 
-/** A finite number, parsed from a string if necessary; undefined for "N/A" or an empty string. */
+/** Parses a finite number from a number or string. Returns undefined for "N/A" or an empty string. */
 export function numberOf(value: unknown): number | undefined {
   if (typeof value === 'number') return Number.isFinite(value) ? value : undefined;
   if (typeof value !== 'string' || value.trim() === '') return undefined;
@@ -56,7 +56,7 @@ export function intOf(value: unknown): number | undefined {
   return parsed === undefined ? undefined : Math.trunc(parsed);
 }
 
-/** A guest id, 100 and up. */
+/** Parses a guest id (100 or higher). */
 export function vmidOf(value: unknown): number | undefined {
   const parsed = numberOf(value);
   return parsed !== undefined && Number.isInteger(parsed) && parsed >= 100 ? parsed : undefined;
@@ -71,20 +71,20 @@ export function boolOf(value: unknown): boolean | undefined {
   return text === '1' || text === 'yes' || text === 'on' || text === 'true' || numberOf(text) !== undefined ? true : undefined;
 }
 
-/** Seconds since the epoch. 0 means "never" or "unknown" throughout the API, so it isn't a time. */
+/** Parses a timestamp in epoch seconds. Returns undefined for 0, which means "never" or "unknown" throughout the API. */
 export function timeOf(value: unknown): number | undefined {
   const parsed = numberOf(value);
   return parsed === undefined || parsed <= 0 ? undefined : parsed;
 }
 
-/** Tags, separated by `;` or in old configurations by commas or spaces. Sorted, without duplicates. */
+/** Parses tags into a sorted, deduplicated list. The separator is `;`, or a comma or space in old configurations. */
 export function tagsOf(value: unknown): readonly string[] {
   const text = textOf(value);
   if (text === undefined) return [];
   return [...new Set(text.split(/[;,\s]+/).filter((tag) => tag !== ''))].sort();
 }
 
-/** The items of a field such as `content` or `nodes`, whether it is a comma-separated string or an array. */
+/** Parses a list field such as `content` or `nodes`, which may be a comma-separated string or an array. */
 export function commaList(value: unknown): readonly string[] {
   if (Array.isArray(value)) return value.flatMap((v) => textOf(v) ?? []);
   return (
@@ -95,8 +95,8 @@ export function commaList(value: unknown): readonly string[] {
 }
 
 /**
- * A property string such as `virtio=BC:24:11:..,bridge=vmbr0,firewall=1`. A part without `=` gets the key `defaultKey` (volume,
- * model, ...). If a key is repeated, its first value counts.
+ * Parses a property string such as `virtio=BC:24:11:..,bridge=vmbr0,firewall=1`. A part without `=` gets the key `defaultKey`
+ * (volume, model, ...). If a key is repeated, the first value wins.
  */
 export function propertiesOf(value: unknown, defaultKey = ''): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
@@ -111,7 +111,7 @@ export function propertiesOf(value: unknown, defaultKey = ''): ReadonlyMap<strin
 
 const SIZE_UNITS: Readonly<Record<string, number>> = { '': 1, K: 2 ** 10, M: 2 ** 20, G: 2 ** 30, T: 2 ** 40, P: 2 ** 50 };
 
-/** Bytes from a size such as `32G` or `4M` in a disk string. */
+/** Converts a disk size such as `32G` or `4M` to bytes. */
 export function sizeOf(value: unknown): number | undefined {
   const match = /^(\d+(?:\.\d+)?)([KMGTP]?)i?B?$/.exec(textOf(value) ?? '');
   if (match === null) return undefined;

@@ -1,19 +1,21 @@
 import { LRUCache } from 'lru-cache';
 import pLimit, { type LimitFunction } from 'p-limit';
 
-/** A node's API has few, single-threaded workers: more requests at once only queue there and slow down its other users. */
+/**
+ * A node's API has only a few single-threaded workers, so more concurrent requests would just queue up and slow down other users.
+ */
 const PER_NODE = 3;
 const PER_CLUSTER = 8;
-/** Maximum concurrent requests to a node that hasn't responded yet, so that a few dead nodes can't take all slots. */
+/** Maximum concurrent requests to a node that hasn't responded yet, so that a few dead nodes can't take all the slots. */
 const PER_COLD_NODE = 2;
 /**
- * Simultaneous requests with tokens that the API hasn't accepted yet. They can't take all slots of the entry node, so one is always
- * left for accepted tokens.
+ * Maximum concurrent requests with tokens that the API hasn't accepted yet. This always leaves one of the entry node's slots for
+ * accepted tokens.
  */
 const MAX_UNVERIFIED = 2;
 const MAX_LANES = 1_000;
 
-/** Limits the requests to one cluster, whoever sends them. */
+/** Limits concurrent requests to a cluster, across all callers. */
 export interface Limits {
   /** Runs `work` once both the node (the entry node, if undefined) and the cluster have a free slot. */
   run<T>(node: string | undefined, work: () => Promise<T>): Promise<T>;
@@ -22,9 +24,9 @@ export interface Limits {
    * seconds, so a caller who sends many of them must not hold up other callers, not even those with new tokens.
    */
   runUnverified<T>(caller: string, work: () => Promise<T>): Promise<T>;
-  /** The node answered, so it gets its full number of slots. */
+  /** Gives a node its full number of slots once it has responded. */
   warm(node: string | undefined): void;
-  /** The node didn't respond: allow one request at a time until it does, so that it blocks only one slot. */
+  /** Limits an unresponsive node to one request at a time until it responds, so that it blocks only one slot. */
   cold(node: string | undefined): void;
 }
 

@@ -16,7 +16,7 @@ function sessionAt(urls: readonly string[], timeoutMs?: number): Session {
   return createSession(link, 'mcp@pve!ro', '99999999-0000-4000-8000-000000000000');
 }
 
-/** An address that accepts connections but never answers, like an overloaded API. */
+/** Returns an address that accepts connections but never responds, like an overloaded API. */
 async function muteAddress(): Promise<string> {
   const server = createServer((socket) => void socket.on('error', () => undefined));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -35,7 +35,7 @@ async function failed(read: Promise<unknown>): Promise<{ kind: string; message: 
   return { kind, message: error instanceof Error ? error.message : '', tookMs: performance.now() - started };
 }
 
-/** An address that breaks every connection as soon as it is used. */
+/** Returns an address that drops every connection as soon as it is used. */
 async function breakingAddress(): Promise<{ url: string; connections(): number }> {
   let connections = 0;
   const server = createServer((socket) => {
@@ -60,7 +60,7 @@ test('a connection that breaks twice is not blamed on the address', async () => 
   expect(breaking.connections()).toBe(2);
 });
 
-test('connecting can take the whole time limit of a request, or less if there is another entry node', async () => {
+test('connecting can use the full request timeout, unless there is another entry node', async () => {
   const [mute, other] = [await muteAddress(), await muteAddress()];
   const [only, several] = await Promise.all([
     failed(createCall(sessionAt([mute], 6_000)).get('/version', {})),
@@ -71,8 +71,8 @@ test('connecting can take the whole time limit of a request, or less if there is
   expect(several.message.match(/no connection within 4 s/g)).toHaveLength(2);
 }, 15_000);
 
-describe('an entry node that cannot be connected to', () => {
-  test('is given up after the time limit of one request, and the next call fails at once', async () => {
+describe('an unreachable entry node', () => {
+  test('is abandoned after one request timeout, and the next call fails immediately', async () => {
     const session = sessionAt([await muteAddress()], 2_000);
     const first = await failed(createCall(session).get('/nodes/{node}/status', { node: 'pve2' }));
     expect(first).toMatchObject({ kind: 'unreachable', message: expect.stringContaining('no connection within 2 s') });
@@ -82,7 +82,7 @@ describe('an entry node that cannot be connected to', () => {
     expect(second.tookMs).toBeLessThan(500);
   });
 
-  test("is skipped for a question about a node, which isn't blamed", async () => {
+  test("is skipped for a node request, and the target node isn't blamed", async () => {
     const server = await openSmallServer((_request, response) => void response.end('{"data":{}}'));
     opened.push(server);
     const session = sessionAt([await muteAddress(), server.url], 1_000);
@@ -91,7 +91,7 @@ describe('an entry node that cannot be connected to', () => {
     expect(server.asked).toEqual(['/nodes/pve2/status']);
   });
 
-  test('a caller that gives up during the connection attempt is released at once', async () => {
+  test('a call that is cancelled while connecting returns immediately', async () => {
     const session = sessionAt([await muteAddress()]);
     const stop = new AbortController();
     setTimeout(() => stop.abort(), 50);
@@ -101,7 +101,7 @@ describe('an entry node that cannot be connected to', () => {
   });
 });
 
-test('a request to a hanging Ceph is not repeated at a second entry node, and the first stays in use', async () => {
+test('if Ceph hangs, the request is not retried on a second entry node, and the first stays in use', async () => {
   const silent = await openSmallServer((request, response) => {
     if (!(request.url ?? '').includes('/ceph/')) response.end('{"data":[]}');
   });
@@ -114,7 +114,7 @@ test('a request to a hanging Ceph is not repeated at a second entry node, and th
   expect(other.asked).toEqual([]);
 });
 
-test("a port without TLS is reported as such, without the TLS library's own words", async () => {
+test("a port without TLS is reported as such, without the TLS library's error message", async () => {
   const plain = await openSmallServer((_request, response) => void response.end('{"data":[]}'));
   opened.push(plain);
   const { kind, message } = await failed(createCall(sessionAt([plain.url.replace('http:', 'https:')])).get('/version', {}));

@@ -9,13 +9,13 @@ import { createTargets } from './targets.ts';
 import { TransportError, timeoutError } from './transport-error.ts';
 import { TIMED_OUT, within } from './within.ts';
 
-/** Time limit for connecting, in milliseconds: short if another entry node can be tried, otherwise enough for a distant one. */
+/** Connection timeout in milliseconds. Short if there is another entry node to try, otherwise long enough for a distant node. */
 const CONNECT_MS = { several: 4_000, only: 12_000 };
 /** A component counts as unresponsive if a call ended after waiting at least this many milliseconds for it. */
 const FAIR_WAIT_MS = 8_000;
-/** Only failures slower than this are remembered; faster ones cost little. In milliseconds. */
+/** Only failures that take longer than this many milliseconds are recorded. Fast failures are cheap to repeat. */
 const SLOW_MS = 1_500;
-/** How long a call waits for something that didn't answer a moment ago, in milliseconds. */
+/** How long a call waits when probing an unresponsive dependency, in milliseconds. */
 const PROBE_MS = 1_000;
 
 export interface WireRequest extends ApiRequest {
@@ -45,7 +45,7 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
   const entryNodes: EntryNodes = createEntryNodes(createTargets(settings.urls, now), sender, settings.timeoutMs);
   const slowMs = Math.min(settings.timeoutMs * 0.5, SLOW_MS);
   const fairWaitMs = Math.min(settings.timeoutMs * 0.8, FAIR_WAIT_MS);
-  /** When the cluster last answered anything, by the process's own clock. */
+  /** When the cluster last responded to any request, according to the process clock. */
   let lastResponseAt = Number.NEGATIVE_INFINITY;
 
   function send(request: WireRequest): Promise<EntryNodeAnswer> {
@@ -61,7 +61,7 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
       if (request.signal.aborted) throw new ApiError('cancelled', 'The call was cancelled.');
       const refusal = request.refused?.();
       if (refusal !== undefined) throw refusal;
-      // Checked when it is this request's turn, because the previous one may just have timed out.
+      // Check only once the request leaves the queue, because the previous request may have just timed out.
       const probed = breaker.check(on);
       const answer = sendAndTrackFailures(request, on);
       if (probed === undefined) return answer;
@@ -74,7 +74,7 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
     });
   }
 
-  /** Sends the request and remembers what didn't answer. Quick failures cost little and aren't remembered. */
+  /** Sends the request and records any unresponsive dependency. Fast failures are cheap, so they aren't recorded. */
   async function sendAndTrackFailures(request: WireRequest, on: Dependencies): Promise<EntryNodeAnswer> {
     const started = performance.now();
     const waited = (): number => performance.now() - started;
@@ -90,7 +90,7 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
       limits.warm(on.node);
     } else {
       breaker.releaseProbe(on);
-      // If the cluster answered another request meanwhile, the entry nodes work, and only this component hangs.
+      // If another request got a response in the meantime, the entry nodes are fine and only this component is hanging.
       if (waited() >= slowMs) breaker.trip(on, blame === 'entry' && lastResponseAt >= started ? 'part' : blame);
       if (blame !== 'entry') limits.cold(on.node);
     }

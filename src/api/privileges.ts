@@ -1,4 +1,4 @@
-/** The privileges of PVEAuditor that the program checks for. Not every supported release has all of them. */
+/** The PVEAuditor privileges that the program checks for. Not every supported release has all of them. */
 export const AUDIT_PRIVILEGES = [
   'Sys.Audit',
   'VM.Audit',

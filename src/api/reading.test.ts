@@ -4,7 +4,7 @@ import { deniedAsHidden, type Gaps, gapFrom, mergeGaps, NO_GAPS } from './readin
 
 const gap = (coverage: Gaps['coverage'], why?: string): Gaps => ({ ...NO_GAPS, coverage, why });
 
-test('merged gaps keep every reason, each once', () => {
+test('merged gaps keep every distinct reason', () => {
   const merged = mergeGaps(gap('unknown', 'roles can not be read'), gap('partial', '3 of 9 were not read in time'), NO_GAPS);
   expect(merged).toMatchObject({ coverage: 'partial', why: 'roles can not be read; 3 of 9 were not read in time' });
   expect(mergeGaps(merged, gap('partial', '3 of 9 were not read in time'), gap('unknown', 'more')).why).toBe(
@@ -12,7 +12,7 @@ test('merged gaps keep every reason, each once', () => {
   );
 });
 
-test('problems and hidden things are listed once, and the worst coverage counts', () => {
+test('problems and hidden items are deduplicated, and the worst coverage wins', () => {
   const problem = { where: { node: 'n1' }, kind: 'timeout' as const, message: 'late' };
   const hidden = { what: 'tasks', privilege: 'Sys.Audit', path: '/nodes' };
   const one: Gaps = { problems: [problem], hidden: [hidden], coverage: 'partial' };
@@ -20,7 +20,7 @@ test('problems and hidden things are listed once, and the worst coverage counts'
   expect(mergeGaps(NO_GAPS, NO_GAPS)).toEqual({ ...NO_GAPS, why: undefined });
 });
 
-test('a missing privilege is reported as hidden, under the given name; other problems stay', () => {
+test('a missing privilege is reported as hidden under the given name, and other problems are unchanged', () => {
   const gaps = deniedAsHidden(
     {
       problems: [
@@ -38,7 +38,7 @@ test('a missing privilege is reported as hidden, under the given name; other pro
   expect(gaps.coverage).toBe('partial');
 });
 
-test('without a name, a refusal is hidden under its own name, or as one line for all nodes or guests', () => {
+test('if no name is given, a 403 is reported as hidden under its own label, or as one line for all nodes or guests', () => {
   const error = new ApiError('forbidden', 'Not allowed.', { needs: 'VM.Audit on /vms/1', hides: 'firewall rules' });
   const refused = ['a', 'b'].map((node) => new ApiError('forbidden', 'Not allowed.', { needs: `Sys.Audit on /nodes/${node}` }));
   const gaps = mergeGaps(gapFrom(error, { vmid: 1 }), ...refused.map((e) => gapFrom(e, { node: 'a' })));

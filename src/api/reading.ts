@@ -28,19 +28,19 @@ export interface Hidden {
   readonly what: string;
   readonly privilege: string;
   readonly path: string;
-  /** Set in answers about several clusters. */
+  /** Set in multi-cluster answers. */
   readonly cluster?: string | undefined;
 }
 
 /**
  * How complete the data is.
- * - `complete`: known to be everything
- * - `partial`: known to lack something (see problems and hidden)
- * - `unknown`: some of it may be hidden from the token
+ * - `complete`: nothing is missing
+ * - `partial`: something is known to be missing (see `problems` and `hidden`)
+ * - `unknown`: some data may be hidden from the token
  */
 export type Coverage = 'complete' | 'partial' | 'unknown';
 
-/** What is missing from a reading; every answer carries it. */
+/** Describes what is missing from a reading. Included in every answer. */
 export interface Gaps {
   readonly problems: readonly Problem[];
   readonly coverage: Coverage;
@@ -56,19 +56,19 @@ export interface Reading<T> extends Gaps {
 
 export const NO_GAPS: Gaps = { problems: [], coverage: 'complete', hidden: [] };
 
-/** A reading that is known to be complete. */
+/** Wraps data in a reading with no gaps. */
 export function complete<T>(data: T): Reading<T> {
   return { data, ...NO_GAPS };
 }
 
-/** Data with the gaps of the readings that it was made from. */
+/** Combines data with the gaps from its source readings. */
 export function withGaps<T>(data: T, ...gaps: readonly Gaps[]): Reading<T> {
   return { data, ...mergeGaps(...gaps) };
 }
 
 const RANK: Readonly<Record<Coverage, number>> = { complete: 0, unknown: 1, partial: 2 };
 
-/** The separate reasons why coverage is not complete. */
+/** Splits `why` into its individual reasons. */
 export function clausesOf(why: string | undefined): readonly string[] {
   return why?.split('; ') ?? [];
 }
@@ -112,14 +112,14 @@ function placeText({ cluster, node, storage, vmid }: Where): string | undefined 
   return parts.length === 0 ? undefined : parts.join(', ');
 }
 
-/** Gaps for one failure. Errors that concern the whole call (cancelled, wrong argument, refused token) are rethrown. */
+/** Converts a failure to gaps. Errors that affect the whole call (cancellation, bad argument, rejected token) are rethrown. */
 export function gapFrom(thrown: unknown, where: Where): Gaps {
   const error = toApiError(thrown, placeText(where));
   if (error.kind === 'cancelled' || error.kind === 'bad-argument' || error.kind === 'unauthenticated') throw error;
   return { problems: [problemFrom(error, where)], coverage: 'partial', hidden: [] };
 }
 
-/** Runs a read whose failure must not fail the whole call: it becomes a gap, and the data is undefined. */
+/** Runs a read that must not fail the whole call. On failure, returns a gap and no data. */
 export async function attempt<T>(where: Where, read: () => Promise<T>): Promise<Reading<T | undefined>> {
   try {
     return complete(await read());
@@ -128,7 +128,9 @@ export async function attempt<T>(where: Where, read: () => Promise<T>): Promise<
   }
 }
 
-/** "visible " if something is or could be hidden from the token; for headlines, so that a count isn't mistaken for the total. */
+/**
+ * Returns "visible " if anything is or could be hidden from the token, so that a count in a headline isn't mistaken for the total.
+ */
 export function visiblePrefix(gaps: Gaps): string {
   return gaps.hidden.length > 0 || gaps.coverage === 'unknown' ? 'visible ' : '';
 }
@@ -139,7 +141,7 @@ export async function whole<T>(read: () => Promise<Reading<T>>, where: Where = {
   return outcome.data === undefined ? { ...outcome, data: undefined } : outcome.data;
 }
 
-/** Whether a problem only means that the release lacks a feature or the cluster doesn't use it. Then nothing is missing. */
+/** Whether a problem only means that a feature is unsupported or not configured, in which case no data is missing. */
 export function isNotApplicable({ kind }: Pick<Problem, 'kind'>): boolean {
   return kind === 'not-configured' || kind === 'unsupported-by-this-release';
 }
@@ -150,7 +152,7 @@ export async function optional<T>(read: () => Promise<T>): Promise<Reading<T | u
   return withGaps(data, gaps.problems.every(isNotApplicable) ? NO_GAPS : gaps);
 }
 
-/** The gap if only part of a list was read; no gap unless `cut` is true. */
+/** Marks a list as incomplete if it was truncated. */
 export function truncationGaps(cut: boolean, why: string): Gaps {
   return cut ? { ...NO_GAPS, coverage: 'partial', why } : NO_GAPS;
 }
@@ -167,8 +169,9 @@ export function errorOf({ kind, message, needs }: Problem, what?: string): ApiEr
 }
 
 /**
- * Moves permission errors from `problems` to `hidden`, because a missing privilege is not a failure. Anything else stays a problem.
- * Every answer's gaps go through this in the end; readers call it to name what is hidden, such as `datacenter options`.
+ * Moves permission errors from `problems` to `hidden`, because a missing privilege is not a failure. Other problems are unchanged.
+ * Every answer's gaps eventually pass through here, but readers can call it earlier to label the hidden data, such as `datacenter
+ * options`.
  */
 export function deniedAsHidden(gaps: Gaps, what?: string): Gaps {
   const problems: Problem[] = [];
@@ -184,11 +187,11 @@ export function deniedAsHidden(gaps: Gaps, what?: string): Gaps {
         path: match[2] ?? '',
       });
   }
-  // Field by field: the argument may be a whole reading, whose data must not be copied.
+  // Copy field by field, because the argument may be a whole reading and its data must be left out.
   return { problems, hidden, coverage: gaps.coverage, why: gaps.why };
 }
 
-/** A generic label, so that permission errors for several nodes or guests merge into one line that lists their paths. */
+/** Returns a generic label, so that permission errors for several nodes or guests merge into one line that lists their paths. */
 function genericLabel({ vmid, storage, node }: Where): string {
   if (vmid !== undefined) return 'some guest data';
   if (storage !== undefined) return 'some storage data';

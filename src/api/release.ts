@@ -1,4 +1,4 @@
-/** A release of Proxmox VE, as `/version` reports it. */
+/** A Proxmox VE release, as reported by `/version`. */
 export interface Release {
   readonly major: number;
   readonly minor: number;
@@ -6,7 +6,7 @@ export interface Release {
   readonly text: string;
 }
 
-/** Parses `9.2.11`, `8.4-1` or `pve-manager/8.4.1/abc`; undefined without a major and minor number. */
+/** Parses `9.2.11`, `8.4-1` or `pve-manager/8.4.1/abc`. Returns undefined if there is no major and minor version. */
 export function parseRelease(text: string): Release | undefined {
   const match = /(\d+)\.(\d+)/.exec(text);
   if (match === null) return undefined;
@@ -20,5 +20,5 @@ export function atLeast(release: Release, wanted: string): boolean {
   return release.major > w.major || (release.major === w.major && release.minor >= w.minor);
 }
 
-/** The assumed release if `/version` can't be read: the newest one known. */
+/** The newest known release, assumed if `/version` can't be read. */
 export const NEWEST_KNOWN: Release = { major: 9, minor: 2, text: '9.2' };

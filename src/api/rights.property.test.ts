@@ -28,7 +28,7 @@ const QUESTIONS = [
   { privilege: 'SDN.Audit', under: '/sdn/zones', below: ['/sdn/zones/z', '/sdn/zones/z/v', '/sdn/zones/other'] },
 ] as const;
 
-/** A seeded generator (mulberry32), so that every run tests the same lists. A failure names its seed. */
+/** A seeded generator (mulberry32), so that every run tests the same lists. Failures report their seed. */
 function randomFrom(seed: number): () => number {
   let state = seed;
   return () => {
@@ -39,7 +39,7 @@ function randomFrom(seed: number): () => number {
   };
 }
 
-/** An auditor's access control list with one to four random entries added. */
+/** Builds an auditor's ACL with one to four extra random entries. */
 function randomAcl(random: () => number): AclEntry[] {
   const pick = <T>(list: readonly T[], otherwise: T): T => list[Math.floor(random() * list.length)] ?? otherwise;
   const [token, user, group] = [
@@ -78,7 +78,7 @@ function worldWith(acl: AclEntry[]): World {
   };
 }
 
-/** Rights as the program derives them, with answers from the embedded cluster's engine. */
+/** Builds the real `Rights` on top of responses from the embedded cluster's engine. */
 function ask(world: World) {
   return createRights(async (path, _params, query) => {
     const at = query !== undefined && 'path' in query && typeof query.path === 'string' ? query.path : undefined;
@@ -92,7 +92,7 @@ function ask(world: World) {
   }, TOKEN);
 }
 
-test('whatever the access control list contains, a list with hidden objects is never called complete', async () => {
+test('a list with hidden objects is never reported as complete, whatever the ACL contains', async () => {
   let complete = 0;
   for (let seed = 1; seed <= 1_500; seed += 1) {
     const world = worldWith(randomAcl(randomFrom(seed)));

@@ -3,7 +3,7 @@ import { createRights } from './rights.ts';
 
 type Dump = Record<string, Record<string, number>>;
 
-/** The API always lists these paths, with inherited privileges; if one is missing, the token has none there. */
+/** The API always lists these paths with their inherited privileges, so a missing path means the token has no privileges there. */
 const LISTED = ['/access', '/access/groups', '/nodes', '/pool', '/sdn', '/storage', '/vms'];
 
 function inheriting(dump: Dump): Dump {
@@ -12,7 +12,7 @@ function inheriting(dump: Dump): Dump {
   return { ...Object.fromEntries(LISTED.map((path) => [path, fromRoot])), ...dump };
 }
 
-/** A cluster's access control as the API reports it; `asked` lists the requests. */
+/** Fakes a cluster's access control API; `asked` records the requests. */
 function rightsOf(options: {
   dump: Dump;
   exact?: Record<string, Record<string, number>>;
@@ -55,7 +55,7 @@ describe('coverage of a filtered list', () => {
     expect((await rights.over(GUESTS)).coverage).toBe('complete');
   });
 
-  test('a token without privileges: partial, with the hidden things named', async () => {
+  test('partial for a token without privileges, listing what is hidden', async () => {
     const { rights } = rightsOf({ dump: {} });
     expect(await rights.over(GUESTS)).toMatchObject({
       coverage: 'partial',
@@ -73,7 +73,7 @@ describe('coverage of a filtered list', () => {
     expect((await rights.over({ privilege: 'Sys.Audit', under: '/nodes', what: 'figures' })).coverage).toBe('complete');
   });
 
-  test('NoAccess on one guest is found by asking for exactly its path', async () => {
+  test('NoAccess on one guest is detected by querying its exact path', async () => {
     const { rights } = rightsOf({
       dump: ROOT,
       acl: [{ path: '/vms/105', ugid: 'mcp@pve!ro', type: 'token', roleid: 'NoAccess' }],
@@ -81,13 +81,13 @@ describe('coverage of a filtered list', () => {
     expect(await rights.over(GUESTS)).toMatchObject({ coverage: 'partial', hidden: [{ path: '/vms/105' }] });
   });
 
-  test("an entry for the owner counts, one for another user doesn't", async () => {
+  test("an entry for the token's owner applies, but an entry for another user doesn't", async () => {
     const entry = (ugid: string) => [{ path: '/vms/105', ugid, type: 'user', roleid: 'NoAccess' }];
     expect((await rightsOf({ dump: ROOT, acl: entry('mcp@pve') }).rights.over(GUESTS)).coverage).toBe('partial');
     expect((await rightsOf({ dump: ROOT, acl: entry('alice@pve') }).rights.over(GUESTS)).coverage).toBe('complete');
   });
 
-  test("a group's entry counts if the owner is a member", async () => {
+  test("a group entry applies if the token's owner is a member", async () => {
     const acl = [{ path: '/vms/105', ugid: 'ops', type: 'group', roleid: 'NoAccess' }];
     expect((await rightsOf({ dump: ROOT, acl, groups: ['ops'] }).rights.over(GUESTS)).coverage).toBe('partial');
     expect((await rightsOf({ dump: ROOT, acl, groups: ['other'] }).rights.over(GUESTS)).coverage).toBe('complete');
@@ -98,7 +98,7 @@ describe('coverage of a filtered list', () => {
     expect((await rights.over(GUESTS)).coverage).toBe('complete');
   });
 
-  test.each(['/pool/secret', '/pool'])('NoAccess on %s may hide members: unknown, with the path named', async (path) => {
+  test.each(['/pool/secret', '/pool'])('unknown if NoAccess on %s may hide members, and the path is reported', async (path) => {
     const { rights } = rightsOf({ dump: ROOT, acl: [{ path, ugid: 'mcp@pve', type: 'user', roleid: 'NoAccess' }] });
     expect(await rights.over(GUESTS)).toMatchObject({ coverage: 'unknown', why: expect.stringContaining(path) });
   });
@@ -116,11 +116,11 @@ describe('coverage of a filtered list', () => {
     });
   });
 
-  test("an access control list that the token can't see doesn't count as empty", async () => {
+  test("an ACL that the token can't see isn't treated as empty", async () => {
     expect((await rightsOf({ dump: { ...ROOT, '/access': {} }, acl: [] }).rights.over(GUESTS)).coverage).toBe('unknown');
   });
 
-  test('a privilege that does not propagate, beside another role that does: unknown', async () => {
+  test('unknown if the privilege does not propagate but another role does', async () => {
     const dump = { ...ROOT, '/vms': { 'VM.Audit': 0, 'Sys.Audit': 0 } };
     const acl = [
       { path: '/vms', ugid: 'mcp@pve', type: 'user', roleid: 'PVEAuditor', propagate: 0 },
@@ -130,7 +130,7 @@ describe('coverage of a filtered list', () => {
     expect((await rightsOf({ dump, acl: acl.slice(0, 1) }).rights.over(GUESTS)).coverage).toBe('complete');
   });
 
-  test("if the access control list can't be read: unknown, never complete", async () => {
+  test("unknown, never complete, if the ACL can't be read", async () => {
     const { rights } = rightsOf({ dump: { '/': { 'VM.Audit': 1 } } });
     expect(await rights.over(GUESTS)).toMatchObject({
       coverage: 'unknown',
@@ -138,7 +138,7 @@ describe('coverage of a filtered list', () => {
     });
   });
 
-  test("the number of requests doesn't grow with the number of questions", async () => {
+  test("the number of requests doesn't grow with the number of coverage checks", async () => {
     const many = Array.from({ length: 500 }, (_, i) => ({
       path: `/vms/${100 + i}`,
       ugid: 'mcp@pve',

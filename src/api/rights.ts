@@ -6,7 +6,7 @@ import { type Gaps, type Hidden, NO_GAPS } from './reading.ts';
 import type { ApiResponse, Session } from './session.ts';
 import { awaitAll } from './together.ts';
 
-/** The privileges held at a path; true if the objects below inherit the privilege. */
+/** Maps each privilege held on a path to whether it propagates. */
 export type HeldPrivileges = ReadonlyMap<string, boolean>;
 
 export interface AclRow {
@@ -17,16 +17,16 @@ export interface AclRow {
   readonly propagate: boolean;
 }
 
-/** Identifies a kind of object, to check whether the token can see all objects of that kind. */
+/** Identifies an object type, for checking whether the token can see all objects of that type. */
 export interface CoverageQuery {
   readonly privilege: Privilege;
-  /** The path of these objects: `/vms`, `/storage`, `/nodes`, `/pool`, `/sdn/zones`, ... or `/`. */
+  /** The objects' parent ACL path: `/vms`, `/storage`, `/nodes`, `/pool`, `/sdn/zones`, ... or `/`. */
   readonly under: string;
   /** Noun phrase for the answer, such as `guests`. */
   readonly what: string;
 }
 
-/** What this token can see. The requests are cached per identity, and their number doesn't grow with the cluster. */
+/** Determines what a token can see. Responses are cached per identity, and the number of requests doesn't grow with the cluster. */
 export interface Rights {
   /** Exact privileges at one ACL path (`/vms/100`). */
   at(path: string): Promise<HeldPrivileges>;
@@ -41,12 +41,12 @@ export interface Rights {
 
 type Get = <P extends EndpointPath>(path: P, params: PathParams<P>, query?: QueryOf<P>) => Promise<ApiResponse>;
 
-/** If more entries than this would have to be checked one by one, the answer is "unknown". */
+/** Maximum number of ACL entries to check individually. Beyond that, coverage is "unknown". */
 const MAX_EXACT_PATHS = 6;
 
 /** @param derive parses a response; the session caches the result, because a large cluster has thousands of paths */
 export function createRights(ask: Get, identity: string, derive: Session['derive'] = (from, make) => make(from)): Rights {
-  /** A call uses the same rights from its first read to its last. */
+  /** Memoise the responses, so that a call sees consistent privileges throughout. */
   const asked = new Map<string, Promise<ApiResponse>>();
   const get: Get = (path, params, query) => {
     const key = JSON.stringify([path, params, query]);
@@ -86,7 +86,7 @@ export function createRights(ask: Get, identity: string, derive: Session['derive
   async function over(question: CoverageQuery): Promise<Gaps> {
     // Fetch roles and ACL in parallel with the privileges, because nearly every answer needs all three.
     const lists = awaitAll([get('/access/roles', {}), get('/access/acl', {})]);
-    // A failure of these lists matters only if they are needed.
+    // Failing to read these lists matters only if they turn out to be needed.
     const ended = lists.catch(() => undefined);
     try {
       return await coverage(question, lists);
@@ -109,13 +109,15 @@ export function createRights(ask: Get, identity: string, derive: Session['derive
   ): Promise<Gaps> {
     const { privilege, under, what } = question;
     const here = (await at(under)).get(privilege);
-    // Held here but not inherited below (0): the objects below get their privileges from the root or not at all.
+    // If the privilege is held here but doesn't propagate (0), objects below can only inherit it from the root.
     if (here !== true && (here === undefined || (await dump()).get('/')?.get(privilege) !== true))
       return { problems: [], coverage: 'partial', hidden: [{ what, privilege, path: under }] };
     return otherEntries(question, here, lists);
   }
 
-  /** Checks whether another entry takes the privilege away again: the token's own privileges don't show a NoAccess on a guest. */
+  /**
+   * Checks whether another ACL entry revokes the privilege, because NoAccess on a guest doesn't show up in the token's permissions.
+   */
   async function otherEntries(
     { privilege, under, what }: CoverageQuery,
     inherited: boolean,
@@ -151,7 +153,7 @@ export function createRights(ask: Get, identity: string, derive: Session['derive
     return denied.length === 0 ? NO_GAPS : { problems: [], coverage: 'partial', hidden: denied };
   }
 
-  /** Groups of the token's owner; undefined if they can't be read, which counts as "any group". */
+  /** Returns the token owner's groups, or undefined if they can't be read, in which case any group is assumed to match. */
   async function ownerGroups(): Promise<readonly string[] | undefined> {
     try {
       const { groups } = rawOf((await get('/access/users/{userid}', { userid: owner })).data);
@@ -183,7 +185,7 @@ function rolesIn({ data }: ApiResponse): ReadonlyMap<string, ReadonlySet<string>
   return parseRoles(data);
 }
 
-/** The privileges at each path, from `/access/permissions`. A listed 0 means: held, but not inherited below. */
+/** Parses `/access/permissions` into privileges per path. A value of 0 means the privilege is held but doesn't propagate. */
 export function parsePermissions(data: unknown): ReadonlyMap<string, HeldPrivileges> {
   const paths = new Map<string, HeldPrivileges>();
   for (const [path, held] of Object.entries(rawOf(data))) {
@@ -192,7 +194,7 @@ export function parsePermissions(data: unknown): ReadonlyMap<string, HeldPrivile
   return paths;
 }
 
-/** The entries of `/access/acl`; those without path, name or role are left out. */
+/** Parses `/access/acl`, skipping entries without a path, name or role. */
 export function parseAcl(data: unknown): readonly AclRow[] {
   return listOf(data, 'the access control list').flatMap((row) => {
     const path = textOf(row['path']);
@@ -203,7 +205,7 @@ export function parseAcl(data: unknown): readonly AclRow[] {
   });
 }
 
-/** The privileges of each role, from `/access/roles`. */
+/** Parses `/access/roles` into privileges per role. */
 export function parseRoles(data: unknown): ReadonlyMap<string, ReadonlySet<string>> {
   return new Map(
     listOf(data, 'roles').flatMap((row) => {

@@ -30,7 +30,7 @@ describe('path segments', () => {
     ...new Set(Object.keys(endpoints).flatMap((path) => [...path.matchAll(/\{([^}]+)\}/g)].flatMap((m) => m[1] ?? []))),
   ];
 
-  test.each(names)('{%s} refuses every hostile value', (name) => {
+  test.each(names)('{%s} rejects every hostile value', (name) => {
     for (const value of HOSTILE) expect(() => checkSegment(name, value), JSON.stringify(value)).toThrow(name);
   });
 
@@ -57,11 +57,11 @@ describe('path segments', () => {
     ['node', '-x'],
     ['storage', '1abc'],
     ['upid', 'UPID:x'],
-  ])('{%s} refuses %s', (name, value) => {
+  ])('{%s} rejects %s', (name, value) => {
     expect(() => checkSegment(name, value)).toThrow(String(name));
   });
 
-  test('a filled path contains no placeholder and no unchecked character', () => {
+  test('an expanded path contains no placeholders or unvalidated characters', () => {
     expect(
       fillPath('/nodes/{node}/tasks/{upid}/log', {
         node: 'pve1',

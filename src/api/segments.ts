@@ -2,8 +2,8 @@ import { oneLine } from '../redact/plain-text.ts';
 import { ApiError } from './errors.ts';
 
 /**
- * Strict patterns for path segments. The API decodes the whole path before it splits it, so encoding alone isn't enough: a
- * `%2F` becomes a separator. A segment that doesn't match is refused before anything is sent.
+ * Strict patterns for path segments. The API decodes the whole path before splitting it, so encoding alone isn't enough: a `%2F`
+ * becomes a separator. A segment that doesn't match is rejected before anything is sent.
  */
 const SAFE_ID = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;
 
@@ -34,13 +34,13 @@ const PATTERNS: Readonly<Record<string, { readonly pattern: RegExp; readonly mea
     pattern: /^(?:[0-9a-fA-F]{4}:)?[0-9a-fA-F]{2}:[0-9a-fA-F]{2}\.[0-9a-fA-F]$/,
     means: 'a PCI address such as 0000:01:00.0',
   },
-  // Nested pools (`a/b`) use the query of /pools instead, where a slash is harmless.
+  // Nested pools (`a/b`) are passed in the /pools query string instead, where a slash is harmless.
   poolid: { pattern: /^[A-Za-z0-9_.-]{1,100}$/, means: 'a pool name' },
 };
 
 const DOTS = /^\.{1,2}$/;
 
-/** Checks one path segment; the error names the parameter and its accepted form. */
+/** Validates a path segment. The error gives the parameter name and the expected format. */
 export function checkSegment(name: string, value: string | number): string {
   const text = String(value);
   const rule = PATTERNS[name];
@@ -51,9 +51,7 @@ export function checkSegment(name: string, value: string | number): string {
   return text;
 }
 
-/**
- * Fills in a path template. Every segment is checked by its pattern first and then encoded.
- */
+/** Fills in a path template. Each segment is validated against its pattern, then encoded. */
 export function fillPath(template: string, params: Readonly<Record<string, string | number>>): string {
   return template.replace(/\{([^}]+)\}/g, (_, name: string) => {
     const value = params[name];

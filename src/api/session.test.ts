@@ -16,7 +16,7 @@ function send(response: ServerResponse, data: unknown): void {
   response.end(JSON.stringify({ data }));
 }
 
-/** A session with a local server that answers each request by calling `answer`. */
+/** Creates a session against a local server that handles each request by calling `answer`. */
 async function sessionAt(
   answer: (path: string, response: ServerResponse) => void,
   now?: () => number,
@@ -33,8 +33,8 @@ const outcome = (read: Promise<unknown>): Promise<string> =>
     (error: unknown) => (error instanceof Error && 'kind' in error ? String(error.kind) : 'other'),
   );
 
-describe('callers that share an answer', () => {
-  test('the shortest time limit among them ends only its own wait', async () => {
+describe('callers that share a request', () => {
+  test('one caller timing out does not affect the others', async () => {
     const { server, session } = await sessionAt((_path, response) => setTimeout(() => send(response, []), 600));
     const short = outcome(createCall(session, { budgetMs: 100 }).get('/cluster/resources', {}));
     const long = outcome(createCall(session).get('/cluster/resources', {}));
@@ -42,7 +42,7 @@ describe('callers that share an answer', () => {
     expect(server.asked).toHaveLength(1);
   });
 
-  test('the request is cancelled when the last of them gives up, and the next caller sends a new one', async () => {
+  test('the request is cancelled when the last caller gives up, and the next caller sends a new one', async () => {
     let given = 0;
     const { server, session } = await sessionAt((_path, response) => {
       response.on('close', () => {
@@ -59,7 +59,7 @@ describe('callers that share an answer', () => {
     await expect.poll(() => given).toBe(1);
   });
 
-  test('a cancelled call, or one without time left, sends nothing', async () => {
+  test('a cancelled or expired call sends nothing', async () => {
     const { server, session } = await sessionAt((_path, response) => send(response, []));
     expect(await outcome(createCall(session, { signal: AbortSignal.abort() }).get('/cluster/resources', {}))).toBe('cancelled');
     expect(await outcome(createCall(session, { budgetMs: 0 }).get('/cluster/resources', {}))).toBe('timeout');
@@ -67,7 +67,7 @@ describe('callers that share an answer', () => {
   });
 
   // A read that outlives its call would take slots from the next call.
-  test.each([200, 2_000, 20_000])('a call of %i ms without time left to read sends nothing more', async (budgetMs) => {
+  test.each([200, 2_000, 20_000])('a call with a %i ms budget sends nothing after its read deadline', async (budgetMs) => {
     let clock = 1_000_000;
     const { server, session } = await sessionAt(
       (_path, response) => send(response, []),
@@ -104,7 +104,7 @@ describe('the allow-list', () => {
   });
 });
 
-describe('query keys of newer releases', () => {
+describe('query parameters added in newer releases', () => {
   const gated = Object.keys(endpoints)
     .filter(isEndpoint)
     .flatMap((path) =>
@@ -128,13 +128,13 @@ describe('query keys of newer releases', () => {
     }
   });
 
-  test('exist, so the test above proves something', () => {
+  test('at least one exists, so the test above is not vacuous', () => {
     expect(gated.length).toBeGreaterThan(0);
   });
 });
 
-describe('a token that is refused', () => {
-  test('is not sent again and again, however many calls need it, and is tried again after a while', async () => {
+describe('a rejected token', () => {
+  test('is retried only after a delay, however many calls need it', async () => {
     let clock = 1_000_000;
     let right = false;
     const { server, session } = await sessionAt(
@@ -149,7 +149,7 @@ describe('a token that is refused', () => {
     const outcomes = await Promise.all(Array.from({ length: 50 }, (_, i) => ask(100 + i)));
     expect(new Set(outcomes)).toEqual(new Set(['unauthenticated']));
     const asked = server.asked.length;
-    // Only the requests that were already running at the first refusal reached the server.
+    // Only requests that were already in flight when the token was first rejected reached the server.
     expect(asked).toBeLessThanOrEqual(8);
     expect(await ask(200)).toBe('unauthenticated');
     expect(server.asked).toHaveLength(asked);
@@ -159,7 +159,7 @@ describe('a token that is refused', () => {
   });
 });
 
-test('after an upgrade, the new release counts', async () => {
+test('the new release is picked up after an upgrade', async () => {
   let version = '8.4.1';
   const { session } = await sessionAt((path, response) => send(response, path.endsWith('/version') ? { version } : []));
   const rules = () => outcome(createCall(session).get('/cluster/ha/rules', {}));
@@ -176,7 +176,7 @@ test.each([
   [{ total: 'many' }, undefined],
   [{ total: 0 }, 0],
   [{ total: '12' }, 12],
-])('the total of an answer with %j is %s', async (beside, total) => {
+])('the total for a response with %j is %s', async (beside, total) => {
   const { session } = await sessionAt((_path, response) => response.end(JSON.stringify({ data: [], ...beside })));
   expect((await createCall(session).get('/cluster/tasks', {})).total).toBe(total);
 });

@@ -22,7 +22,7 @@ const TTL_MS: Partial<Record<EndpointPath, number>> = {
   '/cluster/status': 2_000,
   '/cluster/ha/status/current': 2_000,
   '/version': 300_000,
-  // Cached no longer than the lists that depend on the privileges, so that an answer is right about what is hidden.
+  // Cached no longer than the privilege-filtered lists, so that answers report hidden data accurately.
   '/access/permissions': 2_000,
   '/storage': 2_000,
   '/access/acl': 10_000,
@@ -37,25 +37,25 @@ const TTL_MS: Partial<Record<EndpointPath, number>> = {
   '/nodes/{node}/apt/versions': 60_000,
 };
 const CACHE_BYTES = 48 * 1024 * 1024;
-/** A request refused for a missing privilege is not sent again for this long, in milliseconds. */
+/** How long to wait before resending a request that was denied for a missing privilege, in milliseconds. */
 const DENIED_MS = 2_000;
 /** How long a node that saw most of the cluster is assumed to have quorum, in milliseconds. */
 const VISIBILITY_TTL_MS = 10_000;
-/** A refused token is not sent again for this long, in milliseconds. */
+/** How long to wait before retrying a rejected token, in milliseconds. */
 const REFUSED_MS = 8_000;
 
-/** An answer of the API, parsed and without secrets. Shared between readers, so never change it. */
+/** A parsed and redacted API response. Shared between readers, so never mutate it. */
 export interface ApiResponse {
   readonly data: unknown;
   /** Total number of matches, if the endpoint is paginated. */
   readonly total: number | undefined;
-  /** Pending network changes, which the API returns beside the data. */
+  /** Pending network changes, which the API returns alongside the data. */
   readonly changes: string | undefined;
-  /** Number of secret values hidden in the answer. */
+  /** Number of secret values redacted from the response. */
   readonly redacted: number;
-  /** Server's clock minus ours at the time of the answer, in milliseconds. */
+  /** The server's clock minus ours when the response arrived, in milliseconds. */
   readonly clockOffset: number | undefined;
-  /** Time of the answer by our clock, in epoch milliseconds. */
+  /** When the response arrived according to our clock, in epoch milliseconds. */
   readonly at: number;
 }
 
@@ -63,7 +63,7 @@ export interface ApiResponse {
 export interface Caller {
   readonly signal: AbortSignal;
   readonly deadline: number;
-  /** Called for every request that is sent for this caller, not for answers from the cache. */
+  /** Called for every request sent on this caller's behalf, but not for cache hits. */
   sent(path: EndpointPath): void;
 }
 
@@ -71,8 +71,8 @@ export type Query = Readonly<Record<string, string | number | boolean | undefine
 type Params = Readonly<Record<string, string | number>>;
 
 /**
- * One identity on one cluster. It owns the running requests, the cache and the secrets to scrub; no other identity can reach any
- * of them.
+ * One identity on one cluster. It owns the in-flight requests, the cache and the secrets to scrub, none of which are accessible to
+ * other identities.
  */
 export interface Session {
   readonly cluster: string;
@@ -95,9 +95,9 @@ export interface Session {
    */
   derive<S extends object, T>(from: S, make: (from: S) => T): T;
   release(caller: Caller): Promise<Release | undefined>;
-  /** True for a caller's own token until the API accepts it. */
+  /** True for a caller-supplied token that the API hasn't accepted yet. */
   isUnverified(): boolean;
-  /** Size of all cached answers, in characters. */
+  /** Total size of the cached responses, in characters. */
   kept(): number;
   /** Clears the cache, so that the next reads go to the cluster. */
   forget(): void;
@@ -109,7 +109,7 @@ interface Flight {
   waiting: number;
 }
 
-/** Key of a session; two identities never share one. */
+/** Returns a session key that is unique to the identity. */
 export function sessionKey(cluster: string, tokenId: string, secret: string): string {
   return createHash('sha256')
     .update(JSON.stringify([cluster, tokenId, secret]))
@@ -137,7 +137,7 @@ export function createSession(
     ttlResolution: 0,
     perf: { now: link.now },
   });
-  /** Refusals for a missing privilege, by path and query, so that a refused request isn't sent again at once. */
+  /** Caches 403s by path and query, so that a denied request isn't resent immediately. */
   const denied = new LRUCache<string, ApiError>({ max: 500, ttl: DENIED_MS, ttlResolution: 0, perf: { now: link.now } });
   let made: Scrubber | undefined;
   const scrubber = (): Scrubber => {
@@ -194,12 +194,15 @@ export function createSession(
       });
     const flight: Flight = { answer, abort, waiting: 0 };
     flights.set(pathAndQuery, flight);
-    // Waiting callers handle rejections themselves. This prevents an unhandled rejection if none is left.
+    // Waiting callers handle rejections themselves. This prevents an unhandled rejection if they have all given up.
     answer.catch(() => undefined);
     return flight;
   }
 
-  /** Throws without quorum, because the request would only wait for a lock. If the quorum is unknown, the request is sent. */
+  /**
+   * Throws if there is no quorum, because the request would just block on a lock. If the quorum state is unknown, the request is
+   * sent.
+   */
   async function requireQuorum(caller: Caller): Promise<void> {
     if (isMajority(visibility.share) && link.now() - visibility.at < VISIBILITY_TTL_MS) return;
     const status = await get('/cluster/status', {}, {}, caller).catch((thrown: unknown) => {
@@ -213,7 +216,7 @@ export function createSession(
     }
   }
 
-  /** Each refusal takes the API 3 s and writes a line to its log, so a refused token isn't tried again and again. */
+  /** Each rejection takes the API 3 s and adds a line to its log, so avoid retrying a rejected token repeatedly. */
   function refusal(): ApiError | undefined {
     return refused !== undefined && link.now() < refused.until ? refused.error : undefined;
   }
@@ -257,7 +260,9 @@ export function createSession(
     return made.get(make) as T;
   }
 
-  /** The cluster's release, re-read every few minutes to pick up upgrades. Falls back to the last known release on failure. */
+  /**
+   * Returns the cluster's release, re-read every few minutes to pick up upgrades. Falls back to the last known release on failure.
+   */
   async function sessionRelease(caller: Caller): Promise<Release | undefined> {
     try {
       return releaseOf((await get('/version', {}, {}, caller)).data) ?? known;
@@ -296,7 +301,7 @@ function outOfTime(): ApiError {
   return new ApiError('timeout', 'The call ran out of time.');
 }
 
-/** Waits for a shared answer. The request itself is cancelled only when nobody waits for it any more. */
+/** Waits for a shared response. The request itself is cancelled only when no callers are left waiting. */
 function wait(flight: Flight, caller: Caller, now: number): Promise<ApiResponse> {
   const { signal } = caller;
   flight.waiting += 1;
@@ -326,8 +331,8 @@ function releaseOf(data: unknown): Release | undefined {
 }
 
 /**
- * The parts of a request (endpoint, parameters) that need a minimum release. An unsupported filter can't simply be dropped, because
- * that would change the meaning of the response.
+ * Returns the parts of a request (endpoint, parameters) that need a minimum release. An unsupported filter can't simply be dropped,
+ * because that would change the meaning of the response.
  */
 function releaseRequirements(path: EndpointPath, query: Query): readonly { readonly what: string; readonly since: string }[] {
   const spec = endpointSpec(path);
@@ -383,8 +388,8 @@ function parseBody(raw: EntryNodeAnswer): { data: unknown } & Record<string, unk
 }
 
 /**
- * Whether the answering node belongs to a majority, according to `/cluster/status` or the HA status; undefined if the answer
- * doesn't say, as on a node without a cluster.
+ * Whether the responding node is quorate, according to `/cluster/status` or the HA status. Undefined if quorum isn't reported, as
+ * on a standalone node.
  */
 export function quorateIn(status: unknown): boolean | undefined {
   return boolOf(rowsOf(status).find(({ type }) => type === 'cluster' || type === 'quorum')?.['quorate']);

@@ -2,7 +2,7 @@ import { cleanText, oneLine, repairMojibake } from '../redact/plain-text.ts';
 import { scrubFreeText } from '../redact/scrub-text.ts';
 import { byText, isRaw, type Raw, rawOf, textOf } from './lenient.ts';
 
-/** Sanitises a short string from the API, such as a name, for display; undefined if there is none. */
+/** Sanitises a short API string, such as a name, for display. Returns undefined if it is missing or blank. */
 export function cleaned(value: unknown): string | undefined {
   const found = textOf(value);
   if (found === undefined) return undefined;
@@ -10,7 +10,7 @@ export function cleaned(value: unknown): string | undefined {
   return text === '' ? undefined : text;
 }
 
-/** Maps the rows that have a name under `key`, in the order of their names. */
+/** Maps the rows that have a name under `key`, sorted by name. */
 export function namedRows<T>(rows: readonly Raw[], key: string, make: (name: string, row: Raw) => T): readonly T[] {
   return rows
     .flatMap((row) => {
@@ -26,16 +26,16 @@ export function lineOf(text: string, max = 200): string {
   return oneLine(scrubFreeText(repairMojibake(text)).text, max);
 }
 
-/** A comment field: one line, shortened, without secrets. */
+/** Sanitises a comment field: one line, truncated, secrets redacted. */
 export function commentOf(value: unknown): string | undefined {
   const text = textOf(value);
   return text === undefined ? undefined : oneLine(scrubFreeText(text).text, 160);
 }
 
-/** Settings that hold long text written by people. */
+/** Settings that hold long free text. */
 const PROSE: ReadonlySet<string> = new Set(['description', 'consent-text']);
 
-/** The settings in a response, one line each, sorted by name. Omits free-text fields and the digest. */
+/** Flattens the settings in a response to one line each, sorted by name. Omits free-text fields and the digest. */
 export function flatSettings(data: unknown): ReadonlyMap<string, string> {
   const row = rawOf(data);
   const values = new Map<string, string>();
@@ -47,7 +47,7 @@ export function flatSettings(data: unknown): ReadonlyMap<string, string> {
   return values;
 }
 
-/** Depending on release and key, settings arrive as text, an object or a list. */
+/** Flattens a setting to a string. Depending on the release and key, it arrives as a string, an object or a list. */
 export function flat(value: unknown): string | undefined {
   if (Array.isArray(value)) return value.flatMap((v) => flat(v) ?? []).join(', ');
   if (isRaw(value)) {

@@ -1,6 +1,6 @@
 /**
- * The fraction of nodes that are online in a `/cluster/resources` response; 1 if it lists no nodes. Searches the raw JSON, because
- * parsing thousands of guests would take longer.
+ * Returns the fraction of nodes that are online in a `/cluster/resources` response, or 1 if it lists no nodes. Searches the raw
+ * JSON, because parsing thousands of guests would be slower.
  */
 export function nodeVisibility(resources: string): number {
   const count = (member: string): number => resources.split(member).length - 1;
@@ -8,7 +8,7 @@ export function nodeVisibility(resources: string): number {
   return nodes === 0 ? 1 : count('"status":"online"') / nodes;
 }
 
-/** A part of the cluster that sees half of the nodes or fewer may have no quorum. */
+/** A cluster partition with half the nodes or fewer may not have quorum. */
 export function isMajority(visibility: number): boolean {
   return visibility > 0.5;
 }

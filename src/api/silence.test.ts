@@ -1,4 +1,4 @@
-/** What happens when a node that didn't answer is asked again. These tests use no network and a fake clock. */
+/** Tests how an unresponsive node is retried, using a fake clock and no network. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { clusterAt } from '../../test/support/small-server.ts';
 import type { OpenSender } from './get.ts';
@@ -9,7 +9,7 @@ import { TransportError } from './transport-error.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** Answers each URL after `msFor(url)` milliseconds. */
+/** Responds to each URL after `msFor(url)` milliseconds. */
 function answering(msFor: (url: string) => number): OpenSender {
   return () => ({
     async get(url, _authorization, { timeoutMs }) {
@@ -26,10 +26,10 @@ function sessionWith(open: OpenSender): Session {
   return createSession(createLink(clusterAt(['https://a:8006'], 10_000), Date.now, open), 'a@b!c', '');
 }
 
-/** A cluster whose node pve2 takes `takesMs` milliseconds to answer. */
+/** Creates a cluster in which pve2 takes `takesMs` milliseconds to respond. */
 function clusterWith(node: { takesMs: number }) {
   const session = sessionWith(answering((url) => (url.includes('/pve2/') ? node.takesMs : 10)));
-  /** Waits, then asks; returns the outcome and how many seconds it took. */
+  /** Waits, then sends a request. Returns the outcome and how many seconds it took. */
   return async (afterMs: number): Promise<string> => {
     await vi.advanceTimersByTimeAsync(afterMs);
     const asked = Date.now();
@@ -44,14 +44,14 @@ function clusterWith(node: { takesMs: number }) {
   };
 }
 
-test('a node that hangs costs one call several seconds, and each further call at most one', async () => {
+test('a hanging node delays the first call by several seconds, and later calls by at most a second', async () => {
   const ask = clusterWith({ takesMs: 60_000 });
   expect(await ask(0)).toBe('node pve2: no answer within 7 s. (7 s)');
   expect(await ask(0)).toBe('node pve2 did not respond 4 s ago; next retry in 4 s. (0 s)');
   expect(await ask(0)).toBe('node pve2 is still not responding. (1 s)');
 });
 
-test('after 10 s, a recovered node is used by the next call, a slow one by the call after it', async () => {
+test('after 10 s, a recovered node is used by the next call, or by the call after that if the node is slow', async () => {
   const node = { takesMs: 60_000 };
   const ask = clusterWith(node);
   await ask(0);
@@ -65,7 +65,7 @@ test('after 10 s, a recovered node is used by the next call, a slow one by the c
   expect(await ask(0)).toBe('answers (3 s)');
 });
 
-test('a part that hangs is remembered even if its entry node is slow to prove that it works itself', async () => {
+test('a hanging component is recorded even if the entry node is slow to pass its check', async () => {
   const session = sessionWith(answering((url) => (url.includes('/storage') ? 60_000 : 5_000)));
   const caller = { signal: new AbortController().signal, deadline: Date.now() + 60_000, sent: () => undefined };
   const ask = () =>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { createTargets } from './targets.ts';
 
-test('a failed entry node is tried last, and later returns to its place', () => {
+test('a failed entry node is tried last, and later regains its position', () => {
   let clock = 0;
   const targets = createTargets(['https://a', 'https://b', 'https://c'], () => clock);
   expect(targets.order()).toEqual([0, 1, 2]);
@@ -11,7 +11,7 @@ test('a failed entry node is tried last, and later returns to its place', () => 
   expect(targets.order()).toEqual([0, 1, 2]);
 });
 
-test('failures at the same time count once, repeated ones double the pause', () => {
+test('concurrent failures count once, and repeated failures double the back-off', () => {
   let clock = 0;
   const targets = createTargets(['https://a', 'https://b'], () => clock);
   for (let i = 0; i < 10; i += 1) targets.failed(0);
@@ -28,7 +28,7 @@ test('failures at the same time count once, repeated ones double the pause', () 
   expect(targets.order()).toEqual([0, 1]);
 });
 
-test('if every entry node is resting, all are still tried', () => {
+test('if every entry node is in back-off, all are still tried', () => {
   const targets = createTargets(['https://a', 'https://b'], () => 0);
   targets.failed(0);
   targets.failed(1);

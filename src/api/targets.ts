@@ -1,8 +1,8 @@
-/** Initial back-off for a failed base URL; it doubles with every further failure, up to the maximum. */
+/** Initial back-off for a failed base URL. It doubles with each subsequent failure, up to the maximum. */
 const REST_MS = 15_000;
 const MAX_REST_MS = 240_000;
 
-/** The base URLs of one cluster, and which of them to ask now. */
+/** A cluster's base URLs, and the order in which to try them. */
 export interface Targets {
   /** Indices to try, best first. Includes every URL, so that a request fails only if all entry nodes fail. */
   order(): readonly number[];

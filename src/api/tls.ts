@@ -3,29 +3,29 @@ import { createSecureContext, type TLSSocket } from 'node:tls';
 import type { TlsSettings } from '../config/settings.ts';
 import { TransportError } from './transport-error.ts';
 
-/** SHA-256 of the peer's own certificate, `AA:BB:...`; the chain above it is ignored. */
+/** Returns the SHA-256 fingerprint of the peer's leaf certificate (`AA:BB:...`). The rest of the chain is ignored. */
 function leafFingerprint(socket: TLSSocket): string | undefined {
   const certificate = socket.getPeerCertificate();
   return certificate.fingerprint256 === undefined || certificate.fingerprint256 === '' ? undefined : certificate.fingerprint256;
 }
 
 /**
- * How one cluster's connections are verified: by the CAs that Node.js trusts or the given one, by the pinned certificate, or (only
- * if this cluster's settings say so) not at all. Changes nothing for the rest of the process.
+ * Builds the TLS options for one cluster, without affecting the rest of the process. Connections are verified against Node's
+ * default CAs, a custom CA or a pinned certificate, unless the cluster's settings disable verification.
  */
 export function tlsOptions(tls: TlsSettings): AgentOptions {
   const pinned = tls.fingerprints.length > 0;
   return {
     rejectUnauthorized: tls.verify && (!pinned || tls.caPem !== undefined),
-    // Created once: reading the certificates for each connection would cost more than the rest of its handshake.
+    // Created once, because loading the certificates for each connection would take longer than the rest of the handshake.
     secureContext: createSecureContext(tls.caPem === undefined ? {} : { ca: tls.caPem }),
     ...(tls.servername === undefined ? {} : { servername: tls.servername }),
-    // A resumed session has no certificate to compare.
+    // Disable session resumption, because a resumed session has no certificate to check against the pins.
     ...(pinned ? { maxCachedSessions: 0 } : {}),
   };
 }
 
-/** The error for a connection whose certificate isn't pinned; undefined if the connection can be used. */
+/** Returns an error if pinning is enabled and the certificate doesn't match a pinned fingerprint. */
 export function pinError({ fingerprints }: TlsSettings, socket: TLSSocket): TransportError | undefined {
   if (fingerprints.length === 0) return undefined;
   const seen = leafFingerprint(socket);

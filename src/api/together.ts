@@ -1,6 +1,6 @@
 /**
- * Waits for reads that are useful only together. If one fails, this fails too, but only after all have ended, so that no request
- * of a call is still running when its answer is ready.
+ * Like `Promise.all`, but waits for every read to settle before rejecting, so that a call has no requests still in flight when its
+ * answer is ready.
  */
 export async function awaitAll<const T extends readonly Promise<unknown>[]>(
   reads: T,

@@ -3,16 +3,19 @@ import { ApiError } from './errors.ts';
 /**
  * - `connect`: no connection; nothing was sent
  * - `tls`: the server can't be trusted; nothing was sent
- * - `lost`: the connection broke while waiting
- * - `timeout`: connected, but no answer in time
+ * - `lost`: the connection dropped while waiting
+ * - `timeout`: connected, but no response in time
  */
 export type Phase = 'connect' | 'tls' | 'lost' | 'timeout';
 
-/** A failure below HTTP: there was no complete answer. The message is shown after the server's name: `pve1: connection refused`. */
+/**
+ * A transport-level failure, with no complete HTTP response. The message is shown after the server's name: `pve1: connection
+ * refused`.
+ */
 export class TransportError extends Error {
   override readonly name = 'TransportError';
   readonly phase: Phase;
-  /** What to do about it, if that is known. */
+  /** A suggested fix, if known. */
   readonly hint: string | undefined;
   constructor(phase: Phase, message: string, detail: { readonly hint?: string; readonly cause?: unknown } = {}) {
     super(message, { cause: detail.cause });
@@ -21,13 +24,13 @@ export class TransportError extends Error {
   }
 }
 
-/** The error for a connection or an answer that took too long. */
+/** Builds the error for a connection or response timeout. */
 export function timeoutError(phase: 'connect' | 'timeout', ms: number): TransportError {
   const what = phase === 'connect' ? 'no connection' : 'no answer';
   return new TransportError(phase, `${what} within ${Math.round(ms / 100) / 10} s`);
 }
 
-/** Why there was no connection, by the system's error code. */
+/** Connection failure messages, keyed by system error code. */
 const CONNECT_CODES: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connection refused',
   ENOTFOUND: "the host name can't be resolved",
@@ -38,7 +41,7 @@ const CONNECT_CODES: Readonly<Record<string, string>> = {
 };
 const LOST_CODES = new Set(['ECONNRESET', 'EPIPE', 'ECONNABORTED']);
 
-/** Turns the error of a failed request into one that explains the cause. */
+/** Converts a failed request's error into one that explains the cause. */
 export function transportError(thrown: unknown): ApiError | TransportError {
   if (thrown instanceof ApiError || thrown instanceof TransportError) return thrown;
   // Node.js tries each address of a host name; the first error is enough.
@@ -85,7 +88,7 @@ function tlsError(code: string, error: unknown, cause: unknown): TransportError 
     return refused('its certificate has expired', 'Renew it on the node: pvecm updatecerts --force.');
   if (/SELF_SIGNED|UNABLE_TO|ISSUER|SIGNATURE/.test(code))
     return refused('its certificate is signed by a CA that this machine does not know', HOW_TO_TRUST);
-  // OpenSSL's own messages contain paths of its source files.
+  // Avoid OpenSSL's messages, which contain its source file paths.
   const why = error instanceof Error && !/openssl|:/i.test(error.message) ? error.message : code;
   return refused(`TLS failed: ${why}`, HOW_TO_TRUST);
 }

@@ -19,11 +19,11 @@ export interface Failure {
   readonly hint: string | undefined;
 }
 
-/** One entry node: its certificate, and whether it answers. */
+/** An entry node's certificate and reachability. */
 export interface TargetReport {
   readonly url: string;
   readonly tls: TlsState;
-  /** Milliseconds to the first answer, including the connection. */
+  /** Milliseconds until the first response, including connection time. */
   readonly ms: number | undefined;
   readonly failure: Failure | undefined;
 }
@@ -53,7 +53,7 @@ export interface ClusterReport {
   readonly writes: readonly ProbeResult[] | undefined;
 }
 
-/** A check may take longer than a tool call: no model waits for it. */
+/** A check can take longer than a tool call, because no model is waiting for it. */
 const BUDGET_MS = 90_000;
 
 export interface CheckOptions {
@@ -126,7 +126,7 @@ function failureOf({ kind, message, hint }: ApiError): Failure {
   return { kind, message, hint };
 }
 
-/** The most useful failure if no entry node works: a rejected token is more informative than a dead node. */
+/** Picks the most useful failure when no entry node works. A rejected token is more informative than a dead node. */
 function worstFailure(targets: readonly TargetReport[]): Failure {
   const failures = targets.flatMap((t) => t.failure ?? []);
   const found = ['unauthenticated', 'tls'].map((kind) => failures.find((f) => f.kind === kind)).find((f) => f !== undefined);
@@ -187,7 +187,10 @@ async function readAccess(call: Call): Promise<Pick<ClusterReport, 'access' | 'p
   }
 }
 
-/** A node, storage, VM and container for the write probe, on nodes that are online; undefined if the token sees none. */
+/**
+ * Picks a node, storage, VM and container for the write probe, using online nodes only. Each is undefined if no candidate is
+ * visible to the token.
+ */
 function probeTargets(inventory: Inventory | undefined): ProbeTargets {
   const online = new Set(inventory?.nodes.filter((n) => n.status === 'online').map((n) => n.node));
   const guest = (type: 'qemu' | 'lxc') => inventory?.guests.find((g) => g.type === type && online.has(g.node));

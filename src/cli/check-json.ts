@@ -3,7 +3,7 @@ import { VERSION } from '../server/version.ts';
 import type { ClusterReport } from './check-cluster.ts';
 import { verdictOf, worstExit } from './check-verdict.ts';
 
-/** The reports as JSON, with stable keys and no secrets. The unit of a time value is part of its key. */
+/** Converts the reports to JSON, with stable keys and no secrets. Keys for time values include the unit. */
 export function reportJson(reports: readonly ClusterReport[]): unknown {
   const verdicts = reports.map(verdictOf);
   return {

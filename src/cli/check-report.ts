@@ -11,17 +11,17 @@ import type { ProbeResult } from './write-probe.ts';
 
 export interface ReportOptions {
   readonly paint: Paint;
-  /** Width of a line in characters. */
+  /** Line width in characters. */
   readonly width: number;
   /** Epoch milliseconds. */
   readonly now: number;
 }
 
 const INDENT = '  ';
-/** A smaller clock difference can't be measured: the Date header has whole seconds, and the answer takes time to arrive. */
+/** The smallest measurable clock skew, given network latency and the Date header's one-second resolution. */
 const SKEW_MS = 2_500;
 
-/** The report as text for a terminal, ending with a line feed. */
+/** Renders the report for a terminal, with a trailing newline. */
 export function renderReport(report: ClusterReport, options: ReportOptions): string {
   const { paint } = options;
   const blocks: (readonly string[])[] = [
@@ -121,7 +121,7 @@ function tlsLines({ tls, failure }: TargetReport, options: ReportOptions): reado
   return lines;
 }
 
-/** How to trust a certificate. Switching verification off is never suggested. */
+/** Explains how to trust a certificate. Never suggests disabling verification. */
 function trustAdvice(options: ReportOptions): readonly string[] {
   return [
     ...paragraph(

@@ -3,17 +3,17 @@ import { EXIT, type ExitCode } from './exit-codes.ts';
 
 export interface Verdict {
   readonly exit: ExitCode;
-  /** What is wrong, one clause each; empty if all is well. */
+  /** One clause per problem; empty if all is well. */
   readonly reasons: readonly string[];
 }
 
 /**
- * The verdict on one cluster. The exit code is 3 if the cluster could not be checked, and 1 if
+ * Returns the verdict on one cluster. The exit code is 3 if the cluster could not be checked, and 1 if
  *
  * - an entry node or a request failed
  * - the token's privileges could not be read
- * - the token can't see all that PVEAuditor shows
- * - the token can change something, and no tool needs that privilege
+ * - the token can't see everything that PVEAuditor can
+ * - the token has a write privilege that no tool needs
  * - a write probe was allowed or inconclusive
  */
 export function verdictOf(report: ClusterReport): Verdict {
@@ -39,7 +39,7 @@ export function verdictOf(report: ClusterReport): Verdict {
   return { exit: reasons.length === 0 ? EXIT.ok : EXIT.failed, reasons };
 }
 
-/** The worst of several exit codes: `unreachable`, then `failed`, then `ok`. */
+/** Returns the worst exit code: `unreachable`, then `failed`, then `ok`. */
 export function worstExit(codes: readonly ExitCode[]): ExitCode {
   if (codes.includes(EXIT.unreachable)) return EXIT.unreachable;
   return codes.find((code) => code !== EXIT.ok) ?? EXIT.ok;

@@ -16,9 +16,9 @@ export interface CheckFlags {
   readonly json?: boolean | undefined;
   readonly envFile?: string | undefined;
   readonly config?: string | undefined;
-  /** Check only this one of the configured clusters. */
+  /** Check only the cluster with this name. */
   readonly cluster?: string | undefined;
-  /** Check the demo cluster instead, with the token of this role. */
+  /** Check the demo cluster instead, using this role's token. */
   readonly demo?: DemoRole | undefined;
   /** Name of the outage to simulate. */
   readonly fault?: string | undefined;

@@ -23,11 +23,11 @@ export interface ClientConfigFlags {
   readonly toolsets?: string | undefined;
   /** Print only the link that installs the entry in the client. */
   readonly link?: boolean | undefined;
-  /** Add the entry to the client's own file. */
+  /** Add the entry to the client's configuration file. */
   readonly write?: boolean | undefined;
   /** With `write`: only show what would change. */
   readonly dryRun?: boolean | undefined;
-  /** Use this file instead of the client's own. */
+  /** Use this file instead of the client's default. */
   readonly file?: string | undefined;
 }
 
@@ -36,8 +36,8 @@ function printLine(line: string): void {
 }
 
 /**
- * The command that a client uses to start this program. It uses the file path: with a package name, anyone who published a package
- * of that name could run code with access to the token.
+ * Returns the command that a client uses to start this program. It uses a file path rather than a package name, because anyone who
+ * published a package with that name could run code with access to the token.
  */
 export function ownLaunch(): Launch {
   const script = process.argv[1];
@@ -51,8 +51,8 @@ export function hostEnvironment(): HostEnvironment {
 }
 
 /**
- * `mcp-proxmox client-config <client>`: prints the configuration to standard output, and says on standard error where it
- * belongs. Needs no settings, and never shows or writes a secret.
+ * `mcp-proxmox client-config <client>`: prints the configuration to stdout, and where to put it to stderr. Needs no settings, and
+ * never shows or writes a secret.
  */
 export async function runClientConfig(id: string, flags: ClientConfigFlags): Promise<ExitCode> {
   const client = clientOf(id);
@@ -81,7 +81,7 @@ export async function runClientConfig(id: string, flags: ClientConfigFlags): Pro
   return EXIT.ok;
 }
 
-/** The entry that the flags ask for, or what is wrong with them. */
+/** Builds the entry from the flags, or returns an error message if they are invalid. */
 function snippetOf(client: ClientDefinition, flags: ClientConfigFlags): ClientSnippet | string {
   const demo = flags.demo === true;
   const name = flags.name ?? (demo ? 'proxmox-demo' : 'proxmox');
@@ -120,7 +120,7 @@ function plainValues({ url, tokenId, caFile, fingerprint }: ClientConfigFlags): 
   };
 }
 
-/** An absolute path, because clients can start the server in any folder. `~/` stays, because the server expands it. */
+/** Makes a path absolute, because clients can start the server in any folder. A leading `~/` is left for the server to expand. */
 export function absolute(path: string): string {
   return /^~[/\\]/.test(path) ? path : resolve(path);
 }
@@ -139,7 +139,7 @@ function hints(client: ClientDefinition, snippet: ClientSnippet, file: string, l
   ];
 }
 
-/** Adds the entry to a client's file and keeps a backup; with `dryRun`, only shows the difference. */
+/** Adds the entry to a client's file and keeps a backup. With `dryRun`, it only shows the change. */
 async function writeClientFile(
   client: ClientDefinition,
   snippet: ClientSnippet,

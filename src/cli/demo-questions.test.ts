@@ -10,7 +10,7 @@ function accepts({ tool, args }: ToolCall): void {
   expect(() => found?.prepare(args), tool).not.toThrow();
 }
 
-describe('the questions', () => {
+describe('demo questions', () => {
   it.each(QUESTIONS.map((q) => [q.ask, q] as const))('%s is answered by tool calls with valid arguments', (_, question) => {
     const way = approachFor(question, offered);
     expect(way).toBeDefined();
@@ -20,7 +20,7 @@ describe('the questions', () => {
     accepts({ tool: way.tool, args: { ...way.args, [way.after.as]: 'UPID:pve1:00000FAD:00061F94:6B0CCA90:vzdump::root@pam:' } });
   });
 
-  it('fall back to another tool, or to none, when tools are missing', () => {
+  it('fall back to another tool if one is missing, or are left without a tool call', () => {
     const last = QUESTIONS[5];
     if (last === undefined) throw new Error('there are six questions');
     expect(approachFor(last, new Set(['get_task', 'list_recent_tasks']))?.tool).toBe('get_task');

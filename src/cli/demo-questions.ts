@@ -9,13 +9,13 @@ export interface Approach extends ToolCall {
   readonly after?: ToolCall & { readonly pick: RegExp; readonly as: string };
 }
 
-/** One question of the demo. The first way whose tools are enabled is used. */
+/** A demo question. It is answered using the first entry in `ways` whose tools are enabled. */
 export interface Question {
   readonly ask: string;
   readonly approaches: readonly Approach[];
 }
 
-/** What an administrator asks on a Monday morning. The fields are chosen so that rows fit a terminal. */
+/** Typical Monday-morning questions from an administrator. The fields are chosen so that rows fit in a terminal. */
 export const QUESTIONS: readonly Question[] = [
   {
     ask: 'What is running, and where?',
@@ -74,7 +74,7 @@ export const QUESTIONS: readonly Question[] = [
   },
 ];
 
-/** The first way whose tools are enabled; undefined if there is none. */
+/** Returns the first `Way` whose tools are all enabled, if any. */
 export function approachFor(question: Question, offered: ReadonlySet<string>): Approach | undefined {
   return question.approaches.find(
     (approach) => offered.has(approach.tool) && (approach.after === undefined || offered.has(approach.after.tool)),

@@ -6,7 +6,7 @@ describe('answerForTerminal', () => {
     expect(columnsOf('head\na\tb\nlonger\tc\n## next\nx\ty')).toEqual(['head', 'a       b', 'longer  c', '## next', 'x  y']);
   });
 
-  it('shows the first lines, and always those about problems and redactions', () => {
+  it('shows the first few lines, plus any problem and redaction lines', () => {
     const text = ['head', ...Array.from({ length: 6 }, (_, i) => `line ${i}`), 'Problem: pve3 is down', 'Redacted: 1 value'].join(
       '\n',
     );
@@ -21,7 +21,7 @@ describe('answerForTerminal', () => {
     expect(answerForTerminal(text, 80, undefined)).toHaveLength(9);
   });
 
-  it('cuts lines to the width, and leaves out the cursor', () => {
+  it('truncates lines to the terminal width and omits the cursor', () => {
     expect(answerForTerminal('0123456789\nNext: 3 more with cursor="abc"', 5, 10)).toEqual(['0123…']);
   });
 });
@@ -33,6 +33,6 @@ it('shows a call as a person would write it', () => {
   expect(callText('list_nodes', {})).toBe('list_nodes');
 });
 
-it('rounds the estimate of tokens up', () => {
+it('rounds the token estimate up', () => {
   expect(tokensOf('12345')).toBe(2);
 });

@@ -44,13 +44,13 @@ function shorten(lines: readonly string[], maxLines: number): readonly string[] 
   return [...head, ...(left === 0 ? [] : [`... ${left} more lines`]), ...remarks];
 }
 
-/** A tool call as text: `list_guests status=running fields=vmid,name`. */
+/** Formats a tool call: `list_guests status=running fields=vmid,name`. */
 export function callText(tool: string, args: Readonly<Record<string, unknown>>): string {
   const words = Object.entries(args).map(([key, value]) => `${key}=${Array.isArray(value) ? value.join(',') : String(value)}`);
   return [tool, ...words].join(' ');
 }
 
-/** Estimates the number of tokens: four characters each, about right for English and numbers. */
+/** Estimates the token count at four characters per token, which is about right for English and numbers. */
 export function tokensOf(text: string): number {
   return Math.ceil(text.length / 4);
 }

@@ -13,7 +13,7 @@ import { startDemo } from './start-demo.ts';
 import { clip, type Paint, paintFor, widthOf } from './terminal.ts';
 
 export interface DemoFlags {
-  /** Show whole answers. */
+  /** Show answers in full. */
   readonly full?: boolean | undefined;
   /** Name of the outage to simulate. */
   readonly fault?: string | undefined;
@@ -65,7 +65,7 @@ async function connect(script: string, demo: DemoCluster, folder: string): Promi
   const transport = new StdioClientTransport({
     command: process.execPath,
     args: [script],
-    // A real cluster's settings in the environment must not be used here.
+    // Don't let the child process inherit a real cluster's settings from the environment.
     env: {
       ...getDefaultEnvironment(),
       PROXMOX_URL: demo.entryNodes.map(({ url }) => url).join(','),
@@ -112,7 +112,7 @@ interface DemoAnswer {
   readonly text: string;
   readonly isError: boolean;
   readonly ms: number;
-  /** The tokens of all answers together. */
+  /** Total token count across all answers. */
   readonly tokens: number;
 }
 
@@ -138,7 +138,7 @@ async function answer(client: Client, question: Question, offered: ReadonlySet<s
   if (approach.after === undefined) return done(await ask(approach));
   const first = await ask(approach.after);
   const found = approach.after.pick.exec(first.text)?.[0];
-  // If the first answer lacks the next call's argument, that answer is shown and counts as a failure.
+  // If the first answer doesn't contain the argument for the next call, show that answer and count it as a failure.
   if (first.isError || found === undefined) return done({ text: first.text, isError: true });
   return done(await ask({ tool: approach.tool, args: { ...approach.args, [approach.after.as]: found } }));
 }

@@ -1,11 +1,11 @@
-/** Exit codes of every command; docs/shell.md and docs/report.md list them. */
+/** Exit codes shared by all commands. Documented in docs/shell.md and docs/report.md. */
 export const EXIT = {
   ok: 0,
   /** The command ran, and found or returned a failure. */
   failed: 1,
-  /** The settings or arguments are wrong. */
+  /** The settings or arguments are invalid. */
   usage: 2,
-  /** The cluster can't be reached, or refused the token. */
+  /** The cluster is unreachable or rejected the token. */
   unreachable: 3,
   /** The report was written and contains a critical finding. */
   critical: 4,

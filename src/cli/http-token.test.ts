@@ -7,7 +7,7 @@ import { makeHttpToken } from './http-token.ts';
 const NOW = Date.UTC(2026, 10, 30);
 
 describe('http-token', () => {
-  it('makes a valid entry for the file of callers, with only a hash of the token', () => {
+  it('generates a valid auth file entry that holds only a hash of the token', () => {
     const made = makeHttpToken('alice', { clusters: 'lab, prod', toolsets: 'guests,Nodes', expires: '90d' }, NOW);
     if ('wrong' in made) throw new Error(made.wrong);
     const { token, entry } = made;
@@ -25,7 +25,7 @@ describe('http-token', () => {
     expect(JSON.stringify(entry)).not.toContain(token);
   });
 
-  it('makes a different token every time', () => {
+  it('generates a different token every time', () => {
     const tokens = Array.from({ length: 50 }, () => {
       const made = makeHttpToken('a', {}, NOW);
       return 'wrong' in made ? '' : made.token;
@@ -42,7 +42,7 @@ describe('http-token', () => {
     // JavaScript's own parser accepts both, and reads `5` as a date in 2001.
     ['a', { expires: '5' }, /--expires/],
     ['a', { expires: '01.02.2027' }, /--expires/],
-  ])('refuses the name %j with the flags %j', (name, flags, words) => {
+  ])('rejects the name %j with the flags %j', (name, flags, words) => {
     expect(makeHttpToken(name, flags, NOW)).toMatchObject({ wrong: expect.stringMatching(words) });
   });
 });

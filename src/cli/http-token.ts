@@ -14,7 +14,7 @@ const PREFIX = 'mcpx_';
 const SECRET_BYTES = 32;
 const DAY_MS = 86_400_000;
 
-/** A new token and its entry for the --auth-file, or what is wrong with the name or the flags. */
+/** Generates a token and its --auth-file entry, or returns an error message if the name or flags are invalid. */
 export function makeHttpToken(
   name: string,
   flags: HttpTokenFlags,

@@ -101,7 +101,7 @@ describe('inspectTls', () => {
     },
   );
 
-  it('sends only the TLS hello to a server that does not answer it', async () => {
+  it('sends only the TLS hello to a server that never responds', async () => {
     let said = Buffer.alloc(0);
     const server = createServer((socket) => {
       socket

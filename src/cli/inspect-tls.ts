@@ -3,9 +3,9 @@ import { connect, type PeerCertificate } from 'node:tls';
 import type { TlsSettings } from '../config/settings.ts';
 import { cleanText } from '../redact/plain-text.ts';
 
-/** A server's own certificate. Its text fields come from the server, so they are cleaned. */
+/** A server's leaf certificate. The text fields come from the server, so they are sanitised. */
 export interface Leaf {
-  /** SHA-256, upper-case hex pairs with colons, as PROXMOX_TLS_FINGERPRINT takes it. */
+  /** SHA-256 as colon-separated upper-case hex, the format used by PROXMOX_TLS_FINGERPRINT. */
   readonly fingerprint: string;
   readonly subject: string;
   readonly issuer: string;
@@ -16,13 +16,13 @@ export interface Leaf {
 }
 
 /**
- * How far the settings trust a server's certificate.
- * - `verified`: chain and name are right; `by` says whether the CA is one of the system's or the configured one
- * - `pinned`: its fingerprint is in the settings (and it is verified, if there is a CA too)
- * - `unchecked`: the settings switch the check off
- * - `untrusted`: it isn't trusted; `why` is OpenSSL's error code, or `pin` for a wrong fingerprint
- * - `none`: plain http
- * - `failed`: there was no TLS connection; `why` gives the reason
+ * Whether and how a server's certificate is trusted.
+ * - `verified`: the chain and host name are valid; `by` indicates a system CA or the configured CA
+ * - `pinned`: the fingerprint matches a pin (and the chain is verified, if a CA is also configured)
+ * - `unchecked`: verification is disabled
+ * - `untrusted`: `why` is OpenSSL's error code, or `pin` for a fingerprint mismatch
+ * - `none`: plain HTTP
+ * - `failed`: no TLS connection was established; `why` gives the reason
  */
 export interface TlsState {
   readonly state: 'verified' | 'pinned' | 'unchecked' | 'untrusted' | 'none' | 'failed';
@@ -34,7 +34,7 @@ export interface TlsState {
 const TIMEOUT_MS = 5_000;
 
 /**
- * Does a TLS handshake to look at a server's certificate, then hangs up. Sends no request and no token. Never throws.
+ * Performs a TLS handshake to inspect a server's certificate, then disconnects. Sends no request or token. Never throws.
  *
  * @param url base URL of an entry node
  */
@@ -48,7 +48,7 @@ export async function inspectTls(url: string, tls: TlsSettings, timeoutMs = TIME
     const socket = connect({
       host,
       port: port === '' ? 443 : Number(port),
-      // An untrusted certificate must be shown too; it is judged below.
+      // Accept untrusted certificates so that they can be shown too. Trust is evaluated below.
       rejectUnauthorized: false,
       servername,
       ...(tls.caPem === undefined ? {} : { ca: tls.caPem }),
@@ -62,7 +62,7 @@ export async function inspectTls(url: string, tls: TlsSettings, timeoutMs = TIME
       failed(error.message);
       socket.destroy();
     });
-    // Has no effect if there is a result already; otherwise the server hung up without a reason.
+    // A no-op if there is already a result. Otherwise the server closed the connection without giving a reason.
     socket.once('close', () => {
       clearTimeout(timer);
       failed('the server closed the connection');
@@ -104,7 +104,10 @@ function leafOf(certificate: PeerCertificate): Leaf | undefined {
   };
 }
 
-/** A name such as `CN=pve1, O=Proxmox Virtual Environment`, common name first. Node returns repeated parts as a list. */
+/**
+ * Formats a distinguished name, common name first: `CN=pve1, O=Proxmox Virtual Environment`. Node returns repeated attributes as an
+ * array.
+ */
 function nameOf(parts: object): string {
   const named = Object.entries(parts).map(
     ([key, value]) => [key, Array.isArray(value) ? value.join('+') : String(value)] as const,

@@ -12,7 +12,7 @@ function withClusterOptions(command: Command): Command {
     .option('--cluster <name>', 'which cluster, if several are configured');
 }
 
-/** Adds the commands `view` and `report`; their code is only loaded when they run. */
+/** Adds the `view` and `report` commands. Their code is only loaded when they run. */
 export function addViewCommands(program: Command, done: (code: ExitCode) => void): void {
   withClusterOptions(program.command('view'))
     .description('Show the cluster in a browser on this machine.')

@@ -6,8 +6,8 @@
 import module from 'node:module';
 import { join } from 'node:path';
 
-// Node 22 and later start faster with a compile cache. It is kept in the user's own cache folder: someone who can write to the
-// shared temporary folder could have this program run their code.
+// Node 22 and later start faster with a compile cache. Keep it in the user's cache folder, because anyone who can write to the
+// shared temporary folder could make this program run their code.
 const { XDG_CACHE_HOME, LOCALAPPDATA, HOME } = process.env;
 const cache = XDG_CACHE_HOME || LOCALAPPDATA || (HOME && join(HOME, '.cache'));
 if (cache) (module as { enableCompileCache?(folder: string): void }).enableCompileCache?.(join(cache, 'mcp-proxmox'));

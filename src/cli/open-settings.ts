@@ -12,7 +12,7 @@ export interface OpenedSettings {
 
 /** Whether to use the demo cluster instead of the configured ones, and how. */
 export interface DemoChoice {
-  /** The demo token to use; undefined if the demo isn't wanted. */
+  /** The demo token to use; undefined outside demo mode. */
   readonly role: DemoRole | undefined;
   /** Name of the outage to simulate. */
   readonly fault: string | undefined;

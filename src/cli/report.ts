@@ -17,8 +17,8 @@ function printLine(line: string): void {
 }
 
 /**
- * `mcp-proxmox report`: the state of the cluster as one page. With `--out`, the page goes to that file and a short text for an
- * email goes to standard output; otherwise the page itself goes to standard output.
+ * `mcp-proxmox report`: renders the cluster's state as a single page. With `--out`, the page is written to that file and a short
+ * summary for email is printed to stdout. Otherwise the page itself is printed.
  */
 export async function runReport(flags: ReportFlags): Promise<ExitCode> {
   const previous = flags.previous === undefined ? undefined : await readPrevious(flags.previous);
@@ -36,7 +36,7 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
     const report = makeReport(cluster, replies, previous);
     if (flags.out === undefined) process.stdout.write(report.html);
     else {
-      // The report names guests, nodes and their problems, so a new file is readable by its owner only.
+      // The report lists guests, nodes and their problems, so make a new file readable only by its owner.
       await writeFile(flags.out, report.html, { mode: 0o600 }).catch((thrown: unknown) => {
         throw unusable('--out', thrown, 'a writable file');
       });
@@ -49,7 +49,7 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
   }
 }
 
-/** Reads the previous report. A missing file isn't an error: a scheduled job passes `--previous` on its first run, too. */
+/** Reads the previous report. A missing file isn't an error, because a scheduled job passes `--previous` even on its first run. */
 async function readPrevious(path: string): Promise<SavedFindings | undefined> {
   const html = await readFile(path, 'utf8').catch((thrown: NodeJS.ErrnoException) => {
     if (thrown.code === 'ENOENT') return undefined;

@@ -4,9 +4,9 @@ import { serveHttp } from '../server/http.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 
 /**
- * Serves over HTTP until SIGTERM or SIGINT, then finishes the running calls. A second signal ends it at once.
+ * Serves over HTTP until SIGTERM or SIGINT, then lets in-flight calls finish. A second signal exits immediately.
  *
- * @throws ConfigErrors if a flag or a file that it names is wrong
+ * @throws ConfigErrors if a flag, or a file it refers to, is invalid
  */
 export async function runHttp(settings: Settings, flags: HttpFlags, printLine: (line: string) => void): Promise<ExitCode> {
   const options = httpOptions(flags);
@@ -20,7 +20,7 @@ export async function runHttp(settings: Settings, flags: HttpFlags, printLine: (
   const signal = await new Promise<string>((resolve) => {
     const signals = ['SIGTERM', 'SIGINT'] as const;
     const stop = (name: NodeJS.Signals): void => {
-      // Remove the listeners, so that a second SIGTERM or SIGINT ends the process at once.
+      // Remove the listeners, so that a second SIGTERM or SIGINT kills the process immediately.
       for (const each of signals) process.off(each, stop);
       resolve(name);
     };

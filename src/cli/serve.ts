@@ -92,7 +92,7 @@ function parseFlags(argv: readonly string[]): ServeFlags | string {
   }
 }
 
-/** Adds an empty value to flags whose value was left out, because the parser allows that only for switches. */
+/** Supplies an empty value for flags given without one, because the parser only lets boolean flags omit their value. */
 function withValues(argv: readonly string[]): string[] {
   const args: string[] = [];
   for (const [i, arg] of argv.entries()) {

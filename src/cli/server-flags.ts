@@ -6,7 +6,7 @@ export const SERVE_FLAGS = {
   output: { type: 'string' },
   structured: { type: 'boolean' },
   settings: { type: 'string' },
-  // Another name for `--settings`. Node itself reads this flag, too, and doesn't start if the file is missing.
+  // Alias for `--settings`. Node itself also reads this flag, and won't start if the file is missing.
   'env-file': { type: 'string' },
   config: { type: 'string' },
   help: { type: 'boolean' },

@@ -7,12 +7,12 @@ import type { ToolsFlags } from './shell/tools.ts';
 
 /** Adds the commands for shells and clients. Each loads only its own code. */
 export function addShellCommands(program: Command, done: (code: ExitCode) => void): void {
-  // A reader that stops early (`| head`) is not a failure.
+  // It isn't an error if the pipe is closed early (`| head`).
   process.stdout.once('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EPIPE') throw error;
     process.exit(EXIT.ok);
   });
-  // `call` takes the parameters of its tool, which commander can't know, so everything after it is passed on.
+  // Commander doesn't know a tool's parameters, so everything after `call` is passed through.
   program.enablePositionalOptions();
   program
     .command('call')

@@ -15,7 +15,7 @@ describe('layout', () => {
     expect([widthOf({}), widthOf({ columns: 3 }), widthOf({ columns: 200 })]).toEqual([100, 40, 200]);
   });
 
-  it('clips by code points and marks the cut', () => {
+  it('truncates by code point and adds an ellipsis', () => {
     expect(clip('üüüü', 4)).toBe('üüüü');
     expect(clip('😀😀😀😀', 3)).toBe('😀😀…');
   });

@@ -1,4 +1,4 @@
-/** Help text of the program and of `serve`; the other commands have their own. */
+/** Help text for the program and for `serve`. The other commands define their own. */
 export const SERVE_USAGE = `mcp-proxmox - read-only MCP server for Proxmox VE
 
 Usage: mcp-proxmox [serve] [flags]     serve one MCP client over stdin and stdout

@@ -15,7 +15,7 @@ export interface ClusterFlags {
 }
 
 /**
- * Loads the settings and selects one cluster: the one that `--cluster` names, or the only one configured.
+ * Loads the settings and selects the cluster given by `--cluster`, or the only one configured.
  *
  * @throws ConfigErrors
  */
@@ -67,7 +67,7 @@ const OPENERS: Partial<Record<NodeJS.Platform, readonly [string, ...string[]]>> 
   win32: ['rundll32', 'url.dll,FileProtocolHandler'],
 };
 
-/** Opens a browser if there is one. The terminal shows the address in any case. */
+/** Opens a browser if one is available. The URL is printed either way. */
 function openBrowser(url: string): void {
   const [command, ...args] = OPENERS[process.platform] ?? ['xdg-open'];
   const opener = spawn(command, [...args, url], { stdio: 'ignore', detached: true });

@@ -13,8 +13,8 @@ const TARGETS = {
   lxc: { node: 'pve2', vmid: 221 },
 };
 
-describe('the requests', () => {
-  it('are exactly these ten, and none of them acts without parameters', () => {
+describe('write probe requests', () => {
+  it('are exactly these ten, none of which has any effect without parameters', () => {
     const probes = writeProbes(TARGETS).map((p) => `${p.method} ${p.path}`);
     expect(probes).toEqual([
       'PUT /access/acl',
@@ -31,11 +31,11 @@ describe('the requests', () => {
     for (const probe of probes) expect(probe).not.toMatch(/\/(status|config|agent|migrate|clone|move|template)\b/);
   });
 
-  it('are refused for an invalid node name, before anything is sent', () => {
+  it('are rejected before sending if the node name is invalid', () => {
     expect(() => writeProbes({ ...TARGETS, node: '../access' })).toThrow(/node/);
   });
 
-  it('send no token to a server whose certificate is not the pinned one', async () => {
+  it('send no token to a server whose certificate does not match the pin', async () => {
     const demo = await startDemoCluster();
     try {
       const settings = { ...demoClusterSettings(demo), tls: { verify: true, fingerprints: [Array(32).fill('AB').join(':')] } };
@@ -54,7 +54,10 @@ const IMPORT =
 /** Imports in the minified build, which has no spaces: `import"./x.mjs"`. */
 const BUILT_IMPORT = /(?:\bfrom|\bimport)\s*["'`](\.[^"'`]+)["'`]|\bimport\(\s*["'`](\.[^"'`]+)["'`]\s*\)/g;
 
-/** Every file that `start` loads, directly or through others, including lazy imports. Files that match `stop` aren't followed. */
+/**
+ * Returns every file that `start` imports, directly or transitively, including lazy imports. Files that match `stop` aren't
+ * followed.
+ */
 function reachable(start: string, pattern: RegExp, stop: (file: string) => boolean = () => false): ReadonlySet<string> {
   const found = new Set<string>();
   const queue = [start];
@@ -82,7 +85,7 @@ describe('the server can never reach the write probe', () => {
     expect(reachable(join(here, 'main.ts'), IMPORT, (file) => file.endsWith('/check-cluster.ts'))).not.toContain(probe);
   });
 
-  it('in the build: the chunk with the probe is not reachable from the chunk that serves', () => {
+  it('in the build: the probe chunk is not reachable from the server chunks', () => {
     const dist = resolve(here, '../../dist');
     const files = readdirSync(dist).filter((name) => name.endsWith('.mjs'));
     const holding = files.filter((name) => readFileSync(join(dist, name), 'utf8').includes('mcp-proxmox-probe=1'));

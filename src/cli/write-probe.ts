@@ -1,9 +1,9 @@
 /**
- * The only code that sends the cluster anything but GET requests, for `check --check-write-denied`. It proves that the token can't
- * write, with requests that can't change anything: each contains nothing but a parameter that no release knows. The API checks
- * privileges first (403) and parameters second (400).
+ * The only code that sends non-GET requests to the cluster, used by `check --check-write-denied`. It proves that the token can't
+ * write, using harmless requests whose only parameter is one that no release recognises. The API checks privileges first (403) and
+ * parameters second (400).
  *
- * Never add a request that would act if the unknown parameter were ignored: no status/*, no config.
+ * Never add a request that would take effect if the unknown parameter were ignored: no status/*, no config.
  */
 import { request } from 'node:http';
 import { type AbortableRequestOptions, answerTo, type Connections, openConnections } from '../api/get.ts';
@@ -11,7 +11,7 @@ import { checkSegment } from '../api/segments.ts';
 import type { ClusterSettings } from '../config/settings.ts';
 import { oneLine } from '../redact/plain-text.ts';
 
-/** The node, storage and guests that the probes address, chosen from what the token sees so that every path exists. */
+/** The node, storage and guests to probe. They are chosen from those visible to the token, so that every path exists. */
 export interface ProbeTargets {
   readonly node: string | undefined;
   readonly storage: { readonly node: string; readonly storage: string } | undefined;
@@ -27,7 +27,7 @@ export interface ProbeResult {
    * - `denied`: 403
    * - `allowed`: 400, so the token has the privilege
    * - `inconclusive`: anything else
-   * - `not asked`: not sent, because the token sees no node, storage or guest to address
+   * - `not asked`: not sent, because the token can't see a suitable node, storage or guest
    */
   readonly outcome: 'denied' | 'allowed' | 'inconclusive' | 'not asked';
   readonly status: number | undefined;
@@ -45,7 +45,7 @@ interface Probe {
   readonly path: string | undefined;
 }
 
-/** The ten requests, with their paths filled in. */
+/** Builds the ten probe requests, with their paths filled in. */
 export function writeProbes(targets: ProbeTargets): readonly Probe[] {
   const { node, storage, qemu, lxc } = targets;
   const onNode = (name: string): string => `/nodes/${checkSegment('node', name)}`;
@@ -69,9 +69,9 @@ export function writeProbes(targets: ProbeTargets): readonly Probe[] {
 }
 
 /**
- * Sends the probes one after the other to one entry node, with the same TLS checks as all other requests.
+ * Sends the probes sequentially to one entry node, with the same TLS checks as all other requests.
  *
- * @param url base URL of an entry node that answered
+ * @param url base URL of a working entry node
  */
 export async function probeWrites(
   url: string,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { parseBaseUrl, parseBaseUrls } from './base-urls.ts';
 
-describe('a base URL in normal form', () => {
+describe('base URL normalisation', () => {
   test.each([
     ['https://pve1.example.com:8006', 'https://pve1.example.com:8006'],
     ['https://pve1.example.com:8006/', 'https://pve1.example.com:8006'],
@@ -33,7 +33,7 @@ describe('a base URL in normal form', () => {
   });
 });
 
-describe('a URL that is refused', () => {
+describe('rejected URLs', () => {
   test.each([
     ['', 'empty'],
     ['pve1', 'https://'],
@@ -75,7 +75,7 @@ describe('a URL that is refused', () => {
   });
 });
 
-test('several URLs keep their order without duplicates; an invalid one is named by its position', () => {
+test('a URL list is deduplicated in order, and an invalid URL is identified by its position', () => {
   expect(parseBaseUrls('https://b, https://a:8006 ,https://b:8006/')).toEqual({ value: ['https://b:8006', 'https://a:8006'] });
   expect(parseBaseUrls('https://a,,https://b').fault?.what).toBe('entry 2 of 3: is empty');
   expect(parseBaseUrls('https://a,b').fault?.what).toBe('entry 2 of 2: does not start with https://');

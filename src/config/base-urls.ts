@@ -1,6 +1,6 @@
 import type { Parsed } from './parsed.ts';
 
-/** Port of the Proxmox VE API when a URL gives neither a port nor a path. */
+/** The default Proxmox VE API port, used when a URL has neither a port nor a path. */
 const API_PORT = 8006;
 /** No cluster has this many nodes, so a longer list is probably a bad paste. */
 const MAX_URLS = 64;
@@ -24,9 +24,9 @@ export function parseBaseUrls(list: string): Parsed<readonly string[]> {
 }
 
 /**
- * Normalises a base URL to scheme, host, port and path prefix, without trailing slash and without `/api2/json`. Port 8006 is added
- * if the URL has neither a port nor a path prefix; write `:443` for a proxy at the root of a host. Error messages never include any
- * part of the URL: it may contain a password.
+ * Normalises a base URL to scheme, host, port and path prefix, dropping any trailing slash or `/api2/json`. Port 8006 is added if
+ * the URL has neither a port nor a path prefix; write `:443` for a proxy at the root of a host. Error messages never include any
+ * part of the URL, because it may contain a password.
  */
 export function parseBaseUrl(text: string): Parsed<string> {
   const fault = (what: string, accepts = ACCEPTS): Parsed<string> => ({ fault: { what, accepts } });
@@ -60,12 +60,12 @@ export function parseBaseUrl(text: string): Parsed<string> {
   }
   const prefix = pathPrefix(slash === -1 ? '' : rest.slice(slash));
   if (prefix.fault !== undefined) return prefix;
-  // An explicit port is kept, even the scheme's default: `https://host:443` must mean the same when it is read again.
+  // Keep an explicit port even if it is the scheme's default, so that `https://host:443` means the same when parsed again.
   const shownPort = port === undefined ? (prefix.value === '' ? API_PORT : undefined) : Number(port);
   return { value: `${url.protocol}//${url.hostname}${shownPort === undefined ? '' : `:${shownPort}`}${prefix.value}` };
 }
 
-/** The path without the API suffix (such as `/api2/json`) and without trailing slashes; `''` if nothing is left. */
+/** Strips the API suffix (such as `/api2/json`) and trailing slashes from a path. The result may be empty. */
 function pathPrefix(path: string): Parsed<string> {
   const prefix = path
     .replace(/\/+$/, '')

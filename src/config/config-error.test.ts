@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ConfigError, ConfigErrors } from './config-error.ts';
 
-test('the message names the variable, the mistake and what is accepted', () => {
+test('the message gives the variable, the problem and the accepted values', () => {
   const error = new ConfigError('PROXMOX_VERIFY_TLS', { what: '"flase" is not a boolean', accepts: 'true or false' });
   expect(error.message).toBe('PROXMOX_VERIFY_TLS: "flase" is not a boolean; use true or false');
   expect(error).toMatchObject({ kind: 'config', variable: 'PROXMOX_VERIFY_TLS', accepts: 'true or false' });

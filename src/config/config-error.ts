@@ -2,8 +2,8 @@ import type { ValueProblem } from './parsed.ts';
 import { withoutUuids } from './quoted.ts';
 
 /**
- * One wrong setting. `variable` names it the way it was given (`PROXMOX_URL`, `--toolsets`, `clusters.main.urls[0]`), and `accepts`
- * says what would be right. UUIDs are removed from all messages, because token secrets are UUIDs.
+ * An invalid setting. `variable` is its name as the user supplied it (`PROXMOX_URL`, `--toolsets`, `clusters.main.urls[0]`), and
+ * `accepts` describes the valid values. UUIDs are removed from all messages, because token secrets are UUIDs.
  */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';
@@ -18,7 +18,7 @@ export class ConfigError extends Error {
   }
 }
 
-/** Everything that is wrong with the configuration, reported together. */
+/** All configuration errors, reported together. */
 export class ConfigErrors extends Error {
   override readonly name = 'ConfigErrors';
   readonly kind = 'config';
@@ -32,7 +32,10 @@ export class ConfigErrors extends Error {
   }
 }
 
-/** The setting is well formed, but what it names can't be used: a file that can't be opened, an address that is taken. */
+/**
+ * Builds the error for a well-formed setting that can't be used, such as a file that can't be opened or an address that is already
+ * in use.
+ */
 export function unusable(flag: string, thrown: unknown, accepts: string): ConfigErrors {
   const code = thrown instanceof Error && 'code' in thrown ? ` (${String(thrown.code)})` : '';
   return new ConfigErrors([new ConfigError(flag, { what: `can't be used${code}`, accepts })]);

@@ -2,9 +2,9 @@ import * as z from 'zod';
 import { MAX_ANSWER_CHARS, TIMEOUT_SECONDS } from './settings.ts';
 import { TOOLSET_WORDS } from './toolsets.ts';
 
-/** Names of clusters: short, lower case, safe in any answer. */
+/** Cluster names are short, lower case and safe to include in any answer. */
 const CLUSTER_NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
-/** `cluster=all` asks every cluster, so no cluster can have this name. */
+/** `cluster=all` queries every cluster, so no cluster can have this name. */
 const RESERVED_NAME = 'all';
 
 const text = z.string().min(1).max(4096);
@@ -34,7 +34,7 @@ export const clusterSchema = z
     toolsets: toolsets.optional().describe('Toolsets available for this cluster; by default all enabled ones.'),
   })
   .meta({
-    // For editors only; the loader checks this rule itself and names the settings that clash.
+    // For editors only. The loader enforces this rule itself and reports the conflicting settings.
     oneOf: [{ required: ['tokenSecretFile'] }, { required: ['tokenSecretEnv'] }, { required: ['tokenSecret'] }],
   });
 
@@ -82,7 +82,7 @@ export const fileSchema = z.strictObject({
   health: healthSchema.optional(),
 });
 
-/** JSON Schema (draft 2020-12) of the configuration file, for editors and for the documentation. */
+/** Returns the configuration file's JSON Schema (draft 2020-12), for editors and the documentation. */
 export function configJsonSchema(): z.core.JSONSchema.BaseSchema {
   return { ...z.toJSONSchema(fileSchema, { io: 'input' }), title: 'mcp-proxmox configuration' };
 }

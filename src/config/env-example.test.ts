@@ -5,7 +5,7 @@ import { VARIABLES } from './variables.ts';
 
 const example = readFileSync(new URL('../../.env.example', import.meta.url), 'utf8');
 
-test('.env.example shows every variable and no other, and loads once the secret is filled in', async () => {
+test('.env.example lists exactly the supported variables, and loads once the secret is filled in', async () => {
   const shown = [...example.matchAll(/^#?(PROXMOX_\w+)=/gm)].map((match) => match[1]);
   expect(new Set(shown)).toEqual(new Set(VARIABLES));
   const filled = example.replace(/^PROXMOX_TOKEN_SECRET=$/m, `PROXMOX_TOKEN_SECRET=${SECRET}`);

@@ -17,7 +17,7 @@ test.each([
   ['PROXMOX_TOKEN_SECRET: c0ffee00-1234-4abc-8def-5ec2e75ec2e7', 'PROXMOX_TOKEN_SECRET'],
   ['c0ffee00-1234-4abc-8def-5ec2e75ec2e7\nPROXMOX_URL=https://pve1', 'without "="'],
   ['PROXMOX_TOKEN_SECRET="c0ffee00\nPROXMOX_URL=https://pve1', 'PROXMOX_TOKEN_SECRET'],
-])('%j would lose a setting, so it is refused', (text, word) => {
+])('%j is rejected because a setting would be lost', (text, word) => {
   const { fault } = parseEnvironmentFile(text);
   expect(fault?.what).toContain(word);
   expect(JSON.stringify(fault)).not.toContain('c0ffee');

@@ -5,8 +5,8 @@ import type { Environment } from './variables.ts';
 const ACCEPTS = 'lines of the form NAME=value, comments that start with #, and matching quotation marks';
 
 /**
- * A settings file as Node reads it: `NAME=value`, optional `export`, quotes, `#` comments. Lines that Node would skip or join with
- * the next one are refused, because their setting would be lost silently. Error messages never contain a value.
+ * Parses a settings file the way Node does: `NAME=value`, optional `export`, quotes, `#` comments. Rejects lines that Node would
+ * skip or merge with the next line, because a setting would be silently lost. Error messages never contain a value.
  */
 export function parseEnvironmentFile(text: string): Parsed<Environment> {
   const fault = (what: string): Parsed<Environment> => ({ fault: { what, accepts: ACCEPTS } });

@@ -1,4 +1,4 @@
-/** Values of command-line flags, not checked yet. They override the environment. */
+/** Unvalidated command-line flag values. They override the environment. */
 export interface ConfigFlags {
   /** `--toolsets default,logs` */
   readonly toolsets?: string | undefined;

@@ -33,8 +33,8 @@ export function behaviourFromEnvironment(sources: Sources, flags: ConfigFlags, p
 }
 
 /**
- * The one cluster that the environment or the settings file describes. If a setting is wrong or missing, adds it to `problems` and
- * returns undefined. `timeoutMs` is undefined if none was given.
+ * Reads a single cluster's settings from the environment or the settings file. If a setting is invalid or missing, adds it to
+ * `problems` and returns undefined. `timeoutMs` is undefined if no timeout was given.
  */
 export function clusterFromEnvironment(
   sources: Sources,
@@ -121,7 +121,7 @@ function required<T>(
 }
 
 function noteMissing(sources: Sources, name: VariableName, accepts: string, problems: Problems): void {
-  // A refused or misspelt variable is already reported, so it isn't reported as missing, too.
+  // A rejected or misspelt variable has already been reported, so don't also report it as missing.
   if (sources.refused.has(name)) return;
   const foreign = FOREIGN_NAMES.get(name)?.find((other) => sources.secrets[other] !== undefined);
   const why = sources.ignored.has(name)

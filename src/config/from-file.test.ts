@@ -97,13 +97,13 @@ describe('a valid configuration file', () => {
     expect([...settings.clusters.values()].map((cluster) => cluster.timeoutMs)).toEqual([20_000, 3_000]);
   });
 
-  test('can also be given by PROXMOX_CONFIG', async () => {
+  test('can also be specified with PROXMOX_CONFIG', async () => {
     const { readFile } = withConfig({ clusters: { a: CLUSTER } });
     const settings = await load({ env: { ...ENV, PROXMOX_CONFIG: '/home/me/etc/config.json' }, readFile });
     expect(settings.clusters.size).toBe(1);
   });
 
-  test('can take a secret from PROXMOX_TOKEN_SECRET, with --settings only from that file', async () => {
+  test('can take a secret from PROXMOX_TOKEN_SECRET, which must be in the settings file if --settings is given', async () => {
     const options = withConfig(
       { clusters: { a: { ...CLUSTER, tokenSecretEnv: 'PROXMOX_TOKEN_SECRET' } } },
       { '/e.env': `PROXMOX_TOKEN_SECRET=${OTHER_SECRET}\n`, '/empty.env': '' },
@@ -200,14 +200,14 @@ describe('an invalid configuration file', () => {
       /certificate-warning \(30\) more severe than certificate-critical \(40\)/,
     ],
     [{ ...cluster({}), health: { thresholds: { full: '90' } } }, 'health.thresholds.full', /"90".*numbers by threshold name/],
-  ])('%j is refused, and the place of the mistake named', async (config, path, words) => {
+  ])('%j is rejected, with the location of the error', async (config, path, words) => {
     const error = await failure(withConfig(config));
     expect(error.problems.map((problem) => problem.variable)).toEqual([path]);
     expect(error.message).toMatch(words);
     expect(error.message).not.toContain(SECRET);
   });
 
-  test('the mistakes of all clusters are reported at once', async () => {
+  test('errors in all clusters are reported together', async () => {
     const error = await failure(
       withConfig({
         clusters: { a: { ...CLUSTER, urls: 1 }, b: { ...CLUSTER, urls: ['x'] }, c: { ...CLUSTER, tokenId: 'x' } },
@@ -232,7 +232,7 @@ describe('an invalid configuration file', () => {
     },
   );
 
-  test('a secret anywhere in the file is not repeated in the error', async () => {
+  test('errors never echo a secret, wherever it appears in the file', async () => {
     const places = [
       { urls: [`https://root:${SECRET}@pve1`] },
       { urls: [SECRET] },
@@ -266,7 +266,7 @@ describe('an invalid configuration file', () => {
   });
 });
 
-test('the JSON schema knows every setting and allows no other', () => {
+test('the JSON schema covers every setting and allows no others', () => {
   const schema = configJsonSchema();
   expect(Object.keys(schema.properties ?? {})).toEqual(['$schema', 'clusters', 'toolsets', 'output', 'maxAnswerChars', 'health']);
   expect(schema).toMatchObject({

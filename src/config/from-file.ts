@@ -16,7 +16,7 @@ import { readSecretFile, takeSecret } from './token-secret.ts';
 import { selectToolsets, type ToolsetName } from './toolsets.ts';
 import type { RawSetting } from './variables.ts';
 
-/** The settings in a configuration file; undefined if the file doesn't set them. */
+/** The settings from a configuration file. A field is undefined if the file doesn't set it. */
 export interface FileSettings {
   readonly clusters: ReadonlyMap<string, ClusterSettings>;
   readonly toolsets: readonly ToolsetName[] | undefined;
@@ -38,8 +38,8 @@ interface ClusterContext {
 }
 
 /**
- * Reads a JSON configuration file; undefined if it can't be read or isn't JSON. Wrong entries are reported under their path in the
- * file (`clusters.main.urls[0]`). Messages never contain secrets, and quote only short plain words from the file.
+ * Reads a JSON configuration file. Returns undefined if it can't be read or isn't JSON. Invalid entries are reported by their path
+ * in the file (`clusters.main.urls[0]`). Messages never contain secrets, and quote only short plain words from the file.
  */
 export function readConfigFile(
   variable: string,
@@ -69,7 +69,7 @@ export function readConfigFile(
   const secretVariables = new Set<string>();
   let inline = false;
   for (const { name, raw } of entries) {
-    // Each cluster is validated separately, so that a mistake in one doesn't hide wrong values in another.
+    // Validate each cluster separately, so that an error in one doesn't hide errors in another.
     const entry = clusterSchema.safeParse(raw);
     if (!entry.success) continue;
     if (entry.data.tokenSecretEnv !== undefined) secretVariables.add(entry.data.tokenSecretEnv);
@@ -96,7 +96,8 @@ export function readConfigFile(
 }
 
 /**
- * A misspelled name would silently leave the default in force, and a warning limit above the critical one would never be reached.
+ * Validates the thresholds. A misspelt name would silently leave the default in force, and a warning threshold beyond the critical
+ * one would never trigger.
  */
 function checkThresholds(thresholds: Readonly<Record<string, number>>, problems: Problems): void {
   for (const [name, value] of Object.entries(thresholds)) {
@@ -167,7 +168,7 @@ function readUrls(written: readonly string[], path: string, problems: Problems):
   return right.length === urls.length ? [...new Set(right)] : undefined;
 }
 
-/** The secret from the one place that the entry names: the file itself, another file, or an environment variable. */
+/** Reads the secret from the source that the entry specifies: an inline value, a file or an environment variable. */
 function readSecret(
   entry: ClusterEntry,
   at: (key: keyof ClusterEntry) => string,
@@ -198,7 +199,10 @@ function readSecret(
   return takeSecret(at('tokenSecretEnv'), value, problems);
 }
 
-/** Parsed JSON, wrapped so that `null` differs from a failure. Leaves out the parser's own message, which quotes the file. */
+/**
+ * Parses JSON, wrapping the result to distinguish `null` from a failure. Discards the parser's error message, because it quotes the
+ * file.
+ */
 function parseJson(text: string): { value: unknown } | undefined {
   try {
     const value: unknown = JSON.parse(text);
@@ -208,7 +212,7 @@ function parseJson(text: string): { value: unknown } | undefined {
   }
 }
 
-/** The cluster entries of a file, even if other parts of it are wrong. */
+/** Extracts a file's cluster entries, even if the rest of the file is invalid. */
 function clusterEntries(json: unknown): { name: string; raw: unknown }[] {
   if (!isObject(json) || !isObject(json.clusters)) return [];
   return Object.entries(json.clusters).map(([name, raw]) => ({ name, raw }));

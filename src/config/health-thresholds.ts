@@ -5,7 +5,7 @@ export interface HealthThreshold {
   readonly about: string;
 }
 
-/** Limits that an administrator can replace, by name (`health.thresholds` in the configuration file). */
+/** Named thresholds that an administrator can override (`health.thresholds` in the configuration file). */
 export const HEALTH_THRESHOLDS = {
   'storage-warning': { default: 85, unit: '%', about: 'storage usage' },
   'storage-critical': { default: 95, unit: '%', about: 'storage usage' },
@@ -57,12 +57,12 @@ const NAMES = Object.keys(HEALTH_THRESHOLDS) as ThresholdName[];
 
 export const THRESHOLD_NAMES: readonly string[] = NAMES;
 
-/** The administrator's limit, or the default. */
+/** Returns the configured threshold, or the default. */
 export function thresholdOf(set: Readonly<Record<string, number>>, name: ThresholdName): number {
   return Object.hasOwn(set, name) ? (set[name] ?? HEALTH_THRESHOLDS[name].default) : HEALTH_THRESHOLDS[name].default;
 }
 
-/** Pairs of limits for the same value: one for a warning, one for critical. */
+/** Returns the matching pairs of warning and critical thresholds. */
 export function thresholdPairs(): readonly { readonly warning: ThresholdName; readonly critical: ThresholdName }[] {
   const named = (name: string): ThresholdName | undefined => NAMES.find((n) => n === name);
   return NAMES.flatMap((warning) => {

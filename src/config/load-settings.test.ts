@@ -13,7 +13,7 @@ beforeAll(async () => {
 });
 
 describe('valid settings', () => {
-  test('the required variables are enough, and the rest has defaults', async () => {
+  test('the required variables are enough, and the rest have defaults', async () => {
     const settings = await load({ env: VALID_ENV });
     expect([...settings.clusters.keys()]).toEqual(['default']);
     const cluster = settings.clusters.get('default');
@@ -39,7 +39,7 @@ describe('valid settings', () => {
     expect(inspect(settings, { depth: 9 }) + JSON.stringify([...settings.clusters.values()])).not.toContain(SECRET);
   });
 
-  test('empty variables count as not set, and space around values is dropped', async () => {
+  test('empty variables count as unset, and values are trimmed', async () => {
     const settings = await load({
       env: {
         PROXMOX_URL: ' https://pve1.example.com:8006 ',
@@ -114,7 +114,7 @@ describe('valid settings', () => {
   });
 });
 
-describe('the error for an invalid value names its variable and what it accepts', () => {
+describe('the error for an invalid value gives the variable and its accepted values', () => {
   test.each<[string, string, RegExp, RegExp]>([
     ['PROXMOX_URL', 'pve1:8006', /does not start with https/, /base URL of a node/],
     ['PROXMOX_URL', 'http://pve1:8006', /plain http/, /base URL/],
@@ -163,7 +163,7 @@ describe('the error for an invalid value names its variable and what it accepts'
     expect(error.message).toContain(problem?.message);
   });
 
-  test('all problems are reported at once', async () => {
+  test('all problems are reported together', async () => {
     const error = await failure({
       env: { PROXMOX_URL: 'pve1', PROXMOX_VERIFY_TLS: 'flase', PROXMOX_TIMEOUT: 'x', PROXMOX_OUTPUT: 'y', PROXMOX_TOOLSETS: 'z' },
     });
@@ -181,7 +181,7 @@ describe('the error for an invalid value names its variable and what it accepts'
     expect(error.message.split('\n')).toHaveLength(8);
   });
 
-  test('if a variable is missing, the error mentions a similar one of another program', async () => {
+  test('if a variable is missing, the error mentions a similar variable used by another program', async () => {
     const error = await failure({ env: { PROXMOX_HOST: 'pve1', PROXMOX_TOKEN_VALUE: SECRET } });
     expect(error.message).toContain('PROXMOX_URL: is not set (PROXMOX_HOST is set, but not used)');
     expect(error.message).toContain('PROXMOX_TOKEN_SECRET: is not set (PROXMOX_TOKEN_VALUE is set, but not used)');
@@ -198,7 +198,7 @@ describe('misspelt variables', () => {
     ['proxmox_timeout', '5', 'PROXMOX_TIMEOUT'],
     ['Proxmox_Ca_File', 'x', 'PROXMOX_CA_FILE'],
     ['PROXMOX_VERFIY_TLS', '', 'PROXMOX_VERIFY_TLS'],
-  ])('%s=%s is refused, and %s suggested', async (written, value, meant) => {
+  ])('%s=%s is rejected, and %s is suggested', async (written, value, meant) => {
     const error = await failure({ env: { ...VALID_ENV, [written]: value } });
     expect(error.problems.map(({ variable, accepts }) => [variable, accepts])).toEqual([[written, meant]]);
   });
@@ -209,7 +209,7 @@ describe('misspelt variables', () => {
     expect(error.problems.map((problem) => problem.variable)).toEqual(['PROXMOX_URI']);
   });
 
-  test('variables of other programs are left alone', async () => {
+  test("other programs' variables are ignored", async () => {
     const others = {
       PROXMOX_NODE: 'pve1',
       PROXMOX_USER: 'root@pam',
@@ -222,7 +222,7 @@ describe('misspelt variables', () => {
   });
 });
 
-describe('settings that contradict each other', () => {
+describe('conflicting settings', () => {
   const readFile = () => filesOf({ '/ca.pem': certificates.ca, '/secret': SECRET });
   test.each<[string, Environment, string, RegExp]>([
     ['a secret and a secret file', { PROXMOX_TOKEN_SECRET_FILE: '/secret' }, 'PROXMOX_TOKEN_SECRET', /both set/],
@@ -287,7 +287,7 @@ describe('flags', () => {
     [{ output: 'text', structured: true }, '--structured'],
     [{ envFile: 'none.env' }, '--settings'],
     [{ config: 'none.json' }, '--config'],
-  ])('the error for %j names the flag', async (flags, name) => {
+  ])('the error for %j mentions the flag', async (flags, name) => {
     const error = await failure({ env: flags.config === undefined ? env : {}, flags });
     expect(error.problems.map((problem) => problem.variable)).toContain(name);
   });
@@ -298,14 +298,14 @@ describe('--settings', () => {
   const flags = { envFile: 'conf/my.env' };
   const readFile = filesOf({ '/home/me/conf/my.env': text });
 
-  test('gives the settings; the environment overrides only those that are not about the connection', async () => {
+  test('supplies the settings, and the environment overrides only non-connection settings', async () => {
     const settings = await load({ env: { PROXMOX_TIMEOUT: '9' }, flags, readFile });
     expect(settings.toolsets).toEqual(['ha']);
     expect(settings.clusters.get('default')).toMatchObject({ urls: ['https://file.example.com:8006'], timeoutMs: 9_000 });
     expect(settings.warnings).toEqual([]);
   });
 
-  test('is the only source of the connection, and a warning names the ignored variables', async () => {
+  test('is the only source of connection settings, and a warning lists the ignored variables', async () => {
     const env = { ...VALID_ENV, PROXMOX_VERIFY_TLS: 'false', PROXMOX_CONFIG: '/x.json', PROXMOX_TLS_SERVERNAME: '' };
     const settings = await load({ env, flags, readFile });
     expect(settings.clusters.get('default')).toMatchObject({
@@ -319,7 +319,7 @@ describe('--settings', () => {
   });
 
   test.each(['PROXMOX_URL', 'PROXMOX_TOKEN_ID', 'PROXMOX_TOKEN_SECRET'])(
-    '%s missing in the file is not taken from the environment',
+    '%s is not taken from the environment if it is missing from the file',
     async (name) => {
       const without = text.replace(new RegExp(`^${name}=.*\n`, 'm'), '');
       const error = await failure({ env: VALID_ENV, flags, readFile: filesOf({ '/home/me/conf/my.env': without }) });
@@ -343,7 +343,7 @@ describe('--settings', () => {
     expect(settings.clusters.size).toBe(1);
   });
 
-  test('a misspelt variable in the file is reported, an ignored one in the environment is not', async () => {
+  test('a misspelt connection variable is reported in the file but ignored in the environment', async () => {
     const wrong = filesOf({ '/home/me/conf/my.env': `${text}PROXMOX_VERIFY_SSL=false\n` });
     const error = await failure({ env: {}, flags, readFile: wrong });
     expect(error.problems.map((problem) => problem.variable)).toEqual(['PROXMOX_VERIFY_SSL']);

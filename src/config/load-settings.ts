@@ -11,19 +11,19 @@ export interface LoadOptions {
   /** The environment variables, like `process.env`. */
   readonly env: Environment;
   readonly flags?: ConfigFlags;
-  /** Reads a file; by default from the file system. */
+  /** The file reader. Defaults to reading from disk. */
   readonly readFile?: ReadFile;
-  /** The folder to which relative paths in flags and variables refer; by default the working directory. */
+  /** Base folder for relative paths in flags and variables. Defaults to the working directory. */
   readonly cwd?: string;
-  /** Clusters that the caller supplies (the demo cluster): settings about connections are then ignored. */
+  /** Caller-supplied clusters (the demo cluster). If set, connection settings are ignored. */
   readonly clusters?: ReadonlyMap<string, ClusterSettings>;
 }
 
 const NO_HEALTH: HealthSettings = { ignore: [], thresholds: {} };
 
 /**
- * Loads the settings: checks flags, environment, `--settings` and `--config` together. Flags override the environment, and the
- * environment overrides files, but a settings file's connection is never mixed with the environment's.
+ * Loads and validates the settings from flags, the environment, `--settings` and `--config`. Flags override the environment, and
+ * the environment overrides files, but connection settings from a settings file and the environment are never mixed.
  *
  * @throws ConfigErrors with every problem found; no message contains a secret
  */
@@ -34,7 +34,7 @@ export async function loadSettings(options: LoadOptions): Promise<Settings> {
   const behaviour = behaviourFromEnvironment(sources, flags, problems);
   const config = brought === undefined ? configPath(sources, flags) : undefined;
 
-  // Imported here because only a configuration file needs the schema library, and loading it takes time.
+  // Imported lazily, because the schema library is slow to load and only needed for a configuration file.
   const file =
     config && (await import('./from-file.ts')).readConfigFile(config.name, config.path, sources, behaviour.timeoutMs, problems);
   if (config !== undefined) refuseTwoConnections(config.name, sources, file?.secretVariables, problems);
@@ -62,15 +62,15 @@ function environmentClusters(
   timeoutMs: number | undefined,
   problems: Problems,
 ): ReadonlyMap<string, ClusterSettings> {
-  // If a configuration file was named but couldn't be read (already reported), don't fall back to the environment.
+  // If a configuration file was specified but couldn't be read (already reported), don't fall back to the environment.
   const cluster =
     configured || sources.refused.has('PROXMOX_CONFIG') ? undefined : clusterFromEnvironment(sources, timeoutMs, problems);
   return new Map(cluster === undefined ? [] : [[cluster.name, cluster]]);
 }
 
 /**
- * A configuration file holds all connection settings. Connection variables that are also set would be ignored silently, so they are
- * refused. `secretVariables` are those from which the file takes secrets; undefined if the file couldn't be read.
+ * Rejects connection variables that are set alongside a configuration file, because they would be silently ignored.
+ * `secretVariables` lists the variables that the file takes secrets from, and is undefined if the file couldn't be read.
  */
 function refuseTwoConnections(
   config: string,

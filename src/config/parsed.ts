@@ -1,6 +1,6 @@
 /**
- * What is wrong with a value and what would be right. Neither string contains a secret. Together they complete a message that
- * starts with the variable's name.
+ * Describes why a value is invalid and what is accepted instead. The two strings follow the variable's name in the error message,
+ * and neither contains a secret.
  */
 export interface ValueProblem {
   /** `"flase" is not a boolean` */
@@ -9,6 +9,6 @@ export interface ValueProblem {
   readonly accepts: string;
 }
 
-/** A checked value, or why it is refused. */
+/** A validated value, or the reason it was rejected. */
 export type Parsed<T> =
   { readonly value: T; readonly fault?: undefined } | { readonly value?: undefined; readonly fault: ValueProblem };

@@ -1,7 +1,7 @@
 import { ConfigError, ConfigErrors } from './config-error.ts';
 import type { Parsed, ValueProblem } from './parsed.ts';
 
-/** Shorter secrets aren't searched for in messages: that would blank ordinary words, and no token secret is that short. */
+/** Shorter secrets aren't redacted from messages, because that would blank out ordinary words. No token secret is that short. */
 const MIN_SECRET_LENGTH = 6;
 
 /**
@@ -12,7 +12,7 @@ export class Problems {
   readonly #found: { variable: string; fault: ValueProblem }[] = [];
   readonly #secrets = new Set<string>();
 
-  /** Keeps a secret out of all messages, even those that were added before. */
+  /** Redacts a secret from all messages, including those already added. */
   hide(secret: string): void {
     const text = secret.trim();
     if (text.length >= MIN_SECRET_LENGTH) this.#secrets.add(text);
@@ -22,7 +22,7 @@ export class Problems {
     this.#found.push({ variable, fault });
   }
 
-  /** Returns the value; if there is none, adds the problem and returns undefined. */
+  /** Returns the parsed value, or records the problem and returns undefined. */
   take<T>(variable: string, parsed: Parsed<T>): T | undefined {
     if (parsed.fault === undefined) return parsed.value;
     this.add(variable, parsed.fault);

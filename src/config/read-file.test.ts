@@ -10,7 +10,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const read = (text: string) => readNamedFile(readFileFromDisk, { text, base: folder }, 'a file');
 
 describe('files on disk', () => {
-  test('relative paths start at the base folder, and a byte order mark is dropped', () => {
+  test('relative paths are resolved against the base folder, and a byte order mark is stripped', () => {
     writeFileSync(join(folder, 'a.txt'), '\uFEFFhello\n');
     expect(read('a.txt').value).toMatchObject({ text: 'hello\n', path: join(folder, 'a.txt') });
     expect(read('./a.txt').value?.text).toBe('hello\n');
@@ -28,7 +28,7 @@ describe('files on disk', () => {
     expect(seen).toEqual([join(homedir(), 'x/y'), '/base/~user/x']);
   });
 
-  test.skipIf(process.platform === 'win32')('a file that others can read causes a warning, also through a link', () => {
+  test.skipIf(process.platform === 'win32')('a file that others can read causes a warning, even through a symlink', () => {
     const path = join(folder, 'secret.txt');
     writeFileSync(path, 'x');
     symlinkSync(path, join(folder, 'link.txt'));
@@ -67,7 +67,7 @@ describe('files on disk', () => {
     'hunter2-secret',
     'mcp@pve!a=b/c',
     'https://u:hunter2/x',
-  ])('a secret given as the path is not repeated (%#)', (text) => {
+  ])('a secret passed as the path is not echoed (%#)', (text) => {
     expect(read(text).fault?.what).toBe('the file does not exist');
   });
 });

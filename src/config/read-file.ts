@@ -13,7 +13,7 @@ export interface FileText {
 /** Reads a small text file, or throws the file system's error. */
 export type ReadFile = (path: string) => FileText;
 
-/** No configuration file is larger, but a log file given by mistake may be. */
+/** Ample for any configuration file. Guards against a log file being passed by mistake. */
 const MAX_BYTES = 1024 * 1024;
 
 /** {@link ReadFile} for the file system: files and pipes (`/dev/fd/3`) of up to 1 MiB. */
@@ -28,7 +28,7 @@ export const readFileFromDisk: ReadFile = (path) => {
   }
 };
 
-/** Devices and pipes have no size, so the limit applies to what is read. */
+/** Devices and pipes have no size, so the limit is enforced while reading. */
 function readUpTo(most: number, descriptor: number): string {
   const bytes = Buffer.alloc(most + 1);
   for (let length = 0; length <= most; ) {
@@ -55,19 +55,19 @@ const REASONS: ReadonlyMap<string, string> = new Map([
   ['ENAMETOOLONG', 'has too long a name'],
 ]);
 
-/** Why a file can't be read; completes a sentence that starts with its name: `is a directory`. */
+/** Explains why a file can't be read, in a phrase that follows the file name: `is a directory`. */
 export function whyUnreadable(error: unknown): string {
   const code = error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : '';
   return REASONS.get(code) ?? `can't be read${/^E[A-Z0-9]+$/.test(code) ? ` (${code})` : ''}`;
 }
 
-/** A file that was read: its content, its path, and its name for messages. */
+/** A file's contents and path, plus the name to show in messages. */
 export interface NamedFile extends FileText {
   readonly path: string;
   readonly shown: string;
 }
 
-/** Reads the file that a setting names. An error gives the file's name and the reason, never its content. */
+/** Reads the file that a setting points to. Errors include the file name and the reason, never the contents. */
 export function readNamedFile(readFile: ReadFile, given: RawSetting, accepts: string): Parsed<NamedFile> {
   if (given.text.includes('\0')) return { fault: { what: 'the file name contains a NUL character', accepts } };
   const path = resolvePath(given.text, given.base);
@@ -80,7 +80,7 @@ export function readNamedFile(readFile: ReadFile, given: RawSetting, accepts: st
   }
 }
 
-/** A warning if other users can read a file that holds a secret. */
+/** Returns a warning if other users can read a file that holds a secret. */
 export function permissionWarning(variable: string, file: NamedFile): string | undefined {
   if (file.mode === undefined || (file.mode & 0o044) === 0) return undefined;
   const bits = (file.mode & 0o777).toString(8).padStart(3, '0');

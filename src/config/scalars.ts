@@ -13,7 +13,7 @@ const BOOLEANS: ReadonlyMap<string, boolean> = new Map([
   ['off', false],
 ]);
 
-/** `true/false`, `1/0`, `yes/no`, `on/off`, in any case. */
+/** Parses `true/false`, `1/0`, `yes/no` or `on/off`, case-insensitively. */
 export function parseBoolean(text: string): Parsed<boolean> {
   const value = BOOLEANS.get(text.toLowerCase());
   if (value === undefined) return { fault: { what: `${quoted(text)} is not a boolean`, accepts: 'true or false' } };
@@ -28,7 +28,7 @@ export function parseTimeout(text: string): Parsed<number> {
   return timeoutFromSeconds(Number(text));
 }
 
-/** Seconds as whole milliseconds, within {@link TIMEOUT_SECONDS}. */
+/** Checks seconds against {@link TIMEOUT_SECONDS} and converts them to whole milliseconds. */
 export function timeoutFromSeconds(seconds: number): Parsed<number> {
   if (seconds >= TIMEOUT_SECONDS.min && seconds <= TIMEOUT_SECONDS.max) return { value: Math.round(seconds * 1000) };
   const unit = seconds >= 1000 ? ' (the unit is seconds, not milliseconds)' : '';
@@ -37,7 +37,7 @@ export function timeoutFromSeconds(seconds: number): Parsed<number> {
 
 const timeoutAccepts = `seconds from ${TIMEOUT_SECONDS.min} to ${TIMEOUT_SECONDS.max}, for example ${TIMEOUT_SECONDS.default}`;
 
-/** A whole number within {@link MAX_ANSWER_CHARS}. */
+/** Parses an integer in the {@link MAX_ANSWER_CHARS} range. */
 export function parseMaxAnswerChars(text: string): Parsed<number> {
   const value = Number(text);
   if (/^\d{1,9}$/.test(text) && value >= MAX_ANSWER_CHARS.min && value <= MAX_ANSWER_CHARS.max) return { value };
@@ -45,7 +45,7 @@ export function parseMaxAnswerChars(text: string): Parsed<number> {
   return { fault: { what: `${quoted(text)} is not an accepted length`, accepts } };
 }
 
-/** `text` or `structured`, in any case. */
+/** Parses `text` or `structured`, case-insensitively. */
 export function parseOutput(text: string): Parsed<OutputForm> {
   const word = text.toLowerCase();
   if (word === 'text' || word === 'structured') return { value: word };

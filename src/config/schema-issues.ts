@@ -6,7 +6,7 @@ import { MAX_ANSWER_CHARS, TIMEOUT_SECONDS } from './settings.ts';
 import { closest } from './suggest.ts';
 import { TOOLSET_WORDS } from './toolsets.ts';
 
-/** What each setting accepts; completes a sentence after "use". */
+/** The accepted values for each setting, phrased to follow the word "use". */
 const ACCEPTS: Readonly<Record<string, string>> = {
   $schema: 'the address of the JSON schema',
   clusters: 'an object with at least one cluster, named with up to 32 lower-case letters, digits and dashes (not "all")',
@@ -31,7 +31,7 @@ const ACCEPTS: Readonly<Record<string, string>> = {
   thresholds: 'an object of numbers by threshold name',
 };
 
-/** The names of the settings that the object at this path can have. */
+/** Returns the setting names that are valid at this path. */
 function settingsAt(path: readonly PropertyKey[]): readonly string[] {
   if (path.length === 0) return Object.keys(fileSchema.shape);
   if (path[0] === 'clusters') return Object.keys(clusterSchema.shape);
@@ -39,8 +39,8 @@ function settingsAt(path: readonly PropertyKey[]): readonly string[] {
 }
 
 /**
- * Adds a problem for every schema error, under its path in the file, or under `variable` if it has none. Only values that are short
- * plain words are shown.
+ * Records each schema error under its path in the file, or under `variable` if the path is empty. Values are shown only if they are
+ * short plain words.
  */
 export function noteSchemaIssues(variable: string, json: unknown, issues: readonly z.core.$ZodIssue[], problems: Problems): void {
   for (const issue of issues) {
@@ -59,7 +59,7 @@ export function noteSchemaIssues(variable: string, json: unknown, issues: readon
   }
 }
 
-/** A path as text, such as `clusters.main.urls[0]`. Keys that must not be shown become `…`. */
+/** Formats a path, such as `clusters.main.urls[0]`. Keys that are unsafe to show become `…`. */
 export function jsonPath(path: readonly PropertyKey[]): string {
   let text = '';
   for (const part of path) {
@@ -69,7 +69,7 @@ export function jsonPath(path: readonly PropertyKey[]): string {
   return text;
 }
 
-/** A key in a form that is safe to show: someone may have pasted a secret there. */
+/** Makes a key safe to show, in case someone has pasted a secret into it. */
 function showable(key: string): string {
   return key === '$schema' || quoted(key) === `"${key}"` ? key : '…';
 }

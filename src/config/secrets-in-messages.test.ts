@@ -30,7 +30,7 @@ function everything(error: ConfigErrors): string {
 
 const CANARY = /c0ffee|5ec2e7|4abc-?8def/i;
 
-test.each(VARIABLES)('a secret pasted into %s is in no message', async (name) => {
+test.each(VARIABLES)('a secret pasted into %s never appears in a message', async (name) => {
   for (const paste of PASTES) {
     // An unknown output format makes every case fail, even where the pasted secret alone would be accepted.
     const env = { ...VALID_ENV, PROXMOX_OUTPUT: 'xml', [name]: paste };
@@ -40,7 +40,7 @@ test.each(VARIABLES)('a secret pasted into %s is in no message', async (name) =>
   }
 });
 
-test.each(VARIABLES)('a secret pasted into %s of an env file is in no message', async (name) => {
+test.each(VARIABLES)('a secret pasted into %s in an env file never appears in a message', async (name) => {
   for (const paste of PASTES) {
     for (const line of [`${name}=${paste}`, `${name} ${paste}`, `${name}='${paste}`, `${paste}\n${name}=x`]) {
       const readFile = filesOf({ '/e.env': `PROXMOX_OUTPUT=xml\n${line}\n` });
@@ -49,13 +49,16 @@ test.each(VARIABLES)('a secret pasted into %s of an env file is in no message', 
   }
 });
 
-test.each(['toolsets', 'output', 'envFile', 'config'])('a secret pasted into the flag %s is in no message', async (flag) => {
-  for (const paste of PASTES) {
-    expect(everything(await failure({ env: { PROXMOX_TIMEOUT: 'x' }, flags: { [flag]: paste } })), paste).not.toMatch(CANARY);
-  }
-});
+test.each(['toolsets', 'output', 'envFile', 'config'])(
+  'a secret pasted into the %s flag never appears in a message',
+  async (flag) => {
+    for (const paste of PASTES) {
+      expect(everything(await failure({ env: { PROXMOX_TIMEOUT: 'x' }, flags: { [flag]: paste } })), paste).not.toMatch(CANARY);
+    }
+  },
+);
 
-test('a secret that is not a UUID is in no message, even if another variable repeats it', async () => {
+test('a non-UUID secret never appears in a message, even if another variable repeats it', async () => {
   const password = 'Tr0ub4dor';
   for (const name of VARIABLES) {
     const env = { ...VALID_ENV, PROXMOX_OUTPUT: 'xml', [name]: password, PROXMOX_TOKEN_SECRET: password };
@@ -68,7 +71,7 @@ test('a secret that is not a UUID is in no message, even if another variable rep
   expect(everything(error)).not.toContain(password);
 });
 
-test('the content of an invalid secret file is in no message', async () => {
+test('the contents of an invalid secret file never appear in a message', async () => {
   const { PROXMOX_TOKEN_SECRET: _, ...rest } = VALID_ENV;
   for (const paste of PASTES.slice(2)) {
     const error = await failure({ env: { ...rest, PROXMOX_TOKEN_SECRET_FILE: '/s' }, readFile: filesOf({ '/s': paste }) });

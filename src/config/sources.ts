@@ -18,12 +18,12 @@ export interface Sources {
   readonly given: ReadonlyMap<VariableName, RawSetting>;
   /** Variables left out of `given` because they are misspelt or have an unusable value. Each is already recorded as a problem. */
   readonly refused: ReadonlySet<VariableName>;
-  /** Variables from the environment that are ignored because a settings file gives the connection. */
+  /** Environment variables that are ignored because a settings file defines the connection. */
   readonly ignored: ReadonlySet<string>;
-  /** Where to look up a variable that a configuration file names. */
+  /** Where to look up variables referenced by a configuration file. */
   readonly secrets: Environment;
   readonly readFile: ReadFile;
-  /** The folder to which relative paths in flags and environment variables refer. */
+  /** Base folder for relative paths in flags and environment variables. */
   readonly cwd: string;
   readonly warnings: string[];
 }

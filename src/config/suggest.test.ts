@@ -9,7 +9,7 @@ test('swapping two neighbouring letters counts as one edit', () => {
   expect(editDistance('VERIFY_SSL', 'VERIFY_TLS')).toBe(2);
 });
 
-test('a longer word can have more mistakes than a short one', () => {
+test('longer words tolerate more typos than short ones', () => {
   expect(closest('URI', ['URL', 'TIMEOUT'])).toBe('URL');
   expect(closest('HOST', ['URL', 'TIMEOUT'])).toBeUndefined();
   expect(closest('frewal', ['firewall', 'metrics'])).toBe('firewall');

@@ -1,4 +1,4 @@
-/** Number of edits between two words. An edit inserts, deletes or replaces a letter, or swaps two adjacent ones. */
+/** Returns the edit distance between two words. An edit inserts, deletes or replaces a letter, or swaps two adjacent letters. */
 export function editDistance(a: string, b: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, column) => column);
@@ -19,8 +19,8 @@ export function editDistance(a: string, b: string): number {
 }
 
 /**
- * The known word that was probably meant: the same one in another case, otherwise the closest one. It may differ by one edit per
- * three letters, short words by a single one. Undefined if no word is that close.
+ * Suggests the known word that was probably meant: a case-insensitive match, or else the closest word. Allows one edit per three
+ * letters, and at least one. Returns undefined if nothing is close enough.
  */
 export function closest(word: string, known: readonly string[]): string | undefined {
   const same = known.find((candidate) => candidate.toLowerCase() === word.toLowerCase());

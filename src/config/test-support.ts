@@ -8,14 +8,14 @@ import type { Environment } from './variables.ts';
 /** A well-formed token secret that must never appear in any output. */
 export const SECRET = 'c0ffee00-1234-4abc-8def-5ec2e75ec2e7';
 
-/** The minimal settings that work. */
+/** Minimal valid settings. */
 export const VALID_ENV: Environment = {
   PROXMOX_URL: 'https://pve1.example.com:8006',
   PROXMOX_TOKEN_ID: 'mcp@pve!assistant',
   PROXMOX_TOKEN_SECRET: SECRET,
 };
 
-/** A file system with these files, by absolute path; no other path exists. */
+/** Fakes a file system containing only these files, keyed by absolute path. */
 export function filesOf(files: Readonly<Record<string, string | FileText>>): ReadFile {
   return (path) => {
     const file = files[path];
@@ -24,7 +24,7 @@ export function filesOf(files: Readonly<Record<string, string | FileText>>): Rea
   };
 }
 
-/** Loads the settings from the folder `/home/me`, with no files unless given. */
+/** Loads the settings with `/home/me` as the working directory and, by default, an empty file system. */
 export function load(options: LoadOptions): Promise<Settings> {
   return loadSettings({ readFile: filesOf({}), cwd: '/home/me', ...options });
 }
@@ -40,7 +40,10 @@ export async function failure(options: LoadOptions): Promise<ConfigErrors> {
   throw new Error('expected the configuration to be rejected');
 }
 
-/** A CA, a server certificate that it signed, and a self-signed one; generated on each run, so that they never expire. */
+/**
+ * Generates a CA, a server certificate signed by it, and a self-signed certificate. They are created on each run, so that they
+ * never expire.
+ */
 export async function makeCertificates(): Promise<{ ca: string; leaf: string; selfSigned: string; key: string }> {
   const ca = await generate([{ name: 'commonName', value: 'Test CA' }], {
     keyType: 'ec',

@@ -4,7 +4,7 @@ import type { TlsSettings } from './settings.ts';
 import { parseCaPem, parseFingerprints, parseServername } from './tls-values.ts';
 import type { RawSetting } from './variables.ts';
 
-/** The TLS settings as given, not yet checked. */
+/** Raw, unvalidated TLS settings. */
 export interface TlsInput {
   readonly verify: boolean | undefined;
   readonly caFile: RawSetting | undefined;
@@ -16,8 +16,8 @@ export interface TlsInput {
 export type TlsNames = Readonly<Record<keyof TlsInput, string>>;
 
 /**
- * Checks the TLS settings one by one and together, reads the CA file, and records any problems. `urls` is undefined if the URLs
- * themselves are wrong.
+ * Validates the TLS settings individually and in combination, reads the CA file, and records any problems. `urls` is undefined if
+ * the URLs themselves are invalid.
  */
 export function readTls(
   input: TlsInput,

@@ -12,7 +12,7 @@ describe('CA file', () => {
     made = await makeCertificates();
   });
 
-  test('a CA, a CA with more certificates, and a self-signed certificate are accepted', () => {
+  test('a CA, a CA bundled with other certificates, and a self-signed certificate are accepted', () => {
     expect(parseCaPem(made.ca).value).toContain('BEGIN CERTIFICATE');
     expect(parseCaPem(made.selfSigned).fault).toBeUndefined();
     const both = parseCaPem(`words before\n${made.leaf}\nwords between\r\n${made.ca}`).value ?? '';
@@ -38,7 +38,7 @@ describe('CA file', () => {
       () => `${made.ca}\n-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----`,
       "can't be read (number 2)",
     ],
-  ])('%s is refused', (_, text, word) => {
+  ])('%s is rejected', (_, text, word) => {
     const { fault } = parseCaPem(text());
     expect(fault?.what).toContain(word);
     expect(fault?.accepts).toContain('pve-root-ca.pem');
@@ -72,7 +72,7 @@ describe('fingerprints', () => {
     [`${PIN}:00`, '66 hex digits'],
     ['SHA256:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=', 'not a fingerprint'],
     ['none', 'not a fingerprint'],
-  ])('%j is refused', (text, word) => {
+  ])('%j is rejected', (text, word) => {
     expect(parseFingerprints([text]).fault?.what).toContain(word);
     expect(parseFingerprints([PIN, text]).fault?.what).toContain('entry 2 of 2');
   });
@@ -94,7 +94,7 @@ describe('server name', () => {
     ['pve..lan', 'host name'],
     [`${'a'.repeat(64)}.lan`, 'host name'],
     ['*.example.com', 'host name'],
-  ])('%s is refused', (text, word) => {
+  ])('%s is rejected', (text, word) => {
     expect(parseServername(text).fault?.what).toContain(word);
   });
 });

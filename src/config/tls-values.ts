@@ -8,8 +8,8 @@ const PIN_ACCEPTS = 'SHA-256 fingerprints separated by commas, each with 64 hex 
 const MAX_PINS = 256;
 
 /**
- * The certificates of a CA file as PEM text, and nothing else from it. Refuses a file with a private key, with a certificate that
- * can't be parsed, or without any CA or self-signed certificate.
+ * Extracts the PEM certificates from a CA file. Rejects a file that contains a private key or an unparseable certificate, or that
+ * has no CA or self-signed certificate.
  */
 export function parseCaPem(text: string): Parsed<string> {
   const fault = (what: string): Parsed<string> => ({ fault: { what, accepts: CA_ACCEPTS } });
@@ -39,7 +39,7 @@ function readCertificate(pem: string): X509Certificate | undefined {
   try {
     return new X509Certificate(pem);
   } catch {
-    // OpenSSL's message would help nobody; the caller names the file and the certificate's number.
+    // OpenSSL's message is unhelpful. The caller reports the file name and the certificate's position instead.
     return undefined;
   }
 }
@@ -51,7 +51,7 @@ export function parseFingerprints(entries: readonly string[]): Parsed<readonly s
   if (entries.length > MAX_PINS) return fault(`has more than ${MAX_PINS} entries`);
   for (const [index, entry] of entries.entries()) {
     const where = entries.length === 1 ? '' : `entry ${index + 1} of ${entries.length} `;
-    // "SHA256 Fingerprint=AA:BB" is the output of openssl.
+    // Strip the prefix that openssl prints: "SHA256 Fingerprint=AA:BB".
     const hex = entry.trim().replace(/^sha-?256\s*(fingerprint)?\s*[:=]\s*/i, '');
     if (hex === '') return fault(`${where}is empty`);
     const digits = /^[0-9a-f]{2}(:[0-9a-f]{2})+$/i.test(hex) ? hex.replaceAll(':', '') : hex;
@@ -63,7 +63,7 @@ export function parseFingerprints(entries: readonly string[]): Parsed<readonly s
   return { value: [...pins] };
 }
 
-/** A host name for SNI and verification. Addresses are refused, because TLS has no SNI for them. */
+/** Parses a host name for SNI and verification. IP addresses are rejected, because SNI doesn't allow them. */
 export function parseServername(text: string): Parsed<string> {
   const accepts = "the host name in the node's certificate, such as pve1.example.com";
   if (isIP(text.replace(/^\[|\]$/g, '')) !== 0) return { fault: { what: 'is an address, not a host name', accepts } };

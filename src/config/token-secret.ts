@@ -12,7 +12,7 @@ export function takeSecret(name: string, text: string, problems: Problems): Secr
   return value === undefined ? undefined : new Secret(value);
 }
 
-/** A token secret in a file of its own. Warns if other users can read the file. */
+/** Reads a token secret from a dedicated file. Warns if other users can read the file. */
 export function readSecretFile(name: string, path: RawSetting, sources: Sources, problems: Problems): Secret | undefined {
   const accepts = 'the path of a file with the token secret and nothing else';
   const file = problems.take(name, readNamedFile(sources.readFile, path, accepts));

@@ -9,7 +9,7 @@ test.each(['mcp@pve!assistant', 'root@pam!t1', 'joe@corp.example@ad-realm!mcp_1.
   },
 );
 
-describe('a token id that is refused, with the mistake named', () => {
+describe('an invalid token id is rejected with the reason', () => {
   test.each([
     ['mcp@pve', '"!" is missing'],
     ['mcp', '"@" and "!" are missing'],
@@ -45,7 +45,7 @@ test('a secret is a UUID, in upper or lower case', () => {
 });
 
 test.each(['hunter2', `${SECRET}x`, SECRET.slice(1), SECRET.replaceAll('-', ''), `${SECRET}\r\nX: 1`, `mcp@pve!a=${SECRET}`])(
-  'secret %# is refused and not repeated',
+  'secret %# is rejected without being echoed',
   (text) => {
     const { fault } = parseTokenSecret(text);
     expect(fault?.accepts).toContain('UUID');

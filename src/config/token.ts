@@ -10,8 +10,8 @@ const ID_ACCEPTS = 'user@realm!tokenname, such as mcp@pve!assistant';
 const SECRET_ACCEPTS = 'the UUID that Proxmox VE showed once, when the token was created';
 
 /**
- * Parses a full token id. Error messages name the usual mistakes but never include the value, because people often paste the secret
- * along with it.
+ * Parses a full token id. Error messages point out common mistakes but never include the value, because people often paste the
+ * secret along with it.
  */
 export function parseTokenId(text: string): Parsed<string> {
   const fault = (what: string): Parsed<string> => ({ fault: { what, accepts: ID_ACCEPTS } });

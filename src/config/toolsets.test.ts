@@ -20,7 +20,7 @@ test.each([
   ['kubernetes', '"kubernetes" is not a toolset'],
   ['nodes guests', '"nodes guests" is not a toolset'],
   ['constructor', '"constructor" is not a toolset'],
-])('%j is refused as a whole', (list, words) => {
+])('%j is rejected outright', (list, words) => {
   const { fault } = parseToolsets(list);
   expect(fault?.what).toContain(words);
   expect(fault?.accepts).toContain('maintenance, default, all');

@@ -22,25 +22,25 @@ export const TOOLSETS = [...DEFAULT_TOOLSETS, ...OPT_IN_TOOLSETS] as const;
 
 export type ToolsetName = (typeof TOOLSETS)[number];
 
-/** Words that stand for several toolsets. */
+/** Group names that expand to several toolsets. */
 const GROUPS: ReadonlyMap<string, readonly ToolsetName[]> = new Map<string, readonly ToolsetName[]>([
   ['default', DEFAULT_TOOLSETS],
   ['all', TOOLSETS],
 ]);
 
-/** Every word that a list of toolsets may contain: names and the groups `default` and `all`. */
+/** Valid entries in a toolset list: the toolset names, plus the groups `default` and `all`. */
 export const TOOLSET_WORDS = [...TOOLSETS, 'default', 'all'] as const;
 
 const ACCEPTS = `a comma-separated list of ${TOOLSET_WORDS.join(', ')}`;
 
-/** True for the name of a toolset (not for a group word). */
+/** True for a toolset name, but not for a group name. */
 export function isToolsetName(word: string): word is ToolsetName {
   return TOOLSETS.some((name) => name === word);
 }
 
 /**
- * Resolves toolset and group names to distinct toolsets, in catalogue order. An unknown word or an empty list is an error: a typo
- * must never silently switch tools on or off.
+ * Resolves toolset and group names to distinct toolsets, in catalogue order. An unknown name or an empty list is an error, because
+ * a typo must never silently enable or disable tools.
  */
 export function selectToolsets(words: readonly string[]): Parsed<readonly ToolsetName[]> {
   const chosen = new Set<ToolsetName>();

@@ -1,6 +1,6 @@
 import { closest } from './suggest.ts';
 
-/** The variables that name the cluster and the token. All of them always come from one source. */
+/** The variables that specify the cluster and the token. They always come from a single source. */
 export const CONNECTION_VARIABLES = [
   'PROXMOX_URL',
   'PROXMOX_TOKEN_ID',
@@ -38,8 +38,8 @@ export interface Misspelt {
 }
 
 /**
- * Variables that look like misspellings of ours: `PROXMOX_VERFIY_TLS`, `proxmox_url`. Others that start with `PROXMOX_` belong to
- * other programs.
+ * Finds variables that look like misspellings of ours: `PROXMOX_VERFIY_TLS`, `proxmox_url`. Any other unknown `PROXMOX_` variable
+ * is assumed to belong to another program.
  */
 export function misspeltVariables(env: Environment): Misspelt[] {
   const found: Misspelt[] = [];

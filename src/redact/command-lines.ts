@@ -3,12 +3,12 @@ import { type Candidate, hideAfterPrefix } from './hide.ts';
 import type { Scrubbed } from './marker.ts';
 import { isSecretName } from './secret-names.ts';
 
-/** Passwords in command lines, as people paste them into notes and as logs and `sudo` record them. */
+/** Redacts passwords in command lines, whether pasted into notes or recorded by logs and `sudo`. */
 
 /** `--password x`, `-cipassword x`. `--password=x` is left to `scrubNamedValues`. */
 const LONG_OPTION = /((?<!\S)--?[A-Za-z][\w-]{1,60}[ \t]+["']?)((?!-)[^\s"']+)/g;
 
-/** Programs with a short option for a password, and the text before the password. */
+/** Programs that take a password in a short option, each with the pattern that precedes the password. */
 const PROGRAMS: readonly (readonly [string, string])[] = [
   ['ipmitool|ipmiutil|zip|unzip|sqlcmd|mosquitto_(?:pub|sub|rr)', '-P[ =]?'],
   ['racadm|sshpass|(?:docker|podman|helm)(?: registry)? login|mongo\\w*|rdesktop|ipmi(?:power|-\\w+)', '-p[ =]?'],

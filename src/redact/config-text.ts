@@ -67,9 +67,9 @@ const CLOUD_SECRET =
   /^([ \t]*(?:-[ \t]+)?["']?(?:hashed_|plain_text_)?(?:password|passwd|admin_pass|CRYPTED_PASSWORD_BASE64)["']?[ \t]*[:=][ \t]*)(?![|>][+-]?\d?\s*$)(\S.*)$/gim;
 
 /**
- * Cleans generated cloud-init data: hides passwords, hashes, `chpasswd` lists and private host keys. Public keys keep only their
- * type, fingerprint and comment. The `instance-id` of the meta data is hidden too: it is a digest of the unmasked user data, so
- * a guessed password could be checked against it.
+ * Scrubs passwords, hashes, `chpasswd` lists and private host keys from generated cloud-init data. Public keys keep only their
+ * type, fingerprint and comment. The metadata's `instance-id` is also hidden, because it is a digest of the unmasked user data and
+ * could be used to verify a guessed password.
  */
 export function scrubCloudConfig(text: string): Scrubbed {
   const result = applyScrubbers(text, [

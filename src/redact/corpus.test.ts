@@ -3,11 +3,11 @@ import { expect, it } from 'vitest';
 import { redactAnswer } from './redact-answer.ts';
 
 /**
- * Counts the secrets in free text that are hidden, and the ordinary words that are hidden by mistake. The files hold notes and log
- * lines, separated by empty lines, with made-up secrets marked `⟪x⟫`.
+ * Counts how many secrets in free text are redacted, and how many ordinary words are redacted by mistake. The files contain notes
+ * and log lines, separated by blank lines, with made-up secrets marked `⟪x⟫`.
  *
- * Patterns are tuned to `tuned.txt`. `held-out.txt` represents unseen input: add to it, but never change a pattern
- * because of one of its lines.
+ * Patterns are tuned on `tuned.txt`. `held-out.txt` represents unseen input: add to it, but never change a pattern because of one
+ * of its lines.
  */
 function measure(file: string): {
   readonly figures: string;
@@ -49,13 +49,13 @@ function measure(file: string): {
 
 const SECURITY = readFileSync(new URL('../../SECURITY.md', import.meta.url), 'utf8').replace(/\s+/g, ' ');
 
-it('hides as much as SECURITY.md says in notes that the patterns were tuned to', () => {
+it('matches the redaction rate in SECURITY.md on the tuning corpus', () => {
   const { figures, inexact, faults } = measure('tuned.txt');
   expect(SECURITY, `${figures}\n${faults.join('\n')}`).toContain(figures);
   expect(inexact).toBeLessThanOrEqual(7);
 });
 
-it('hides as much as SECURITY.md says in notes that the patterns were not tuned to', () => {
+it('matches the redaction rate in SECURITY.md on the held-out corpus', () => {
   const { figures, inexact } = measure('held-out.txt');
   expect(SECURITY, figures).toContain(figures);
   expect(inexact).toBeLessThanOrEqual(8);

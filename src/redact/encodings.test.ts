@@ -17,7 +17,7 @@ test.each([
   ['aGVs\r\n  bG8', 'hello'],
   ['w7zDvD8_', 'üü??'],
   ['YQ==', 'a'],
-  // Not text in base64: too short, other characters, binary data, a control character, or nothing encoded
+  // Not base64-encoded text: too short, invalid characters, binary data, a control character, or empty
   ['YQ=', undefined],
   ['aGVsbG8=!', undefined],
   ['!aGVsbG8=', undefined],

@@ -23,8 +23,8 @@ const BASE64 = /^(?=.{4})[A-Za-z0-9+/_-]+={0,2}$/;
 const PRINTABLE = /^[\t\n\r\x20-\x7e\u00a0-\u{10ffff}]+$/u;
 
 /**
- * The text inside a base64 or base64url string; `undefined` if it isn't base64 or has no printable text (binary data, a hex
- * digest, a plain word).
+ * Decodes a base64 or base64url string. Returns `undefined` if it isn't base64 or doesn't decode to printable text (binary data, a
+ * hex digest, a plain word).
  */
 export function decodeBase64Text(text: string): string | undefined {
   const compact = text.replace(/\s+/g, '');

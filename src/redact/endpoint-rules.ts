@@ -22,30 +22,30 @@ import {
 } from './field-rules.ts';
 
 /**
- * How to read strings without a rule of their own:
- * - `value`: single settings (property strings, URLs, encodings)
+ * How to treat strings that have no specific rule:
+ * - `value`: individual settings (property strings, URLs, encodings)
  * - `free`: text written by people or programs
  * - `config`: configuration files and their diffs
  * - `cloud-init`, `guest-config`: generated cloud-config, a raw guest configuration
- * - `package-text`: changelogs of packages, where patterns would only do harm
+ * - `package-text`: package changelogs, where patterns would only produce false positives
  * - `secret`: must be hidden completely
  */
 export type TextKind = 'value' | 'free' | 'config' | 'cloud-init' | 'guest-config' | 'package-text' | 'secret';
 
 export interface EndpointRules {
-  /** Rules by field name, at any depth of the answer, including `pending` objects. */
+  /** Rules by field name. They apply at any depth of the response, including `pending` objects. */
   readonly fields?: ReadonlyMap<string, FieldRule>;
   /** Fields that hold free text at this endpoint, but not at others (a task's `status`). */
   readonly freeText?: ReadonlySet<string>;
-  /** How to read the strings of an answer that isn't an object (one text, a list of lines). */
+  /** How to treat the strings in a response that isn't an object (a single string or a list of lines). */
   readonly text?: TextKind;
-  /** The keys of the answer are data (paths, token names), not field names, so rules don't apply to them. */
+  /** The response's keys are data (paths, token names), not field names, so rules don't apply to them. */
   readonly keysAreData?: boolean;
   /** Names of `{name, value}` rows that are secret here, besides the generic ones. */
   readonly secretRow?: RegExp;
 }
 
-/** Fields that are treated the same at every endpoint, including rows `{key: NAME, value}`. */
+/** Fields that are treated the same at every endpoint, including in `{key: NAME, value}` rows. */
 export const GENERAL_FIELDS: ReadonlyMap<string, FieldRule> = new Map<string, FieldRule>([
   ['args', qemuArgs],
   ['env', environment],
@@ -124,8 +124,8 @@ function patternOf(template: string): RegExp {
 const COMPILED: readonly (readonly [RegExp, EndpointRules])[] = TABLE.map(([template, rules]) => [patternOf(template), rules]);
 
 /**
- * The rules of an endpoint, by its path template (`/nodes/{node}/qemu/{vmid}/config`) or a concrete path. The generic rules cover
- * endpoints without their own.
+ * Looks up an endpoint's rules by path template (`/nodes/{node}/qemu/{vmid}/config`) or concrete path. Unlisted endpoints get only
+ * the generic rules.
  */
 export function rulesFor(template: string): EndpointRules {
   return COMPILED.find(([pattern]) => pattern.test(template))?.[1] ?? NO_RULES;

@@ -2,8 +2,8 @@ import { expect, it } from 'vitest';
 import { redactAnswer } from './redact-answer.ts';
 
 /**
- * What must stay readable: fields, values and texts that look like secrets but aren't. Each answer has to come back as the very
- * same object.
+ * Fields, values and text that look like secrets but must stay readable. Each response must be returned as the same object
+ * reference.
  */
 const READABLE: [string, string, unknown][] = [
   ['tokenid, privsep, expire', '/access/users/{userid}/token', [{ tokenid: 'secret', privsep: 1, expire: 0, comment: 'laptop' }]],

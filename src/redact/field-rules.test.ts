@@ -12,7 +12,7 @@ const WEBHOOK = '/cluster/notifications/endpoints/webhook';
 const QEMU = '/nodes/{node}/qemu/{vmid}/config';
 const LXC = '/nodes/{node}/lxc/{vmid}/config';
 
-/** What is shown of a field's value, and how many values count as hidden. */
+/** The expected output and redaction count for each field value. */
 const CASES: readonly (readonly [template: string, field: string, value: unknown, shown: unknown, redacted: number])[] = [
   // Secret fields, whatever the shape of their value
   ['/x', 'password', ['', 'no', 0, 1, null, true, 2, 'a'], ['', 'no', 0, 1, null, true, HIDDEN, HIDDEN], 2],
@@ -40,7 +40,7 @@ const CASES: readonly (readonly [template: string, field: string, value: unknown
   [WEBHOOK, 'header', [{ name: 'X', value: 'abcd' }], [{ name: 'X', value: HIDDEN }], 1],
   [WEBHOOK, 'header', 5, HIDDEN, 1],
   [WEBHOOK, 'secret', ['name=A', 'name=B,value=abcd'], ['name=A', `name=B,value=${HIDDEN}`], 1],
-  // Paths, fingerprints and markers (`autogen`, `x`) stay; keys are hidden
+  // Paths, fingerprints and markers (`autogen`, `x`) are kept; keys are hidden
   ['/storage', 'keyring', '/etc/pve/priv/a.keyring', '/etc/pve/priv/a.keyring', 0],
   ['/storage', 'keyring', '/etc/a key=AQx', HIDDEN, 1],
   ['/storage', 'keyring', 'AQx/y', HIDDEN, 1],
@@ -137,7 +137,7 @@ it.each(CASES)('%s: %s %j is shown as %j', (template, field, value, shown, redac
   expect(result.redacted).toBe(redacted);
 });
 
-/** Whole texts; `⟪x⟫` marks what must be hidden. */
+/** Plain-text responses. `⟪x⟫` marks what must be hidden. */
 const TEXTS: readonly (readonly [template: string, text: string])[] = [
   [
     '/nodes/{node}/qemu/{vmid}/cloudinit/dump',

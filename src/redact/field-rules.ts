@@ -17,7 +17,7 @@ export type Hide = (count?: number) => void;
  */
 export type FieldRule = (value: unknown, hide: Hide) => unknown;
 
-/** Leaves the field out: not because it is secret, but because it is too big to be useful (the PEM of a certificate). */
+/** Omits a field that isn't secret but is too large to be useful, such as a certificate's PEM. */
 export const DROPPED: unique symbol = Symbol('dropped');
 
 /** Empty values and boolean flags (`0`, `1`, `yes`, null) only say whether something is set, so they stay readable. */
@@ -82,7 +82,7 @@ function hideAssignment(assignment: string, hide: Hide): string {
   return VARIABLE_NAME.test(name) ? `${name}=${REDACTED}` : REDACTED;
 }
 
-/** A container's environment (`K=V` pairs separated by NUL or a literal `%00`): shown as space-separated `K=[redacted]` pairs. */
+/** Renders a container's environment (`K=V` pairs separated by NUL or a literal `%00`) as space-separated `K=[redacted]` pairs. */
 export const environment: FieldRule = perString((text, hide) =>
   text
     .split(/\0|%00|\\u0000|\\0/i)
@@ -140,18 +140,18 @@ export const userKeys: FieldRule = perString((text, hide) => {
   return REDACTED;
 });
 
-/** A PBS storage's `encryption-key`: a fingerprint, `1` or `autogen` stays; a key itself is hidden. */
+/** A PBS storage's `encryption-key`: keeps a fingerprint, `1` or `autogen`, but hides an actual key. */
 export const encryptionKey: FieldRule = (value, hide) => {
   if (typeof value === 'string' && (value === 'autogen' || (value.length <= 95 && /^(?:[0-9a-f]{2}:)+[0-9a-f]{2}$/i.test(value))))
     return value;
   return hideAll(value, hide);
 };
 
-/** Ceph's `keyring`: a path stays, a key is hidden. */
+/** Ceph's `keyring`: keeps a path but hides a key. */
 export const keyring: FieldRule = (value, hide) =>
   typeof value === 'string' && /^\/[^\s=]*$/.test(value) ? value : hideAll(value, hide);
 
-/** OpenTelemetry headers, base64 of a JSON object: shows only the names of headers. */
+/** OpenTelemetry headers (a base64-encoded JSON object): shows only the header names. */
 export const otelHeaders: FieldRule = perString((text, hide) => {
   const decoded = decodeBase64Text(text) ?? text;
   let names: string[] = [];
@@ -216,7 +216,7 @@ export const subscriptionKey: FieldRule = perString((text, hide) => {
   return `${/^p(?:ve|bs|mg)\d?[a-z]?-/i.exec(text)?.[0] ?? ''}${REDACTED}`;
 });
 
-/** Base64 of free text (the consent banner): cleans the text inside. */
+/** Scrubs base64-encoded free text (the consent banner). */
 export const base64FreeText: FieldRule = perString((text, hide) => {
   const decoded = decodeBase64Text(text);
   const result = scrubFreeText(decoded ?? text);

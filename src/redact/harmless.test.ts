@@ -64,6 +64,6 @@ test.each([
   ['--a1b2c', false],
   ['http://h/1a', false],
   ['aa:bb:cc:dd:ee', false],
-])('%j looks made up: %j', (word, madeUp) => {
+])('%j looks like a password: %j', (word, madeUp) => {
   expect(looksLikePassword(word)).toBe(madeUp);
 });

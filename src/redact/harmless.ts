@@ -4,7 +4,7 @@ import { REDACTED } from './marker.ts';
 
 const words = (...lines: readonly string[]): ReadonlySet<string> => new Set(lines.join(' ').split(' '));
 
-/** Single words that appear instead of a secret: its state, how often it changes, how people log in, where secrets are kept. */
+/** Words that appear in place of a secret: states, rotation intervals, login methods and storage locations. */
 const STATES = words(
   '0 1 true false yes no on off none null nil undefined empty unset set unknown missing required optional invalid wrong incorrect bad expired',
   'mismatch denied failed failure success ok enabled disabled changed unchanged updated reset rotated removed deleted revoked hidden masked redacted',
@@ -35,7 +35,7 @@ const PLACEHOLDER =
 const MAX_LENGTH = 256;
 
 /**
- * Whether a value doesn't need to be hidden.
+ * Whether a value is safe to show.
  * @param rest the text from the value to the end of its line
  */
 export function isHarmless(value: string, rest: string = value): boolean {

@@ -1,6 +1,6 @@
 import { REDACTED, type Scrubbed } from './marker.ts';
 
-/** Helpers for all scrubbers of free text. */
+/** Helpers shared by the free-text scrubbers. */
 
 /** Applies scrubbers one after the other, each to the previous one's result. */
 export function applyScrubbers(text: string, steps: readonly ((text: string) => Scrubbed)[]): Scrubbed {
@@ -23,7 +23,7 @@ export interface Span {
   readonly end: number;
 }
 
-/** How far to look ahead from a value, in characters. The limit also keeps a scan linear on a huge text without line breaks. */
+/** Maximum lookahead from a value, in characters. The limit also keeps the scan linear on huge input with no line breaks. */
 const MAX_REACH = 4096;
 
 /** The text from position `at` to the end of its line. */
@@ -31,7 +31,7 @@ export function lineFrom(text: string, at: number): string {
   return text.slice(at, at + MAX_REACH).replace(/\n.*/s, '');
 }
 
-/** The text in the line before a position, at most 80 characters. */
+/** Returns up to 80 characters preceding `at` on the same line. */
 export function lineBefore(text: string, at: number): string {
   return text.slice(Math.max(0, at - 80), at).replace(/.*\n/s, '');
 }
@@ -47,31 +47,31 @@ export function hideSpans(text: string, spans: readonly Span[]): Scrubbed {
   return { text: out + text.slice(position), redacted: spans.length };
 }
 
-/** Replaces what a pattern matches. Its first group, if it has one, is the text before the secret and stays. */
+/** Redacts every match of a pattern. The first capture group, if any, is the text before the secret and is kept. */
 export function hideMatches(text: string, pattern: RegExp): Scrubbed {
   let redacted = 0;
   const out = text.replace(pattern, (_match, before: unknown) => {
     redacted += 1;
-    // Without a group, this argument is the position of the match, a number.
+    // If the pattern has no capture group, this argument is the numeric match offset.
     return typeof before === 'string' ? before + REDACTED : REDACTED;
   });
   return { text: out, redacted };
 }
 
-/** A possible secret, with the text around it in its line. */
+/** A possible secret and the surrounding text on the same line. */
 export interface Candidate {
   readonly value: string;
   /** The rest of the line, starting at the value. */
   readonly rest: string;
   /** The part of the match before the value. */
   readonly before: string;
-  /** The text in the line before the match. */
+  /** The part of the line before the match. */
   readonly lead: string;
 }
 
 /**
- * Replaces what the second group of a global pattern matches; the first group is the text before it. Skips values that are
- * already hidden.
+ * Redacts the second capture group of a global pattern; the first group matches the preceding text. Skips values that are already
+ * hidden.
  */
 export function hideAfterPrefix(text: string, pattern: RegExp, isSecret: (candidate: Candidate) => boolean): Scrubbed {
   const found: Span[] = [];

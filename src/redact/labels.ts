@@ -1,6 +1,6 @@
 /**
- * Words for secrets in notes and logs, in many languages, as parts of case-insensitive patterns. Short words must start a word; the
- * others may also end a longer one (`cipassword`).
+ * Case-insensitive regex fragments for the labels that introduce secrets in notes and logs, in many languages. Short labels must be
+ * at the start of a word; longer ones can also be a suffix (`cipassword`).
  */
 
 const START = '(?<![a-zß-žа-я])';
@@ -11,7 +11,7 @@ export const PASSWORD_LABEL =
   `|${START}(?:pass|psk|pwd|pw|mdp|mots? de passe|senhas?|palavra-passe|parola|paswoord|clave de (?:acceso|admin|root)|has[łl]o|heslo|geslo|lozinka|adgangskode|kodeord` +
   '|passord|şifre|(?:wpa\\d?|wep|wi-?fi|w-?lan)[- ]?(?:key|schlüssel)))';
 
-/** Names that people also write without a colon: `API key x`. */
+/** Labels that are also written without a colon: `API key x`. */
 export const PROSE_LABEL = `(?:(?!pass )${PASSWORD_LABEL}|(?:api|access|secret|recovery|license)[- ]key|${START}community)`;
 
 export const SECRET_LABEL =
@@ -19,19 +19,19 @@ export const SECRET_LABEL =
   '|(?:api|access|private|priv|client|secret|auth|encryption|shared|master|signing|account|recovery|license)[-_ ]?(?:keys?|codes?)' +
   `|credentials?|cookie|${START}(?:creds|pin(?:[- ]?code)?|(?:snmp[- ])?community(?: string)?))`;
 
-/** Words that introduce an account and its password. Longer ones may also end compounds (`Standardzugang`). */
+/** Words that introduce an account and its password. Longer ones also match at the end of a compound word (`Standardzugang`). */
 export const LOGIN_LABEL =
   '(?:log[- ]?[io]n|credentials?|access|username|zugang(?:sdaten)?|anmeldung|benutzer(?:name)?|connexion|identifiants?|utilisateur' +
   '|acceso|usuario|credenciales|accesso|utente|credenziali|acesso|inloggning|toegang|gebruiker|dostęp|логин' +
   `|${START}(?:sign-?in|creds|user|admin|account|ssh|s?ftp|smb|vnc|rdp|console|web ?(?:ui|gui|interface)|gui|ipmi|i?drac\\d?|ilo\\d?|i?bmc|kvm` +
   '|xcc|irmc|cimc|konto|acc[eè]s|compte))(?![a-zß-žа-я-])';
 
-/** Matches any text that contains a word for a password. */
+/** Matches any text that contains a password label. */
 export const PASSWORD_NAME = new RegExp(PASSWORD_LABEL, 'i');
 
 const WHOLE_LABEL = new RegExp(`(?:^|[\\s(/_-])${PASSWORD_LABEL}\\)?$`, 'i');
 
-/** Whether a table cell is a heading for passwords: `Password`, `root password`, `PW`; not `Password policy`. */
+/** Whether a table cell is a password heading: `Password`, `root password` or `PW`, but not `Password policy`. */
 export function isPasswordLabel(cell: string): boolean {
   return cell.length <= 40 && WHOLE_LABEL.test(cell.replace(/[*_`:]/g, '').trim());
 }

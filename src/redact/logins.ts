@@ -3,7 +3,10 @@ import { applyScrubbers, type Candidate, hideAfterPrefix } from './hide.ts';
 import { LOGIN_LABEL, PASSWORD_LABEL, PROSE_LABEL, SECRET_LABEL } from './labels.ts';
 import type { Scrubbed } from './marker.ts';
 
-/** Passwords without a `:` or `=` after their name: `login: root / x`, `(admin:x)`, `user bob, pw x`, `the password is x`. */
+/**
+ * Redacts passwords that don't directly follow a label and `:` or `=`, such as `login: root / x`, `(admin:x)`, `user bob, pw x` and
+ * `the password is x`.
+ */
 
 const OPENING_MARKS = '["\'`*_(«„“]{0,4}';
 /** A value, without closing quotes, brackets or punctuation after it. */
@@ -27,7 +30,10 @@ const LOGIN_BEFORE = new RegExp(`${LOGIN_LABEL}[\\w .()-]{0,40}[:=][\\s"'\`*_(]*
 const FACTORY =
   /^(?:calvin|toor|changeme|changeit|default|password|passw0rd|admin|letmein|secret|raspberry|vagrant|ubnt|1234\d*)$/i;
 
-/** Another label, an option, a path, a port: `user bob / password: x`, `admin : --force`, `admin/a/b`, `ssh:22`. */
+/**
+ * Matches values that are really another label, an option, a path or a port: `user bob / password: x`, `admin : --force`,
+ * `admin/a/b`, `ssh:22`.
+ */
 const NO_PASSWORD = new RegExp(`^(?:${SECRET_LABEL}[:=]|[-/:]|\\d{1,3}$)|/`, 'i');
 
 function isPassword({ value, rest, before, lead }: Candidate): boolean {
@@ -37,7 +43,7 @@ function isPassword({ value, rest, before, lead }: Candidate): boolean {
   return known && (looksLikePassword(value) || FACTORY.test(value) || (lead.endsWith('(') && rest.startsWith(')', value.length)));
 }
 
-/** Whether nothing follows the value in its line but closing punctuation or a remark. */
+/** Whether the value ends its line, apart from closing punctuation or a trailing comment. */
 function standsAlone(value: string, rest: string): boolean {
   return /^["'`*_)\]»”“]*(?:$|[.,;(<]|- )/.test(rest.slice(value.length).trimStart());
 }

@@ -1,7 +1,7 @@
 /** Replaces hidden values in answers, messages and logs. */
 export const REDACTED = '[redacted]';
 
-/** A text after scrubbing; `redacted` counts the values replaced by {@link REDACTED}. */
+/** Scrubbed text. `redacted` counts the values replaced by {@link REDACTED}. */
 export interface Scrubbed {
   readonly text: string;
   readonly redacted: number;

@@ -45,7 +45,7 @@ const TEXTS: readonly string[] = [
   'password: ⟪|\n  x1\n\n  y2⟫\nmore: x',
   '  password: ⟪>-\n    x1⟫\n  more: x',
   'password: |\nmore: x',
-  // Names that say whose secret it is
+  // Labels with an owner or a suffix
   'password for bob: ⟪x1y2⟫',
   'password (root): ⟪x1y2⟫',
   'password_hash: ⟪x1y2⟫',

@@ -16,18 +16,18 @@ const WORD_SUFFIX =
 /** The owner of the secret: `password for bob:`, `mdp root :`. */
 const OWNER = '(?:(?<!token)[ \\t]\\(?(?:(?:for|of|für|vom?|pour|de|del|do|da|di|voor)[ \\t][\\w.@-]{1,40}|root|admin)\\)?)?';
 
-/** The text between name and value: closing quotes or emphasis, then `:`, `=`, an arrow, a table bar or table cells. */
+/** The text between name and value: closing quotes or emphasis, then `:`, `=`, an arrow, a pipe or an HTML table cell boundary. */
 const SEPARATOR =
   '(?:\\\\?["\'`*_\\]]){0,4}[ \\t]{0,8}(?:<\\/(?:b|i|em|strong|code|span)>[ \\t]{0,4}){0,3}(?::=|=>|->|→|=(?!=)|:(?!:)|：|\\|(?!\\|)|<\\/t[hd]>[ \\t\\r\\n]{0,8}<td[^<>]{0,80}>)';
 
 const NAMED = new RegExp(
-  // A UPID contains colons and token names, `pam_unix(passwd:auth)` a colon. Both are matched whole, so that no part looks like a
-  // name.
+  // UPIDs contain colons and token names, and `pam_unix(passwd:auth)` contains a colon. Both are matched whole so that no part is
+  // mistaken for a label.
   `UPID:[A-Za-z0-9-]+:[0-9A-F]{8}:[0-9A-F]{8,9}:[0-9A-F]{8}:[^:\\s]*:[^:\\s]*:[^:\\s]+:|pam_\\w+\\([^()\\s]*\\)|(?<name>${SECRET_LABEL}${WORD_SUFFIX})${OWNER}${SEPARATOR}`,
   'gi',
 );
 
-/** Whether the word names a token or user: `root@pam!secret: failed`. */
+/** Whether the word is part of a token or user ID, as in `root@pam!secret: failed`. */
 function isTokenName(text: string, at: number): boolean {
   return /[!@][\w.-]*$/.test(text.slice(Math.max(0, at - 64), at));
 }
@@ -52,7 +52,7 @@ const BLOCK_SCALAR = /^[|>][+-]?\d?[+-]?[ \t]*(?:#.*)?$/;
 /** Matches the text before a name if it is only punctuation and at most three words. */
 const STARTS_LINE = /^[\s>*+#|"'`_-]*(?:[\w.)-]+ ?){0,3}$/;
 
-/** The end of a YAML block scalar: its lines are indented deeper than the name's line. */
+/** Finds the end of a YAML block scalar, whose lines are indented further than its key. */
 function indentedBlockEnd(text: string, nameAt: number, lineEnd: number): number {
   const indent = lineBefore(text, nameAt).search(/\S|$/);
   const line = /\n(?: *(?=\n)|( *)\S.*)/y;

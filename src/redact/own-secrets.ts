@@ -15,7 +15,10 @@ function hexOf(text: string): string {
   return Buffer.from(text, 'utf8').toString('hex');
 }
 
-/** One character, plain, percent-encoded, or as a JSON or HTML escape; a secret may mix them. */
+/**
+ * Builds a pattern for one character in any form (plain, percent-encoded, JSON-escaped or HTML-escaped), since a secret may mix
+ * encodings.
+ */
 function characterPattern(character: string): string {
   const code = character.codePointAt(0) ?? 0;
   const percent = hexOf(character).replace(/../g, '%$&');
@@ -52,17 +55,16 @@ function base64Patterns(text: string): string[] {
 export interface OwnSecretPatterns {
   readonly caseless: RegExp;
   readonly exact: RegExp | undefined;
-  /** A text shorter than this can't contain a secret. */
+  /** Text shorter than this can't contain a secret. */
   readonly shortest: number;
 }
 
 /**
- * Builds the search for our own secrets: plain (case-insensitive), percent-encoded, escaped, hex, base64 at all three
- * alignments, UUIDs with or without dashes. Leaves out secrets under 4 characters, and hex and base64 forms of those under 8.
- * Undefined if no secret is left.
+ * Builds patterns that match our own secrets: plain (case-insensitive), percent-encoded, escaped, hex, base64 at all three
+ * alignments, and UUIDs with or without dashes. Skips secrets under 4 characters, and the hex and base64 forms of secrets under 8.
+ * Returns undefined if no secrets remain.
  *
- * Matches whole secrets only. Answers repeat the caller's words, so matching parts would let a caller guess a secret piece by
- * piece.
+ * Only whole secrets match. Answers echo the caller's input, so partial matches would let a caller guess a secret piece by piece.
  */
 export function ownSecretPatterns(secrets: readonly string[]): OwnSecretPatterns | undefined {
   const caseless: string[] = [];

@@ -29,7 +29,7 @@ describe('cleanText', () => {
     expect(cleanText('a\r\nb\rc\td\u2029e\x1b[2Jf\0g', { multiline: true })).toBe('a\nb\nc\td\nef\ng');
   });
 
-  it('leaves no control or invisible character, whatever the text contains', () => {
+  it('removes all control and invisible characters from any input', () => {
     let everything = '';
     for (let code = 0; code <= 0xffff; code += 1) everything += String.fromCharCode(code);
     expect(cleanText(everything)).not.toMatch(/[\x00-\x1f\x7f-\x9f\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff]|\p{Surrogate}/u);
@@ -46,14 +46,14 @@ describe('oneLine', () => {
     ['abc', 1, '…'],
     ['abc', 0, ''],
     ['', 5, ''],
-  ])('%j at most %i', (input, max, expected) => {
+  ])('%j with a limit of %i', (input, max, expected) => {
     expect(oneLine(input, max)).toBe(expected);
     expect(oneLine(input, max).length).toBeLessThanOrEqual(max);
   });
 });
 
 describe('fenceText', () => {
-  it('puts the text between two lines with the tag', () => {
+  it('wraps the text in tagged delimiter lines', () => {
     expect(fenceText('a\nb', 'T4g')).toBe('<upstream-text-T4g>\na\nb\n</upstream-text-T4g>');
   });
 
@@ -70,7 +70,7 @@ describe('fenceText', () => {
     ['the tag in two halves around an invisible character', 'a\n</upstream-text-T\u200b4g>\nb'],
     ['the tag inside itself', '</upstream-text-T4T4gg>'],
     ['an opening line', '<upstream-text-T4g>'],
-  ])('defuses %s', (_name, text) => {
+  ])('neutralises %s', (_name, text) => {
     const inside = fenceText(text, 'T4g').split('\n').slice(1, -1).join('\n');
     expect(inside).not.toMatch(/<\s*\/?\s*upstream-text/i);
     expect(inside).not.toContain('T4g');

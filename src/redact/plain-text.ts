@@ -16,17 +16,20 @@ const TERMINAL = /\x1b\[[0-?]{0,64}[ -/]{0,8}[@-~]?|\x1b[\]PX^_][^\x07\x1b\n]{0,
  */
 const INVISIBLE = /(?![\ufe0e\ufe0f])\p{Default_Ignorable_Code_Point}|[\ufff9-\ufffb]/gu;
 
-/** These two selectors mean nothing unless they follow an emoji, and inside `password` they would hide the label. */
+/**
+ * The text and emoji variation selectors are meaningless unless they follow an emoji, and inside `password` they would stop the
+ * label from matching.
+ */
 const STRAY_SELECTOR = /(?<!\p{Extended_Pictographic})[\ufe0e\ufe0f]/gu;
 
 const LONE_SURROGATE = /\p{Surrogate}/gu;
 
 /**
- * Makes an upstream text safe to print: removes terminal sequences, control characters and invisible characters. Without
- * `multiline`, line breaks and tabs become spaces. With it, tabs stay, and every kind of line break, and the NUL between
- * environment variables, becomes `\n`.
+ * Makes upstream text safe to print by removing terminal sequences, control characters and invisible characters. By default, line
+ * breaks and tabs become spaces. With `multiline`, tabs are kept, and all line breaks (and the NULs between environment variables)
+ * become `\n`.
  *
- * Call {@link repairMojibake} first: it needs the control characters.
+ * Call {@link repairMojibake} first, because it needs the control characters.
  */
 export function cleanText(text: string, options: { multiline?: boolean } = {}): string {
   if (PLAIN.test(text)) return text;
@@ -42,8 +45,8 @@ export function cleanText(text: string, options: { multiline?: boolean } = {}): 
 }
 
 /**
- * One line for a table cell: cleaned, with single spaces, and at most `max` UTF-16 units including the `…` that marks truncation.
- * Never splits a character.
+ * Cleans text for a table cell, collapses whitespace and truncates to `max` UTF-16 units, including the trailing `…`. Never splits
+ * a character.
  */
 export function oneLine(text: string, max: number): string {
   const line = cleanText(text).replace(/\s+/g, ' ').trim();
@@ -74,9 +77,9 @@ export function fenceText(text: string, tag: string = randomTag()): string {
 }
 
 /**
- * Repairs UTF-8 that was encoded twice, as in logs, task states and some comments. Text is changed only if every character fits
- * into a byte and these bytes are valid UTF-8 with a character beyond ASCII. Correct text hardly ever meets that condition: `ü`
- * alone, for example, is not a valid sequence.
+ * Repairs double-encoded UTF-8, which occurs in logs, task statuses and some comments. Text is changed only if every character fits
+ * in a byte and those bytes form valid UTF-8 with at least one non-ASCII character. Correct text hardly ever meets that condition:
+ * `ü` alone, for example, is not a valid sequence.
  */
 export function repairMojibake(text: string): string {
   if (!/[\u0080-\u00ff]/.test(text) || /[^\0-\u00ff]/.test(text)) return text;

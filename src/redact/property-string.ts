@@ -2,7 +2,7 @@ import { REDACTED } from './marker.ts';
 import { isSecretName } from './secret-names.ts';
 import { isWorkingDirectory } from './working-directory.ts';
 
-/** One `name=value` of a property string. Separators inside quotes belong to the value. */
+/** Matches one `name=value` pair in a property string. Separators inside quotes belong to the value. */
 const PROPERTY = /(^|[,;&\s\0])(\\?["']?)([A-Za-z][\w.-]{0,119})=("[^"]*"|'[^']*'|[^,;&\s\0"']*)/g;
 
 /** Mount options without a value. Any other bare word after a hidden value counts as part of it. */
@@ -15,9 +15,9 @@ export function isFlag(value: string): boolean {
 }
 
 /**
- * Hides the values of secret names in a property string (`a=b,c=d`, also separated by `;`, spaces or NULs) and keeps the rest:
- * `vers=3,password=x,soft` becomes `vers=3,password=[redacted],soft`.
- * @param isSecret which names are secret; by default the generic ones
+ * Redacts the secret values in a property string (`a=b,c=d`, also separated by `;`, spaces or NULs): `vers=3,password=x,soft`
+ * becomes `vers=3,password=[redacted],soft`.
+ * @param isSecret decides which properties are secret; defaults to the generic name check
  */
 export function redactPropertyString(
   text: string,

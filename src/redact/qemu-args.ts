@@ -21,8 +21,8 @@ const QEMU_OPTIONS = new Set(
 const SHELL_WORD = /(?:[^\s"'\\]|\\.|"(?:[^"\\]|\\.)*"?|'[^']*'?)+/gs;
 
 /**
- * The visible part of a guest's raw QEMU arguments: option names, and one marker for everything else, such as
- * `-device -set [redacted]`.
+ * Reduces a guest's raw QEMU arguments to the option names plus a single marker for everything else, such as `-device -set
+ * [redacted]`.
  */
 export function redactArgs(args: string): string {
   const names = new Set<string>();

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { redactAnswer } from './redact-answer.ts';
 
-/** A small seeded generator (mulberry32), so that a failing round can be repeated. */
+/** A small seeded PRNG (mulberry32), so that failures are reproducible. */
 function generator(seed: number): () => number {
   let state = seed;
   return () => {
@@ -42,7 +42,7 @@ function makeSecret(random: () => number): string {
   return `${secret}9x`;
 }
 
-/** Puts the secret into one of the forms that occur in answers, mostly under a secret name. */
+/** Embeds the secret in one of the forms found in API responses, usually under a sensitive field name. */
 function plant(name: string, secret: string, random: () => number): unknown {
   const ways: (() => unknown)[] = [
     () => ({ [name]: secret }),
@@ -73,7 +73,7 @@ function plant(name: string, secret: string, random: () => number): unknown {
   return ways[Math.floor(random() * ways.length)]?.();
 }
 
-/** Puts a value somewhere inside objects and lists of harmless things. */
+/** Nests a value at a random depth inside harmless objects and arrays. */
 function nest(value: unknown, random: () => number): unknown {
   let nested = value;
   for (let depth = Math.floor(random() * 6); depth > 0; depth -= 1) {
@@ -107,7 +107,7 @@ it('lets no secret through, however it is nested and encoded', () => {
   }
 });
 
-it('changes nothing in answers without secrets, however they are nested', () => {
+it('leaves responses without secrets unchanged, however they are nested', () => {
   for (let seed = 1; seed <= 500; seed += 1) {
     const random = generator(seed);
     const data = nest({ cores: 2, keyboard: 'de', net0: 'virtio=BC:24:11:AA:BB:01,bridge=vmbr0', tokenid: 'secret' }, random);
@@ -166,7 +166,7 @@ it('survives random garbage', () => {
   }
 });
 
-it('handles huge input in a time that grows with its length', () => {
+it('handles huge input in linear time', () => {
   const list = Array.from({ length: 100_000 }, (_, i) => i);
   expect(redactAnswer('/x', { data: list }).value.data).toBe(list);
   const units =

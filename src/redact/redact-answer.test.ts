@@ -17,7 +17,7 @@ interface Case {
   readonly template: string;
   readonly data: unknown;
   readonly extra?: Record<string, unknown>;
-  /** The redacted answer, without `extra`. */
+  /** The redacted response, without `extra`. */
   readonly shown: unknown;
   readonly redacted: number;
   readonly where: string[];
@@ -35,7 +35,7 @@ const KEY_SUMMARY = {
   comment: 'ops@example.com',
 };
 
-/** The answer before and after redaction, if only the secret itself is replaced. */
+/** Builds the input and expected output for a case where only the secret itself is replaced. */
 function hides(answer: (secret: string) => unknown): Pick<Case, 'data' | 'shown'> {
   return { data: answer(C), shown: answer(HIDDEN) };
 }
@@ -777,7 +777,7 @@ describe('redactAnswer', () => {
     expect(redact('/nodes/pve1/report', C).value.data).toBe(HIDDEN);
   });
 
-  it('limits `where` and leaves odd names out of it', () => {
+  it('caps `where` and omits unusual field names from it', () => {
     const data = Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`k${i} password`, C]));
     const result = redact('/x', { ...data, [`${C} password`]: 'abcdef' });
     expect(result.redacted).toBe(101);
@@ -823,7 +823,7 @@ describe('a label is recognised even if invisible characters split it', () => {
   });
 });
 
-it('hides the secret of the token that sent the request, also in base64', () => {
+it("hides the requesting token's secret, even in base64", () => {
   const own = '7c9e6679-7425-40de-944b-e07fc1f90ae7';
   const data = { description: `seen: ${own}`, foo: Buffer.from(own).toString('base64'), errors: [own] };
   const { value, redacted } = redactAnswer('/x', { data }, createScrubber([own]));
@@ -853,7 +853,7 @@ describe('redactAnswer returns the same object if nothing is hidden', () => {
     expect(result).toMatchObject({ redacted: 0, where: [] });
   });
 
-  it('for rows without secrets beside others with secrets', () => {
+  it('for clean rows in a list that also contains secrets', () => {
     const clean = { key: 'memory', value: '512' };
     const { value } = redact('/nodes/{node}/qemu/{vmid}/pending', [clean, { key: 'cipassword', value: C }]);
     expect(Array.isArray(value.data) && value.data[0]).toBe(clean);
@@ -905,13 +905,13 @@ describe('redactAnswer never throws', () => {
     }
   });
 
-  it('hides what is nested too deeply to be read', () => {
+  it('hides values that are nested too deeply to scan', () => {
     const result = redact('/x', deep(5000, C));
     expect(result.redacted).toBe(1);
     expect(JSON.stringify(result.value)).not.toContain(C);
   });
 
-  it('keeps a field called __proto__ a field', () => {
+  it('treats __proto__ as an ordinary field', () => {
     const result = redact('/x', JSON.parse(`{"__proto__":{"password":"${C}"}}`));
     expect(JSON.stringify(result.value.data)).toBe(`{"__proto__":{"password":"${HIDDEN}"}}`);
   });

@@ -10,21 +10,21 @@ import { isSecretName } from './secret-names.ts';
 import { closesPrivateKey, opensPrivateKey, scrubUnmistakable } from './unmistakable.ts';
 import { scrubUrls } from './url-secrets.ts';
 
-/** An API answer: `data` and its sibling fields (`total`, `changes`, `message`, `errors`). */
+/** An API response: `data` and its sibling fields (`total`, `changes`, `message`, `errors`). */
 export type ApiAnswer = { data: unknown } & Record<string, unknown>;
 
 export interface RedactedAnswer {
-  /** The answer without secrets; the same object if nothing had to change. */
+  /** The redacted response, or the original object if nothing changed. */
   readonly value: ApiAnswer;
   /** How many values were hidden. */
   readonly redacted: number;
-  /** Where the hidden values were, such as `config.cipassword` or `ipams.token`; at most 20 places. */
+  /** Up to 20 locations of hidden values, such as `config.cipassword` or `ipams.token`. */
   readonly where: string[];
 }
 
 const NO_SECRET = createScrubber([]);
 
-/** Objects and lists nested deeper than this are hidden without being read. Real answers have fewer than 10 levels. */
+/** Objects and arrays nested deeper than this are hidden without being scanned. Real responses have fewer than 10 levels. */
 const MAX_DEPTH = 64;
 const MAX_PLACES = 20;
 /** The longest base64 text that is decoded and searched. */
@@ -75,7 +75,7 @@ type FieldKind = 'secret' | 'safe' | 'free' | 'plain';
 
 type JsonObject = Record<string, unknown>;
 
-/** Whether the text can be an identifier, not a URL or a whole file. Other text is searched even in a safe field. */
+/** Whether the text could be an identifier rather than a URL or a whole file. Anything else is scanned even in a safe field. */
 function isShortName(text: string): boolean {
   return text.length < 12 || (text.length <= 256 && !text.includes('://'));
 }
@@ -118,7 +118,7 @@ const SCRUBBERS: Record<TextKind, (text: string) => Scrubbed> = {
   secret: (text) => (text === '' || text === REDACTED ? { text, redacted: 0 } : { text: REDACTED, redacted: 1 }),
 };
 
-/** The last literal segment of a path template, used to label the answer in `where`. */
+/** Returns the last literal segment of a path template, used to label the response in `where`. */
 function placeOf(template: string): string {
   const segments = template.split('/').filter((segment) => segment !== '' && !segment.startsWith('{'));
   return segments.at(-1) ?? 'answer';
@@ -129,7 +129,7 @@ function placeName(name: string): string {
   return /^[\w.:/-]{1,48}$/.test(name) ? name : '?';
 }
 
-/** The text of an item that is a line or a log row; undefined for anything else. */
+/** Returns the text of a plain line or a log row, or undefined for any other item. */
 function lineOf(item: unknown): string | undefined {
   if (typeof item === 'string') return item;
   if (!isObject(item)) return undefined;
@@ -156,7 +156,7 @@ class Redaction {
   readonly where = new Set<string>();
   readonly #path: string[];
   readonly #rules: EndpointRules;
-  /** How to treat each field, decided once per name however many rows have it. */
+  /** Caches each field's classification, so that a name is only classified once. */
   readonly #kinds = new Map<string, FieldKind>();
 
   readonly #own: Scrubber;
@@ -295,7 +295,7 @@ class Redaction {
     }
     if (typeof value === 'number' || (fieldKind === 'safe' && typeof value === 'string' && isShortName(value))) return value;
     return this.#at(place, () => {
-      // The tokens of a user, by name.
+      // A user's tokens, keyed by name.
       if (field === 'tokens' && isObject(value)) return this.#walkNamed(value, depth + 1);
       if (fieldKind === 'free')
         return field === 'errors' && isObject(value) ? this.#walkNamed(value, depth + 1) : this.walk(value, 'free', depth + 1);
@@ -307,7 +307,9 @@ class Redaction {
     });
   }
 
-  /** An object whose keys are data: validation messages by parameter (`{password: "too short"}`), tokens by name. */
+  /**
+   * Walks an object whose keys are data, such as validation messages by parameter (`{password: "too short"}`) or tokens by name.
+   */
   #walkNamed(object: JsonObject, depth: number): unknown {
     return mapped(object, (value) => this.walk(value, 'free', depth + 1));
   }
@@ -321,7 +323,7 @@ class Redaction {
     }
   }
 
-  /** Redacts the whole answer: `data`, and the fields beside it. */
+  /** Redacts the whole response: `data` and its sibling fields. */
   answer(answer: ApiAnswer): ApiAnswer {
     return mapped(answer, (value, field) =>
       field === 'data' ? this.#walkData(value) : this.#walkField(field, value, 'value', 0),
@@ -338,14 +340,14 @@ class Redaction {
 }
 
 /**
- * Every answer of the API passes through here. Hides secrets by the endpoint's rules and, in all other fields, by field names and
- * by patterns in the values. In free text, only secrets that match a pattern are found.
+ * Redacts an API response. Every response passes through here. Endpoint rules apply first; all other fields are checked by name and
+ * by value pattern. In free text, only secrets that match a pattern are found.
  *
- * Secrets become `[redacted]` and are counted, `sshkeys` become `{type, fingerprint, comment}` rows, and certificates lose their
- * PEM text. Never throws on odd input.
+ * Secrets become `[redacted]` and are counted, `sshkeys` become `{type, fingerprint, comment}` rows, and certificate PEMs are
+ * dropped. Never throws on malformed input.
  *
  * @param template the endpoint's path template, for example `/nodes/{node}/qemu/{vmid}/config`
- * @param own finds the secret that the request was sent with
+ * @param own scrubber for the secret that authenticated the request
  */
 export function redactAnswer(template: string, answer: ApiAnswer, own: Scrubber = NO_SECRET): RedactedAnswer {
   const redaction = new Redaction(template, own);

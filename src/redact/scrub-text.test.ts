@@ -3,7 +3,7 @@ import { createScrubber, scrubFreeText } from './scrub-text.ts';
 
 const UUID = '7c9e6679-7425-40de-944b-e07fc1f90ae7';
 const BEARER = `mcpx_${'Q0FOQVJZ-_1a'.repeat(4).slice(0, 43)}`;
-const ODD = 'p4ss/w+rd=ümlaut?&'; // a secret with everything that encodings treat specially
+const ODD = 'p4ss/w+rd=ümlaut?&'; // full of characters that need escaping
 
 const base64 = (text: string) => Buffer.from(text, 'utf8').toString('base64');
 const base64url = (text: string) => Buffer.from(text, 'utf8').toString('base64url');
@@ -83,7 +83,7 @@ describe('createScrubber: own secrets', () => {
     expect(dirty.list[1]).toEqual({ [UUID]: `x${UUID}` }); // the input is unchanged
   });
 
-  it('hides what is nested too deeply to be read', () => {
+  it('hides values that are nested too deeply to scan', () => {
     let deep: unknown = UUID;
     for (let i = 0; i < 500; i += 1) deep = [deep];
     const result = value(deep);
@@ -150,7 +150,7 @@ describe('createScrubber: unmistakable forms', () => {
     'cost $5$ and $1$2',
     '-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----',
     'smbios uuid=4c4c4544-0042-3510-8051-b4c04f4e3432',
-  ])("keeps the program's own words: %s", (input) => {
+  ])("leaves the program's own messages unchanged: %s", (input) => {
     expect(text(input)).toEqual({ text: input, redacted: 0 });
   });
 });
@@ -280,7 +280,7 @@ describe("scrubFreeText hides secrets in administrators' notes", () => {
     'login: admin / ⟪sunny⟫ - change it',
     'iLO of the backup host: Administrator ⟪J7K2MX9Q⟫',
     'iLO of Administrator Bob',
-    // Said in a sentence
+    // In a sentence
     'user bob, pw ⟪sunny⟫',
     'user bob and password ⟪sunny⟫.',
     'user name and password prompt',
@@ -384,13 +384,13 @@ it.each([
   ['a value', { a: UUID }],
   ['a key', { [UUID]: 1 }],
   ['two encoded copies', [`${base64(UUID)} ${base64(UUID)}`]],
-])('the own secret is hidden in %s of structured data', (_where, data) => {
+])('our own secret is hidden in %s of structured data', (_where, data) => {
   const shown = JSON.stringify(createScrubber([UUID]).value(data).value);
   expect(shown).not.toContain(UUID);
   expect(shown).not.toContain(base64(UUID).slice(4, 40));
 });
 
-it('structured data that is nested too deeply is hidden unread', () => {
+it('structured data that is nested too deeply is hidden without being scanned', () => {
   let data: unknown = 'sunflower';
   for (let depth = 0; depth < 60; depth += 1) data = { a: [data] };
   expect(JSON.stringify(createScrubber([]).value(data).value)).not.toContain('sunflower');

@@ -11,7 +11,7 @@ import { scrubUrls } from './url-secrets.ts';
 
 /** Removes secrets from finished answers, errors, logs and progress messages. */
 export interface Scrubber {
-  /** Scrubs one text. Returns the same string if nothing was found. */
+  /** Scrubs a string. Returns it unchanged if nothing was found. */
   text(text: string): Scrubbed;
   /** Scrubs every string and key of a JSON-like value. Returns the same reference if nothing was found. */
   value(value: unknown): { value: unknown; redacted: number };
@@ -21,9 +21,9 @@ export interface Scrubber {
 const MAX_DEPTH = 100;
 
 /**
- * Creates the scrubber for every text that leaves the program. It finds the given secrets in many encodings (case-insensitive
- * plain text, percent, JSON and HTML escapes, hex, base64 and base64url at all alignments, UUIDs without dashes), and formats
- * that can only be secrets. It uses no heuristics, so our own wording never matches.
+ * Creates the scrubber for all of the program's output. It finds the given secrets in many encodings (case-insensitive plain text,
+ * percent, JSON and HTML escapes, hex, base64 and base64url at all alignments, UUIDs without dashes), and formats that can only be
+ * secrets. It uses no heuristics, so our own wording never matches.
  *
  * @param secrets the process's own secrets (token secrets, bearer tokens); those under 4 characters are ignored
  */
@@ -83,7 +83,10 @@ export function createScrubber(secrets: readonly string[]): Scrubber {
   return { text, value };
 }
 
-/** Credentials in a recognisable vendor format. Only for upstream text: ours may contain `sk-` and the like. */
+/**
+ * Credentials in a recognisable vendor format. Only applied to upstream text, because our own output may contain `sk-` and the
+ * like.
+ */
 const VENDOR_IDS = new RegExp(
   [
     '\\b(?:AKIA|ASIA|AROA|AIDA|AGPA|ANPA|ANVA|ABIA|ACCA)[A-Z0-9]{16}\\b', // AWS
@@ -113,10 +116,13 @@ const VENDOR_IDS = new RegExp(
   'g',
 );
 
-/** Proxmox subscription keys. The prefix stays, because it only names the kind of subscription. */
+/** Proxmox subscription keys. The prefix is kept because it only identifies the subscription type. */
 const SUBSCRIPTION_KEY = /\b(p(?:ve|bs|mg)\d?[a-z]-)[0-9a-f]{10}\b/gi;
 
-/** `Authorization: Bearer x`, `Proxy-Authorization=Basic x`. Without a known scheme, only values that aren't plain words. */
+/**
+ * `Authorization: Bearer x`, `Proxy-Authorization=Basic x`. Without a known scheme, the value only matches if it isn't a plain
+ * word.
+ */
 const AUTHORIZATION =
   /(authorization["']? ?[:=] ?["']?)(Digest [^\n"]+|(?:Bearer|Basic|Token|Negotiate|NTLM|ApiKey|Key|AWS4-HMAC-SHA256|GenieKey|Splunk|PVEAPIToken) [^\s"',;]+|(?=[a-z]*[^a-z\s"',;])[^\s"',;]{6,})/gi;
 const BEARER = /\b(Bearer )(?!(?:tokens?|auth\w*|scheme|realm|error|header)\b)([^\s"'`,;<>()]{6,})/g;
@@ -139,8 +145,8 @@ function scrubAuthorization(text: string): Scrubbed {
 const LOGGED_CONTROL = /#(0[012]\d|03[01]|127)/g;
 
 /**
- * Scrubs a text in its readable form, without invisible characters: a soft hyphen in `password` would hide the word from every
- * pattern. Returns the same string if nothing was found.
+ * Strips invisible characters before scrubbing, because a soft hyphen in `password` would defeat every pattern. Returns the
+ * original string if nothing was found.
  */
 export function scrubVisible(text: string, scrub: (visible: string) => Scrubbed): Scrubbed {
   const decoded = repairMojibake(text).replace(LOGGED_CONTROL, (_, code: string) => String.fromCharCode(Number(code)));
@@ -152,10 +158,10 @@ export function scrubVisible(text: string, scrub: (visible: string) => Scrubbed)
 }
 
 /**
- * Cleans free text from upstream (notes, logs, task status, errors) as far as patterns allow: private keys, password hashes,
+ * Scrubs upstream free text (notes, logs, task statuses, errors) on a best-effort basis. Redacts private keys, password hashes,
  * tickets, API tokens, URL passwords and parameters, `Authorization` and `Bearer`, `password: x`, `secret=x`, `--token x`,
- * cloud-config passwords, vendor ids. Ordinary sentences about passwords or tokens, UPIDs, permission messages and placeholders
- * stay. Returns the same string if nothing was found.
+ * cloud-config passwords and vendor credentials. Keeps ordinary sentences about passwords or tokens, UPIDs, permission messages and
+ * placeholders. Returns the same string if nothing was found.
  */
 export function scrubFreeText(text: string): Scrubbed {
   return text.length < 4 ? { text, redacted: 0 } : scrubVisible(text, (visible) => applyScrubbers(visible, FREE_TEXT));

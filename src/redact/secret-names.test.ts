@@ -25,7 +25,7 @@ it.each(
   expect(isSecretName(name)).toBe(false);
 });
 
-it("doesn't treat a whole text as a name", () => {
+it("doesn't treat long text as a field name", () => {
   expect(isSecretName(`${'word '.repeat(40)}password`)).toBe(false);
   expect(isSecretName('')).toBe(false);
   expect(isSecretName('---')).toBe(false);

@@ -1,7 +1,7 @@
 /**
- * Decides by its name whether a field holds a secret. Splits the name at `-`, `_`, `.`, `/`, spaces and camelCase, and compares
- * whole words and their endings, so that `keyboard`, `keep-last`, `keyctl`, `secauth`, `tokenid` and `pre-enrolled-keys` don't
- * match.
+ * Decides from a field's name whether it holds a secret. Splits the name at `-`, `_`, `.`, `/`, spaces and camelCase boundaries,
+ * then compares whole words and suffixes, so that `keyboard`, `keep-last`, `keyctl`, `secauth`, `tokenid` and `pre-enrolled-keys`
+ * don't match.
  */
 
 const words = (text: string): ReadonlySet<string> => new Set(text.split(' '));
@@ -12,7 +12,7 @@ const SECRET_ENDING = /(?:passwords?|passwd|passphrase|passwort|kennwort|secrets
 /** Harmless words that happen to end in one of the secret suffixes. */
 const HARMLESS_ENDINGS = words('bypass compass encompass trespass overpass underpass');
 
-/** Other words that mean a secret on their own. */
+/** Other words that indicate a secret on their own. */
 const SECRET_WORDS = words('passcode pwd psk creds keyring authorization cookie bearer jwt');
 
 /** Words that make `<word> key` a secret: `api_key`, `client-key`, `secretKey`, `preshared-key`. */
@@ -30,7 +30,7 @@ const ABOUT_WORDS = words(
   'id ids name type kind expire expires expiry expiration expired ttl count length locked enable enabled disabled required policy reset change changed age bits size format fingerprint file path script command algorithm method hint present set auth',
 );
 
-/** A name's words, lower case, without trailing digits (`wireless-key1`, `password2`). */
+/** Splits a name into lower-case words and strips trailing digits (`wireless-key1`, `password2`). */
 function wordsOf(name: string): string[] {
   return name
     .replace(/([a-z0-9])([A-Z])/g, '$1 $2')
@@ -50,8 +50,8 @@ function isSecretWord(word: string): boolean {
 const MAX_NAME_LENGTH = 120;
 
 /**
- * Whether a field of this name holds a secret. Descriptions of a secret (`tokenid`, `token-expire`, `password_file`) don't, and
- * neither do public keys (`public-key`, `master-pubkey`, `fingerprint`).
+ * Whether a field with this name holds a secret. False for metadata about a secret (`tokenid`, `token-expire`, `password_file`) and
+ * for public keys (`public-key`, `master-pubkey`, `fingerprint`).
  */
 export function isSecretName(name: string): boolean {
   if (name.length > MAX_NAME_LENGTH) return false;

@@ -2,8 +2,8 @@ import { inspect } from 'node:util';
 import { REDACTED } from './marker.ts';
 
 /**
- * A value that can't be printed by accident: string conversion, JSON, templates and `util.inspect` all show
- * `[redacted]`. Only {@link Secret.reveal} returns the value, so its uses can be found by name.
+ * A value that can't be printed by accident: string conversion, JSON, templates and `util.inspect` all show `[redacted]`. Only
+ * {@link Secret.reveal} returns the value, so every use is easy to search for.
  */
 export class Secret {
   readonly #value: string;

@@ -17,8 +17,8 @@ function scrubPart(text: string): Scrubbed {
 }
 
 /**
- * Cleans a guest's `smbios1` (`uuid=..,serial=..,base64=1`): URL credentials and queries, systemd credentials. With `base64=1`,
- * decodes, cleans and re-encodes every part except the uuid, so that the string keeps its form.
+ * Scrubs URL credentials, query strings and systemd credentials from a guest's `smbios1` (`uuid=..,serial=..,base64=1`). With
+ * `base64=1`, every part except the uuid is decoded, scrubbed and re-encoded, which preserves the format.
  */
 export function scrubSmbios(text: string): Scrubbed {
   if (!/(?:^|,)base64=1(?:,|$)/.test(text)) {

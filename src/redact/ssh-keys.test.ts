@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { scrubFreeText } from './scrub-text.ts';
 import { shortenSshKeys, summarizeSshKeys } from './ssh-keys.ts';
 
-// A made-up key. The fingerprint that a test below expects is what `ssh-keygen -lf` prints for it.
+// A made-up key. The expected fingerprint below comes from `ssh-keygen -lf`.
 const ED25519 = 'AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f';
 
 it('returns type, fingerprint and comment of every key, but no key body', () => {
@@ -24,7 +24,7 @@ it('computes the fingerprint as ssh-keygen does', () => {
   expect(keys[0]?.fingerprint).toBe('SHA256:ZkAslGjFiUHdGf/WUL8rQvkib4PTvQatUV0OUQSncCA');
 });
 
-it("hides a misplaced private key, and lines that it doesn't understand", () => {
+it('hides a misplaced private key and unrecognised lines', () => {
   const text = '-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1r\n-----END OPENSSH PRIVATE KEY-----\nmy-password-1';
   const { keys, privateKeys } = summarizeSshKeys(encodeURIComponent(text), scrubFreeText);
   expect(privateKeys).toBe(1);
@@ -39,7 +39,7 @@ it('hides secrets in comments', () => {
   expect([keys[0]?.comment, scrubbed]).toEqual(['password=[redacted]', 1]);
 });
 
-it('shortens keys inside a text', () => {
+it('shortens keys embedded in text', () => {
   expect(shortenSshKeys(`  - ssh-ed25519 ${ED25519} ops@example.com`)).toMatch(
     /^ {2}- ssh-ed25519 SHA256:\S{43} ops@example\.com$/,
   );

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { decodePercent } from './encodings.ts';
 import { REDACTED, type Scrubbed } from './marker.ts';
 
-/** What is shown of a key: enough to recognise it, without its body. */
+/** Enough information to identify a key without showing its body. */
 export interface SshKeySummary {
   /** `ssh-ed25519`, `ssh-rsa`, ...; `private key`; or `unknown` if the line isn't a key. */
   type: string;
@@ -62,7 +62,7 @@ export function summarizeSshKeys(
 
 const KEY_IN_TEXT = new RegExp(`\\b(${KEY_TYPE})\\s+(AAAA[A-Za-z0-9+/]{4,}={0,3})`, 'g');
 
-/** Replaces the body of every public key in a text (a cloud-config, a raw configuration) with its fingerprint. */
+/** Replaces the body of every public key in `text` (such as a cloud-config or raw configuration) with its fingerprint. */
 export function shortenSshKeys(text: string): string {
   if (!text.includes(' AAAA')) return text;
   return text.replace(KEY_IN_TEXT, (_match, type: string, body: string) => `${type} ${fingerprintOf(body) ?? ''}`.trimEnd());

@@ -3,16 +3,16 @@ import { hideSpans, type Span } from './hide.ts';
 import { isPasswordLabel, PASSWORD_NAME } from './labels.ts';
 import type { Scrubbed } from './marker.ts';
 
-/** Separators between cells: HTML tags, Markdown bars, tabs, semicolons, commas, wide gaps. */
+/** Cell separators: HTML tags, Markdown pipes, tabs, semicolons, commas and runs of spaces. */
 const SEPARATORS = [/<\/?t[hd]\b[^<>]*>/gi, /\|/g, /\t/g, /;/g, /,/g, / {2,}/g] as const;
 
-/** The line between the heading of a Markdown table and its rows. */
+/** The delimiter row under a Markdown table's header. */
 const RULE = /^[\s|:-]*-[\s|:-]*$/;
 
 /** A heading is a name, not a sentence. */
 const HEADING = /^[^\d.:!?]{0,30}$/;
 
-/** The columns with passwords in a table. */
+/** A table's password columns. */
 interface Columns {
   readonly separator: RegExp;
   readonly count: number;
@@ -55,7 +55,7 @@ function columnsBelow(text: string, row: Span, next: Span): Columns | undefined 
   return undefined;
 }
 
-/** Hides passwords in columns of tables: Markdown, HTML, CSV, or aligned with spaces. */
+/** Redacts password columns in Markdown, HTML, CSV and space-aligned tables. */
 export function scrubTables(text: string): Scrubbed {
   if (!PASSWORD_NAME.test(text)) return { text, redacted: 0 };
   const rows = piecesOf(text, { start: 0, end: text.length }, /<tr\b/i.test(text) ? /<tr\b/gi : /\n/g);

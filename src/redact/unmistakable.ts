@@ -25,13 +25,13 @@ export function closesPrivateKey(text: string): boolean {
 function scrubPem(text: string): Scrubbed {
   if (!text.includes('PRIVATE KEY')) return { text, redacted: 0 };
   const found: Span[] = [];
-  // Collected once, so that a text with many BEGIN lines isn't searched again for each of them.
+  // Find the END lines up front, to avoid rescanning the text for every BEGIN line.
   const ends = [...text.matchAll(PEM_END)].map((end) => end.index + end[0].length);
   for (const { index: start, 0: begin } of text.matchAll(PEM_BEGIN)) {
     if (start < (found.at(-1)?.end ?? 0)) continue;
     while (ends[0] !== undefined && ends[0] < start) ends.shift();
     const [end = Number.POSITIVE_INFINITY] = ends;
-    // A key without its END line: hides the lines that still look like the key, but not the text after them.
+    // If the END line is missing, hide the lines that look like key data but keep the text after them.
     PEM_BODY_WITHOUT_END.lastIndex = start + begin.length;
     const body = PEM_BODY_WITHOUT_END.exec(text)?.[0].length ?? 0;
     found.push({ start, end: end - start <= MAX_PEM_LENGTH ? end : start + begin.length + body });
@@ -47,12 +47,12 @@ const TICKET = /P(?:VE|BS|MG)[A-Z]{0,8}:(?:[^:\s]{1,128}@[^:\s]{1,64}:)?[0-9A-F]
 const API_TOKEN = /(P(?:VE|BS|MG)APIToken[= ])[^\s'"<>,;!]{1,128}![\w.-]{1,128}[=:](?=[^\s'"<>,;]{0,200}\d)[^\s'"<>,;]{8,}/g;
 const TOKEN_UUID = /(![A-Za-z][\w.-]{0,127}(?:=|%3D))[0-9a-f]{8}-?(?:[0-9a-f]{4}-?){3}[0-9a-f]{12}/gi;
 
-/** The bearer tokens of this program's HTTP server: 43 characters after their prefix. */
+/** Bearer tokens for our HTTP server: a prefix followed by 43 characters. */
 const BEARER = /(?<![A-Za-z0-9])mcpx_[A-Za-z0-9_-]{40,}/g;
 
 /**
- * Replaces what can only be a secret: PEM private keys, password hashes, tickets, `PVEAPIToken=ID=SECRET`, a UUID right after
- * `!tokenname=`, and this program's bearer tokens (`mcpx_...`). Returns the same text if there was none.
+ * Redacts unambiguous secrets: PEM private keys, password hashes, tickets, `PVEAPIToken=ID=SECRET`, a UUID right after
+ * `!tokenname=`, and our own bearer tokens (`mcpx_...`). Returns the text unchanged if nothing matches.
  */
 export function scrubUnmistakable(text: string): Scrubbed {
   return applyScrubbers(text, UNMISTAKABLE);

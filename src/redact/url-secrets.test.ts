@@ -26,7 +26,7 @@ test.each([
   [`http://h/?token=${HIDDEN}`, `http://h/?token=${HIDDEN}`, 0],
   ['http://h/token=x', 'http://h/token=x', 0],
   ['http://h/?monkey=x&keyboard=y', 'http://h/?monkey=x&keyboard=y', 0],
-  // Web hooks whose path is the credential
+  // Webhooks whose path is the credential
   ['https://hooks.slack.com/services/T0/B0/x', `https://hooks.slack.com/services/${HIDDEN}`, 1],
   ['https://hooks.slack.com/workflows/x', `https://hooks.slack.com/workflows/${HIDDEN}`, 1],
   ['https://discord.com/api/webhooks/12/x', `https://discord.com/api/webhooks/12/${HIDDEN}`, 1],

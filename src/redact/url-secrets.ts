@@ -5,7 +5,7 @@ import { isSecretName } from './secret-names.ts';
 /** A URL inside any text: the scheme, then everything up to a space, quote or angle bracket. */
 const URL_PATTERN = /([A-Za-z][A-Za-z0-9+.-]{0,30}:\/\/)([^\s"'`<>\0]+)/g;
 
-/** `scheme://user:password@`, even if the password contains quotes or slashes. A port isn't taken for a password. */
+/** Matches `scheme://user:password@`, even if the password contains quotes or slashes. A port isn't mistaken for a password. */
 const USER_AND_PASSWORD = /([A-Za-z][A-Za-z0-9+.-]{0,30}:\/\/)([^\s@/"'`<>[\]:]{0,128}:(?!\d{1,5}(?:\D|$))[^\s@]{1,256})@/g;
 
 /** Query parameters that hold a secret although {@link isSecretName} doesn't match their name. */
@@ -32,12 +32,12 @@ const SECRET_PATHS: readonly RegExp[] = [
   /^([\w.-]*\.webhook\.office\.com\/webhook[^/]*\/).+/i,
 ];
 
-/** The user information of a URL without its scheme, including the `@`. */
+/** Matches the userinfo (including the `@`) in a URL whose scheme has been stripped. */
 const USER_INFO = /^[^/?#]*@/;
 
 /**
- * Removes user information (`http://user:password@host`), secret query parameters and secret webhook paths from every URL in a
- * text. A user name alone stays if it isn't a credential in that scheme (`ssh://root@host`).
+ * Removes userinfo (`http://user:password@host`), secret query parameters and secret webhook paths from every URL in `text`. A bare
+ * user name is kept for schemes where it isn't a credential (`ssh://root@host`).
  */
 export function scrubUrls(text: string): Scrubbed {
   if (!text.includes('://')) return { text, redacted: 0 };

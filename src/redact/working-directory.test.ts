@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { redactAnswer } from './redact-answer.ts';
 
-/** The text after redaction as a journal line, a syslog line, a setting and a configuration file. */
+/** Redacts the text four ways: as a journal line, a syslog line, a setting and a configuration file. */
 function readings(text: string): readonly unknown[] {
   const shown = (template: string, data: unknown): unknown => redactAnswer(template, { data }).value.data;
   return [
@@ -12,7 +12,7 @@ function readings(text: string): readonly unknown[] {
   ].map((value) => JSON.stringify(value));
 }
 
-describe("the working directory isn't hidden as a password", () => {
+describe("the working directory isn't mistaken for a password", () => {
   it.each([
     'sudo[4711]:     root : TTY=pts/0 ; PWD=/root ; USER=root ; COMMAND=/usr/sbin/qm list',
     'anna : TTY=pts/0 ; PWD=/etc/pve/nodes/pve-1 ; USER=root ; COMMAND=/usr/bin/true',

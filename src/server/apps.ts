@@ -18,7 +18,7 @@ export function withViews(tools: readonly Tool[]): Tool[] {
   );
 }
 
-/** Adds the data for the view as metadata, which models neither read nor pay for. */
+/** Attaches the view's data as metadata, which the model doesn't see and which costs no tokens. */
 export function withViewData(result: CallToolResult, whole: Readonly<Record<string, unknown>> | undefined): CallToolResult {
   return whole === undefined ? result : { ...result, _meta: { ...result._meta, whole } };
 }

@@ -18,7 +18,7 @@ export interface CallRecord {
   readonly finished: number;
   readonly caller: Caller;
   readonly tool: string;
-  /** As the client sent them. */
+  /** The arguments exactly as the client sent them. */
   readonly args: unknown;
   /** Undefined if there is no such tool. */
   readonly outcome: Dispatched | undefined;
@@ -44,9 +44,9 @@ const MAX_DEPTH = 4;
 const MAX_ALL = 100;
 
 /**
- * The line for a call, without a line break.
+ * Formats a call as a log line, without the trailing newline.
  *
- * @param known redacts the configured secrets; this function also redacts those sent with the call
+ * @param known redacts the configured secrets; this function also redacts any secrets sent with the call
  */
 export function auditLine(call: CallRecord, known: Scrubber): string {
   const { outcome, caller } = call;
@@ -81,7 +81,7 @@ function without(secrets: readonly Secret[], text: string): string {
   return secrets.reduce((rest, secret) => rest.replaceAll(secret.reveal(), REDACTED), text);
 }
 
-/** The arguments for the log: limited in size, with secrets redacted in every string. */
+/** Prepares the arguments for logging by limiting their size and redacting every string. */
 function plain(value: unknown, clean: (text: string) => string, left: { entries: number }, depth: number): unknown {
   left.entries -= 1;
   if (depth >= MAX_DEPTH || left.entries < 0) return '…';

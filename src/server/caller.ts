@@ -14,21 +14,19 @@ export interface ProxmoxToken {
 export interface Caller {
   /** Identifies the caller in the audit log and for its limits. */
   readonly name: string;
-  /** The clusters it can query; all if absent. */
+  /** The clusters that the caller can query. Default: all. */
   readonly clusters?: ReadonlySet<string> | undefined;
-  /** The toolsets it can use; all enabled ones if absent. */
+  /** The toolsets that the caller can use. Default: all enabled toolsets. */
   readonly toolsets?: ReadonlySet<ToolsetName> | undefined;
   /** The caller's own Proxmox tokens, by cluster. If it has any, the server's tokens are never used for this caller. */
   readonly tokens?: ReadonlyMap<string, ProxmoxToken> | undefined;
-  /** True if it must send its own token for every cluster that it queries. */
+  /** True if the caller must supply its own token for every cluster it queries. */
   readonly ownTokensOnly?: boolean | undefined;
-  /** Secrets that it authenticated with; they are redacted in the audit log. */
+  /** The caller's authentication secrets, to be redacted from the audit log. */
   readonly secrets?: readonly Secret[] | undefined;
 }
 
-/**
- * The runtime for this caller: only its clusters and toolsets, and its own tokens, if any, instead of the configured ones.
- */
+/** Restricts the runtime to the caller's clusters and toolsets. The caller's own tokens, if any, replace the configured ones. */
 export function scopeRuntime(runtime: Runtime, caller: Caller): Runtime {
   const { settings } = runtime;
   const clusters = new Map([...settings.clusters].filter(([name]) => caller.clusters?.has(name) ?? true));
@@ -54,8 +52,8 @@ export function scopeRuntime(runtime: Runtime, caller: Caller): Runtime {
 }
 
 /**
- * The header for a caller's own Proxmox token. With several clusters, each has its own header, so that no cluster receives the
- * secret for another.
+ * Returns the header name for a caller's own Proxmox token. With several clusters, each has a separate header, so that no cluster
+ * receives another's secret.
  */
 export function ownTokenHeader(cluster: string | undefined): string {
   return cluster === undefined ? 'X-Proxmox-Token' : `X-Proxmox-Token-${cluster}`;
@@ -69,7 +67,7 @@ function pickCluster(clusters: ReadonlyMap<string, ClusterSettings>, name: strin
   return found;
 }
 
-/** The error if a call names no cluster or an unknown one. A cluster that this caller can't query counts as unknown. */
+/** Builds the error for a missing or unknown cluster name. A cluster that this caller can't query counts as unknown. */
 export function whichCluster(names: readonly string[], wanted: string | undefined): ApiError {
   const what = wanted === undefined ? 'Which cluster?' : `There is no cluster ${JSON.stringify(wanted.slice(0, 40))} here.`;
   if (names.length === 0) return new ApiError('forbidden', 'This caller has no access to any cluster.');

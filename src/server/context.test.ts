@@ -32,7 +32,7 @@ describe('resources, prompts, completion', () => {
     expect(contents[0]).toMatchObject({ mimeType: 'text/plain', text: direct.text });
   });
 
-  test('node names are completed, whatever their case', async () => {
+  test('node name completion is case-insensitive', async () => {
     const { resourceTemplates } = await client.listResourceTemplates();
     expect(resourceTemplates.map((t) => t.uriTemplate)).toContain('proxmox://nodes/{node}');
     const { completion } = await client.complete({
@@ -42,7 +42,7 @@ describe('resources, prompts, completion', () => {
     expect(completion.values).toEqual(['pve1', 'pve2', 'pve3']);
   });
 
-  test('guest names are completed only for callers that may use the guest tools', async () => {
+  test('guest names are completed only for callers that can use the guest tools', async () => {
     const complete = async (toolsets: ReadonlySet<ToolsetName>): Promise<readonly string[]> => {
       const { some } = await connected({ runtime: async () => h.runtime, caller: { name: 'some', toolsets } });
       const argument = { name: 'vmid', value: '10' };
@@ -66,7 +66,7 @@ describe('resources, prompts, completion', () => {
     expect(h.demo.requests.slice(before).every((r) => !r.path.includes('passwd') && !r.path.includes('nope'))).toBe(true);
   });
 
-  test('T25 prompts and instructions name only tools that exist', async () => {
+  test('T25 prompts and instructions mention only tools that exist', async () => {
     const names = new Set(catalog.map((t) => t.name));
     const { prompts } = await client.listPrompts();
     const texts = [INSTRUCTIONS];
@@ -80,13 +80,13 @@ describe('resources, prompts, completion', () => {
     expect(INSTRUCTIONS.length).toBeLessThanOrEqual(800);
   });
 
-  test('an unknown prompt, or one without its argument, is refused with the reason', async () => {
+  test('an unknown prompt or a missing argument is rejected with a reason', async () => {
     await expect(client.getPrompt({ name: 'nope' })).rejects.toThrow(/no prompt/);
     const told = expect.stringMatching(/bad-argument.*needs the argument guest/);
     await expect(client.getPrompt({ name: 'triage_guest' })).rejects.toMatchObject({ code: -32_602, message: told });
   });
 
-  test("a resource that can't be read gives the tool's reason", async () => {
+  test("an unreadable resource returns the tool's error message", async () => {
     const off = h.demo.faults.add({ kind: 'html', match: '/cluster/resources' });
     h.session.forget();
     await expect(client.readResource({ uri: 'proxmox://guests/100' })).rejects.toThrow(/Error \(malformed-answer\)/);

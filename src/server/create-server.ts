@@ -15,7 +15,7 @@ import type { Runtime } from './runtime.ts';
 import { type Report, throttled } from './throttled.ts';
 import { VERSION } from './version.ts';
 
-/** How long a client may keep the list of tools, which changes only with the configuration. */
+/** How long a client can cache the tool list, which only changes with the configuration. */
 const LIST_TTL_MS = 300_000;
 
 export interface ServerParts {
@@ -23,7 +23,7 @@ export interface ServerParts {
   readonly runtime: () => Promise<Runtime>;
   /** How many clusters are configured. Default: one. */
   readonly clusters?: number;
-  /** The client; over HTTP there can be many. Default: the local client, which may use everything. */
+  /** The calling client (one of many over HTTP). Default: the local client, which is unrestricted. */
   readonly caller?: Caller;
   /** Returns the list of tools. Default: builds it from the configuration. */
   readonly tools?: () => Promise<ListedTool[]>;
@@ -31,7 +31,7 @@ export interface ServerParts {
 }
 
 /**
- * An MCP server. It loads the runtime and the tools on first use, so an instance that only does the handshake costs little (some
+ * Creates an MCP server. The runtime and tools are loaded lazily, so an instance that only does the handshake is cheap (some
  * clients start a second process just for that).
  */
 export function createMcpServer({
@@ -52,7 +52,7 @@ export function createMcpServer({
       cacheHints: { 'tools/list': { ttlMs: LIST_TTL_MS, cacheScope: 'private' } },
     },
   );
-  // With several clusters the view would not know which one to ask.
+  // With several clusters, the view wouldn't know which one to query.
   const views = (): boolean => clusters === 1 && showsViews(server);
   server.setRequestHandler('tools/list', () =>
     guarded(async () => ({ tools: views() ? withViews(await tools()) : await tools() })),
@@ -85,7 +85,7 @@ function progressOf(ctx: ServerContext): Report | undefined {
   if (progressToken === undefined) return undefined;
   return throttled((done, total, what) => {
     const params = { progressToken, progress: done, total, message: `${done} of ${total} ${what}` };
-    // If the client is gone, the call's signal stops the call.
+    // Safe to ignore: if the client has disconnected, the abort signal cancels the call.
     ctx.mcpReq.notify({ method: 'notifications/progress', params }).catch(() => undefined);
   });
 }

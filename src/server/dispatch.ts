@@ -1,6 +1,6 @@
 /**
- * Finds the cluster that a call is about. The tools themselves know only one cluster. If several are configured, every tool gets a
- * `cluster` argument here, and calls about whole clusters can go to all of them at once.
+ * Routes each call to its cluster. The tools themselves only handle one cluster. If several are configured, this module adds a
+ * `cluster` argument to every tool and can fan cluster-wide calls out to all of them.
  */
 import { z } from 'zod';
 import type { Answer } from '../answer/answer.ts';
@@ -31,19 +31,16 @@ export interface Dispatched extends ToolOutcome {
   readonly identities: readonly string[];
 }
 
-/**
- * Whether a tool can run on all clusters at once. A tool for a single node, storage, task or guest can't, because it requires an
- * argument that names the object.
- */
+/** Whether a tool can run across all clusters. Tools that require a specific node, storage, task or guest can't. */
 export function isClusterWide(tool: Tool): boolean {
   const { shape } = tool.schema;
-  // Either `vmid` or `name` can say which guest, so the schema requires neither.
+  // A guest can be specified by either `vmid` or `name`, so the schema requires neither.
   if (Object.hasOwn(shape, 'vmid') && Object.hasOwn(shape, 'name')) return false;
   const required = tool.schema.safeParse({}).error?.issues.map((issue) => issue.path[0]) ?? [];
   return required.every((key) => key === 'query');
 }
 
-/** The arguments and answer of a tool when there are several clusters. */
+/** A tool's input and output schemas when there are several clusters. */
 export interface Declaration {
   readonly input: z.ZodObject;
   readonly output: OutputSpec;
@@ -64,7 +61,7 @@ export function declarationOf(tool: Tool, clusters: readonly string[], hideNames
   };
 }
 
-/** Runs a tool on the cluster or clusters that its arguments name. Never throws. */
+/** Runs a tool on the cluster or clusters specified in its arguments. Never throws. */
 export async function dispatch(tool: Tool, raw: unknown, runtime: Runtime, options: DispatchOptions): Promise<Dispatched> {
   let sessions: readonly Session[] = [];
   const run = async (): Promise<ToolOutcome> => {
@@ -91,7 +88,7 @@ export async function dispatch(tool: Tool, raw: unknown, runtime: Runtime, optio
   };
 }
 
-/** The cluster that the call is about, and the tool's own arguments. */
+/** Splits the raw arguments into the target cluster and the tool's own arguments. */
 function targetOf(tool: Tool, raw: unknown, runtime: Runtime, configured: number): { target: string; args: unknown } {
   const names = [...runtime.settings.clusters.keys()];
   const [first] = names;
@@ -111,7 +108,7 @@ function targetOf(tool: Tool, raw: unknown, runtime: Runtime, configured: number
   return { target: wanted, args };
 }
 
-/** The one cluster that a cursor was created for. */
+/** Finds the cluster that a cursor belongs to. */
 function homeOf(cursor: string, tool: Tool, runtime: Runtime): string | undefined {
   return [...runtime.settings.clusters.keys()].find((name) => {
     const { session } = openOrError(tool, runtime, name);
@@ -140,7 +137,7 @@ function openOrError(tool: Tool, runtime: Runtime, cluster: string): Target {
   }
 }
 
-/** Queries all clusters at the same time. If one can't answer, only its own rows are missing. */
+/** Queries all clusters concurrently. A failure in one cluster doesn't affect the others. */
 function askAll(tool: Tool, raw: unknown, targets: readonly Target[], options: DispatchOptions): Promise<ToolOutcome> {
   const stats = { requests: 0, redacted: 0 };
   const sessions = targets.flatMap(({ session }) => (session instanceof Error ? [] : [session]));
@@ -184,7 +181,7 @@ function askAll(tool: Tool, raw: unknown, targets: readonly Target[], options: D
   });
 }
 
-/** Adds the field `cluster`, without which the rows of different clusters could not be told apart. */
+/** Adds the `cluster` field so that rows from different clusters can be distinguished. */
 function withCluster({ fields }: PreparedCall): readonly string[] | undefined {
   return fields === undefined || fields.length === 0 || fields.includes('cluster') ? fields : ['cluster', ...fields];
 }
@@ -193,7 +190,7 @@ function identityOf({ cluster, session }: Target): string {
   return session instanceof Error ? cluster : session.key;
 }
 
-/** Throws if the call was cancelled or no cluster answered, because then there is nothing to merge. */
+/** Throws if the call was cancelled or no cluster responded, since there is nothing to merge. */
 function throwIfNone(parts: readonly ClusterAnswer[]): void {
   const errors = parts.flatMap(({ cluster, answer }) => (answer instanceof Error ? [{ cluster, error: answer }] : []));
   const [first] = errors;
@@ -215,7 +212,7 @@ function withLimits(answer: Answer, limited: boolean): Answer {
   };
 }
 
-/** A scrubber that hides everything that any of the given scrubbers hides. */
+/** Combines several scrubbers into one. */
 function combined(scrubbers: readonly Scrubber[]): Scrubber {
   const start = createScrubber([]);
   return {

@@ -1,4 +1,4 @@
-/** The HTTP server: its listener, time-outs, health endpoints, metrics, and orderly shutdown. */
+/** The HTTP server: listener, timeouts, health endpoints, metrics and graceful shutdown. */
 import { readFileSync, unwatchFile, watchFile } from 'node:fs';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
@@ -166,7 +166,7 @@ function createListener(
     maxHeaderSize: MAX_HEADER_BYTES,
     headersTimeout: 10_000,
     requestTimeout: 30_000,
-    // Longer than the idle time-out of load balancers, so that they close an idle connection before this server does.
+    // Longer than a load balancer's idle timeout, so that the load balancer closes idle connections first.
     keepAliveTimeout: 75_000,
     connectionsCheckingInterval: CHECK_CONNECTIONS_MS,
   };
@@ -213,7 +213,7 @@ function createMetricsServer(metrics: Metrics): Server {
   );
 }
 
-/** Resolves with `host:port` once it listens. */
+/** Resolves with `host:port` once the server is listening. */
 function listen(server: Server | TlsServer, { host, port }: ListenAddress, flag: string): Promise<string> {
   return new Promise((resolve, reject) => {
     server.once('error', (error) => reject(unusable(flag, error, 'an unused address on this machine')));

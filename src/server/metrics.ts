@@ -1,4 +1,4 @@
-/** Counters of the HTTP server, in the text format of Prometheus. They name no caller, guest or node. */
+/** HTTP server metrics in Prometheus text format. They never include caller, guest or node names. */
 import { type CallRecord, outcomeOf } from './audit-log.ts';
 
 /** Upper bounds of the duration buckets, in seconds. */
@@ -11,7 +11,7 @@ export interface Metrics {
   answered(status: number): void;
   /** Counts a request refused before it reached MCP: `host`, `origin`, `unauthenticated`, `rate`, ... */
   refused(reason: string): void;
-  /** Changes the number of running requests by one. */
+  /** Increments or decrements the number of requests in flight. */
   inFlight(change: 1 | -1): void;
   render(): string;
 }

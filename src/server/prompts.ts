@@ -3,7 +3,7 @@ import { ApiError } from '../api/errors.ts';
 import { toolsOf } from '../pve/catalog.ts';
 import type { Runtime } from './runtime.ts';
 
-/** A ready-made question, offered only if all the tools it names are enabled. */
+/** A predefined prompt, offered only if all the tools it uses are enabled. */
 interface PromptDefinition {
   readonly name: string;
   readonly title: string;

@@ -7,8 +7,5 @@ export interface ReadyTool {
   readonly listed: ListedTool;
 }
 
-/**
- * The build puts the list of tools here (scripts/ready-tools.ts). When run from source, the server makes the list when a client
- * asks for it.
- */
+/** Filled in at build time by scripts/ready-tools.ts. When run from source, the server builds the tool list on demand. */
 export const READY_TOOLS: readonly ReadyTool[] = [];

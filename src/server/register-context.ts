@@ -27,8 +27,8 @@ export interface ContextParts {
 }
 
 /**
- * Registers resources, prompts and argument completion, which people use to give context to a model. Their code is loaded by the
- * first request for one of them.
+ * Registers resources, prompts and argument completion, which people use to give context to a model. The implementation is loaded
+ * on first use.
  */
 export function registerContext(server: Server, runtime: () => Promise<Runtime>, { caller, audit, views }: ContextParts): void {
   /** Writes a listing to the audit log, with the MCP method in place of a tool name. */
@@ -104,7 +104,7 @@ export function registerContext(server: Server, runtime: () => Promise<Runtime>,
   );
 }
 
-/** With several clusters, a URI such as `proxmox://guests/100` would be ambiguous: no resources, no completion. */
+/** Resources and completion are disabled with several clusters, because a URI such as `proxmox://guests/100` would be ambiguous. */
 function onlySession(runtime: Runtime): Session | undefined {
   return runtime.settings.clusters.size === 1 ? runtime.session() : undefined;
 }

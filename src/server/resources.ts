@@ -135,7 +135,7 @@ export async function readResource(
   return undefined;
 }
 
-/** The completions, by the argument's name. */
+/** Completion sources, keyed by argument name. */
 const COMPLETED: Readonly<Record<string, (inventory: Inventory) => readonly string[]>> = {
   node: ({ nodes }) => nodes.map((n) => n.node),
   vmid: ({ guests }) => guests.map((g) => String(g.vmid)),
@@ -146,7 +146,7 @@ export function isCompleted(argument: string): boolean {
   return Object.hasOwn(COMPLETED, argument);
 }
 
-/** Nodes or guests (by vmid or name) that begin with what was typed. */
+/** Returns the node names, vmids or guest names that start with the typed prefix. */
 export async function completeValue(
   session: Session,
   argument: string,
@@ -155,7 +155,7 @@ export async function completeValue(
 ): Promise<{ readonly values: readonly string[]; readonly asked: QueryOutcome }> {
   const { inventory, asked } = await inventoryOf(session, signal);
   const start = typed.toLowerCase();
-  // Scrubbed before comparing, so that nobody can find out a secret letter by letter.
+  // Scrub before matching, so that a secret can't be guessed one character at a time.
   const candidates = ((inventory && COMPLETED[argument]?.(inventory)) ?? []).map((name) => session.scrubber.text(name).text);
   return { values: [...new Set(candidates)].filter((c) => c.toLowerCase().startsWith(start)), asked };
 }
@@ -181,7 +181,7 @@ function decode(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    // The encoding is invalid, so the text is used as it is. The tool refuses it if nothing has that name.
+    // The encoding is invalid, so use the raw text. The tool will reject it if nothing has that name.
     return text;
   }
 }

@@ -21,7 +21,7 @@ const runtimeOf = () =>
   });
 const SECRET = '11111111-1111-4111-8111-111111111111';
 
-describe("sessions of callers' own tokens", () => {
+describe('sessions for caller-supplied tokens', () => {
   beforeEach(() => {
     vi.useFakeTimers();
   });
@@ -29,7 +29,7 @@ describe("sessions of callers' own tokens", () => {
     vi.useRealTimers();
   });
 
-  it('are kept while they are used, and removed with their secret five minutes later', () => {
+  it('are kept while in use, and removed with their secret after five idle minutes', () => {
     const runtime = runtimeOf();
     const first = runtime.sessionFor('lab', 'a@pve!t', SECRET, 'alice');
     for (let i = 0; i < 10; i += 1) {
@@ -63,7 +63,7 @@ describe("sessions of callers' own tokens", () => {
     expect(runtime.sessionFor('lab', 'a0@pve!t', SECRET, 'alice')).toBe(first);
   });
 
-  it('keep a limited amount of answers in total; the least recently used lose theirs first', () => {
+  it('share a response cache limit, clearing the least recently used session first', () => {
     const runtime = runtimeOf();
     const sessions = ['a0', 'a1', 'a2'].map((user) => runtime.sessionFor('lab', `${user}@pve!t`, SECRET, 'alice'));
     const forgotten: number[] = [];

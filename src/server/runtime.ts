@@ -7,12 +7,12 @@ import type { ClusterSettings, Settings } from '../config/settings.ts';
 /** The settings, connections and sessions that all calls share. Nothing is opened before the first request needs it. */
 export interface Runtime {
   readonly settings: Settings;
-  /** A cluster's session with the configured token; without a name, the first cluster's. */
+  /** Returns a cluster's session for the configured token. Defaults to the first cluster. */
   session(cluster?: string): Session;
   /**
-   * A session for a caller's own token, dropped a few minutes after its last use.
+   * Returns a session for a caller-supplied token. The session expires a few minutes after its last use.
    *
-   * @param caller who sent it
+   * @param caller the name of the caller that sent the token
    */
   sessionFor(cluster: string, tokenId: string, secret: string, caller: string): Session;
   close(): Promise<void>;
@@ -20,9 +20,9 @@ export interface Runtime {
 
 /** Maximum number of sessions for callers' own tokens. */
 const MAX_CALLER_SESSIONS = 500;
-/** How long such a session is kept after its last use. */
+/** How long the session for a caller-supplied token is kept after its last use. */
 const CALLER_IDLE_MS = 5 * 60_000;
-/** Tokens that the API hasn't accepted yet have their own limit, so that trying many can't displace accepted ones. */
+/** Tokens that the API hasn't accepted yet have a separate limit, so that a flood of guesses can't evict valid sessions. */
 const MAX_UNVERIFIED_SESSIONS = 100;
 /** Maximum number of cached characters for callers' own tokens. A large cluster has several megabytes per token. */
 const MAX_CALLER_CACHE_CHARS = 64 * 1024 * 1024;
@@ -39,7 +39,7 @@ export function createRuntime(settings: Settings, now: () => number = Date.now, 
   const callerSessions = new LRUCache<string, Session>({ max: MAX_CALLER_SESSIONS, ...lifetime });
   const unverifiedSessions = new LRUCache<string, Session>({ max: MAX_UNVERIFIED_SESSIONS, ...lifetime });
 
-  /** Clears cached answers if there are too many, in the least recently used sessions first. */
+  /** Clears cached responses when over the size limit, starting with the least recently used sessions. */
   function trim(): void {
     let kept = 0;
     for (const session of callerSessions.values()) {

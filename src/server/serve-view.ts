@@ -1,4 +1,4 @@
-/** Serves the view to the person at this machine. */
+/** Serves the view to the local user. */
 import { randomBytes } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { toolsOf } from '../pve/catalog.ts';
@@ -30,12 +30,12 @@ export async function callForView(runtime: Runtime, { tool: name, args }: Questi
 export interface ViewServer {
   /** The address of the view, valid until `close`. */
   readonly url: string;
-  /** Redirects to `url`, but only once: the browser gets it on its command line, which other users of this machine can read. */
+  /** A single-use redirect to `url`. It is passed on the browser's command line, which other local users can read. */
   readonly once: string;
   close(): Promise<void>;
 }
 
-/** Serves the view on loopback, at an address with a random key that is new in every run. */
+/** Serves the view on loopback, at a URL containing a random key generated for each run. */
 export async function serveView(runtime: Runtime, port: number): Promise<ViewServer> {
   const key = randomBytes(24).toString('base64url');
   let ticket: string | undefined = randomBytes(24).toString('base64url');
@@ -44,7 +44,7 @@ export async function serveView(runtime: Runtime, port: number): Promise<ViewSer
 
   async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method, url, headers } = request;
-    // Pages of other sites can send requests here, and their host names can point here. The headers reveal both.
+    // Check the Origin and Host headers to block cross-site requests and DNS rebinding.
     const foreign = `http://${headers.host}` !== origin || (headers.origin !== undefined && headers.origin !== origin);
     if (foreign || checkRepeated(request) !== undefined) return send(response, 403, 'text/plain', 'forbidden\n');
     if (method === 'GET' && ticket !== undefined && url === `/${ticket}`) {

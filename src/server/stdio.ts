@@ -16,7 +16,8 @@ export function serveOverStdio(settings: Settings, printLine: (line: string) => 
   };
   const load = () => Promise.all([import('./tool-handlers.ts'), runtime()]);
   const tools = async (): Promise<ListedTool[]> => {
-    // Loads what the first tool call needs while the assistant reads the list of tools. If that fails, the call reports it.
+    // Preload the code for the first tool call while the assistant reads the tool list. If loading fails, that call reports the
+    // error.
     setImmediate(
       () =>
         void load()
@@ -35,7 +36,7 @@ export function serveOverStdio(settings: Settings, printLine: (line: string) => 
   process.stdin.once('end', () => void opened?.then((r) => r.close()));
 }
 
-/** The list made at build time if it fits these settings, otherwise an empty one. */
+/** Returns the prebuilt tool list if it applies to these settings, or an empty list otherwise. */
 function readyTools({ clusters, toolsets, output }: Settings): ListedTool[] {
   const [cluster, another] = clusters.values();
   if (another !== undefined || output !== 'text') return [];

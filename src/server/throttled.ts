@@ -1,7 +1,10 @@
 /** Reports the progress of a long read. */
 export type Report = (done: number, total: number, what: string) => void;
 
-/** Most calls end before anybody could read a message, and a message sent together with the result can get lost. */
+/**
+ * Delays the first progress message, because most calls finish before anyone could read it, and a message sent together with the
+ * result can get lost.
+ */
 const AFTER_MS = 1_000;
 const EVERY_MS = 500;
 

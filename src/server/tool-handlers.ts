@@ -28,7 +28,7 @@ export function listTools(runtime: Runtime, hideClusters = false): ListedTool[] 
 
 export type ToolLists = (runtime: Runtime, hideClusters: boolean) => ListedTool[];
 
-/** Caches the lists of one runtime, because building the schemas of all tools takes longer than most calls. */
+/** Caches a runtime's tool lists, because building all the schemas takes longer than most calls. */
 export function createToolLists(): ToolLists {
   const made = new Map<boolean, ListedTool[]>();
   return (runtime, hideClusters) => {
@@ -54,7 +54,7 @@ export function describeTool(tool: Tool, structured: boolean): ListedTool {
   };
 }
 
-/** Limits that models rarely exceed. They are left out of the list to save tokens, and checked all the same. */
+/** Limits that models rarely exceed. They are omitted from the tool list to save tokens, but still enforced. */
 const UNLISTED = ['minLength', 'maxLength', 'minItems', 'maxItems', 'minimum', 'maximum'] as const;
 
 /** JSON Schema of an object, without `$schema` and the UNLISTED limits. */
@@ -65,7 +65,7 @@ function objectSchema(schema: z.ZodType): ListedTool['inputSchema'] {
       for (const key of UNLISTED) delete jsonSchema[key];
     },
   });
-  // zod's type of a JSON Schema is wider than the protocol's; the schema of an object always has type object.
+  // zod's JSON Schema type is wider than the protocol's. The cast is safe because an object schema always has type `object`.
   return { ...rest, type: 'object' } as ListedTool['inputSchema'];
 }
 
@@ -78,7 +78,7 @@ export interface CallContext {
   readonly views?: boolean | undefined;
 }
 
-/** `tools/call`; undefined if there is no such tool. A failure is an answer, never an exception. */
+/** Handles `tools/call`. Returns undefined for an unknown tool. Failures are returned as error results, never thrown. */
 export async function callTool(
   runtime: Runtime,
   name: string,

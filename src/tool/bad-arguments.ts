@@ -6,7 +6,7 @@ import { closest } from '../config/suggest.ts';
 /** Maximum number of validation issues listed in the error, to keep it short. */
 const MAX_ISSUES = 4;
 
-/** The tool that lists the values of a parameter. */
+/** Maps each parameter to the tool that lists its valid values. */
 const SHOWN_BY: ReadonlyMap<string, string> = new Map([
   ['node', 'list_nodes'],
   ['vmid', 'list_guests'],
@@ -16,10 +16,10 @@ const SHOWN_BY: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * The error for arguments that the schema refuses: what is wrong, then what to write.
+ * Builds the error for arguments that fail validation, stating what is wrong and how to fix it.
  *
- * @param known names of all parameters
- * @param given the refused arguments
+ * @param known all parameter names
+ * @param given the rejected arguments
  */
 export function badArguments(tool: string, known: readonly string[], given: unknown, { issues }: z.ZodError): ApiError {
   const messages = issues.slice(0, MAX_ISSUES).map((issue) => describeIssue(issue, known, given));
@@ -50,7 +50,7 @@ function describeIssue(issue: z.core.$ZodIssue, known: readonly string[], given:
       return `${name}: the minimum is ${issue.minimum}${UNITS[issue.origin] ?? ''}.`;
     case 'too_big':
       return `${name}: the maximum is ${issue.maximum}${UNITS[issue.origin] ?? ''}.`;
-    // The schema gives each pattern its own message, which says what to write.
+    // Each pattern in the schema has a custom message describing the expected format.
     default:
       return `${name}: ${shown} is not accepted. Use ${issue.message}.`;
   }

@@ -28,7 +28,7 @@ test.each<[string, Record<string, unknown>, Record<string, unknown>]>([
   expect(coerceArguments(schema, given)).toEqual(meant);
 });
 
-test('no parameter or value lists a synonym twice, or itself', () => {
+test('no parameter or value has a duplicate synonym or is its own synonym', () => {
   for (const [own, others] of Object.entries({ ...PARAMETER_SYNONYMS, ...VALUE_SYNONYMS })) {
     expect(new Set(others).size, own).toBe(others.length);
     expect(others).not.toContain(own);

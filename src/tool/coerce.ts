@@ -2,8 +2,8 @@ import type { z } from 'zod';
 import { resolveParameter, resolveValue } from './synonyms.ts';
 
 /**
- * Models write `"100"` for a number, `"true"` for a boolean, a string for a list, `qemu/100` for a guest id, `type` for
- * `guest_type`. The schema that clients get stays simple; this corrects whatever is unambiguous before it is checked.
+ * Corrects unambiguous mistakes before validation, so that the published schema can stay simple. Models write `"100"` for a number,
+ * `"true"` for a boolean, a string for a list, `qemu/100` for a guest ID and `type` for `guest_type`.
  */
 export function coerceArguments({ shape }: z.ZodObject, raw: unknown): unknown {
   if (raw === undefined || raw === null) return {};
@@ -38,7 +38,7 @@ interface Definition {
   readonly entries?: unknown;
 }
 
-/** The definition inside `optional` and the like. */
+/** Unwraps `optional` and similar wrappers to get the underlying definition. */
 function innermost(schema: unknown): Definition {
   let current = schema;
   for (let depth = 0; depth < 6; depth += 1) {
@@ -57,7 +57,7 @@ function definitionOf(schema: unknown): Definition {
 function coerce(key: string, schema: unknown, value: unknown): unknown {
   const { type, element, entries } = innermost(schema);
   if (type === 'array') return itemsOf(value).map((item) => coerce(key, element, item));
-  // A list with one item means that item.
+  // Unwrap a single-item list.
   const only: unknown = Array.isArray(value) && value.length === 1 ? value[0] : value;
   if (type === 'number' && typeof only === 'string') {
     const text = only.trim().replace(/^(?:qemu|lxc|vm|ct)[/:]/i, '');
@@ -73,7 +73,7 @@ function coerce(key: string, schema: unknown, value: unknown): unknown {
   return only;
 }
 
-/** The items of a list, which may also be given as the text `a, b` or `["a", "b"]`, or as a single item. */
+/** Converts a value to a list. Accepts an array, a string such as `a, b` or `["a", "b"]`, or a single item. */
 function itemsOf(value: unknown): readonly unknown[] {
   if (Array.isArray(value)) return value;
   if (typeof value !== 'string') return [value];

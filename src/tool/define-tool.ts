@@ -18,9 +18,9 @@ export interface PageRequest {
   readonly limit: number | undefined;
   /** Columns requested by name. Data for optional columns is read only if they are listed here. */
   readonly fields: readonly string[] | undefined;
-  /** When the first page was requested, in whole seconds since the epoch; relative times refer to it. */
+  /** When the first page was requested, in whole seconds since the epoch. Relative times are measured from this point. */
   readonly asked: number;
-  /** True if the answer covers several guests, so that each one's part has to be short. */
+  /** True if the answer covers several guests, in which case each guest's section must be short. */
   readonly isMultiGuest: boolean;
 }
 
@@ -36,7 +36,7 @@ export interface ToolDefinition<S extends z.ZodRawShape, O extends OutputSpec> {
   /** Extra keywords for clients that have a tool search; the model doesn't see them. */
   readonly searchHint: string;
   readonly params: S;
-  /** `vmid` may name several guests: the tool runs for each, and their answers are combined. */
+  /** True if `vmid` accepts several guests. The tool then runs once per guest and the answers are combined. */
   readonly severalGuests?: boolean;
   /** True if one of the tool's tables is paginated; adds `limit`, `cursor` and `fields`. */
   readonly paged?: boolean;
@@ -47,9 +47,9 @@ export interface ToolDefinition<S extends z.ZodRawShape, O extends OutputSpec> {
 /** The page to read; for the first one, `after` is undefined. */
 export type PagePosition = Pick<PageRequest, 'after' | 'asked'>;
 
-/** A call with checked arguments. */
+/** A call with validated arguments. */
 export interface PreparedCall {
-  /** Arguments without paging; the cursor is tied to them. */
+  /** The arguments other than paging parameters. The cursor is tied to them. */
   readonly args: Readonly<Record<string, unknown>>;
   readonly limit: number | undefined;
   readonly cursor: string | undefined;
@@ -68,7 +68,7 @@ export interface Tool {
   readonly output: OutputSpec;
   /** The schema of the arguments, which `tools/list` returns as JSON Schema. */
   readonly schema: z.ZodObject;
-  /** Checks arguments; throws an ApiError of kind `bad-argument` that says what is wrong. */
+  /** Validates the arguments. Throws a `bad-argument` ApiError describing the problem. */
   prepare(raw: unknown): PreparedCall;
 }
 
@@ -112,7 +112,7 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
           const page = { ...position, limit, fields, isMultiGuest: asked.length > 1 };
           const ask = () => answerAll(definition.output, asked, (one) => definition.run(one, call, page));
           const [first] = await Promise.allSettled([ask()]);
-          // A guest may move to another node during the call. If so, the tool runs again and asks the new one.
+          // If a guest moved to another node during the call, rerun the tool against the new node.
           if (await call.guestMoved().catch(() => false)) return finished(await ask());
           if (first.status === 'rejected') throw first.reason;
           return finished(first.value);
@@ -143,7 +143,7 @@ function finished<O extends OutputSpec>(answer: Answer<O>): Answer<O> {
   return outageFirst({ ...answer, gaps: deniedAsHidden(answer.gaps) });
 }
 
-/** Prepends cluster outages to the headline, and the advice for them to the next steps. */
+/** Puts cluster outages first in the headline, and the related advice first in the next steps. */
 function outageFirst<O extends OutputSpec>(answer: Answer<O>): Answer<O> {
   const all = answer.broken ?? brokenIn(answer.gaps.problems);
   if (all.length === 0) return answer;

@@ -1,6 +1,6 @@
 /**
- * Paging for tools that need requests for each guest. A page reads guests in vmid order until its time is up. Its cursor,
- * `[stage, vmid]`, holds the stage of the scan and the last guest that was read; the next page continues there.
+ * Paging for tools that make per-guest requests. Each page reads guests in vmid order until time runs out. The cursor, `[stage,
+ * vmid]`, records the scan stage and the last guest read, so that the next page can resume from there.
  */
 import { compareSortKeys } from '../answer/sort-key.ts';
 import type { Paged, SortKey } from '../answer/spec.ts';
@@ -13,12 +13,12 @@ interface Guest {
   readonly node: string;
 }
 
-/** What was read from many guests before time ran out. */
+/** The per-guest results collected before time ran out. */
 export interface GuestScan<G, T> {
   readonly results: readonly { readonly guest: G; readonly data: T }[];
   /** One problem for each guest that could not be read. */
   readonly gaps: Gaps;
-  /** Set if guests are left: every guest up to this vmid was read, none after it. */
+  /** Set if unread guests remain: only guests up to and including this vmid were read. */
   readonly stoppedAfter: number | undefined;
 }
 
@@ -42,7 +42,7 @@ export function resumePoint(stage: number | string, stoppedAfter: number | undef
   return stoppedAfter === undefined ? undefined : { after: [stage, stoppedAfter], why };
 }
 
-/** The gap to report in an answer without paging: which guests were not read, and how to ask about them. */
+/** Builds the gap for an unpaginated answer, stating which guests were not read and how to query them. */
 export function unreadGuestGaps(stoppedAfter: number | undefined, guests: readonly Guest[]): Gaps {
   if (stoppedAfter === undefined) return NO_GAPS;
   const rest = guests.filter((g) => g.vmid > stoppedAfter).length;
@@ -54,12 +54,12 @@ export function unreadGuestGaps(stoppedAfter: number | undefined, guests: readon
 }
 
 /**
- * Reads something from each guest. Each page gets past at least one guest, however slow its node is, so that paging always
+ * Calls `read` for each guest. Every page advances by at least one guest, however slow its node is, so that paging always
  * terminates.
  *
  * @param guests sorted by vmid
  * @param most maximum number of guests per page
- * @param chunk guests that are read before the time is checked again; fewer if each needs several requests
+ * @param chunk number of guests to read between deadline checks; use fewer if each needs several requests
  */
 export async function readByGuest<G extends Guest, T>(
   call: Call,

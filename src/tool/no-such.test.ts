@@ -17,7 +17,7 @@ test.each([
   expect(noSuch('pool', given, known, { coverage: all ? 'complete' : 'unknown' })).toMatchObject({ message, hint });
 });
 
-test('if there are many names, only the first ones are listed', () => {
+test('truncates a long list of names', () => {
   const { hint } = noSuch(
     'tag',
     'zzzzzz',

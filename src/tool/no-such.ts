@@ -6,11 +6,11 @@ import { closest } from '../config/suggest.ts';
 const MAX_NAMES = 20;
 
 /**
- * The error for a name or filter value that matches nothing: suggests a similar name or lists known ones. An answer without rows
- * would read as if the thing existed and were empty.
+ * Builds the error for a name or filter value that matches nothing, suggesting a similar name or listing the known ones. An answer
+ * with no rows would imply that the object exists but is empty.
  *
- * @param what the kind of thing, such as `pool` or `snapshot of guest 101 named`
- * @param reading says whether `known` is complete
+ * @param what the object type, such as `pool` or `snapshot of guest 101 named`
+ * @param reading indicates whether `known` is complete
  */
 export function noSuch(
   what: string,

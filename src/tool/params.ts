@@ -12,7 +12,7 @@ export const since = z.string().min(1).max(40).describe('ISO time or age such as
 export const until = z.string().min(1).max(40).describe('ISO time or age');
 export const query = z.string().min(1).max(200);
 
-/** The parameters that name a guest. Its node and type come from the inventory; if they are given, they are only checked. */
+/** The parameters that identify a guest. Node and type come from the inventory; any values supplied are only checked against it. */
 export const guest = {
   vmid: vmid.optional(),
   name: guestName.optional(),
@@ -20,10 +20,10 @@ export const guest = {
   guest_type: guestType.optional(),
 };
 
-/** Replaces `vmid` in tools that can answer about several guests. */
+/** Replaces `vmid` in tools that accept several guests. */
 export const vmids = z.array(guestId).min(1).max(30).describe('One or more ids').optional();
 
-/** Parameters of every list, besides its filters. */
+/** Paging parameters shared by all list tools. */
 export const paging = {
   limit: z.number().int().min(1).max(1000).describe('Maximum rows').optional(),
   cursor: z.string().min(1).max(2000).describe('From the previous answer').optional(),

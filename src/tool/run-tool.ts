@@ -19,7 +19,7 @@ export interface ToolOutcome {
   readonly whole?: Readonly<Record<string, unknown>> | undefined;
   readonly isError: boolean;
   readonly stats: CallStats;
-  /** Kind of the error, for exit codes and the audit log. */
+  /** The error kind, for exit codes and the audit log. */
   readonly errorKind: string | undefined;
 }
 
@@ -32,7 +32,7 @@ export interface RunOptions extends CallOptions {
 
 const MAX_ERROR_CHARS = 1_000;
 
-/** A tool call with validated arguments: how to read its answer, and what its cursors are tied to. */
+/** A validated tool call, with the function that produces its answer and the scope of its cursors. */
 export interface ValidatedCall {
   readonly output: OutputSpec;
   readonly prepared: PreparedCall;
@@ -42,7 +42,7 @@ export interface ValidatedCall {
 
 /** What `respond` needs besides the tool call itself. */
 export interface AnswerContext extends Pick<RunOptions, 'form' | 'maxChars' | 'whole'> {
-  /** Counts the requests and hidden secrets while the answer is being read. */
+  /** Counts requests and redactions while the call runs. */
   readonly stats: CallStats;
   /** Removes everything that must not appear in the answer. */
   readonly scrub: Scrubber;

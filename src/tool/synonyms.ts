@@ -1,6 +1,6 @@
 /**
- * Other names that people and models try for parameters and values. The tools' schemas don't list them, so they cost no tokens.
- * After a rename, the old name belongs here.
+ * Aliases that people and models try for parameters and values. They aren't listed in the tool schemas, so they cost no tokens.
+ * After a rename, add the old name here.
  */
 
 /** Aliases for each parameter. */
@@ -85,9 +85,9 @@ function plainName(name: string): string {
 }
 
 /**
- * Resolves an alias to its parameter; undefined if there is none.
+ * Resolves an alias to its parameter, or undefined if none matches.
  *
- * @param free parameters of the tool that were not given
+ * @param free the parameters that the caller hasn't already supplied
  */
 export function resolveParameter(name: string, free: readonly string[]): string | undefined {
   const plain = plainName(name);

@@ -3,10 +3,10 @@ import { ApiError } from '../api/errors.ts';
 const UNIT_SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, min: 60, h: 3_600, d: 86_400, w: 604_800 };
 
 /**
- * A time as people and models write it: an ISO date or time (UTC unless it has a zone), an age such as `90m`, `24h` or `7d`, or
- * seconds since the epoch. Returns seconds since the epoch; throws `bad-argument` with the parameter's name.
+ * Parses a time argument: an ISO date or timestamp (UTC by default), an age such as `90m`, `24h` or `7d`, or seconds since the
+ * epoch. Returns seconds since the epoch, or throws `bad-argument` with the parameter's name.
  *
- * @param asked when the first page was requested, in seconds since the epoch; ages count from it
+ * @param asked when the first page was requested, in seconds since the epoch; ages are relative to this
  */
 export function parseTimeParam(name: string, text: string, asked: number): number {
   const given = text.trim();
@@ -17,7 +17,7 @@ export function parseTimeParam(name: string, text: string, asked: number): numbe
   }
   if (given === 'now') return Math.floor(asked);
   if (/^\d{9,10}$/.test(given)) return Number(given);
-  // A time without a zone is UTC, like every time in the answers.
+  // A time without a zone is treated as UTC, like all timestamps in answers.
   const iso = /^\d{4}-\d{2}-\d{2}(?:[T ]\d{2}:\d{2}(?::\d{2}(?:\.\d+)?)?(Z|[+-]\d{2}:?\d{2})?)?$/.exec(given);
   if (iso !== null) {
     const withTime = given.length > 10 ? given.replace(' ', 'T') : `${given}T00:00`;

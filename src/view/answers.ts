@@ -1,4 +1,4 @@
-/** Reads values from structured answers. If one is missing or has the wrong type, the page still shows the others. */
+/** Reads values from structured answers leniently, so that a missing or wrongly typed value doesn't break the page. */
 
 export type Answer = Readonly<Record<string, unknown>>;
 export type Row = Readonly<Record<string, unknown>>;
@@ -23,7 +23,7 @@ export function answersIn(replies: Replies): readonly Answer[] {
     .filter((answer) => answer !== undefined);
 }
 
-/** The message for an empty list: only a complete answer proves that there are none. */
+/** Returns the message for an empty list. Only a complete answer proves that the list really is empty. */
 export function emptyMessage(answer: Answer | undefined, none = 'there are none'): string {
   return answer?.['coverage'] === 'complete' ? none : 'none are visible';
 }
@@ -61,7 +61,7 @@ export function texts(row: Row, key: string): readonly string[] {
   return items(row[key]).map(String);
 }
 
-/** A time, in epoch seconds. */
+/** Parses a time column into epoch seconds. */
 export function time(row: Row, key: string): number | undefined {
   const value = Date.parse(text(row, key) ?? '');
   return Number.isNaN(value) ? undefined : value / 1000;

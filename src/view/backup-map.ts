@@ -29,7 +29,7 @@ export function backupHeading(answer: Answer): string {
   const guests = rows(answer, 'guests');
   if (guests.length === 0) return `Guests: ${emptyMessage(answer)}`;
   const fresh = guests.filter((row) => text(row, 'today') === 'fresh').length;
-  // Some backup servers must be queried per guest, so with thousands of guests the answer covers only the first ones.
+  // Some backup servers must be queried per guest, so with thousands of guests the answer covers only the first page.
   const asked = answer['cursor'] === undefined ? '' : ' that were asked about';
   return `${thousands(fresh)} of ${thousands(guests.length)} guests${asked} have a fresh backup`;
 }
@@ -117,7 +117,7 @@ function cell(place: ViewContext, row: Row): Child {
     : h(`span.c.${kind}`, { title: attributes.title }, vmid);
 }
 
-/** A node with many guests, drawn as a few paths instead of an element per guest. */
+/** Draws a node with many guests as a few paths instead of one element per guest. */
 function block(place: ViewContext, node: string, guests: readonly Row[]): Element {
   const kinds = guests.map(backupKind);
   const lines = Math.ceil(guests.length / ACROSS);

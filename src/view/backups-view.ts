@@ -38,7 +38,10 @@ export function drawBackups(place: ViewContext, replies: Replies, node?: string)
   return [headerOf(place, replies, title, node !== undefined && `${node} · `), backupsBody(place, replies)];
 }
 
-/** Each guest's backup history by day, and why it has no fresh backup. With many guests, the history is shown per node. */
+/**
+ * Draws each guest's daily backup history, with the reason if it has no fresh backup. With many guests, the history is shown per
+ * node.
+ */
 export function backupsBody(place: ViewContext, replies: Replies): Element {
   const answer = answerOf(replies['Backups']);
   const guests = rows(answer, 'guests');
@@ -103,7 +106,10 @@ function byGuest(place: ViewContext, guests: readonly Row[], now: number): reado
   ];
 }
 
-/** One cell per day of a guest's backup history. Hidden from screen readers, because the adjacent text says the same. */
+/**
+ * Draws one cell per day of a guest's backup history. Hidden from screen readers, because the adjacent text gives the same
+ * information.
+ */
 export function dayCells(row: Row): Element {
   const excluded = texts(row, 'excluded').length > 0;
   const cells = [...(text(row, 'days') ?? '')].map((day) => {
@@ -124,7 +130,7 @@ function guestLine(place: ViewContext, row: Row, now: number): Element {
   );
 }
 
-/** How many guests of each node had no fresh backup, day by day. */
+/** Shows how many guests had no fresh backup, per node and day. */
 function byNode(place: ViewContext, guests: readonly Row[], now: number): readonly Child[] {
   const nodes = new Map<string, string[]>();
   for (const row of guests) {

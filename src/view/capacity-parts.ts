@@ -10,7 +10,7 @@ const MAX_ROWS = 8;
 
 export const SOURCES: Readonly<Record<string, Question>> = { Capacity: { tool: 'check_capacity', args: {} } };
 
-/** Nodes and storages, each with a link to its metrics. */
+/** Lists the nodes and storages, each with a link to its metrics. */
 export function drawSources(place: ViewContext, replies: Replies): readonly Element[] {
   return [
     headerOf(place, replies, 'Metrics for which node or storage?'),
@@ -18,7 +18,7 @@ export function drawSources(place: ViewContext, replies: Replies): readonly Elem
   ];
 }
 
-/** Storages that will be full within two years, soonest first; then those that can't be reached, hatched. */
+/** Shows the storages that will be full within two years, soonest first, followed by unreachable storages, which are hatched. */
 export function storagePart(place: ViewContext, reply: Replies[string], levels: ReadonlyMap<string, string>): Child {
   return partOf(place, 'Storage', reply, (answer) => {
     const all = rows(answer, 'storages');

@@ -4,23 +4,23 @@
 import { type Element, h } from './tree.ts';
 
 export interface Chart {
-  /** The chart in words, for screen readers. */
+  /** A description of the chart, for screen readers. */
   readonly label: string;
   readonly height: number;
   /** One value per point; undefined where nothing was measured. */
   readonly average: readonly (number | undefined)[];
   readonly low: readonly (number | undefined)[];
   readonly high: readonly (number | undefined)[];
-  /** Values at the bottom and at the top edge. */
+  /** The values at the bottom and top of the y-axis. */
   readonly from: number;
   readonly to: number;
   /** The health check's warning threshold. */
   readonly warn?: number | undefined;
-  /** Formats the values on the axis; without it, the chart shows none. */
+  /** Formats the axis labels. If omitted, the axis is unlabelled. */
   readonly format?: ((value: number) => string) | undefined;
 }
 
-/** The runs of measured (or missing) points, each as the indexes of its first and last point. */
+/** Returns the first and last index of each run of measured (or missing) points. */
 function runs(values: readonly (number | undefined)[], measured: boolean): readonly (readonly [number, number])[] {
   const found: [number, number][] = [];
   values.forEach((value, index) => {
@@ -46,7 +46,7 @@ export function chart({ label, height, average, low, high, from, to, warn, forma
     const back = [...indexes].reverse();
     return {
       band: `M${line(high, indexes)}L${line(low, back)}z`,
-      // A line needs a length, so a single point becomes a dash.
+      // A zero-length line would be invisible, so a single point is drawn as a dash.
       line: indexes.length === 1 ? `M${line(average, indexes)}h.5` : `M${line(average, indexes)}`,
     };
   });

@@ -6,7 +6,7 @@ import { catalog } from '../pve/catalog.ts';
 /** Fields outside an answer's sections: its time, and the fields of problems and hidden items. */
 const FRAME = ['as_of', 'message', 'needs', 'privilege', 'paths', 'what'];
 
-/** The views read answers by name, so a renamed column would leave a part of the page empty without an error. */
+/** The views look up columns by name, so renaming a column would silently leave part of the page empty. */
 test('every column and section that the views read exists in an answer', () => {
   const declared = new Set([...FRAME, ...catalog.flatMap(columnsOf).flatMap((column) => column.split(/[ .]/))]);
   const read = readdirSync(new URL('.', import.meta.url))

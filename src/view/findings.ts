@@ -10,10 +10,10 @@ export function severityMark(severity: string): Element {
 }
 
 /**
- * Findings with their commands.
+ * Lists findings with their commands.
  *
- * @param first show the first finding's reason, too, and a button that copies its command
- * @param of the guest that all findings are about; it isn't named again
+ * @param first also show the first finding's reason and a button that copies its command
+ * @param of the guest that all the findings refer to; its name isn't repeated
  */
 export function findingList(rows: readonly Row[], first = false, of?: number): Element {
   return h(

@@ -34,7 +34,7 @@ export function guestQuestions(vmid: number): Readonly<Record<string, Question>>
   };
 }
 
-/** The view of one guest, with its problems first. */
+/** Draws the view for one guest, starting with its problems. */
 export function drawGuest(place: ViewContext, replies: Replies, vmid: number): readonly Element[] {
   const answer = answerOf(replies['Guest']);
   const guest = record(answer?.['guest']);

@@ -7,10 +7,10 @@ import { type Child, type Element, h } from './tree.ts';
 import { capital, dateTime } from './words.ts';
 
 const FRAMES = ['hour', 'day', 'week', 'month', 'year'] as const;
-/** How far back to list tasks. For longer time frames none are listed, because clusters don't keep them that long. */
+/** How far back to list tasks. Longer time frames show no tasks, because clusters don't keep them that long. */
 const SINCE: Readonly<Record<string, string>> = { hour: '1h', day: '24h', week: '7d' };
 
-/** What a metrics view shows. Its address is `metrics/KIND/NAME/FRAME`, for a storage optionally followed by `/NODE`. */
+/** The subject of a metrics view. The route is `metrics/KIND/NAME/FRAME`, with an optional `/NODE` suffix for a storage. */
 export interface MetricsSubject {
   readonly kind: string;
   readonly name: string;
@@ -18,7 +18,7 @@ export interface MetricsSubject {
   readonly node: string | undefined;
 }
 
-/** Tool calls for the summary and the data points of the same metrics. Sent together, they share one API request. */
+/** Returns the tool calls for a metrics summary and its data points. When sent together, they share one API request. */
 export function seriesQuestions(args: Question['args']): Readonly<Record<string, Question>> {
   return { Figures: { tool: 'get_metrics', args }, Points: { tool: 'get_metrics', args: { ...args, points: true } } };
 }
@@ -28,8 +28,8 @@ export function metricsQuestions({ kind, name, frame, node }: MetricsSubject): R
   const since = SINCE[frame];
   const tasks = kind === 'guest' ? { vmid: Number(name) } : { node: kind === 'node' ? name : node };
   return {
-    // A day is the tool's default. Without `timeframe`, the call is the same as the one made in the chat, whose answer the view
-    // already has.
+    // The tool defaults to a day. Omitting `timeframe` makes this call match the one made in the chat, so the view can reuse that
+    // answer.
     ...seriesQuestions(frame === 'day' ? what : { ...what, timeframe: frame }),
     ...(since === undefined || kind === 'storage' ? {} : { Tasks: { tool: 'list_recent_tasks', args: { ...tasks, since } } }),
   };
@@ -53,7 +53,7 @@ const NAMES: Readonly<Record<string, string>> = {
 
 interface Series {
   readonly name: string;
-  /** Formats a value, which is in percent, bytes, bytes per second or a plain number. */
+  /** Formats a value as a percentage, bytes, bytes per second or a plain number. */
   readonly format: (value: number) => string;
   readonly row: Row;
   readonly unit: string;
@@ -110,7 +110,7 @@ export function drawMetrics(place: ViewContext, replies: Replies, measured: Metr
   ];
 }
 
-/** The title of the view. It says how much memory or space was used, if the limit is known. */
+/** Builds the view's title, which includes memory or space usage if the limit is known. */
 function titleOf(name: string, frame: string, series: readonly Series[]): string {
   const memory = series.find(({ name }) => name === 'memused' || name === 'mem' || name === 'used');
   const limit = number(memory?.row ?? {}, 'limit_bytes');
@@ -125,7 +125,7 @@ function between(min: number, max: number): string {
   return low === high ? `${high}%` : `${low} to ${high}%`;
 }
 
-/** A chart for each series, or only for those in `names`. */
+/** Draws a chart for each series, or only for those in `names`. */
 export function seriesPanels(replies: Replies, names?: readonly string[]): readonly Element[] {
   const points = rows(answerOf(replies['Points']), 'points');
   return seriesOf(replies['Figures'])
@@ -170,7 +170,7 @@ function panel({ name, format, row, unit }: Series, points: readonly Row[]): Ele
   );
 }
 
-/** Tasks on the time axis of the charts, to show what was running when a curve went up. */
+/** Draws tasks along the charts' time axis, to show what was running during a spike. */
 function tasksPanel(reply: Replies[string], from: number | undefined, to: number | undefined): Child {
   const answer = answerOf(reply);
   if (answer === undefined || from === undefined || to === undefined) return undefined;

@@ -26,7 +26,7 @@ function fromHidden(hidden: Row): Unseen {
   return { kind: 'other', names: [text(hidden, 'what') ?? ''], why };
 }
 
-/** Checks that were not run at all, or not everywhere. */
+/** Describes checks that were skipped or only partly run. */
 function fromChecks(row: Row): Unseen {
   const nodes = texts(row, 'nodes');
   const part = text(row, 'run') === 'partly' ? 'partly run: ' : '';
@@ -34,7 +34,7 @@ function fromChecks(row: Row): Unseen {
   return { kind: 'other', names, why: `${part}${text(row, 'why') ?? ''}` };
 }
 
-/** What can't be seen, in one line: `pve3, 4 storages, size of backups, 74 of 161 checks`. */
+/** Summarises the missing data in one line: `pve3, 4 storages, size of backups, 74 of 161 checks`. */
 function summary(unseen: readonly Unseen[], answers: readonly Answer[]): string {
   const of = (kind: Unseen['kind']): readonly string[] => [
     ...new Set(unseen.filter((each) => each.kind === kind).flatMap(({ names }) => names)),
@@ -63,8 +63,8 @@ export function headerOf(
 }
 
 /**
- * The line "Not seen", which every view has, even if nothing is missing. When expanded, it shows the reasons, and the commands that
- * grant missing privileges.
+ * Draws the "Not seen" line, which appears in every view even if nothing is missing. It expands to show the reasons and the
+ * commands that grant any missing privileges.
  */
 function notSeen(replies: Replies): Element {
   const answers = answersIn(replies);

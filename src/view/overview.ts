@@ -23,7 +23,7 @@ export const OVERVIEW: Readonly<Record<string, Question>> = {
   Guests: { tool: 'list_guests', args: { fields: ['vmid', 'name', 'node', 'status', 'cpu', 'mem'] } },
 };
 
-/** The verdict, what to do first, and summaries of backups, storages, nodes, guests and failed tasks. */
+/** Draws the verdict, the most urgent findings, and summaries of backups, storages, nodes, guests and failed tasks. */
 export function drawOverview(place: ViewContext, replies: Replies): readonly Element[] {
   const health = answerOf(replies['Health']);
   const findings = rows(health, 'findings');
@@ -75,7 +75,9 @@ export function counts(findings: readonly Row[]): Element {
 /** Checks that report high usage. */
 const USAGE_CHECKS: ReadonlySet<string> = new Set(['PVE-S03', 'PVE-N01', 'PVE-N02']);
 
-/** The severity that the ABOUT_USE checks found, by node or storage. The bars use it, so the view needs no thresholds. */
+/**
+ * Maps each node or storage to the severity reported by the ABOUT_USE checks, so that the usage bars need no separate thresholds.
+ */
 function levelsOf(findings: readonly Row[]): ReadonlyMap<string, string> {
   const levels = new Map<string, string>();
 

@@ -2,11 +2,11 @@ import { script, style } from 'embedded-view';
 import { expect, test } from 'vitest';
 import { cardPage, livePage, page } from './page.ts';
 
-test('the view has at most 45 KB of script and style', () => {
+test("the view's script and CSS total at most 45 KB", () => {
   expect(Buffer.byteLength(script) + Buffer.byteLength(style)).toBeLessThanOrEqual(45_000);
 });
 
-test('a page loads nothing, and runs only its own script', () => {
+test('a page loads no external resources and runs only its own script', () => {
   const policyOf = (html: string) => /Content-Security-Policy" content="([^"]*)"/.exec(html)?.[1];
   expect(policyOf(livePage('demo'))).toMatch(
     /^default-src 'none'; style-src 'sha256-\S+'; .*script-src 'sha256-\S+'; connect-src 'self'$/,

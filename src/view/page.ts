@@ -3,7 +3,7 @@ import { script, style } from 'embedded-view';
 import { ENVIRONMENT_CLUSTER } from '../config/settings.ts';
 import { type Child, escapeHtml, h, toHtml } from './tree.ts';
 
-/** SVG patterns: hatching, and a grid of squares that stand for many guests. */
+/** SVG patterns: hatching, and a grid of squares for drawing large numbers of guests. */
 const PATTERNS = h(
   'svg.defs',
   { width: 0, height: 0, 'aria-hidden': 'true' },
@@ -24,11 +24,11 @@ export interface PageParts {
   readonly cluster: string;
   readonly head?: Child;
   readonly body: readonly Child[];
-  /** Where the page's script may send requests; without it the page has no script. */
+  /** Where the page's script may send requests. If omitted, the page has no script. */
   readonly connect?: 'self' | 'none' | undefined;
 }
 
-/** A page that loads nothing and runs nothing but its own script, if it has one. */
+/** Builds a self-contained page that can run only its own script, if it has one. */
 export function page({ title, cluster, head, body, connect }: PageParts): string {
   const policy = [
     "default-src 'none'",
@@ -49,14 +49,14 @@ export function page({ title, cluster, head, body, connect }: PageParts): string
   ].join('');
 }
 
-/** The card in a chat, which gets its answers from the chat client. */
+/** Builds the chat card, which gets its answers from the chat client. */
 export function cardPage(): string {
   return page({ title: 'Proxmox VE', cluster: '', connect: 'none', body: [h('main.card', { tabindex: -1 })] });
 }
 
-/** The page in a browser, which gets its answers from the program that serves it. */
+/** Builds the browser page, which gets its answers from the server that hosts it. */
 export function livePage(configured: string): string {
-  // A cluster configured through environment variables has no name of its own.
+  // A cluster configured through environment variables has only a placeholder name.
   const cluster = configured === ENVIRONMENT_CLUSTER ? '' : configured;
   const links = [
     ['', 'Overview'],

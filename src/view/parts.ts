@@ -1,4 +1,4 @@
-/** Pieces that every view is made of. */
+/** Building blocks shared by all views. */
 import { type Answer, answerOf, answersIn, number, type Replies, type Reply, type Row, text, time } from './answers.ts';
 import { type Child, type Element, HIDDEN, h } from './tree.ts';
 import { dateTime } from './words.ts';
@@ -37,18 +37,18 @@ export function partOf(place: ViewContext, name: string, reply: Reply, draw: (an
   return answer === undefined ? missing(place, name, reply) : draw(answer);
 }
 
-/** A section without data: shows a hatched bar while loading, or the error. */
+/** Draws a placeholder for a section without data: a hatched bar while loading, otherwise the error. */
 export function missing(place: ViewContext, name: string, reply: Reply): Element {
   if (reply !== undefined && 'error' in reply) return part(place, name, "can't be read", h('p.m.er', reply.error));
   return part(place, name, '…', waiting(name));
 }
 
-/** The address of a view, without undefined parts. */
+/** Builds a view's route, skipping undefined segments. */
 export function route(...parts: readonly (string | number | undefined)[]): string {
   return parts.flatMap((part) => (part === undefined ? [] : encodeURIComponent(part))).join('/');
 }
 
-/** A link, or the bare text in the report. */
+/** Returns a link, or plain text in the static report. */
 export function link(place: ViewContext, route: string, ...children: readonly Child[]): Child {
   return place.live ? h('a', { href: `#${route}` }, ...children) : children;
 }

@@ -24,7 +24,7 @@ test('a report shows its findings without a script, and stores them for the next
   expect(html).toContain('Backups by day');
   const known = parseSavedFindings(html);
   expect(known?.findings).toContainEqual({ check: 'PVE-Q02', severity: 'critical', what: 'Node offline', on: 'pve3' });
-  // With a token that sees less, these findings can't be checked again, so they don't count as resolved.
+  // A less privileged token can't recheck these findings, so they don't count as resolved.
   const blind = makeReport('demo', await replies(h.as('noacl')), known);
   expect(blind.text).toMatch(/Since .*: \d new, 0 resolved, \d+ can't be checked now/);
   expect(makeReport('demo', await replies(h), known).text).toContain(': 0 new, 0 resolved');

@@ -20,7 +20,7 @@ export interface SavedFindings {
 
 export interface Report {
   readonly html: string;
-  /** For a terminal or an email. */
+  /** A plain-text version, for a terminal or an email. */
   readonly text: string;
   /** True if there is a critical finding. */
   readonly critical: boolean;
@@ -40,7 +40,7 @@ function findingsOf(health: Answer | undefined): readonly KnownFinding[] {
   );
 }
 
-/** The findings stored in an earlier report; undefined if the file isn't one. */
+/** Extracts the findings stored in an earlier report. Returns undefined if the file isn't a report. */
 export function parseSavedFindings(html: string): SavedFindings | undefined {
   const content = new RegExp(`<meta name="${FINDINGS_META_NAME}" content="([^"]*)">`).exec(html)?.[1];
   if (content === undefined) return undefined;

@@ -6,7 +6,7 @@ import { thousands } from './words.ts';
 /** A column: its heading, a function that renders its cells, and CSS classes such as `n` for numbers. */
 export type Column = readonly [heading: Child, cell: (row: Row) => Child, kind?: string];
 
-/** A plain table; the first column names the row. Rows beyond `most` are collapsed. */
+/** Builds a plain table whose first column labels each row. Rows beyond `most` are collapsed. */
 export function table(columns: readonly Column[], rows: readonly Row[], most = rows.length): Child {
   const cells = (tag: string, show: (column: Column) => Child): readonly Element[] =>
     columns.map((column, index) => h([index === 0 ? tag : 'td', column[2]].filter(Boolean).join('.'), show(column)));

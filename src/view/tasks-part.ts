@@ -17,14 +17,14 @@ const NAMES: Readonly<Record<string, string>> = {
   vzdump: 'Backup',
 };
 
-/** The task in words. The prefixes for VMs and containers are dropped: `qmstart` and `vzstart` are both "Start". */
+/** Returns a readable task name. VM and container prefixes are dropped, so `qmstart` and `vzstart` both become "Start". */
 export function taskName(row: Row): string {
   const type = text(row, 'type') ?? '';
   const plain = type.replace(/^(?:qm|vz|pct)/, '');
   return NAMES[type] ?? NAMES[plain] ?? capital(plain);
 }
 
-/** Failed tasks with their reasons. One that keeps failing is listed once, with the days on which it failed. */
+/** Lists failed tasks and why they failed. A task that keeps failing is listed once, with the days on which it failed. */
 export function tasksPart(place: ViewContext, reply: Reply): Child {
   return partOf(place, 'Tasks', reply, (answer) => {
     const failed = rows(answer, 'tasks').filter((row) => text(row, 'state') === 'failed');
@@ -78,8 +78,8 @@ function line(row: Row, now: number): Element {
 }
 
 /**
- * Whether a task failed on each of the last 14 days, oldest first. Only the first failure, the last one and the number of failures
- * are known, so this assumes one failure per day up to the last one.
+ * Returns whether a task failed on each of the last 14 days, oldest first. Only the failure count and the first and last failures
+ * are known, so this assumes one failure per day, counting back from the last.
  */
 function failedDays(row: Row, now: number): readonly boolean[] {
   const dayOf = (at: number): number => DAYS - 1 - (Math.floor(now / DAY) - Math.floor(at / DAY));

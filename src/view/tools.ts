@@ -1,7 +1,7 @@
-/** The URI at which chat clients read the view. */
+/** The URI that chat clients load the view from. */
 export const VIEW_URI = 'ui://mcp-proxmox/view';
 
-/** Tools whose answer a chat shows as a card. */
+/** Tools whose answers appear as a card in the chat. */
 export const SHOWN_TOOLS: ReadonlySet<string> = new Set([
   'get_cluster_overview',
   'check_health',

@@ -49,7 +49,7 @@ export function escapeHtml(text: string): string {
   return text.replace(/[&<>"]/g, (char) => ESCAPES[char] ?? '');
 }
 
-/** Tags without content, which are never closed. */
+/** Void elements, which have no closing tag. */
 const EMPTY: ReadonlySet<string> = new Set(['br', 'input', 'meta']);
 
 export function toHtml(child: Child): string {

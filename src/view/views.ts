@@ -14,7 +14,7 @@ export interface View {
   draw(place: ViewContext, replies: Replies): readonly Element[];
 }
 
-/** The view at an address such as `guest/100`, whose parts are URL-encoded. An unknown address shows the overview. */
+/** Returns the view for a route such as `guest/100`, whose segments are URL-encoded. Unknown routes fall back to the overview. */
 export function viewAt(address: string): View {
   const [name, first, second, third, fourth] = address.split('/').map(decoded);
   if (name === 'guest' && first !== undefined) {
@@ -35,7 +35,7 @@ export function viewAt(address: string): View {
   return { questions: OVERVIEW, draw: drawOverview };
 }
 
-/** The address of the view that fits a tool call in a chat. */
+/** Maps a tool call made in the chat to the route of the matching view. */
 export function routeOf({ tool, args }: Question, reply: Reply): string {
   const given = (key: string): string | undefined => (args[key] === undefined ? undefined : String(args[key]));
   const vmid = given('vmid') ?? number(record(answerOf(reply)?.['guest']), 'vmid');

@@ -1,8 +1,8 @@
-/** Numbers, times and names as the views show them. */
+/** Formats numbers, times and names for the views. */
 
 const DAY = 86_400;
 
-/** A rough span of time: `5 days`, `10 weeks`, `4 months`. */
+/** Formats an approximate duration: `5 days`, `10 weeks`, `4 months`. */
 export function roughDuration(seconds: number): string {
   const days = Math.round(seconds / DAY);
   if (days < 1) return seconds <= 0 ? 'now' : 'today';
@@ -40,7 +40,7 @@ export function capital(word: string): string {
   return word.slice(0, 1).toUpperCase() + word.slice(1);
 }
 
-/** The first names and the number of others: `pve1, pve2 and 4 more`. */
+/** Lists the first few names and counts the rest: `pve1, pve2 and 4 more`. */
 export function shortList(names: readonly string[], most = 4): string {
   const more = names.length - most;
   return more > 0 ? `${names.slice(0, most).join(', ')} and ${more} more` : names.join(', ');

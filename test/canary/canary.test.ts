@@ -1,6 +1,6 @@
 /**
- * T13 (test/field-faults.md): errors contain no secret. The demo cluster has a planted secret wherever the API returns one;
- * `test/sweep` searches the answers of all tools for them.
+ * T13 (test/field-faults.md): errors must not leak secrets. The demo cluster plants a secret wherever the API returns one, and
+ * `test/sweep` searches every tool's answers for these secrets.
  */
 
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
@@ -12,7 +12,7 @@ import { coveredTools, type Examples, examplesFor, examplesOf } from '../support
 import { encodingsOf } from '../support/forms-of.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
 
-/** Over HTTPS, because some errors come from the connection. */
+/** Uses HTTPS, because some errors arise at the connection level. */
 let demo: DemoCluster;
 let examples: Examples;
 let secrets: readonly string[];
@@ -28,7 +28,7 @@ function leaksIn(text: string): string[] {
   return secrets.filter((secret) => text.includes(secret));
 }
 
-/** Every tool's answer to its first example. */
+/** Calls every tool with its first example. */
 async function askAll(options: Parameters<typeof openHarness>[0] = {}): Promise<ToolOutcome[]> {
   const harness = await openHarness({ demo, role: 'full', ...options });
   const outcomes = await Promise.all(coveredTools.map(([name, tool]) => harness.call(name, examplesOf(tool, examples)[0])));
@@ -41,7 +41,7 @@ const saidIn = (outcomes: readonly ToolOutcome[]): string => outcomes.map(({ tex
 describe('T13 errors', () => {
   const kinds: readonly FaultKind[] = ['status-500', 'html', 'broken-json', 'status-595', 'status-596', 'reset'];
 
-  it.each(kinds)('%s everywhere: no answer contains a secret', async (kind) => {
+  it.each(kinds)('%s on every request: no answer contains a secret', async (kind) => {
     const off = demo.faults.add({ kind, match: '/' });
     const outcomes = await askAll();
     off();
@@ -51,14 +51,14 @@ describe('T13 errors', () => {
     for (const { text } of errors) expect(text.length).toBeLessThanOrEqual(1_000);
   });
 
-  it('a wrong or malformed token secret is not repeated', async () => {
+  it('a wrong or malformed token secret is not echoed', async () => {
     const wrong = '0badc0de-1234-4cde-8f00-5ec2e75ec2e7';
     const outcomes = await askAll({ cluster: { tokenSecret: new Secret(wrong) } });
     for (const form of encodingsOf(wrong)) expect(saidIn(outcomes)).not.toContain(form);
     expect(outcomes.filter(({ isError }) => !isError)).toEqual([]);
   });
 
-  it('no entry node: the error names hosts, not credentials', async () => {
+  it('no entry node reachable: the error lists the hosts but no credentials', async () => {
     const outcomes = await askAll({ cluster: { urls: ['https://127.0.0.1:1'] } });
     expect(leaksIn(saidIn(outcomes))).toEqual([]);
     expect(outcomes.filter(({ isError }) => !isError)).toEqual([]);
@@ -72,7 +72,7 @@ describe('T13 without faults', () => {
   });
   afterAll(() => full.close());
 
-  it("the server's own secret isn't repeated if an argument contains it", async () => {
+  it("the server's token secret isn't echoed if an argument contains it", async () => {
     const { secret } = full.demo.token('full');
     const arguments_ = [...['node', 'name', 'storage', 'upid', 'cursor'].map((key) => ({ [key]: secret })), { [secret]: 1 }];
     const said = await Promise.all(coveredTools.flatMap(([name]) => arguments_.map((args) => full.call(name, args))));

@@ -1,6 +1,6 @@
 /**
- * T13 (test/field-faults.md): no secret leaves the built program, neither in what it sends to the client (answers, errors,
- * progress) nor in standard error, whatever goes wrong.
+ * T13 (test/field-faults.md): whatever goes wrong, the built program never leaks a secret, either to the client (answers, errors,
+ * progress) or on standard error.
  */
 
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
@@ -28,7 +28,7 @@ const hello = {
 };
 
 it.each(['text', 'structured'])(
-  'T13 no output of the process contains a secret, in the form %s',
+  'T13 the process never outputs a secret in %s mode',
   async (form) => {
     const { secret } = demo.token('full');
     const server = spawnRaw(serverEnv(demo, 'full', { PROXMOX_MAX_ANSWER_CHARS: '40000', PROXMOX_TIMEOUT: '1' }), [
@@ -40,7 +40,7 @@ it.each(['text', 'structured'])(
     const examples = examplesFor(worldOf(demo));
     const calls = coveredTools.flatMap(([name, tool]) => [
       ...representatives(examplesOf(tool, examples), 3).map((args) => ({ name, arguments: args })),
-      // Wrong on purpose: the secret itself is an argument.
+      // Deliberately invalid: passes the secret itself as an argument.
       { name, arguments: { node: secret, [secret]: secret } },
     ]);
     let id = 0;
@@ -78,7 +78,7 @@ it.each(['text', 'structured'])(
   60_000,
 );
 
-it('T13 a refused token is not repeated on either stream', async () => {
+it('T13 a rejected token is not echoed on stdout or stderr', async () => {
   const secret = 'deadbeef-0000-4000-8000-00c0ffee0000';
   const server = spawnRaw({ ...serverEnv(demo), PROXMOX_TOKEN_SECRET: secret });
   server.send(hello);
@@ -89,7 +89,7 @@ it('T13 a refused token is not repeated on either stream', async () => {
   for (const form of encodingsOf(secret)) expect(`${server.stdout()}${server.stderr()}`).not.toContain(form);
 });
 
-it("T13 configuration errors don't repeat a secret in the wrong place", async () => {
+it("T13 configuration errors don't echo a misplaced secret", async () => {
   const secret = 'deadbeef-0000-4000-8000-00c0ffee0000';
   for (const [name, value] of [
     ['PROXMOX_URL', `https://root:${secret}@host:8006`],

@@ -74,7 +74,7 @@ describe('call', () => {
     expect(steady(asJson.stdout)).toBe(steady(stdout));
   });
 
-  it('accepts JSON from standard input, and --output json is the structured form', async () => {
+  it('accepts JSON on standard input, and prints structured output with --output json', async () => {
     const { code, stdout } = await runCli(
       ['call', 'get-guest', '--json', '-', '--output', 'json'],
       envOf(),
@@ -94,7 +94,7 @@ describe('call', () => {
     expect(second.stdout).not.toBe(first.stdout);
   });
 
-  it('--demo --fault shows an outage, and lists all outages for an unknown name', async () => {
+  it('--demo --fault simulates an outage, and lists the available outages if the name is unknown', async () => {
     const lost = await runCliInProcess(['call', 'list_nodes', '--demo', '--fault', 'quorum-lost']);
     expect(lost.stderr).toContain('quorum-lost: pve2 is cut off');
     expect(lost.stdout).toMatch(/^pve2\s+offline/m);
@@ -129,7 +129,7 @@ describe('call', () => {
     expect((await call('get_ceph_status', '--toolsets', 'default,ceph')).code).toBe(0);
   });
 
-  it('without settings: exit 2; an unknown guest: 1; no connection or a refused token: 3', async () => {
+  it('exits with 2 for missing settings, 1 for an unknown guest, and 3 for a failed connection or rejected token', async () => {
     expect((await runCliInProcess(['call', 'list_nodes'])).code).toBe(2);
     expect(await call('get_guest', '--vmid', '999999')).toMatchObject({ code: 1, stdout: '' });
     expect((await runCliInProcess(['call', 'list_nodes'], { ...envOf(), PROXMOX_URL: 'https://127.0.0.1:9' })).code).toBe(3);
@@ -149,7 +149,7 @@ describe('call', () => {
     expect(stdout).not.toContain('mcp-proxmox call');
   });
 
-  it('--help shows the parameters of a tool without settings', async () => {
+  it("--help shows a tool's parameters and needs no settings", async () => {
     const { code, stdout } = await runCliInProcess(['call', 'list_guests', '--help']);
     expect(code).toBe(0);
     expect(stdout).toContain('--guest-type qemu|lxc');

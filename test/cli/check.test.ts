@@ -9,7 +9,7 @@ import { type CliResult, runCli, runCliInProcess } from '../support/run-cli.ts';
 let demo: DemoCluster;
 let folder: string;
 let caFile: string;
-/** Everything that any run in this file printed. */
+/** The output of every run in this file. */
 const printed: string[] = [];
 
 beforeAll(async () => {
@@ -53,8 +53,8 @@ function area(stdout: string, name: string): string {
     .replace(/\s+/g, ' ');
 }
 
-describe('check, as each token of the embedded cluster', () => {
-  it('auditor: all good, and only GET requests are sent', async () => {
+describe("check, with each of the embedded cluster's tokens", () => {
+  it('auditor: the check passes and sends only GET requests', async () => {
     const { code, stdout, stderr } = await check(envOf('auditor'));
     expect(stderr).not.toMatch(/warning/i);
     expect(stdout).toContain('Proxmox VE 9.2.11 (repoid ');
@@ -81,7 +81,7 @@ describe('check, as each token of the embedded cluster', () => {
     expect(area(stdout, 'logs')).toContain('none optional: Sys.Syslog on /nodes');
     expect(stdout).toContain('No: it holds audit privileges only.');
     expect(stdout).toContain("pveum acl modify / --tokens 'mcp@pve!auditor' --roles LogReader");
-    // BackupReader exists already. An entry on /vms replaces the inherited one, so it must also name PVEAuditor.
+    // BackupReader already exists. An ACL entry on /vms overrides the inherited one, so it must include PVEAuditor too.
     expect(stdout).toContain("pveum acl modify /vms --tokens 'mcp@pve!auditor' --roles PVEAuditor,BackupReader");
     for (const path of [
       '/version',
@@ -122,7 +122,7 @@ describe('check, as each token of the embedded cluster', () => {
     expect(area(stdout, 'nodes')).toMatch(/^nodes none/);
   });
 
-  it('full: every privilege beyond reading is named', async () => {
+  it('full: lists every privilege beyond read access', async () => {
     const { code, stdout } = await check(envOf('full'));
     expect(code).toBe(1);
     expect(stdout).toContain('Yes. This program never does');
@@ -132,7 +132,7 @@ describe('check, as each token of the embedded cluster', () => {
     expect(stdout).toContain('Problems found: the token holds 33 privileges that no tool needs.');
   });
 
-  it('backup-one: additional privileges with their paths and what they show', async () => {
+  it('backup-one: lists the extra privileges, their paths and what they reveal', async () => {
     const { code, stdout } = await check(envOf('backup-one'));
     expect(area(stdout, 'backups')).toMatch(/^backups all only \/vms\/\d+; only \/storage\/\S+; optional: VM\.Backup/);
     expect(stdout).toMatch(/changes +on \/storage\/\S+, \/vms\/\d+ +Datastore\.AllocateSpace, VM\.Backup \(shows/);
@@ -148,7 +148,7 @@ describe('check, as each token of the embedded cluster', () => {
     expect(code).toBe(0);
   });
 
-  it('blind-one: the hidden guest is named, with the entry that hides it', async () => {
+  it('blind-one: reports the hidden guest and the ACL entry that hides it', async () => {
     const { code, stdout } = await check(envOf('blind-one'));
     const closed = demo.world.acl.find((row) => row.ugid === 'mcp@pve!blind-one' && row.roleid === 'NoAccess')?.path;
     expect(area(stdout, 'guests')).toBe(`guests except closed: ${closed}; needs VM.Audit on ${closed}`);
@@ -158,7 +158,7 @@ describe('check, as each token of the embedded cluster', () => {
 });
 
 describe('check --check-write-denied', () => {
-  it("proves that an auditor can't write, with ten requests that could change nothing", async () => {
+  it("proves that an auditor can't write, using ten harmless requests", async () => {
     const { code, stdout } = await check(envOf('auditor'), '--check-write-denied');
     const writes = demo.requests.filter((r) => r.method !== 'GET');
     expect(writes).toHaveLength(10);
@@ -170,7 +170,7 @@ describe('check --check-write-denied', () => {
     expect(code).toBe(0);
   });
 
-  it('finds what a full token may write', async () => {
+  it("detects a full token's write access", async () => {
     const { code, stdout } = await check(envOf('full'), '--check-write-denied');
     expect(demo.requests.filter((r) => r.method !== 'GET').map((r) => r.status)).toEqual(Array(10).fill(400));
     expect(stdout.match(/400 +WOULD BE ALLOWED/g)).toHaveLength(10);
@@ -178,13 +178,13 @@ describe('check --check-write-denied', () => {
     expect(code).toBe(1);
   });
 
-  it('sends nothing if the token sees no object to try it on, and says so', async () => {
+  it("sends nothing if the token can't see any object to probe, and reports that", async () => {
     const { stdout } = await check(envOf('noacl'), '--check-write-denied');
     expect(demo.requests.filter((r) => r.method !== 'GET')).toHaveLength(7);
     expect(stdout).toContain('7 of 10 denied, 3 not asked.');
   });
 
-  it('calls any other answer inconclusive, and fails', async () => {
+  it('treats any other response as inconclusive, and fails', async () => {
     demo.faults.add({ kind: 'status-500', match: /^\/pools$/ });
     const { code, stdout } = await check(envOf('auditor'), '--check-write-denied');
     expect(stdout).toMatch(/500 +inconclusive +POST +\/pools/);
@@ -192,21 +192,21 @@ describe('check --check-write-denied', () => {
     expect(code).toBe(1);
   });
 
-  it('is never sent without the flag', async () => {
+  it('sends no write probes without the flag', async () => {
     await check(envOf('full'), '--json');
     expect(new Set(demo.requests.map((r) => r.method))).toEqual(new Set(['GET']));
   });
 });
 
-describe('check, when it cannot ask', () => {
-  it('a wrong secret: exit 3, and it is not shown', async () => {
+describe("check, when the cluster can't be queried", () => {
+  it('a wrong secret: exit 3, without printing the secret', async () => {
     const { code, stdout } = await check(envOf('auditor', { PROXMOX_TOKEN_SECRET: '0badc0de-0000-4000-8000-00000badc0de' }));
     expect(code).toBe(3);
     expect(stdout).toContain('Proxmox VE refused the token');
     expect(stdout).not.toContain('0badc0de');
   });
 
-  it('no CA: exit 3, with the fingerprint found and both ways to trust the server', async () => {
+  it("no CA: exit 3, showing the server's fingerprint and both ways to trust it", async () => {
     const { PROXMOX_CA_FILE: _, ...env } = envOf('auditor');
     const { code, stdout } = await check(env);
     expect(code).toBe(3);
@@ -215,11 +215,11 @@ describe('check, when it cannot ask', () => {
     expect(stdout).toContain('PROXMOX_TLS_FINGERPRINT=');
     expect(stdout).toContain('PROXMOX_CA_FILE=');
     expect(stdout).not.toMatch(/PROXMOX_VERIFY_TLS|NODE_TLS/);
-    // There was only the handshake: no token went to an untrusted server.
+    // Only the handshake took place, so the token was never sent to the untrusted server.
     expect(demo.requests).toEqual([]);
   });
 
-  it('a wrong fingerprint: exit 3, with the one found', async () => {
+  it('a wrong fingerprint: exit 3, showing the actual fingerprint', async () => {
     const { PROXMOX_CA_FILE: _, ...env } = envOf('auditor', { PROXMOX_TLS_FINGERPRINT: Array(32).fill('AB').join(':') });
     const { code, stdout } = await check(env);
     expect(code).toBe(3);
@@ -228,7 +228,7 @@ describe('check, when it cannot ask', () => {
     expect(demo.requests).toEqual([]);
   });
 
-  it('the right fingerprint: pinned, and all good', async () => {
+  it('the right fingerprint: the certificate is pinned and the check passes', async () => {
     const { PROXMOX_CA_FILE: _, ...env } = envOf('auditor', { PROXMOX_TLS_FINGERPRINT: demo.fingerprint.toLowerCase() });
     const { code, stdout } = await check(env);
     expect(stdout).toContain('TLS: pinned by PROXMOX_TLS_FINGERPRINT');
@@ -243,7 +243,7 @@ describe('check, when it cannot ask', () => {
     expect(stdout).toContain('PROXMOX_CA_FILE=');
   });
 
-  it('an entry node that is down: the other one answers, and the report names the first', async () => {
+  it('one entry node down: uses the other node and reports the unreachable one', async () => {
     const { code, stdout } = await check(envOf('auditor', { PROXMOX_URL: `https://127.0.0.1:9,${demo.url}` }));
     expect(stdout).toMatch(/https:\/\/127\.0\.0\.1:9 +no answer\n.*connection refused/);
     expect(area(stdout, 'guests')).toBe('guests all');
@@ -251,13 +251,13 @@ describe('check, when it cannot ask', () => {
     expect(code).toBe(1);
   });
 
-  it('no entry node at all: exit 3', async () => {
+  it('no entry node reachable: exit 3', async () => {
     const { code, stdout } = await check(envOf('auditor', { PROXMOX_URL: 'https://127.0.0.1:9' }));
     expect(stdout).toContain('connection refused');
     expect(code).toBe(3);
   });
 
-  it('a misspelt variable: exit 2, without a request', async () => {
+  it('a misspelt variable: exit 2, without sending a request', async () => {
     const { code, stdout, stderr } = await check(envOf('auditor', { PROXMOX_VERFIY_TLS: 'true' }));
     expect(code).toBe(2);
     expect(stdout).toBe('');
@@ -281,7 +281,7 @@ describe('check, when it cannot ask', () => {
   });
 });
 
-describe('other options of check', () => {
+describe('check, with other options', () => {
   it('--json prints one JSON document with the same results', async () => {
     const { code, stdout } = await check(envOf('scoped'), '--json');
     const report = JSON.parse(stdout);
@@ -296,7 +296,7 @@ describe('other options of check', () => {
     });
   });
 
-  it('takes an env file, and mcp-proxmox-check is the same command', async () => {
+  it('accepts an env file, and can also be run as mcp-proxmox-check', async () => {
     const file = join(folder, 'settings.env');
     await writeFile(
       file,
@@ -325,7 +325,7 @@ describe('other options of check', () => {
     expect(code).toBe(1);
   });
 
-  it('a wrong clock is reported', async () => {
+  it('reports clock skew', async () => {
     const late = await startDemoCluster({ now: Date.now() - 3_600_000 });
     try {
       const file = join(folder, 'late.pem');
@@ -344,7 +344,7 @@ describe('other options of check', () => {
   });
 });
 
-// Last on purpose: it checks everything printed above.
+// Must run last, because it checks the output of all the tests above.
 it('no run printed a secret', () => {
   const everything = printed.join('\n');
   expect(everything.length).toBeGreaterThan(10_000);

@@ -18,7 +18,7 @@ const run = (...args: string[]) =>
 
 describe('client-config', () => {
   it.each(CLIENTS.map((c) => [c.id, c.format, c.root] as const))(
-    '%s: standard output is the configuration and nothing else, without any settings',
+    '%s: prints only the configuration to standard output, and needs no settings',
     async (id, format, root) => {
       const { code, stdout, stderr } = await run(id, '--demo');
       expect(code).toBe(0);
@@ -35,17 +35,17 @@ describe('client-config', () => {
     },
   );
 
-  it('makes a relative env file absolute, and leaves one in the home folder', async () => {
+  it('makes a relative env file path absolute, but leaves a ~/ path unchanged', async () => {
     expect((await run('cursor', '--settings', 'x.env')).stdout).toContain(JSON.stringify(join(process.cwd(), 'x.env')));
     expect((await run('cursor', '--settings', '~/x.env')).stdout).toContain('"~/x.env"');
   });
 
-  it('--link prints only the address', async () => {
+  it('--link prints only the URL', async () => {
     expect((await run('cursor', '--link')).stdout).toMatch(/^https:\/\/cursor\.com\/en\/install-mcp\?name=proxmox&config=\S+\n$/);
     expect((await run('zed', '--link')).code).toBe(2);
   });
 
-  it('--dry-run shows the change and writes nothing; --write writes it, with a backup; a second time changes nothing', async () => {
+  it('--dry-run previews the change, --write applies it and keeps a backup, and a second run changes nothing', async () => {
     const file = join(home, '.cursor', 'mcp.json');
     mkdirSync(join(home, '.cursor'));
     const before = '{\n  "mcpServers": {\n    "other": { "command": "x", "args": ["--api-key", "t-1"] }\n  }\n}\n';
@@ -66,7 +66,7 @@ describe('client-config', () => {
     expect(readdirSync(join(home, '.cursor'))).toHaveLength(2);
   });
 
-  it("a file that it can't parse stays unchanged: exit 1, with the text to add by hand", async () => {
+  it('leaves an unparsable file unchanged: exit 1, with the text to add by hand', async () => {
     const file = join(home, 'broken.json');
     writeFileSync(file, '{ "mcpServers": ');
     const { code, stdout, stderr } = await run('cursor', '--demo', '--write', '--file', file);
@@ -76,7 +76,7 @@ describe('client-config', () => {
     expect(readFileSync(file, 'utf8')).toBe('{ "mcpServers": ');
   });
 
-  it('a path where no file can be written: a plain error, with the text to add by hand', async () => {
+  it('an unusable file path: a clear error, with the text to add by hand', async () => {
     writeFileSync(join(home, 'file'), '');
     for (const [path, why] of [
       [home, 'it is a directory'],
@@ -89,7 +89,7 @@ describe('client-config', () => {
     }
   });
 
-  it.runIf(process.platform === 'linux')('a place where nothing can be written: a plain error', async () => {
+  it.runIf(process.platform === 'linux')('an unwritable location: a clear error', async () => {
     const { code, stderr } = await run('cursor', '--demo', '--write', '--file', '/sys/nowhere/x.json');
     expect(stderr).toMatch(/\nmcp-proxmox: \/sys\/nowhere\/x.json can't be written \(E\w+\)\n$/);
     expect(code).toBe(1);

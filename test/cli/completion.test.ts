@@ -25,7 +25,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-/** What bash offers at the end of a line: loads the script and calls the function that it registered. */
+/** Returns bash's completions for `line` by loading the script and calling the function it registers. */
 async function offered(line: string): Promise<string[]> {
   const script = `
     source <(mcp-proxmox completion bash)
@@ -68,7 +68,7 @@ describe('completion in bash', () => {
   });
 });
 
-it.each(['bash', 'zsh', 'fish'])('prints a script for %s that asks the program', async (shell) => {
+it.each(['bash', 'zsh', 'fish'])('prints a %s script that calls the program for completions', async (shell) => {
   const { code, stdout } = await runCli(['completion', shell]);
   expect(code).toBe(0);
   expect(stdout).toContain('__complete');

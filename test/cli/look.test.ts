@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
-test('report: a page, a summary for a mail, and an exit code for critical findings', async () => {
+test('report: produces a page, an email summary, and an exit code that signals critical findings', async () => {
   const out = join(folder, 'report.html');
   const first = await runCliInProcess(['report', '--demo', '--out', out, '--previous', out]);
   expect(first).toMatchObject({ code: 4, stdout: expect.stringMatching(/^demo: pve3 is offline.*\n\d+ critical /) });
@@ -21,14 +21,14 @@ test('report: a page, a summary for a mail, and an exit code for critical findin
   expect(second.stdout).toMatch(/\nSince \d+ \w+ 20\d\d, .* UTC: 0 new, 0 resolved\n/);
 });
 
-test('report: without an answer it exits with 3 and writes nothing', async () => {
+test("report: exits with 3 and writes nothing if the cluster can't be read", async () => {
   const out = join(folder, 'nothing.html');
   const { code, stderr } = await runCliInProcess(['report', '--demo', '--fault', 'token-revoked', '--out', out]);
   expect([code, stderr]).toEqual([3, expect.stringContaining('refused the token')]);
   await expect(stat(out)).rejects.toThrow('ENOENT');
 });
 
-test('view: an unknown --cluster is refused, with the configured ones', async () => {
+test('view: rejects an unknown --cluster and lists the configured clusters', async () => {
   const { code, stderr } = await runCliInProcess(['view', '--demo', '--cluster', 'prod', '--no-open']);
   expect([code, stderr]).toEqual([2, expect.stringContaining('--cluster: is not a configured cluster; use demo')]);
 });

@@ -20,7 +20,7 @@ const FORMS = [
 ];
 
 describe('SETUP.md and docs/privileges.md', () => {
-  it.each(commands)('have a valid form of %s', (command) => {
+  it.each(commands)('use valid syntax in %s', (command) => {
     expect(FORMS.some((form) => form.test(command))).toBe(true);
   });
 

@@ -60,8 +60,8 @@ const Launched = z.object({ mcpServers: z.object({ proxmox: z.object({ command: 
 
 const ENV_FILE = '.config/mcp-proxmox.env';
 
-describe.runIf(hasTerminal)('setup at a terminal', () => {
-  it('leads from a URL to a configured client', async () => {
+describe.runIf(hasTerminal)('setup in a terminal', () => {
+  it('guides the user from a URL to a configured client', async () => {
     const gemini = join(home, '.gemini/settings.json');
     mkdirSync(join(home, '.gemini'));
     const before = '{\n  // mine\n  "theme": "dark",\n  "mcpServers": { "files": { "command": "x" } }\n}\n';
@@ -105,7 +105,7 @@ describe.runIf(hasTerminal)('setup at a terminal', () => {
     expect(readFileSync(gemini, 'utf8')).toContain('"~/.config/mcp-proxmox.env"');
     const backup = readdirSync(join(home, '.gemini')).find((name) => name.endsWith('.bak'));
     expect(readFileSync(join(home, '.gemini', backup ?? ''), 'utf8')).toBe(before);
-    // The written entry works when the client starts it.
+    // A client can start the server from the generated entry.
     const written: unknown = parseJsonc(readFileSync(gemini, 'utf8'));
     const entry = Launched.parse(written).mcpServers.proxmox;
     expect(await talkTo(entry.command, entry.args, { HOME: home })).toContain('3 nodes, 2 online');
@@ -114,7 +114,7 @@ describe.runIf(hasTerminal)('setup at a terminal', () => {
     // The typed secret was never shown.
     expect(t.raw()).not.toContain(secret);
     expect(t.raw()).not.toContain(secret.slice(0, 8));
-    // The commands are complete, so that they can be copied.
+    // The commands are printed in full so that they can be copied.
     expect(t.text()).toContain(`pveum acl modify / --tokens '${id}' --roles PVEAuditor`);
     expect(t.text()).toContain('Datacenter > Permissions > API Tokens > Add');
     expect(new Set(demo.requests.map((r) => r.method))).toEqual(new Set(['GET']));
@@ -158,7 +158,7 @@ describe.runIf(hasTerminal)('setup at a terminal', () => {
     for (const name of [ENV_FILE, join('.config', backup)]) expect(statSync(join(home, name)).mode & 0o777).toBe(0o600);
   });
 
-  it('asks again after a refused token and an unreachable node, and writes nothing without consent', async () => {
+  it('prompts again after a rejected token or an unreachable node, and writes nothing without confirmation', async () => {
     const t = start();
     await giveUrl(t, 'https://127.0.0.1:9');
     await t.expect('No connection');
@@ -186,7 +186,7 @@ describe.runIf(hasTerminal)('setup at a terminal', () => {
     expect(t.raw()).not.toContain('0badc0de');
   });
 
-  it("doesn't pin a fingerprint that nobody compared", async () => {
+  it("doesn't pin a fingerprint that the user hasn't verified", async () => {
     const before = demo.requests.length;
     const t = start();
     await giveUrl(t);
@@ -205,7 +205,7 @@ describe.runIf(hasTerminal)('setup at a terminal', () => {
   });
 });
 
-it('without a terminal it says what to do instead: exit 2', async () => {
+it('without a terminal, suggests an alternative and exits with 2', async () => {
   const { code, stdout, stderr } = await runCli(['setup']);
   expect(code).toBe(2);
   expect(stdout).toBe('');

@@ -1,6 +1,6 @@
 /**
- * The built program and the official client in both versions of the protocol: handshake, lists, every tool, wrong arguments,
- * unknown tools, cancellation, both output forms.
+ * Tests the built program against the official client in both protocol versions: handshake, lists, every tool, invalid arguments,
+ * unknown tools, cancellation and both output formats.
  */
 
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
@@ -34,7 +34,7 @@ describe.each(ERAS)('protocol %s', (era) => {
   });
   afterAll(() => connected.close());
 
-  it('names the server', () => {
+  it("reports the server's name", () => {
     const { client } = connected;
     expect(client.getNegotiatedProtocolVersion()).toMatch(era === 'legacy' ? /^2025-/ : /^2026-07-28$/);
     expect(client.getServerVersion()?.name).toBe('mcp-proxmox');
@@ -56,16 +56,16 @@ describe.each(ERAS)('protocol %s', (era) => {
     }
   });
 
-  it.each(coveredTools)('%s answers', async (name, tool) => {
+  it.each(coveredTools)('%s returns an answer', async (name, tool) => {
     const [args] = examplesOf(tool, examples);
     const result = await connected.client.callTool({ name, arguments: { ...args } });
     expect(textOf(result).length).toBeGreaterThan(10);
-    // By default there is only text, because clients would show the model the structured form instead.
+    // Only text is returned by default, because clients would otherwise show the model the structured output instead.
     expect(result.structuredContent).toBeUndefined();
     if (result.isError === true) expect(textOf(result)).toMatch(/^Error \((?:forbidden|not-configured|node-unreachable)\)/);
   });
 
-  it('wrong arguments get an answer that says what is accepted', async () => {
+  it('invalid arguments produce an error that explains what is accepted', async () => {
     const wrong = await connected.client.callTool({ name: 'list_guests', arguments: { limit: 'many', foo: 1 } });
     expect(wrong.isError).toBe(true);
     expect(textOf(wrong)).toMatch(/limit[\s\S]*foo[\s\S]*Accepted: /);
@@ -78,7 +78,7 @@ describe.each(ERAS)('protocol %s', (era) => {
     await expect(connected.client.callTool({ name: 'delete_guest', arguments: {} })).rejects.toMatchObject({ code: -32602 });
   });
 
-  it('a cancelled call ends, and the server continues', async () => {
+  it('a cancelled call stops, and the server keeps running', async () => {
     const off = demo.faults.add({ kind: 'hang', match: '/nodes/pve1/status' });
     const abort = new AbortController();
     const started = performance.now();
@@ -97,7 +97,7 @@ describe.each(ERAS)('protocol %s', (era) => {
 });
 
 describe('tools/list', () => {
-  it('is the same in both eras, and after the calls', async () => {
+  it('is identical in both protocol versions, and unchanged after tool calls', async () => {
     const lists = await Promise.all(
       ERAS.map(async (era) => {
         const { client, close } = await connectClient(serverEnv(demo, 'noacl', { PROXMOX_TOOLSETS: 'default' }), [], era);
@@ -114,19 +114,19 @@ describe('tools/list', () => {
   });
 });
 
-describe('the structured form', () => {
+describe('structured output', () => {
   let connected: ConnectedClient;
   beforeAll(async () => {
     connected = await connectClient(serverEnv(demo), ['--structured'], '2026-07-28');
   });
   afterAll(() => connected.close());
 
-  it('every tool declares its output', async () => {
+  it('every tool declares an output schema', async () => {
     const { tools } = await connected.client.listTools();
     for (const { name, outputSchema } of tools) expect(outputSchema, name).toMatchObject({ type: 'object' });
   });
 
-  // The client itself validates structuredContent against the listed schema, and throws if it differs.
+  // The client validates structuredContent against the declared schema and throws on a mismatch.
   it.each(coveredTools)('%s matches its schema, and the text contains the same data', async (name, tool) => {
     await connected.client.listTools();
     for (const args of representatives(examplesOf(tool, examples), 2)) {

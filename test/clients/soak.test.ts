@@ -4,10 +4,10 @@ import { worldOf } from '../support/demo-world.ts';
 import { examplesFor } from '../support/examples.ts';
 import { type RawServer, serverEnv, spawnRaw } from '../support/server-process.ts';
 
-/** For a run of an hour: `CI=1 SOAK_MINUTES=60 npx vitest run test/clients/soak.test.ts`. */
+/** To run for an hour: `CI=1 SOAK_MINUTES=60 npx vitest run test/clients/soak.test.ts`. */
 const MINUTES = Number(process.env['SOAK_MINUTES'] ?? 0);
 const LEAST_ROUNDS = 4;
-/** The program sends at most eight requests to a cluster at the same time, each over its own connection. */
+/** The program sends at most eight concurrent requests to a cluster, each on a separate connection. */
 const MOST_SOCKETS = 8;
 
 const demo: DemoCluster = await startDemoCluster({ authDelayMs: 0 });
@@ -30,7 +30,7 @@ async function holds(server: RawServer): Promise<Holds> {
 }
 
 it.skipIf(process.platform === 'win32')(
-  'calls of all kinds leave no memory, handles or connections behind',
+  'a mix of calls leaks no memory, handles or connections',
   async () => {
     const hook = `--import=${new URL('../support/tell-memory.mjs', import.meta.url).href}`;
     const server = spawnRaw({ ...serverEnv(demo), NODE_OPTIONS: hook });

@@ -1,6 +1,6 @@
 /**
- * T19 (test/field-faults.md): standard output carries only the protocol, whatever comes in; the process ends with its client;
- * the server doesn't start with wrong settings.
+ * T19 (test/field-faults.md): standard output carries only protocol messages, whatever the input; the process exits when its client
+ * does; and the server refuses to start with invalid settings.
  */
 
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
@@ -59,7 +59,7 @@ async function greeted(env: Record<string, string>, args: readonly string[] = []
   return server;
 }
 
-it('the tool list made at build time equals the one made from source', async () => {
+it('the prebuilt tool list matches the one generated from source', async () => {
   const server = await greeted(serverEnv(demo, 'auditor', { PROXMOX_TOOLSETS: 'guests,logs' }));
   server.send({ jsonrpc: '2.0', id: 2, method: 'tools/list' });
   const tools = toolsOf(['guests', 'logs']).map((tool) => describeTool(tool, false));
@@ -67,7 +67,7 @@ it('the tool list made at build time equals the one made from source', async () 
 });
 
 describe('T19 standard output', () => {
-  it('carries only the protocol: answers, errors, failures of the cluster, garbage', async () => {
+  it('carries only protocol messages, even after errors, cluster failures and garbage input', async () => {
     const server = await greeted(serverEnv(demo, 'auditor', { PROXMOX_TIMEOUT: '1' }));
     server.send(call(2, 'list_nodes'));
     await server.next(withId(2));
@@ -89,7 +89,7 @@ describe('T19 standard output', () => {
     expectProtocolOnly(server.stdout());
   });
 
-  it('a message stays below the limit of clients that read lines (64 KiB)', async () => {
+  it('messages stay within the 64 KiB limit of line-based clients', async () => {
     const server = await greeted(serverEnv(demo, 'full', { PROXMOX_MAX_ANSWER_CHARS: '40000' }));
     server.send(call(2, 'list_recent_tasks', { limit: 1000 }));
     await server.next(withId(2));
@@ -99,7 +99,7 @@ describe('T19 standard output', () => {
 });
 
 describe('shutdown', () => {
-  it('closing standard input ends the process with 0, even with open connections', async () => {
+  it('exits with 0 when standard input closes, even with open connections', async () => {
     const server = await greeted(serverEnv(demo));
     server.send(call(2, 'list_guests'));
     await server.next(withId(2));
@@ -109,7 +109,7 @@ describe('shutdown', () => {
     expect(server.stderr()).toBe('');
   });
 
-  it("closing standard input ends the process even if the cluster doesn't answer", async () => {
+  it('exits when standard input closes, even if the cluster is unresponsive', async () => {
     const off = demo.faults.add({ kind: 'hang', match: '/cluster/resources' });
     const server = await greeted(serverEnv(demo));
     server.send(call(2, 'list_guests'));
@@ -121,12 +121,12 @@ describe('shutdown', () => {
     expectProtocolOnly(server.stdout());
   });
 
-  it('closing standard input ends the process before any message', async () => {
+  it('exits when standard input closes before the first message', async () => {
     const { code } = await raw(serverEnv(demo)).end();
     expect(code).toBe(0);
   });
 
-  it.each(ERAS)('a client (%s) that closes leaves no process behind', async (era) => {
+  it.each(ERAS)('closing the client (%s) leaves no process behind', async (era) => {
     const { client, pid, close } = await connectClient(serverEnv(demo), [], era);
     await client.callTool({ name: 'list_nodes', arguments: {} });
     await close();
@@ -144,8 +144,8 @@ function isAlive(pid: number): boolean {
   }
 }
 
-describe('start', () => {
-  it('nothing is sent to the cluster before the first question', async () => {
+describe('startup', () => {
+  it('nothing is sent to the cluster before the first tool call', async () => {
     const from = demo.requests.length;
     const server = await greeted(serverEnv(demo));
     server.send({ jsonrpc: '2.0', id: 2, method: 'tools/list' });
@@ -154,7 +154,7 @@ describe('start', () => {
     expect(demo.requests.length).toBe(from);
   });
 
-  it('--demo serves its own cluster, and ends with its client', async () => {
+  it('--demo serves the embedded cluster, and exits when its client does', async () => {
     const server = await greeted(bare, ['--demo']);
     server.send(call(2, 'list_guests'));
     expect(JSON.stringify(await server.next(withId(2)))).toMatch(/guests/);
@@ -180,7 +180,7 @@ describe('start', () => {
       [],
       /PROXMOX_TOKEN_SECRET_FILE/,
     ],
-  ] as const)('%s: says what is wrong on standard error, and exits with 2', async (_what, env, args, says) => {
+  ] as const)('%s: reports the problem on standard error and exits with 2', async (_what, env, args, says) => {
     const server = raw({ ...env }, args);
     const { code } = await server.end();
     expect(code).toBe(2);

@@ -11,8 +11,8 @@ beforeAll(async () => {
 });
 afterAll(() => demo.close());
 
-describe('two base URLs of one cluster', () => {
-  it('lose no call if one of them dies under load', async () => {
+describe('a cluster with two base URLs', () => {
+  it('loses no calls if one URL goes down under load', async () => {
     const asked = (node: string): boolean => demo.requests.some((request) => request.node === node);
     const server = await openHttp(settingsFor(demoClusterSettings(demo)), {
       noAuth: true,

@@ -38,7 +38,7 @@ async function ask(name: string, args: Record<string, unknown> = {}, caller: Cal
   return { text, isError: result?.isError ?? false, structured: result?.structuredContent };
 }
 
-/** The rows of the table in an answer, with their cells by column. */
+/** Parses an answer's table into rows keyed by column name. */
 function rows(text: string): Record<string, string>[] {
   const lines = text.split('\n');
   const start = lines.findIndex((line) => line.startsWith('cluster\t') || line.startsWith('vmid\t'));
@@ -62,7 +62,7 @@ describe('the schema', () => {
     expect(of('list_guests')?.properties?.['cluster']).toMatchObject({ enum: ['alpha', 'beta', 'all'] });
   });
 
-  it('names no cluster if some callers may not know them all', () => {
+  it("omits the cluster names if some callers aren't allowed to see them all", () => {
     const hidden = listTools(runtime, true);
     expect(/alpha|beta/.exec(JSON.stringify(hidden))).toBeNull();
     for (const tool of hidden) expect(tool.inputSchema.properties?.['cluster'], tool.name).not.toHaveProperty('enum');
@@ -77,7 +77,7 @@ describe('the schema', () => {
 });
 
 describe('one of several clusters', () => {
-  it('answers if the call names it', async () => {
+  it('is queried if the call specifies it', async () => {
     const [vmid] = [...worldOf(alpha).guests.keys()];
     for (const [cluster, own, other] of [
       ['alpha', 'alfa.', 'bravo.'],
@@ -101,7 +101,7 @@ describe('one of several clusters', () => {
     );
   });
 
-  it('is remembered by a cursor, so it need not be repeated', async () => {
+  it("is stored in the cursor, so it doesn't have to be repeated", async () => {
     const first = await ask('list_guests', { cluster: 'beta', limit: 5 });
     const cursor = cursorOf(first.text);
     const rest = await ask('list_guests', { cursor });
@@ -109,14 +109,14 @@ describe('one of several clusters', () => {
     expect(rest.text).toBe((await ask('list_guests', { cluster: 'beta', cursor })).text);
   });
 
-  it("refuses another cluster's cursors", async () => {
+  it("rejects another cluster's cursors", async () => {
     const cursor = cursorOf((await ask('list_guests', { cluster: 'alpha', limit: 5 })).text);
     expect((await ask('list_guests', { cluster: 'beta', limit: 5, cursor })).text).toMatch(/it was not created for this cluster/);
   });
 });
 
 describe('all clusters', () => {
-  it('puts the cluster in the first column and mixes no rows', async () => {
+  it('shows the correct cluster in the first column of every row', async () => {
     const all = rows((await ask('list_guests', { cluster: 'all', limit: 100 })).text);
     expect(all).toHaveLength(80);
     expect(Object.keys(all[0] ?? {})[0]).toBe('cluster');
@@ -127,7 +127,7 @@ describe('all clusters', () => {
     expect(new Set(all.map((row) => row['vmid'])).size).toBe(40);
   });
 
-  it('is the default for questions about whole clusters', async () => {
+  it('is the default for cluster-wide queries', async () => {
     expect((await ask('list_nodes')).text).toMatch(/^2 clusters: alpha: 3 nodes, 2 online \| beta: 3 nodes, 2 online/);
   });
 
@@ -139,7 +139,7 @@ describe('all clusters', () => {
   });
 
   it.each([{ sort: 'vmid' }, { sort: 'name' }, { sort: 'mem' }])(
-    'shows every row once, in one order: $sort',
+    'shows every row once, sorted across clusters: $sort',
     async ({ sort }) => {
       const seen: string[] = [];
       let cursor: string | undefined;
@@ -196,7 +196,7 @@ describe('all clusters', () => {
     expect(starts).toEqual([...starts].sort((a, b) => b - a));
   });
 
-  it('loses only the rows of a dead cluster', async () => {
+  it("still returns the other cluster's rows when one cluster is down", async () => {
     const dead = createRuntime(
       settingsForAll([
         demoClusterSettings(alpha, 'auditor', 'alpha'),
@@ -211,7 +211,7 @@ describe('all clusters', () => {
     await dead.close();
   });
 
-  it('says in which cluster rows are hidden', async () => {
+  it('reports which cluster has hidden rows', async () => {
     const blind = createRuntime(
       settingsForAll([demoClusterSettings(alpha, 'auditor', 'alpha'), demoClusterSettings(beta, 'noacl', 'beta')]),
     );
@@ -221,7 +221,7 @@ describe('all clusters', () => {
     await blind.close();
   });
 
-  it('fails if no cluster answers', async () => {
+  it('fails if no cluster responds', async () => {
     const dead = createRuntime(
       settingsForAll(
         ['alpha', 'beta'].map((name) => ({ ...demoClusterSettings(alpha, 'auditor', name), urls: ['https://127.0.0.1:1'] })),
@@ -233,7 +233,7 @@ describe('all clusters', () => {
     await dead.close();
   });
 
-  it('merges records and free sections too, in both forms', async () => {
+  it('also merges records and free-form sections, in both output formats', async () => {
     const structured = createRuntime({ ...runtime.settings, output: 'structured' });
     for (const { name, inputSchema } of listTools(runtime)) {
       if ((inputSchema.required ?? []).length > 0) continue;
@@ -252,7 +252,7 @@ describe('all clusters', () => {
 describe('limits', () => {
   const limited: Caller = { name: 'limited', clusters: new Set(['beta']) };
 
-  it('shows a caller only its own clusters', async () => {
+  it('shows callers only the clusters they have access to', async () => {
     const all = await ask('list_guests', { cluster: 'all', limit: 100 }, limited);
     expect(rows(all.text)).toHaveLength(40);
     expect(all.text).not.toContain('alfa.');
@@ -262,7 +262,7 @@ describe('limits', () => {
     expect((await ask('get_guest', { vmid: 100 }, limited)).text).toContain('bravo.');
   });
 
-  it('uses a cluster only with the toolsets that it allows', async () => {
+  it('restricts each cluster to its allowed toolsets', async () => {
     const some = createRuntime(
       settingsForAll([
         { ...demoClusterSettings(alpha, 'auditor', 'alpha'), toolsets: ['guests'] },

@@ -1,6 +1,6 @@
 /**
- * Several tools are asked about the same random cluster, with tokens that differ in privileges. The tools must agree on what
- * is running, free, failed or backed up.
+ * Runs several tools against the same random cluster, using tokens with different privileges. The tools must agree on what is
+ * running, free, failed or backed up.
  */
 import type { DemoRole } from 'fake-proxmox/types.ts';
 import { createRandom, type Random } from 'fake-proxmox/world/random.ts';
@@ -131,7 +131,7 @@ describe.each<[seed: number, role: DemoRole]>([
       const here = running.filter((g) => g['node'] === node['node']).length;
       expect(node['running'] ?? 0, `running on ${node['node']}`).toBe(here);
       const { status } = await ask('get_node_status', { node: node['node'], sections: ['status'] });
-      // A token that can't see the node's figures doesn't get this part.
+      // This section is omitted if the token can't see the node's metrics.
       if (status === undefined || node['status'] !== 'online') continue;
       const { running: own, cpu_pct } = z.looseObject({}).parse(status);
       expect({ own: own ?? 0, cpu_pct }, `${node['node']}`).toEqual({ own: here, cpu_pct: node['cpu_pct'] });
@@ -146,7 +146,7 @@ describe.each<[seed: number, role: DemoRole]>([
     expect(figures(forecast)).toEqual(figures(storages));
   });
 
-  test('all tools agree on the failed tasks of a day', async () => {
+  test('all tools agree on the tasks that failed in the last 24 hours', async () => {
     const overview = await ask('get_cluster_overview');
     const counted = /(\d+) failed tasks? in the last 24 h/.exec(overview.summary)?.[1];
     // Without the privilege to see everybody's tasks, nothing is counted.

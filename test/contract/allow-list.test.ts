@@ -1,7 +1,7 @@
 /**
- * T1, T29 (test/field-faults.md): compares the allow-list with the schema facts of every supported release: each endpoint
- * exists from the given release on, with the given query keys and the privilege that the API requires. Endpoints that must
- * never be requested (GETs with side effects, secrets, outbound requests) are not on it.
+ * T1, T29 (test/field-faults.md): checks the allow-list against the schema facts of every supported release. Each endpoint's first
+ * release, query keys and required privilege must match the API. Endpoints that must never be called (GETs that have side effects,
+ * return secrets or make outbound requests) must not be listed.
  */
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
@@ -29,7 +29,7 @@ const rank = (release: string): number => {
 const has = (since: string | undefined, release: string): boolean => since === undefined || rank(release) >= rank(since);
 
 describe('T1 the allow-list matches the API', () => {
-  it('every endpoint exists in exactly the releases that its `since` says', () => {
+  it('every endpoint exists in exactly the releases that its `since` implies', () => {
     const wrong = paths.flatMap((path) =>
       RELEASES.filter((release) => endpointsOf(release).has(path) !== has(endpointSpec(path).since, release)).map(
         (release) => `${path}: ${endpointsOf(release).has(path) ? 'is' : 'is not'} in ${release}`,
@@ -38,14 +38,14 @@ describe('T1 the allow-list matches the API', () => {
     expect(wrong).toEqual([]);
   });
 
-  it('exactly the endpoints that are proxied to another node are declared so', () => {
+  it('an endpoint is declared as proxied if and only if the API proxies it to another node', () => {
     const wrong = paths.filter(
       (path) => isRelayed(path) !== RELEASES.some((release) => endpointsOf(release).get(path)?.proxyto !== undefined),
     );
     expect(wrong).toEqual([]);
   });
 
-  it('every query key exists with its type, in exactly the declared releases', () => {
+  it('every query key has the declared type and exists in exactly the declared releases', () => {
     const wrong: string[] = [];
     for (const path of paths) {
       for (const [key, spec] of Object.entries<QuerySpec>(endpointSpec(path).query ?? {})) {
@@ -87,7 +87,7 @@ describe('T1 the allow-list matches the API', () => {
 });
 
 const FACT_TYPES = { integer: 'int', number: 'int', boolean: 'bool', string: 'text' } as const;
-/** Enumerations count as text: the allow-list may declare one as free text, or limit free text to some values. */
+/** Enums count as text, because the allow-list may declare an enum as free text or restrict free text to certain values. */
 function typeName(type: unknown): string {
   return typeof type === 'string' && type !== 'text' ? type : 'text';
 }
@@ -116,7 +116,7 @@ const BLOCKED = [
 ];
 
 describe('endpoints that must never be requested', () => {
-  it('include those that no tool needs: some tool reads every endpoint of the allow-list', () => {
+  it('include unused endpoints, so every allow-listed endpoint is read by a tool', () => {
     const read = new Set<string>(['/version', ...catalog.flatMap(readsOf)]);
     expect(paths.filter((path) => !read.has(path))).toEqual([]);
   });
@@ -132,10 +132,10 @@ describe('endpoints that must never be requested', () => {
   });
 });
 
-describe('T29 declared privileges are those that the API requires', () => {
+describe("T29 the declared privileges match the API's requirements", () => {
   const wanted = paths.flatMap((path) => RELEASES.filter((r) => endpointsOf(r).has(path)).map((release) => ({ path, release })));
 
-  it('exactly the endpoints open to every user are declared so', () => {
+  it('an endpoint is declared as open to all users if and only if the API agrees', () => {
     const wrong = wanted.flatMap(({ path, release }) => {
       const permissions = permissionsOf(path, release);
       if (permissions === undefined) return [`${path}: only root@pam itself may ask in ${release}`];
@@ -163,7 +163,7 @@ describe('T29 declared privileges are those that the API requires', () => {
     expect(wrong).toEqual([]);
   });
 
-  it('an endpoint open to every user that still refuses some says what they lack', () => {
+  it('an endpoint that is open to all users but can still return 403 declares the privilege it needs', () => {
     const refused = loadRecordings('noacl').all.filter((r) => r.status === 403);
     const open = paths.filter((path) => endpointSpec(path).needs === 'any-user');
     const refusing = open.filter((path) => {
@@ -196,7 +196,7 @@ function isAtOrBelow(path: string, above: string): boolean {
   return above === '/' || path === above || path.startsWith(`${above}/`);
 }
 
-/** Evaluates a permission expression of the schema, with paths left as templates. */
+/** Evaluates a permission expression from the schema, leaving paths as templates. */
 function holds(expression: unknown, at: (path: string) => ReadonlySet<string>): boolean {
   if (!Array.isArray(expression)) throw new Error(`not an expression: ${JSON.stringify(expression)}`);
   const [kind, ...rest]: unknown[] = expression;

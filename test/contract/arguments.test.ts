@@ -1,6 +1,6 @@
 /**
- * A missing or invalid argument gets a plain error message that says what to write. Common synonyms for names and values are
- * accepted.
+ * A missing or invalid argument produces a clear error message that explains what is expected. Common synonyms for names and values
+ * are accepted.
  */
 import { describe, expect, it } from 'vitest';
 import { type ApiError, toApiError } from '../../src/api/errors.ts';
@@ -29,12 +29,12 @@ describe('a missing required argument', () => {
   });
 });
 
-describe('a wrong argument', () => {
+describe('an invalid argument', () => {
   const parameters = catalog.flatMap((tool) => Object.keys(tool.schema.shape).map((key) => ({ tool, key })));
   /** Words from the validation library's messages, which must not appear in errors. */
   const DIALECT = /expected|received|invalid|pattern|unrecognized|[<>]=|\bundefined\b|\|/i;
 
-  it('says in plain words what to write, whatever the parameter', () => {
+  it('gets a plain-language explanation of what is expected, for every parameter', () => {
     for (const { tool, key } of parameters)
       for (const value of ['~', '', -1, 1.5, 1e9, true, {}, [], [{}], 'x'.repeat(9_000)]) {
         try {
@@ -59,7 +59,7 @@ describe('a wrong argument', () => {
   });
 });
 
-describe('a synonym of an argument or value is understood', () => {
+describe('synonyms for arguments and values are accepted', () => {
   it.each<[string, Record<string, unknown>, Record<string, unknown>]>([
     ['list_guests', { type: 'vm', state: 'stopped' }, { guest_type: 'qemu', status: 'stopped' }],
     ['get_guest', { vmid: 'web-01' }, { name: 'web-01' }],

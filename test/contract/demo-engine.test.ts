@@ -57,7 +57,7 @@ function recordedWorld(): World & { guests: ReadonlyMap<number, unknown>; pools:
     ),
     '/access/acl',
   );
-  // A pool's list of members leaves out nested pools; the inventory names every guest's own pool.
+  // A pool's member list omits nested pools, so take each guest's pool from the inventory.
   const pooled = dataOf(z.array(z.object({ vmid: z.number().optional(), pool: z.string().optional() })), '/cluster/resources');
   const poolByVmid = new Map(
     pooled.flatMap(({ vmid, pool }) => (vmid === undefined || pool === undefined ? [] : [[vmid, pool] as const])),
@@ -100,16 +100,16 @@ function ask(role: (typeof RECORDED_ROLES)[number], { path, params }: Recording)
 
 const wasHandled = (reply: Reply) => reply.status === 200 && reply.body === JSON.stringify({ data: HANDLED });
 
-/** True if the recorded answer came from the endpoint's own code, after the declared permissions let the caller through. */
+/** True if the recorded response came from the endpoint's handler, after the declared permission check passed. */
 function isDecidedByHandler({ path, status }: Recording): boolean {
   if (status !== 403) return true;
   const template = route(segmentsOf(path))?.template ?? '';
-  // The real server refuses a container's whole configuration if it contains `env` (a bug).
+  // Because of a bug, the real server denies access to a container's entire configuration if it contains `env`.
   return facts[template]?.permissions?.user === 'all' || /^\/nodes\/\{node\}\/lxc\/\{vmid\}\/(config|pending)$/.test(template);
 }
 
 describe.each(RECORDED_ROLES)('as %s', (role) => {
-  test('every refusal has the recorded status, reason and errors', () => {
+  test('every error response matches the recorded status, reason and errors', () => {
     const wrong: string[] = [];
     let refused = 0;
     for (const recording of loadRecordings(role).all) {
@@ -132,7 +132,7 @@ describe.each(RECORDED_ROLES)('as %s', (role) => {
     expect(refused).toBeGreaterThan(10);
   });
 
-  test('requests that were refused for missing privileges are refused', () => {
+  test('denies the requests that the real API denied for missing privileges', () => {
     const wrong = loadRecordings(role)
       .all.filter((recording) => recording.status === 403 && !isDecidedByHandler(recording))
       .filter((recording) => ask(role, recording).status !== 403)
@@ -143,7 +143,7 @@ describe.each(RECORDED_ROLES)('as %s', (role) => {
   test('the token has the recorded permissions', () => {
     for (const { path, params, status, body } of loadRecordings(role).all) {
       if (path !== '/access/permissions' || status !== 200) continue;
-      // For single paths, `full` has no recordings of its own and falls back to those of `readonly`.
+      // `full` has no recordings for individual paths and falls back to the `readonly` recordings.
       if (role === 'full' && params.path !== undefined) continue;
       const told = permissionsAnswer(world, params.userid ?? IDENTITIES[role], params.path);
       expect({ params, body: sorted({ data: told }) }).toEqual({ params, body: sorted(body) });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { endpointsOf, matchTemplate, pathParamNames, RELEASES, validateRequest } from './facts.ts';
 
-describe('facts of the releases', () => {
+describe('schema facts for each release', () => {
   it.each(RELEASES)('%s parses and has the most important endpoints', (release) => {
     const facts = endpointsOf(release);
     expect(facts.size).toBeGreaterThan(250);
@@ -21,7 +21,7 @@ describe('validateRequest', () => {
   const latest = (template: string, query: Record<string, string>, pathParams: Record<string, string> = {}) =>
     validateRequest('9.2.11', template, query, pathParams);
 
-  it('takes valid requests', () => {
+  it('accepts valid requests', () => {
     expect(latest('/cluster/resources', { type: 'vm' })).toEqual([]);
     expect(
       latest('/nodes/{node}/tasks', { limit: '0', errors: '1', source: 'all', vmid: '100', statusfilter: 'error,warning' }),
@@ -32,7 +32,7 @@ describe('validateRequest', () => {
     expect(latest('/pools', { poolid: 'prod/web' })).toEqual([]);
   });
 
-  it('refuses what the real API answered with 400', () => {
+  it('rejects requests for which the real API returned 400', () => {
     expect(latest('/nodes', { foo: 'bar' })).toEqual(['foo: unknown parameter']);
     expect(latest('/cluster/tasks', { limit: '5' })).toEqual(['limit: unknown parameter']);
     expect(latest('/nodes/{node}/rrddata', {})).toEqual(['timeframe: required parameter is missing']);
@@ -51,11 +51,11 @@ describe('validateRequest', () => {
     expect(latest('/nodes/{node}/qemu/{vmid}/config', { snapshot: 'a'.repeat(41) })).toHaveLength(1);
   });
 
-  it('names every wrong parameter at once', () => {
+  it('reports all invalid parameters together', () => {
     expect(latest('/nodes/{node}/tasks', { limit: 'abc', errors: 'maybe', foo: '1', userfilter: 'x' })).toHaveLength(3);
   });
 
-  it('checks given path parameters, and refuses a query key that repeats one', () => {
+  it('validates path parameters if given, and rejects a query key that duplicates one', () => {
     expect(latest('/nodes/{node}/qemu/{vmid}/config', {}, { node: 'pve1', vmid: '100' })).toEqual([]);
     expect(latest('/nodes/{node}/qemu/{vmid}/config', {}, { node: 'pve1', vmid: 'abc' })).toEqual([
       "vmid: not an integer: 'abc'",
@@ -67,7 +67,7 @@ describe('validateRequest', () => {
     expect(latest('/nodes/{node}/status', { node: 'pve2' })).toHaveLength(1);
   });
 
-  it('knows what a release lacks', () => {
+  it("rejects requests that the release doesn't support", () => {
     expect(validateRequest('7.4', '/cluster/ha/rules', {})).toEqual(['/cluster/ha/rules: unknown endpoint in 7.4']);
     expect(validateRequest('8.4', '/cluster/ha/rules', {})).toHaveLength(1);
     expect(validateRequest('9.0', '/cluster/ha/rules', {})).toEqual([]);

@@ -3,8 +3,9 @@ import type { DemoRelease } from 'fake-proxmox/types.ts';
 import { z } from 'zod';
 
 /**
- * The schema facts of each release (`packages/fake-proxmox/src/facts/pve-*.json`): every GET with its parameters. Contract tests
- * check the program's requests against them, and the replay server refuses what the real API would refuse.
+ * The schema facts for each release (`packages/fake-proxmox/src/facts/pve-*.json`), which list every GET endpoint and its
+ * parameters. Contract tests check the program's requests against them, and the replay server uses them to reject the same requests
+ * as the real API.
  */
 
 const Parameter = z.object({
@@ -34,7 +35,7 @@ export const RELEASES: readonly DemoRelease[] = ['7.4', '8.4', '9.0', '9.2.11'];
 const factsDirectory = new URL('../../packages/fake-proxmox/src/facts/', import.meta.url);
 const loaded = new Map<DemoRelease, ReadonlyMap<string, EndpointFacts>>();
 
-/** All GET endpoints of a release, by path template (`/nodes/{node}/tasks`). Parsed once per process. */
+/** Returns a release's GET endpoints, keyed by path template (`/nodes/{node}/tasks`). Parsed once per process. */
 export function endpointsOf(release: DemoRelease): ReadonlyMap<string, EndpointFacts> {
   const known = loaded.get(release);
   if (known) return known;
@@ -51,8 +52,8 @@ export interface ParameterProblem {
 }
 
 /**
- * What the API would refuse in a GET of `template` with these query and path parameters, sorted by parameter name. Path
- * parameters are checked only if given.
+ * Returns the validation errors that the API would report for a GET of `template`, sorted by parameter name. Path parameters are
+ * checked only if given.
  */
 export function parameterProblems(
   facts: EndpointFacts,
@@ -81,8 +82,8 @@ export function parameterProblems(
 }
 
 /**
- * Why the release would refuse a GET of `template` with this query; empty if it would accept it. Path parameters are checked if
- * given. Each entry is one readable line: `limit: below the minimum of 0`.
+ * Returns the reasons why the release would reject a GET of `template` with this query, or an empty list if it is valid. Path
+ * parameters are checked if given. Each entry is one readable line: `limit: below the minimum of 0`.
  */
 export function validateRequest(
   release: DemoRelease,
@@ -95,7 +96,7 @@ export function validateRequest(
   return parameterProblems(facts, template, query, pathParams).map(({ param, problem }) => `${param}: ${problem}`);
 }
 
-/** The template of a concrete path, and the values of its parameters. */
+/** The template that a concrete path matches, with its parameter values. */
 export interface MatchedTemplate {
   readonly template: string;
   readonly params: Readonly<Record<string, string>>;
@@ -105,8 +106,8 @@ export interface MatchedTemplate {
 const RESTFUL_TAILS = new Set(['volume', 'cidr']);
 
 /**
- * The template of a decoded path (`/nodes/pve1/tasks`); literal segments take precedence over parameters. Undefined if the
- * release has no such GET.
+ * Finds the template that matches a decoded path (`/nodes/pve1/tasks`), preferring literal segments to parameters. Returns
+ * undefined if the release has no such GET.
  */
 export function matchTemplate(release: DemoRelease, path: string): MatchedTemplate | undefined {
   const wanted = segmentsOf(path);
@@ -118,7 +119,7 @@ export function matchTemplate(release: DemoRelease, path: string): MatchedTempla
 
 interface CompiledTemplate {
   readonly template: string;
-  /** A literal segment is its text; a parameter is an object with its name. */
+  /** A string for a literal segment, or `{ name }` for a parameter. */
   readonly segments: readonly (string | { readonly name: string })[];
   readonly literals: number;
   readonly takesRest: boolean;
@@ -165,7 +166,7 @@ function segmentsOf(path: string): string[] {
   return path.split('/').filter((segment) => segment !== '');
 }
 
-/** Names of the `{…}` segments of a template, in order. */
+/** Returns the names of a template's `{…}` segments, in order. */
 export function pathParamNames(template: string): string[] {
   return template.split('/').flatMap((segment) => paramName(segment) ?? []);
 }
@@ -225,7 +226,7 @@ const matching = (pattern: RegExp) => (value: string) => pattern.test(value);
 
 const content = oneOf('images', 'rootdir', 'vztmpl', 'iso', 'backup', 'snippets', 'import', 'none');
 
-/** The named formats in the program's requests; others aren't checked. */
+/** The named formats that the program's requests use. Other formats aren't checked. */
 const FORMATS: Readonly<Record<string, (value: string) => boolean>> = {
   'pve-node': matching(/^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?$/i),
   'pve-vmid': matching(/^[1-9]\d{2,8}$/),

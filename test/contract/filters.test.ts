@@ -1,6 +1,6 @@
 /**
- * Every filter and name of every tool: a value that matches nothing is refused, or the answer says that there is none. A mere
- * lack of rows would read as if such a pool, tag or user existed, with nothing in it.
+ * Checks every tool's filter and name arguments. If a value matches nothing, the tool must reject it or report that it doesn't
+ * exist. A bare empty list would suggest that the pool, tag or user exists but has no entries.
  */
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { z } from 'zod';
@@ -10,13 +10,13 @@ import { type Harness, openHarness } from '../support/harness.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
-/** Any text may be searched for, and a deleted guest's vmid may still be in tasks and on storages. */
+/** Exempt arguments: any search text is valid, and a deleted guest's vmid may still appear in tasks and on storages. */
 const FREE: ReadonlySet<string> = new Set([
   ...['search_inventory', 'list_guests', 'list_hardware'].map((tool) => `${tool} query`),
   ...['get_task', 'get_node_log'].map((tool) => `${tool} grep`),
   ...['list_recent_tasks', 'list_storage_content'].map((tool) => `${tool} vmid`),
 ]);
-/** Arguments that choose the page, its size or a time span aren't filters. */
+/** Paging and time range arguments aren't filters. */
 const OTHERS = ['limit', 'cursor', 'fields', 'lines', 'since', 'until'];
 
 const Properties = z.object({

@@ -1,4 +1,4 @@
-/** Following a cursor: every page states the total of the whole list, and no tool accepts a made-up cursor. */
+/** Cursor paging: every page reports the total for the whole list, and no tool accepts a forged cursor. */
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { typical } from '../support/combinations.ts';
 import { worldOf } from '../support/demo-world.ts';
@@ -18,7 +18,7 @@ afterAll(() => harness.close());
 
 const Shown = /^(.*?) \((?:\w+: )?(?:(\d+) of (\d+) shown)?(?:, )?(?:starting at row (\d+))?\)$/;
 
-/** What a page says about itself: the total, how many rows are shown, and the number of the first one. */
+/** Parses a page's headline into the total, the number of rows shown and the position of the first row. */
 function pageOf(text: string): { what: string; shown: number; of: number; from: number } {
   const [, what = '', shown, of, from = 1] = Shown.exec(text.split('\n')[0] ?? '') ?? [];
   return { what, shown: Number(shown), of: Number(of), from: Number(from) };
@@ -35,7 +35,7 @@ it('every page of a list has the same total and starts after the previous one', 
       followed += 1;
       const second = await harness.call(name, { ...args, limit: 1, cursor });
       const [one, two] = [pageOf(first.text), pageOf(second.text)];
-      // The headlines of two pages may differ only if they say that their figures are for this page.
+      // Two pages may have different headlines only if the counts are explicitly per page.
       const same = two.what === one.what || /^On this page: | further /.test(two.what);
       if (!same || two.of !== one.of || one.shown !== 2 || two.from !== 3)
         wrong.push([name, JSON.stringify(args), ...[first, second].map(({ text }) => text.split('\n')[0])].join('\n'));

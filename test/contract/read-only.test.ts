@@ -1,7 +1,7 @@
 /**
- * T18 (test/field-faults.md): the server sends only GET requests. Checks the source: only one file opens connections to a
- * cluster, only the HTTP transport names other methods, and the server can't reach `write-probe.ts`. At run time, closing a
- * test harness fails if its cluster received anything else.
+ * T18 (test/field-faults.md): the server sends only GET requests. Checks in the source that only one file opens connections to a
+ * cluster, that only the HTTP transport mentions other methods, and that the server can't reach `write-probe.ts`. At run time, a
+ * test harness fails on close if its cluster received a non-GET request.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
@@ -21,12 +21,12 @@ function withoutComments(source: string): string {
   return source.replace(/\/\*[\s\S]*?\*\//g, '').replace(/(^|[^:'"`\\])\/\/.*$/gm, '$1');
 }
 
-/** The static and dynamic imports of a file, except type imports. */
+/** Returns a file's static and dynamic imports, excluding type imports. */
 function importsOf(file: string): string[] {
   return specifiersIn(sourceOf.get(file) ?? '');
 }
 
-/** Functions of the network modules that only look at addresses and certificates. */
+/** Matches imports from network modules that only inspect addresses and certificates. */
 const HARMLESS_IMPORT =
   /import \{\s*(?:(?:isIP|isIPv4|isIPv6|BlockList|SocketAddress|rootCertificates|checkServerIdentity|createSecureContext|type \w+)(?:,\s*)?)+\s*\} from 'node:(?:net|tls)';/g;
 
@@ -51,14 +51,17 @@ function reachableFrom(entry: string): Set<string> {
 }
 
 const probe = join(SRC, 'cli/write-probe.ts');
-/** What runs in a server process. The demo cluster, which is a server itself, is a separate package and not followed. */
+/**
+ * The files that run in a server process. Imports of the demo cluster, which is itself a server in a separate package, aren't
+ * followed.
+ */
 const server = [
   ...new Set(['cli/serve.ts', 'server/create-server.ts', 'server/stdio.ts', 'server/http.ts', 'server/tool-handlers.ts']),
 ]
   .flatMap((name) => [...reachableFrom(join(SRC, name))])
   .filter((file, index, all) => all.indexOf(file) === index && file.endsWith('.ts'));
 
-/** The HTTP transport answers requests by method and lists the accepted ones; it sends none (see below). */
+/** The HTTP transport routes incoming requests by method and lists the allowed methods, but sends no requests (see below). */
 const isHttpServer = (file: string): boolean => /^server\/http(?:\.ts$|\/)/.test(named(file));
 
 describe('T18 only GET can be sent', () => {
@@ -79,7 +82,7 @@ describe('T18 only GET can be sent', () => {
     expect(importers.map(named).filter((name) => !name.startsWith('cli/'))).toEqual([]);
   });
 
-  it('no method except GET is named', () => {
+  it('no method other than GET appears in the source', () => {
     const method = /(['"`])(?:POST|PUT|PATCH|DELETE|OPTIONS|CONNECT|TRACE|HEAD)\1/;
     const wrong = server
       .filter((file) => !isHttpServer(file))
@@ -113,7 +116,7 @@ describe('T18 only GET can be sent', () => {
     }
   });
 
-  it('the sender has no parameter for a method, and names GET once', () => {
+  it('the sender has no method parameter, and mentions GET only once', () => {
     const sender = sourceOf.get(join(SRC, 'api/get.ts')) ?? '';
     expect(sender.match(/method:/g)).toHaveLength(1);
     expect(sender).toContain("method: 'GET'");

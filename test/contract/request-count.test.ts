@@ -15,8 +15,9 @@ const SLACK = 6;
 /** Maximum number of requests per call on the small cluster. */
 const MOST = 60;
 /**
- * True if a call needs requests per guest: backup servers list backups per guest; `deep`, `depends_on` and `list_hardware` need the
- * configurations; snapshots and file systems can only be read per guest. Each tool limits its time and number of guests.
+ * True if a call needs per-guest requests. Backup servers list backups per guest; `deep`, `depends_on` and `list_hardware` need
+ * guest configurations; and snapshots and file systems can only be read per guest. Each of these tools has a time limit and a guest
+ * limit.
  */
 function isAboutEachGuest(name: string, args: Readonly<Record<string, unknown>>): boolean {
   if (name === 'list_snapshots') return args['vmid'] === undefined && args['name'] === undefined;
@@ -53,7 +54,7 @@ describe('T26 requests', () => {
     expect(grown).toEqual([]);
   });
 
-  it("list_guests sends one data request whatever the size; the others read the token's privileges", async () => {
+  it("list_guests sends one data request at any cluster size, plus requests for the token's privileges", async () => {
     for (const harness of [small, large]) {
       harness.session.forget();
       const from = harness.demo.requests.length;

@@ -1,4 +1,4 @@
-/** States that the demo cluster doesn't have, and on which several tools give a verdict. They must all give the same one. */
+/** Sets up states that the demo cluster doesn't normally have, and checks that all the tools that evaluate them agree. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Harness, openHarness } from '../support/harness.ts';
 import { tableOf } from '../support/read-answer.ts';
@@ -54,7 +54,7 @@ test('a snapshot is not stuck while its task is running', async () => {
   expect(await ask('list_snapshots', { vmid: 109 })).toContain('2 UNFINISHED');
 });
 
-test('a security group may drop what the policy accepts', async () => {
+test('a security group can drop traffic that the policy accepts', async () => {
   change(/\/cluster\/firewall\/options$/, () => ({ enable: 1, policy_in: 'ACCEPT' }));
   change(/\/cluster\/firewall\/rules$/, () => [{ pos: 0, enable: 1, type: 'group', action: 'strict' }]);
   expect(await findings('F07')).toContain('except for what group strict drops');
@@ -67,7 +67,7 @@ test('a certificate with 29.8 days left expires within 30 days', async () => {
   expect(await ask('list_certificates')).toMatch(/; \d+ with at most 30 days left/);
 });
 
-test('HA that ignores all its resources needs no master', async () => {
+test('HA needs no master if all its resources are ignored', async () => {
   change(/\/ha\/status\/current$/, () => [{ type: 'service', sid: 'vm:100', node: 'pve1', state: 'ignored' }]);
   expect(await ask('get_ha_status')).toContain('HA is not in use');
   expect(await findings('H05', 'H06', 'H12')).not.toContain('PVE-H');

@@ -1,6 +1,7 @@
 /**
- * Some clients show a model only the tools that match its search words. This test ranks all tools much like Codex and Claude Code,
- * for queries that were written before the descriptions. If better descriptions find more tools, raise the expected numbers.
+ * Some clients show the model only the tools that match its search terms. This test ranks the tools much as Codex and Claude Code
+ * do, using queries that were written before the descriptions. If better descriptions improve the results, raise the expected
+ * numbers.
  */
 import { expect, test } from 'vitest';
 import { catalog } from '../../src/pve/catalog.ts';
@@ -37,7 +38,10 @@ const SKIPPED = new Set(
   while who whom why will with won you your s`.split(/\s+/),
 );
 
-/** Approximate English stems, so that "backups" finds "backup" (but "vms" doesn't find "vm"). A tool's name is one word. */
+/**
+ * Applies rough English stemming, so that "backups" matches "backup" (but "vms" doesn't match "vm"). A tool name counts as one
+ * word.
+ */
 function stemsOf(text: string): string[] {
   const words = text.toLowerCase().match(/\w+/g) ?? [];
   return words

@@ -4,12 +4,12 @@ import { CLIENTS } from '../../src/cli/clients/clients.ts';
 import { keepPart } from './keep.ts';
 import { clientSections, clientTable } from './write-clients.ts';
 
-it('the README names every client', () => {
+it('the README lists every client', () => {
   const readme = readFileSync('README.md', 'utf8').replace(/\s+/g, ' ');
   for (const { title } of CLIENTS) expect(readme).toContain(title);
 });
 
-it('docs/clients.md shows what the program prints', () => {
+it("docs/clients.md matches the program's output", () => {
   keepPart('docs/clients.md', 'table', clientTable());
   keepPart('docs/clients.md', 'clients', clientSections());
   for (const { id } of CLIENTS) expect(readFileSync('docs/clients.md', 'utf8')).toContain(`\n## ${id}\n`);

@@ -1,6 +1,6 @@
 /**
- * docs/coverage.md names the tool for every read of the API. The tools, parameters and values in it must exist, and everything
- * that is off by default must be marked.
+ * docs/coverage.md maps each API read to a tool. The tools, parameters and values it mentions must exist, and anything that is off
+ * by default must be marked.
  */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -18,7 +18,7 @@ const rows = page.split(/^## /m).flatMap((part) => {
   return lines.filter((line) => /^\| (?!---|read \||question \|)/.test(line)).map((line) => ({ heading, line }));
 });
 
-/** The tools in a row, with the parameters and values beside them, such as `get_guest` sections=disks, network. */
+/** Extracts the tools mentioned in a table row, with their parameters and values, such as `get_guest` sections=disks, network. */
 function mentions(line: string): { name: string; settings: [key: string, values: string[]][] }[] {
   return [...line.matchAll(/`([a-z]+_[a-z_]+)`([^`;:|(]*)/g)].map(([, name = '', said = '']) => ({
     name,
@@ -42,7 +42,7 @@ function valuesOf(tool: Tool, key: string): readonly string[] | 'any' | undefine
   return property === undefined ? undefined : (property.enum ?? property.items?.enum ?? 'any');
 }
 
-it('docs/coverage.md names only tools, parameters and values that exist', () => {
+it('docs/coverage.md mentions only tools, parameters and values that exist', () => {
   const wrong: string[] = [];
   for (const { line } of rows) {
     for (const { name, settings } of mentions(line)) {
@@ -63,7 +63,7 @@ it('docs/coverage.md names only tools, parameters and values that exist', () => 
   expect(wrong).toEqual([]);
 });
 
-it('docs/coverage.md has every tool, and a tool or a reason in every row', () => {
+it('docs/coverage.md lists every tool, and gives a tool or a reason in every row', () => {
   const named = new Set(rows.flatMap(({ line }) => mentions(line).map(({ name }) => name)));
   expect(catalog.map(({ name }) => name).filter((name) => !named.has(name))).toEqual([]);
   expect(rows.filter(({ line }) => mentions(line).length === 0 && !/not offered: \w+/.test(line))).toEqual([]);

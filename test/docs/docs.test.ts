@@ -7,7 +7,7 @@ import { type Harness, openHarness } from '../support/harness.ts';
 import { keepFile } from './keep.ts';
 import { type Shown, toolIndex, toolPage } from './write-docs.ts';
 
-/** Arguments of the calls that a tool's page shows; by default, it shows one call without arguments. */
+/** Arguments for the example calls on each tool's page. The default is one call without arguments. */
 const SHOWN: Readonly<Record<string, readonly Record<string, unknown>[]>> = {
   get_node_status: [{ node: 'pve1' }],
   list_node_network: [{ node: 'pve1' }],
@@ -56,13 +56,13 @@ function failedTask(): string | undefined {
 }
 
 test.each(catalog.map((tool) => [tool.name, tool] as const))(
-  'docs/tools/%s.md shows what the tool really answers',
+  "docs/tools/%s.md shows the tool's actual output",
   async (name, tool) => {
     keepFile(`docs/tools/${name}.md`, toolPage(tool, await shown(tool)));
   },
 );
 
-test('docs/tools has an up-to-date index and no pages of removed tools', () => {
+test('docs/tools has an up-to-date index and no pages for removed tools', () => {
   keepFile('docs/tools/README.md', toolIndex(catalog));
   const names = new Set(catalog.map((t) => `${t.name}.md`));
   expect(readdirSync('docs/tools').filter((file) => file !== 'README.md' && !names.has(file))).toEqual([]);

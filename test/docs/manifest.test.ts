@@ -3,11 +3,11 @@ import { VARIABLES } from '../../src/config/variables.ts';
 import { keepFile } from './keep.ts';
 import { mcpbManifest } from './write-manifest.ts';
 
-it('the bundle manifest lists the tools of the catalogue', () => {
+it('the bundle manifest lists the tools in the catalogue', () => {
   keepFile('packaging/mcpb/manifest.json', `${JSON.stringify(mcpbManifest(), undefined, 2)}\n`);
 });
 
-it('the bundle manifest sets variables that the program knows, and hides the secret', () => {
+it('the bundle manifest sets only known variables, and hides the secret', () => {
   const text = JSON.stringify(mcpbManifest());
   const manifest: { server: { mcp_config: { env: object } }; user_config: Record<string, { sensitive?: boolean }> } =
     JSON.parse(text);

@@ -7,20 +7,23 @@ import { listRepoFiles } from '../support/tree.ts';
 const files = listRepoFiles();
 const texts = files.map((file) => ({ file, text: readFileSync(file, 'utf8') }));
 
-/** A path from the repository's root, in a page, comment, workflow or script. `tools/list` and `tools/call` are methods of MCP. */
+/**
+ * Matches a repository-relative path in a page, comment, workflow or script. Excludes `tools/list` and `tools/call`, which are MCP
+ * methods.
+ */
 const PATH =
   /(?<![\w./-]|\]\()(?:\.ci|\.github|bench|docs|packages|packaging|scripts|src|test|tools(?!\/(?:list|call)\b))\/[\w./*{}$-]+/g;
 
-/** The part of a path that can be checked: everything before the first placeholder (`NAME.md`, `**`) or node_modules. */
+/** Returns the checkable prefix of a path, up to the first placeholder (`NAME.md`, `**`) or node_modules. */
 function spelledOut(path: string): string {
   const parts = path.replace(/[./]+$/, '').split('/');
   const end = parts.findIndex((part) => /[*{}$]|^NAME\b|^node_modules$/.test(part));
   return parts.slice(0, end < 0 ? parts.length : end).join('/');
 }
 
-it('every named path exists', () => {
+it('every referenced path exists', () => {
   const missing = texts
-    // Lock files name files of other packages, and the linter has rules for folders that don't exist yet.
+    // Lock files refer to files in other packages, and the linter has rules for folders that don't exist yet.
     .filter(({ file }) => !/(?:^biome|package-lock)\.json$/.test(file))
     .flatMap(({ file, text }) => {
       const ofPackage = /^packages\/[^/]+\//.exec(file)?.[0] ?? '';
@@ -41,7 +44,7 @@ it('every link between pages works', () => {
   expect(missing).toEqual([]);
 });
 
-it('links lead from SETUP.md through the guides, and the index has every page', () => {
+it('the guides are linked in sequence from SETUP.md, and the index lists every page', () => {
   const way = ['SETUP.md', 'docs/clients.md', 'docs/first-questions.md', 'docs/reading-answers.md', 'docs/troubleshooting.md'];
   const ends = way.slice(1).map((page) => `](${posix.basename(page)})`);
   const wayOn = way.slice(0, -1).map((page) => /^Next: .*$/m.exec(readFileSync(page, 'utf8'))?.[0].replace('(docs/', '('));
@@ -59,7 +62,7 @@ it('every script that a page or workflow runs is in package.json', () => {
   expect(run.filter((name) => name === undefined || !(name in manifest.scripts))).toEqual([]);
 });
 
-it('the image is built from files that exist and that Docker gets', () => {
+it('the image is built from files that exist and are in the Docker build context', () => {
   const dockerfile = readFileSync('Dockerfile', 'utf8');
   const copied = [...dockerfile.matchAll(/^COPY (?!--from)(.+) \S+$/gm)].flatMap(([, sources = '']) => sources.split(' '));
   const given = [...readFileSync('.dockerignore', 'utf8').matchAll(/^!(.+)$/gm)].map(([, path]) => path);

@@ -5,7 +5,7 @@ import { keepPart } from './keep.ts';
 
 const WIDTH = 125;
 
-/** The first thing that a reader of the README sees; few fields, so that it fits. */
+/** The example at the top of the README. It uses only a few fields, so that it fits on the page. */
 const CAPTURE = [
   {
     ask: 'Which VMs are not backed up?',

@@ -3,7 +3,7 @@ import type { DemoRole } from 'fake-proxmox/types.ts';
 /** An administrator's question, and the calls that answer it. */
 export interface Recipe {
   readonly ask: string;
-  /** What the reader should know about the answer; one or two sentences. */
+  /** One or two sentences that explain the answer. */
   readonly note?: string;
   readonly calls: readonly { readonly tool: string; readonly args: Readonly<Record<string, unknown>> }[];
   /** Role of the token that makes the calls; default `auditor`. */
@@ -12,7 +12,7 @@ export interface Recipe {
   readonly lines?: number;
 }
 
-/** @param failed UPID of a failed task of the demo cluster */
+/** @param failed the UPID of a failed task in the demo cluster */
 export function recipes(failed: string): Readonly<Record<string, readonly Recipe[]>> {
   const one = (tool: string, args: Readonly<Record<string, unknown>> = {}) => [{ tool, args }];
   return {

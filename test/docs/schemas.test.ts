@@ -10,7 +10,7 @@ describe('the published schemas', () => {
   it.each([
     ['config.json', configJsonSchema],
     ['callers.json', authFileJsonSchema],
-  ] as const)('%s is what the program checks (npm run docs writes it)', (name, make) => {
+  ] as const)('%s matches the schema that the program validates against (regenerate with npm run docs)', (name, make) => {
     const file = new URL(name, FOLDER);
     const schema = `${JSON.stringify(make(), null, 2)}\n`;
     if (UPDATE) {

@@ -4,7 +4,7 @@ import { VARIABLES } from '../../src/config/variables.ts';
 import { keepFile } from './keep.ts';
 import { settingsPage } from './write-settings.ts';
 
-it('docs/settings.md has every variable, flag and field', () => {
+it('docs/settings.md lists every variable, flag and field', () => {
   const page = settingsPage(readFileSync('.env.example', 'utf8'));
   for (const name of VARIABLES) expect(page).toContain(`\`${name}=`);
   for (const field of ['clusters.NAME.tokenId', 'toolsets', 'health.ignore[].id']) expect(page).toContain(`\`${field}\``);

@@ -24,7 +24,7 @@ const KINDS: Readonly<Record<ErrorKind, true>> = {
   internal: true,
 };
 
-it('docs/troubleshooting.md has a section for every kind of error, and no other', () => {
+it('the sections of docs/troubleshooting.md match the error kinds exactly', () => {
   const page = readFileSync('docs/troubleshooting.md', 'utf8');
   const part = page.slice(page.indexOf('\n## Errors by kind'), page.indexOf('\n## Settings that are refused'));
   const headings = [...part.matchAll(/^### (.+)$/gm)].map((match) => match[1]);

@@ -18,7 +18,7 @@ const LINUX: HostEnvironment = { platform: 'linux', home: '~', cwd: '.', env: {}
 const MAC: HostEnvironment = { platform: 'darwin', home: '~', cwd: '.', env: {} };
 const WINDOWS: HostEnvironment = { platform: 'win32', home: '%USERPROFILE%', cwd: '.', env: { APPDATA: '%APPDATA%' } };
 
-/** Where a client's file is. Platforms with the same path are named only once. */
+/** Describes where a client's configuration file is. A path shared by several platforms is listed only once. */
 function places(client: ClientDefinition): string {
   const [linux, mac, windows] = [client.file(LINUX), client.file(MAC), client.file(WINDOWS)];
   const unix = linux === mac ? `\`${linux}\`` : `\`${linux}\` (macOS: \`${mac}\`)`;

@@ -11,11 +11,11 @@ export interface Shown {
   readonly args: Readonly<Record<string, unknown>>;
   readonly text: string;
   readonly requests: number;
-  /** The demo token that gets this answer; by default, the one with the role PVEAuditor. */
+  /** The demo token used for the call. Defaults to the PVEAuditor token. */
   readonly token?: string | undefined;
 }
 
-/** docs/tools/NAME.md: what the tool answers, its parameters, what it reads, and a real answer from the demo cluster. */
+/** Generates docs/tools/NAME.md, with the tool's description, parameters and endpoints, and a real answer from the demo cluster. */
 export function toolPage(tool: Tool, shown: readonly Shown[]): string {
   const optIn = !DEFAULT_TOOLSETS.some((name) => name === tool.toolset);
   const lines = [
@@ -77,12 +77,12 @@ function privileges({ any = [], all = [] }: Need): string {
   return `${any.join(' or ')}${all.join(' and ')}`;
 }
 
-/** Random tags and cursors differ with every run; in the docs they would only be noise. */
+/** Replaces random tags and cursors, which change on every run and would only add noise to the docs. */
 function stable(text: string): string {
   return text.replace(/(<\/?upstream-text)-[0-9a-f]+/g, '$1-tag').replace(/cursor="[^"]+"/g, 'cursor="..."');
 }
 
-/** docs/tools/README.md: the catalogue at a glance. */
+/** Generates docs/tools/README.md, an overview of the catalogue. */
 export function toolIndex(tools: readonly Tool[]): string {
   const lines = [
     NOTE,

@@ -1,10 +1,10 @@
 import manifest from '../../package.json' with { type: 'json' };
 import { catalog } from '../../src/pve/catalog.ts';
 
-/** Default of settings that can stay unset: the server treats an empty variable as not set. */
+/** The default for optional settings. The server treats an empty variable as unset. */
 const EMPTY = '';
 
-/** packaging/mcpb/manifest.json: the bundle that Claude Desktop and others install with a click. */
+/** Generates packaging/mcpb/manifest.json for the one-click bundle used by Claude Desktop and other clients. */
 export function mcpbManifest(): unknown {
   return {
     manifest_version: '0.3',
@@ -27,7 +27,7 @@ export function mcpbManifest(): unknown {
         env: Object.fromEntries(VALUES.map(({ variable, key }) => [variable, `\${user_config.${key}}`])),
       },
     },
-    // All tools, although the opt-in toolsets appear only if the setting names them.
+    // Lists all tools, although opt-in toolsets are available only if enabled in the settings.
     tools: catalog.map(({ name, description }) => ({ name, description })),
     tools_generated: false,
     prompts_generated: true,

@@ -4,7 +4,7 @@ import { configJsonSchema } from '../../src/config/config-schema.ts';
 
 const NOTE = '<!-- Generated: `npm run docs` writes this page from .env.example, the help text and the schema. -->';
 
-/** docs/settings.md: every variable, flag and field. */
+/** Generates docs/settings.md, which lists every variable, flag and field. */
 export function settingsPage(envExample: string): string {
   return [
     NOTE,
@@ -36,7 +36,7 @@ export function settingsPage(envExample: string): string {
   ].join('\n');
 }
 
-/** One section of .env.example as a table. Each comment there explains the variables below it. */
+/** Converts one section of .env.example into a table. Each comment in that file describes the variables below it. */
 function variables(title: string, text: string): string[] {
   const rows = [...text.matchAll(/((?:^# .*\n)+)((?:^#?PROXMOX_.*\n?)+)/gm)].map(([, comment = '', assignments = '']) => {
     const meaning = comment.replace(/^# /gm, '').trim().replaceAll('\n', ' ');

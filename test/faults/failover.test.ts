@@ -40,7 +40,7 @@ function ask(runtime: Runtime, name: string): Promise<ToolOutcome> {
 
 const askedOf = (node: string): number => demo.requests.filter((request) => request.node === node).length;
 
-it('a dead first node: the second one answers, and the dead one is left alone afterwards', async () => {
+it('first node down: fails over to the second node and skips the first on later calls', async () => {
   const runtime = runtimeWith({ urls: [DEAD, ...urls], timeoutMs: 2_000 });
   const first = await ask(runtime, 'list_nodes');
   expect(first.isError).toBe(false);
@@ -70,26 +70,26 @@ it('a node that dies under load: no call fails', async () => {
   expect(askedOf('pve2')).toBeGreaterThan(20);
 });
 
-it('a first node that accepts connections but never answers: the second one answers', async () => {
+it('first node accepts connections but never responds: fails over to the second node', async () => {
   demo.faults.add('node-hangs');
   const outcome = await ask(runtimeWith({ urls: urls.toReversed(), timeoutMs: 600 }), 'list_nodes');
   expect(outcome.isError, outcome.text).toBe(false);
 });
 
-it('a token is refused only if all nodes refuse it', async () => {
+it('authentication fails only if every node rejects the token', async () => {
   const outcome = await ask(runtimeWith({ tokenId: 'mcp@pve!nosuch' }), 'list_nodes');
   expect(outcome.errorKind).toBe('unauthenticated');
   expect(askedOf('pve2')).toBe(1);
 });
 
-it('an untrusted node: nothing is sent to it, and the second one answers', async () => {
+it('an untrusted node: sends it nothing and fails over to the second node', async () => {
   const fingerprints = demo.entryNodes.filter(({ node }) => node === 'pve2').map(({ fingerprint }) => fingerprint);
   const outcome = await ask(runtimeWith({ tls: { verify: true, fingerprints } }), 'list_nodes');
   expect(outcome.isError, outcome.text).toBe(false);
   expect(askedOf('pve1')).toBe(0);
 });
 
-it('all nodes dead: the error names each of them', async () => {
+it('all nodes down: the error lists every node', async () => {
   const outcome = await ask(runtimeWith({ urls: [DEAD, 'https://127.0.0.1:7'], timeoutMs: 2_000 }), 'list_nodes');
   expect(outcome.errorKind).toBe('unreachable');
   expect(outcome.text).toContain('127.0.0.1:9');

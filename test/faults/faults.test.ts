@@ -1,6 +1,6 @@
 /**
- * T2, T14, T20 (test/field-faults.md): a failure affects only its own part of an answer. With faults on each kind of
- * dependency, every tool answers in time, says what is missing, and still shows everything that doesn't depend on the fault.
+ * T2, T14, T20 (test/field-faults.md): a failure affects only the relevant part of an answer. Whichever type of dependency fails,
+ * every tool answers in time, reports what is missing, and still shows all unaffected data.
  */
 
 import { createLocalCluster, type DemoCluster, type LocalCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
@@ -19,16 +19,16 @@ import { readsOf } from '../support/tool-reads.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
-/** Time limit of one request. With a shorter one, a healthy node would time out whenever this process is busy. */
+/** The request timeout. If it were shorter, a healthy node would time out whenever this process is busy. */
 const TIMEOUT_MS = 1_000;
-/** Time limit of a call, with a margin for a busy machine. */
+/** The time limit per call, with a margin for a busy machine. */
 const BUDGET_MS = 21_000;
 
 const ALL: readonly Tool[] = coveredTools.map(([, tool]) => tool);
 
 let demo: LocalCluster;
 let examples: Examples;
-/** Every tool's answer without a fault, by call. */
+/** Baseline answers with no fault injected, keyed by call. */
 const usual = new Map<string, Attempt>();
 beforeAll(async () => {
   demo = await createLocalCluster({ authDelayMs: 20 });
@@ -53,10 +53,10 @@ async function attempt(tool: Tool, args: Args, harness: Harness): Promise<Attemp
 }
 
 /**
- * Calls the tools with an example of each kind, all at once.
+ * Calls the tools concurrently, with one example of each type.
  *
- * @param shared use one session for all calls; otherwise each has its own, and can't benefit from what another call learned about
- * a fault
+ * @param shared use one session for all calls; otherwise each call gets a separate session and can't benefit from what another call
+ * learned about a fault
  */
 async function attemptAll(tools: readonly Tool[], shared: boolean): Promise<Attempt[]> {
   // Unresponsive nodes are remembered for a few seconds. The clock is frozen, so that this doesn't expire between calls.
@@ -78,7 +78,7 @@ const Structured = z.looseObject({
   problems: z.array(z.looseObject({ kind: z.string() })),
 });
 
-/** Failures caused by the fault. Others (no agent configured, no privilege) occur without it, too. */
+/** Error kinds that the injected fault causes. Other errors (no agent configured, missing privilege) occur regardless. */
 const BY_FAULT: ReadonlySet<string> = new Set([
   'timeout',
   'unreachable',
@@ -91,14 +91,14 @@ const BY_FAULT: ReadonlySet<string> = new Set([
 const named = ({ tool, args }: Attempt): string => `${tool.name} ${JSON.stringify(args)}`;
 const isHit = ({ spy }: Attempt): boolean => spy.reads.some(({ failed }) => failed !== undefined && BY_FAULT.has(failed));
 
-/** Whether an answer says that something is missing. */
+/** Whether an answer reports missing data. */
 function tells({ outcome }: Attempt): boolean {
   if (outcome.isError) return true;
   const { coverage, problems } = Structured.parse(outcome.structured);
   return coverage !== 'complete' || problems.length > 0;
 }
 
-/** Checks what every answer must get right, with or without an injected fault, and returns the violations. */
+/** Checks the invariants that apply to every answer, with or without an injected fault, and returns any violations. */
 function wrongWith(one: Attempt): string[] {
   const { outcome, tookMs } = one;
   const said = `${named(one)}: ${outcome.text.slice(0, 300)}`;
@@ -131,7 +131,10 @@ function toolsOn(on: DependencyName): readonly Tool[] {
   );
 }
 
-/** The inventory and a node, which most tools need, get many kinds of fault. Other dependencies get only a 500 and a hang. */
+/**
+ * Most tools need the inventory and a node, so those two are tested with many fault types. Other dependencies get only a 500 and a
+ * hang.
+ */
 const SCENARIOS: readonly (readonly [kind: FaultKind, on: DependencyName])[] = [
   ...(['status-500', 'hang', 'html', 'status-595', 'status-596'] as const).map((kind) => [kind, 'inventory'] as const),
   ...(['status-500', 'hang', 'broken-json', 'status-595', 'status-596'] as const).map((kind) => [kind, 'a node'] as const),
@@ -141,7 +144,7 @@ const SCENARIOS: readonly (readonly [kind: FaultKind, on: DependencyName])[] = [
 const SILENT: ReadonlySet<FaultKind> = new Set(['hang', 'status-596']);
 
 describe('T14 every fault on every dependency', () => {
-  it.each(SCENARIOS)('%s on %s: every tool answers in time and reports it', async (kind, on) => {
+  it.each(SCENARIOS)('%s on %s: every tool answers in time and reports the fault', async (kind, on) => {
     const off = demo.faults.add({ kind, match: DEPENDENCIES[on] });
     const attempts = await attemptAll(toolsOn(on), !SILENT.has(kind));
     const again = kind === 'hang' ? await waitsAgain(attempts) : [];
@@ -150,7 +153,7 @@ describe('T14 every fault on every dependency', () => {
     expect([...attempts.flatMap(wrongWith), ...again, ...(on === 'a node' ? attempts.flatMap(lost) : [])]).toEqual([]);
   });
 
-  it('most tools need the inventory: without it they return errors that name what failed', async () => {
+  it('without the inventory, most tools return an error that identifies what failed', async () => {
     const off = demo.faults.add({ kind: 'html', match: '/cluster/resources' });
     const attempts = await attemptAll(toolsOn('inventory'), true);
     off();
@@ -160,7 +163,7 @@ describe('T14 every fault on every dependency', () => {
   });
 });
 
-/** Repeats the calls in which a request timed out: they must not wait for it again. */
+/** Repeats the calls in which a request timed out, to check that they don't wait for the timeout again. */
 async function waitsAgain(attempts: readonly Attempt[]): Promise<string[]> {
   const wrong: string[] = [];
   for (const one of attempts) {
@@ -191,7 +194,7 @@ function lost(one: Attempt): string[] {
   ];
 }
 
-/** Number of rows about a node, in all tables of an answer. */
+/** Counts the rows for a node across all of an answer's tables. */
 function rowsOfNode({ structured }: ToolOutcome, node: string): number {
   const tables = Object.entries(structured ?? {}).filter(([key]) => !['problems', 'hidden', 'notes', 'next'].includes(key));
   return tables
@@ -199,7 +202,7 @@ function rowsOfNode({ structured }: ToolOutcome, node: string): number {
     .filter((row: unknown) => typeof row === 'object' && row !== null && 'node' in row && row.node === node).length;
 }
 
-/** Whether a call is about something that only the failing node knows. */
+/** Whether a call needs data that only the failing node has. */
 function dependsOnFailed(args: Args): boolean {
   const { vmid, storage, name, upid } = args;
   const guest = [...demo.world.guests.values()].find((g) => g.vmid === vmid || (name !== undefined && g.name === name));

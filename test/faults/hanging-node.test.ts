@@ -1,7 +1,7 @@
 /**
- * T2 (test/field-faults.md): a node that accepts connections but never answers, with the real time-out and budget of a call. Every
- * cluster-wide call is answered in time with what the other nodes report, and the next call doesn't wait for that node again,
- * whether it asks for the node itself, its storages or its guests.
+ * T2 (test/field-faults.md): tests a node that accepts connections but never responds, using the real timeout and call budget.
+ * Every cluster-wide call returns in time with the other nodes' data. The next call doesn't wait for that node again, whether it
+ * queries the node itself, its storages or its guests.
  */
 
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
@@ -34,7 +34,7 @@ const asked: { harness: Harness; first: ToolOutcome; tookMs: number }[] = [];
 beforeAll(async () => {
   const demo = await createLocalCluster();
   demo.faults.add('node-hangs');
-  // All at once, each with its own session, so that none benefits from what another learned about the hanging node.
+  // Runs the calls concurrently in separate sessions, so that no call benefits from what another learned about the hanging node.
   await Promise.all(
     QUESTIONS.map(async ([tool, args], index) => {
       const harness = await openHarness({ demo, role: 'full' });
@@ -55,7 +55,7 @@ function ask(harness: Harness, tool: string, args: Readonly<Record<string, unkno
 const Structured = z.looseObject({ coverage: z.string() });
 
 it.each(QUESTIONS.map(([tool, args, from], index) => ({ tool, args, from, index })))(
-  'T2 $tool $args: answers in time without the hanging node, and at once the second time',
+  'T2 $tool $args: answers in time without the hanging node, and immediately on the second call',
   async ({ tool, args, from, index }) => {
     const one = asked[index];
     if (one === undefined) throw new Error(`${tool} was not asked`);

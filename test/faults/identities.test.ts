@@ -1,6 +1,6 @@
 /**
- * Tokens of one cluster never see each other's rows, however their calls are interleaved. Identical reads with the same token share
- * one request, a caller that cancels doesn't affect others, and a cursor doesn't work with another token.
+ * Tokens on the same cluster never see each other's rows, however their calls are interleaved. Identical reads with the same token
+ * share one request, a caller that cancels doesn't affect other callers, and a cursor doesn't work with another token.
  */
 
 import type { DemoRole } from 'fake-proxmox/types.ts';
@@ -30,7 +30,7 @@ const ask = (session: Session, name: string, args: Args = {}) =>
   runTool(toolNamed(name), args, session, { form: 'text', maxChars: 40_000 });
 
 describe('identities', () => {
-  it('200 interleaved calls: no answer contains what only the other token can see', async () => {
+  it('200 interleaved calls: no data leaks between tokens', async () => {
     const world = h.demo.world;
     const blind = world.areas.access.scenario.blindVmid;
     const names = [...world.guests.values()].flatMap(({ name }) => name ?? []).filter((name) => name.length > 4);
@@ -44,7 +44,7 @@ describe('identities', () => {
           .map((args) => ({ name, args: tool.paged ? { limit: 1000, ...args } : args })),
       );
 
-    // Each token's answer when it asks alone is the reference.
+    // The baseline is the answer that each token gets in isolation.
     const key = (role: string, index: number): string => `${role} ${index % calls.length}`;
     const alone = new Map<string, string>();
     for (const role of roles) {
@@ -70,7 +70,7 @@ describe('identities', () => {
     });
     expect(leaks).toEqual([]);
 
-    // The tokens really see different things: the auditor all guests, the others fewer.
+    // Confirm that the tokens really differ: the auditor sees every guest and the other tokens see fewer.
     const guestsSeenBy = (role: DemoRole): number => {
       const index = calls.findIndex(({ name, args }) => name === 'list_guests' && Object.keys(args).join() === 'limit');
       return names.filter((guest) => (alone.get(key(role, index)) ?? '').includes(guest)).length;
@@ -80,13 +80,13 @@ describe('identities', () => {
     expect(guestsSeenBy('blind-one')).toBe(guestsSeenBy('auditor') - (world.guests.get(blind)?.name === undefined ? 0 : 1));
   });
 
-  it('different tokens have different sessions, and the same token gets its own again', () => {
+  it('each token gets a separate session, which is reused', () => {
     expect(sessionOf('auditor')).not.toBe(sessionOf('noacl'));
     expect(sessionOf('auditor').key).not.toBe(sessionOf('noacl').key);
     expect(sessionOf('auditor')).toBe(sessionOf('auditor'));
   });
 
-  it('200 equal calls of one token become one request of each kind', async () => {
+  it('200 identical calls with the same token send each request only once', async () => {
     const session = sessionOf('auditor');
     session.forget();
     const off = h.demo.faults.add({ kind: 'slow', match: '/', delayMs: 300 });
@@ -99,7 +99,7 @@ describe('identities', () => {
     expect(asked.filter((path) => path.startsWith('/cluster/resources'))).toHaveLength(1);
   });
 
-  it('the same question of another token is a separate request', async () => {
+  it('the same query with a different token sends a separate request', async () => {
     for (const role of ['auditor', 'blind-one'] as const) sessionOf(role).forget();
     const from = h.demo.requests.length;
     await Promise.all([ask(sessionOf('auditor'), 'list_nodes'), ask(sessionOf('blind-one'), 'list_nodes')]);
@@ -107,7 +107,7 @@ describe('identities', () => {
     expect(tokens.map(({ token }) => token).sort()).toEqual([h.demo.token('auditor').id, h.demo.token('blind-one').id].sort());
   });
 
-  it('a caller that gives up leaves the others alone; without callers the request is cancelled', async () => {
+  it("cancelling one caller doesn't affect the others, and cancelling them all aborts the request", async () => {
     const session = sessionOf('auditor');
     session.forget();
     const off = h.demo.faults.add({ kind: 'slow', match: '/cluster/resources', delayMs: 400 });
@@ -130,7 +130,7 @@ describe('identities', () => {
     await expect(createCall(session).get('/cluster/resources', {})).resolves.toBeDefined();
   });
 
-  it('a cursor of one token is refused for another, with the reason', async () => {
+  it("rejects another token's cursor and explains why", async () => {
     const { text } = await ask(sessionOf('auditor'), 'list_guests', { limit: 3 });
     const cursor = /cursor[=: ]+"?([\w-]{20,})/.exec(text)?.[1];
     expect(cursor).toBeDefined();

@@ -1,7 +1,4 @@
-/**
- * An answer `{"data":null}` instead of a list proves nothing: no tool may conclude "there is none". Tries it with every list that
- * a tool reads, one after the other.
- */
+/** No tool may treat a `{"data":null}` response as an empty list. Tests this with each list that a tool reads, one at a time. */
 
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { z } from 'zod';
@@ -14,7 +11,7 @@ import { withReadCache } from '../support/spy-session.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
-/** The API answers null for a container that isn't running. */
+/** The API returns null for a container that isn't running. */
 const MAY_BE_NULL: ReadonlySet<string> = new Set(['/nodes/{node}/lxc/{vmid}/interfaces']);
 
 let h: Harness;
@@ -47,7 +44,7 @@ function tells({ isError, structured }: ToolOutcome): boolean {
   return coverage !== 'complete' || problems.length > 0;
 }
 
-it.each(coveredTools.map(([, tool]) => tool))("$name doesn't take null for an empty list", async (tool) => {
+it.each(coveredTools.map(([, tool]) => tool))("$name doesn't treat null as an empty list", async (tool) => {
   const silent: string[] = [];
   const session = withReadCache(h.session);
   const done = new Set<string>();

@@ -1,6 +1,6 @@
 /**
- * If only cluster-wide lists can be read, answers must not report data that only the nodes have as zero. The first line is what
- * gets quoted, so a zero in it needs a remark that not everything could be seen.
+ * If only cluster-wide lists can be read, answers must not report the unread per-node data as zero. The first line is what gets
+ * quoted, so any zero in it needs a caveat that the data is incomplete.
  */
 
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
@@ -20,9 +20,12 @@ beforeAll(async () => {
 });
 afterAll(() => h.close());
 
-/** A claim that there is nothing: `0 tasks`, `none has ...`, `VM 101: no snapshots`. `no address` only means that it is unknown. */
+/**
+ * Matches a claim that nothing exists: `0 tasks`, `none has ...`, `VM 101: no snapshots`. Excludes `no address`, which only means
+ * that the address is unknown.
+ */
 const NONE = /^0 [a-z]|\bnone\b|^[^:]*: no (?!address)/;
-/** A remark that not everything was seen. */
+/** Matches a caveat that the data is incomplete. */
 const QUALIFIED = /could be read|that answered|of \d+ checks run/;
 
 it.each(coveredTools.map(([, tool]) => tool))("$name doesn't report unread data as zero", async (tool) => {

@@ -1,6 +1,6 @@
 /**
- * Replaces single fields in the embedded cluster's answers with values of a wrong type. No tool may crash, show rubbish or read a
- * wrong value as "there is none", and one bad row must not make the whole list fail.
+ * Replaces individual fields in the embedded cluster's responses with values of the wrong type. No tool may crash, show garbage or
+ * treat an invalid value as absent, and one bad row must not fail the whole list.
  */
 import { createLocalCluster, type LocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
@@ -23,7 +23,7 @@ afterAll(() => h.close());
 
 type Place = readonly (string | number)[];
 
-/** Where each field occurs first in an answer. Adds the fields to `known`, and skips those already in it. */
+/** Finds the first occurrence of each field in a response. Skips fields that are already in `known`, and adds the rest to it. */
 function fieldsOf(value: unknown, kind: string, known: Set<string>, at: Place = []): Place[] {
   if (Array.isArray(value)) return value.flatMap((item, i) => fieldsOf(item, `${kind}[]`, known, [...at, i]));
   if (typeof value !== 'object' || value === null) return [];
@@ -49,7 +49,7 @@ function changed(body: string, place: Place, value: unknown): string {
   return JSON.stringify(answer);
 }
 
-/** Alternately null and a value of another type. */
+/** Alternates between null and a value of a different type. */
 function wrongFor(value: unknown, index: number): unknown {
   if (index % 2 === 0 && value !== null) return null;
   return typeof value === 'object' ? 'x' : typeof value === 'number' ? 'N/A' : { x: [] };
@@ -61,11 +61,11 @@ function exactly(path: string): RegExp {
   return new RegExp(`^${path.replace(/[^\w/]/g, '\\$&')}$`);
 }
 
-/** Tries every 15th field; with LONG=1 every one, which takes two minutes. */
+/** Tests every 15th field. With LONG=1 it tests them all, which takes two minutes. */
 const STEP = process.env['LONG'] === undefined ? 15 : 1;
 const known = new Set<string>();
 let noticed = 0;
-// Each field is tried with one tool only, so tools that read little come first.
+// Each field is tested with only one tool, so the tools with the fewest reads go first.
 const tools = coveredTools.map(([, tool]) => tool).sort((a, b) => readsOf(a).length - readsOf(b).length);
 
 it.each(tools)('$name copes with fields of the wrong type', async (tool) => {
@@ -75,7 +75,7 @@ it.each(tools)('$name copes with fields of the wrong type', async (tool) => {
     return h.call(tool.name, args, { maxChars: 40_000 });
   };
   const all = examplesOf(tool, examples);
-  // Containers have endpoints of their own.
+  // Containers use separate endpoints.
   const container = all.find(({ vmid }) => typeof vmid === 'number' && demo.world.guests.get(vmid)?.type === 'lxc');
   for (const args of [...typical(all), ...(container === undefined ? [] : [container])]) {
     const bodies = new Map<string, string>();
@@ -106,7 +106,7 @@ it.each(tools)('$name copes with fields of the wrong type', async (tool) => {
         if (text !== usual.text) noticed += 1;
         const said = `${path} ${place.join('.')} = ${JSON.stringify(value)}, ${JSON.stringify(args)}: ${text.slice(0, 300)}`;
         if (RUBBISH.test(text) && !RUBBISH.test(usual.text)) wrong.push(`rubbish: ${said}`);
-        // A call without arguments isn't about a single row, so one bad row must not make it fail.
+        // A call without arguments doesn't target a specific row, so one bad row must not make it fail.
         const isInRow = typeof place[1] === 'number' && Object.keys(args).length === 0;
         if (isError && !usual.isError && isInRow) wrong.push(`one row fails all: ${said}`);
       }
@@ -115,9 +115,9 @@ it.each(tools)('$name copes with fields of the wrong type', async (tool) => {
   expect(wrong).toEqual([]);
 });
 
-it('the wrong values above reached the answers', () => {
+it('the invalid values injected above actually affected the answers', () => {
   expect(known.size).toBeGreaterThan(1_000);
   expect([...known].filter((name) => name.includes('/lxc/'))).not.toEqual([]);
-  // Most wrong values don't change the answer, because the tool doesn't show the field.
+  // Most invalid values don't change the answer, because the tool doesn't show the field.
   expect(noticed).toBeGreaterThan(300 / STEP);
 });

@@ -1,6 +1,7 @@
 /**
- * What answers must say in each outage, based on how a real cluster behaved. An answer that is missing data because of the outage
- * must name the `culprit`. `lines` are additional calls, each with what the answer must say and, optionally, what it must not say.
+ * The expected answers for each outage, based on how a real cluster behaved. An answer that is missing data because of the outage
+ * must mention the `culprit`. `lines` lists additional calls, each with a pattern that the answer must match and, optionally, one
+ * that it must not.
  */
 import type { OutageName } from 'fake-proxmox/outages/outages.ts';
 
@@ -166,7 +167,7 @@ export const TABLE: readonly Row[] = [
   {
     outage: 'pmxcfs-restarted',
     entries: ['pve2'],
-    // The states of storages are unknown, too, so all storages are asked, including the offline one.
+    // The storage states are also unknown, so every storage is queried, including the offline one.
     culprit: /pve2 reports no status or usage data|'pbs-offsite' is not online/,
     lines: [
       [...NODES, /; 3 nodes, 2 online/],
@@ -235,7 +236,7 @@ export const TABLE: readonly Row[] = [
   { outage: 'certificate-renewed', entries: ['pve1', 'pve2'], lines: [[...GUESTS, ALL_GUESTS]] },
 ];
 
-/** The lines of an answer that report missing data. */
+/** Returns the lines of an answer that report missing data. */
 export function lacksIn(text: string): readonly string[] {
   return text
     .split('\n')
@@ -243,7 +244,7 @@ export function lacksIn(text: string): readonly string[] {
     .map((line) => line.replace(/[\d.]+ (?:s|min)\b/g, ''));
 }
 
-/** What is wrong with the answers to `lines`. */
+/** Makes the calls in `lines` and returns any mismatches. */
 export async function wrongLines(
   ask: (...question: Question) => Promise<string>,
   lines: readonly Line[] = [],

@@ -1,5 +1,5 @@
 /**
- * The table of outages as a client sees it, over stdio and HTTP: one call of each kind in each outage. Outages with the same
+ * Runs the outage table through a client over stdio and HTTP, making one call of each type per outage. Outages with the same
  * transport and entry nodes share a server.
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -13,9 +13,9 @@ import { KINDS, lacksIn, type Question, type Row, TABLE, wrongLines } from './ou
 
 vi.setConfig({ testTimeout: 180_000, hookTimeout: 60_000 });
 
-/** Time limit of a call, with a margin for a busy machine. */
+/** The time limit per call, with a margin for a busy machine. */
 const BUDGET_MS = 21_000;
-/** Answers must be right again within this time after an outage. */
+/** Answers must return to normal within this time after an outage ends. */
 const HEALED_MS = 10_000;
 
 let demo: DemoCluster;
@@ -81,7 +81,7 @@ async function lacksOf({ ask }: Opened): Promise<Lacks> {
   return found;
 }
 
-/** What is wrong with the answers during an outage. */
+/** Checks the answers during an outage and returns any violations. */
 async function wrongIn({ ask, usual }: Server, row: Row): Promise<string[]> {
   const wrong = await wrongLines(ask, row.lines);
   for (const question of KINDS) {
@@ -96,7 +96,10 @@ async function wrongIn({ ask, usual }: Server, row: Row): Promise<string[]> {
   return wrong;
 }
 
-/** Each outage once, alternately over stdio and HTTP, with one entry node or two; with LONG=1 all rows over both. */
+/**
+ * Runs each outage once, alternating between stdio and HTTP and between one and two entry nodes. With LONG=1, runs every row over
+ * both transports.
+ */
 const ROWS =
   process.env['LONG'] === undefined
     ? [...new Set(TABLE.map(({ outage }) => outage))].flatMap((outage, i) => {
@@ -105,7 +108,7 @@ const ROWS =
       })
     : TABLE.flatMap((row) => (['stdio', 'http'] as const).map((transport) => ({ ...row, transport })));
 
-test.each(ROWS)('$outage over $transport, asked at $entries', async ({ transport, ...row }) => {
+test.each(ROWS)('$outage over $transport, via $entries', async ({ transport, ...row }) => {
   const server = await serverAt(transport, row);
   demo.faults.add(row.outage);
   // Lists are cached for two seconds.

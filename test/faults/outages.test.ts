@@ -1,4 +1,4 @@
-/** Checks the `lines` of the table of outages without an MCP server, and moves the clock forward instead of waiting. */
+/** Checks the outage table's `lines` without an MCP server, advancing the clock instead of waiting. */
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { openHarness } from '../support/harness.ts';
@@ -16,12 +16,12 @@ afterAll(() => demo.close());
 /** How far the program's clock is ahead of the machine's, in milliseconds. */
 let ahead = 0;
 
-test.each(TABLE)('$outage, asked at $entries', async ({ outage, entries, atOnce, lines = [] }) => {
+test.each(TABLE)('$outage, via $entries', async ({ outage, entries, atOnce, lines = [] }) => {
   const urls = entries.map((name) => demo.entryNodes.find(({ node }) => node === name)?.url ?? '');
   // Both this timeout and the demo cluster's delays are shorter than the defaults.
   const h = await openHarness({ demo, cluster: { urls, timeoutMs: 2_000 }, clock: () => Date.now() + ahead });
   const ask = async (tool: string, args: Readonly<Record<string, unknown>>) => (await h.call(tool, args)).text;
-  // Before the outage everything works, and the program remembers that.
+  // Warm the caches while the cluster is still healthy.
   for (const [tool, args] of lines) await ask(tool, args);
   demo.faults.add(outage);
   // Lists are cached for two seconds.

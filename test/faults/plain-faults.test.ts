@@ -1,4 +1,4 @@
-/** Simple faults of the API or of a proxy in between: each is reported, and the rest of the answer stays intact. */
+/** Simple faults in the API or an intermediate proxy must be reported without affecting the rest of the answer. */
 import { createLocalCluster, type LocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import type { ChangeableAnswer } from 'fake-proxmox/types.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';

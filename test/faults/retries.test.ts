@@ -1,7 +1,7 @@
 /**
- * T30: a request is never repeated after a 401 or 403 (locked accounts, full logs) or a 596 (the entry node has already waited
- * 30 s). It is repeated at most once after a 595, and once, on a new connection, if the old one broke. Counted at the server.
- * T3: nothing is sent to a node whose name is in the wrong case.
+ * T30: a request is never retried after a 401 or 403 (which could lock accounts and flood logs) or a 596 (the entry node has
+ * already waited 30 s). It is retried at most once after a 595, and once on a new connection if the old one dropped. Requests are
+ * counted at the server. T3: nothing is sent to a node whose name is in the wrong case.
  */
 
 import { createLocalCluster, type LocalCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
@@ -27,13 +27,13 @@ beforeAll(async () => {
 interface Counted {
   /** Path and query of the request. */
   readonly what: string;
-  /** How often the tool asked for it in one call. */
+  /** How many times the tool made the request in one call. */
   readonly wanted: number;
-  /** How often it was sent to the server. */
+  /** How many times the request reached the server. */
   readonly sent: number;
 }
 
-/** Calls every tool, and counts how often it asked for each relevant request and how often that was actually sent. */
+/** Calls every tool and counts how many times it made each relevant request, and how many times that request was actually sent. */
 async function counted(
   options: HarnessOptions,
   counts: (request: LoggedRequest) => boolean,
@@ -45,7 +45,7 @@ async function counted(
     for (const args of typical(examplesOf(tool, examples))) {
       harness.session.forget();
       if (remembered) {
-        // A new harness, because the old one remembers unresponsive nodes and would not send the next tool's request.
+        // Use a new harness, because the old one remembers unresponsive nodes and wouldn't send the next tool's request.
         await harness.close();
         harness = await openHarness({ demo, ...options });
       }
@@ -66,7 +66,7 @@ async function counted(
   return found;
 }
 
-/** Path and query as one string, whatever the types of the values. */
+/** Joins a path and query into one string, normalising the value types. */
 function questionOf(path: string, query: Readonly<Record<string, unknown>>): string {
   const said = Object.entries(query).flatMap(([key, value]) =>
     value === undefined ? [] : [`${key}=${value === true ? 1 : value === false ? 0 : value}`],
@@ -87,20 +87,20 @@ const repeated = (found: readonly Counted[]): string[] => found.filter(({ sent }
 const overdone = (found: readonly Counted[]): string[] => found.filter(({ wanted, sent }) => sent > 2 * wanted).map(told);
 
 describe('T30 retries', () => {
-  it('401: a refused token is tried once per question, and every tool reports it', async () => {
+  it('401: each request is tried only once, and every tool reports the rejected token', async () => {
     const cluster = { tokenSecret: new Secret('00000000-0000-4000-8000-000000000001') };
     const found = await counted({ cluster }, ({ status }) => status === 401);
     expect(found.length).toBeGreaterThan(0);
     expect(repeated(found)).toEqual([]);
   });
 
-  it.each(['noacl', 'scoped'] as const satisfies readonly DemoRole[])('403 as %s: never repeated within a call', async (role) => {
+  it.each(['noacl', 'scoped'] as const satisfies readonly DemoRole[])('403 as %s: never retried within a call', async (role) => {
     const found = await counted({ role }, ({ status }) => status === 403);
     expect(found.length).toBeGreaterThan(0);
     expect(repeated(found)).toEqual([]);
   });
 
-  it('595: repeated at most once', async () => {
+  it('595: retried at most once', async () => {
     const off = demo.faults.add({ kind: 'status-595', match: '/nodes/' });
     const found = await counted({}, ({ status }) => status === 595);
     off();
@@ -108,7 +108,7 @@ describe('T30 retries', () => {
     expect(overdone(found)).toEqual([]);
   });
 
-  it('596: never repeated', async () => {
+  it('596: never retried', async () => {
     const off = demo.faults.add({ kind: 'status-596', match: '/nodes/' });
     const found = await counted({}, ({ status }) => status === 596, true);
     off();
@@ -116,7 +116,7 @@ describe('T30 retries', () => {
     expect(repeated(found)).toEqual([]);
   });
 
-  it('a request is repeated once on a new connection, so a single break causes no error', async () => {
+  it('a request is retried once on a new connection, so a single disconnect causes no error', async () => {
     const wired = await startDemoCluster();
     const harness = await openHarness({ demo: wired });
     wired.faults.add({ kind: 'reset', match: '/cluster/resources', times: 1 });

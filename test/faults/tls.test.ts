@@ -1,7 +1,7 @@
 /**
- * T15, T16, T20, T23 (test/field-faults.md): which servers are trusted. A pin matches only the leaf certificate. With a wrong
- * certificate, not one byte of a request (nor the token in it) is sent. Switching verification off for one cluster changes
- * nothing for others or the process. No message suggests switching it off.
+ * T15, T16, T20, T23 (test/field-faults.md): server trust. A pin matches only the leaf certificate. If the certificate is wrong, no
+ * part of the request is sent, including the token. Disabling verification for one cluster doesn't affect other clusters or the
+ * rest of the process. No message suggests disabling it.
  */
 
 import { X509Certificate } from 'node:crypto';
@@ -52,7 +52,7 @@ function expectRefused(outcome: ToolOutcome, says: RegExp): void {
 }
 
 describe('an IPv6 address as the URL', () => {
-  it('is connected to, and must match the certificate', async ({ skip }) => {
+  it('works, and must match the certificate', async ({ skip }) => {
     const here = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
     skip(!here.some(({ address }) => address === '::1'), 'this machine has no ::1');
     const door = await openTcpProxy(demo.url, '::1');
@@ -73,16 +73,16 @@ describe('verification', () => {
     expect((await askWith({ caPem: demo.ca })).isError).toBe(false);
   });
 
-  it('refuses an unknown certificate, and says how to trust it', async () => {
+  it('rejects an unknown certificate and explains how to trust it', async () => {
     expectRefused(await askWith({}), /signed by a CA that this machine does not know/);
   });
 
-  it('refuses a certificate of another CA', async () => {
+  it('rejects a certificate from another CA', async () => {
     const other = await createServerIdentity('other');
     expectRefused(await askWith({ caPem: other.ca }), /does not know/);
   });
 
-  it('names a certificate for another host as the reason', async () => {
+  it('reports a host name mismatch as the reason', async () => {
     expectRefused(await askWith({ caPem: demo.ca, servername: 'elsewhere.example' }), /does not match the host name/);
     expect((await askWith({ caPem: demo.ca, servername: 'localhost' })).isError).toBe(false);
   });
@@ -96,17 +96,17 @@ describe('T15 pins', () => {
     expect((await askWith({ fingerprints: [wrong, demo.fingerprint] })).isError).toBe(false);
   });
 
-  it('refuse another leaf, and show the one found', async () => {
+  it('reject a different leaf certificate and show its fingerprint', async () => {
     const outcome = await askWith({ fingerprints: [wrong] });
     expectRefused(outcome, /does not match PROXMOX_TLS_FINGERPRINT/);
     expect(outcome.text).toContain(demo.fingerprint);
   });
 
-  it("refuse the CA's own fingerprint, although the CA signed the leaf", async () => {
+  it("reject the CA's fingerprint, even though the CA signed the leaf", async () => {
     expectRefused(await askWith({ fingerprints: [new X509Certificate(demo.ca).fingerprint256] }), /does not match/);
   });
 
-  it('must match in addition to the CA', async () => {
+  it('must match even if the CA is trusted', async () => {
     const other = await createServerIdentity('other');
     expect((await askWith({ caPem: demo.ca, fingerprints: [demo.fingerprint] })).isError).toBe(false);
     demo.requests.length = 0;
@@ -114,12 +114,12 @@ describe('T15 pins', () => {
     expectRefused(await askWith({ caPem: other.ca, fingerprints: [demo.fingerprint] }), /does not know/);
   });
 
-  it('send no byte of a request to a stranger who adds the pinned certificate to his chain', async () => {
+  it('send no request data to an attacker who adds the pinned certificate to their chain', async () => {
     const stranger = await createServerIdentity('stranger');
     const pinned = await createServerIdentity('pinned');
     const received: Buffer[] = [];
     const connected: TLSSocket[] = [];
-    // With TLS 1.2 the server sends the last message of the handshake, so it knows every client that got this far.
+    // With TLS 1.2 the server sends the last handshake message, so it sees every client that got this far.
     const identity = { key: stranger.key, cert: `${stranger.cert}\n${pinned.cert}`, maxVersion: 'TLSv1.2' as const };
     const server = createServer(identity, (socket) => {
       connected.push(socket);
@@ -131,7 +131,7 @@ describe('T15 pins', () => {
     const port = typeof address === 'object' && address !== null ? address.port : 0;
     const outcome = await askWith({ fingerprints: [pinned.fingerprint] }, { urls: [`https://127.0.0.1:${port}`] });
     expect(outcome.errorKind).toBe('tls');
-    // The handshake was complete: only the fingerprint check kept the token from the wrong server.
+    // The handshake completed, so only the fingerprint check stopped the token from reaching the wrong server.
     expect(connected.length).toBeGreaterThan(0);
     await new Promise((resolve) => setTimeout(resolve, 100));
     expect(Buffer.concat(received).length).toBe(0);
@@ -140,8 +140,8 @@ describe('T15 pins', () => {
   });
 });
 
-describe('T16 switched-off verification', () => {
-  it('affects only the cluster that asks for it', async () => {
+describe('T16 disabling verification', () => {
+  it('affects only the cluster it is configured for', async () => {
     const other = await startDemoCluster({ authDelayMs: 0 });
     const insecure = { ...demoClusterSettings(demo, 'auditor', 'lab'), tls: { verify: false, fingerprints: [] } };
     const strict = { ...demoClusterSettings(other, 'auditor', 'prod'), tls: { verify: true, fingerprints: [] } };
@@ -159,7 +159,7 @@ describe('T16 switched-off verification', () => {
   });
 });
 
-describe('T23 the address of the API', () => {
+describe('T23 the API URL', () => {
   it('may have a host name and a path prefix', async () => {
     const { port } = new URL(demo.url);
     expect((await askWith({ caPem: demo.ca }, { urls: [`https://localhost:${port}`] })).isError).toBe(false);

@@ -1,4 +1,7 @@
-/** Checks test/field-faults.md: the test files of each fault exist, and at least one of them contains its number. */
+/**
+ * Checks that the test files listed for each fault in test/field-faults.md exist, and that at least one of them mentions the
+ * fault's number.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 
@@ -16,7 +19,7 @@ it('every fault from T1 to T30 has exactly one row', () => {
   expect(rows.map(({ number }) => number)).toEqual(Array.from({ length: 30 }, (_, i) => `T${i + 1}`));
 });
 
-it.each(rows)('$number: its test files exist and name it', ({ number, line, files }) => {
+it.each(rows)('$number: its test files exist and refer to it', ({ number, line, files }) => {
   expect(files.filter((file) => !existsSync(new URL(file, root)))).toEqual([]);
   const named = files.filter((file) => new RegExp(`\\b${number}\\b`).test(readFileSync(new URL(file, root), 'utf8')));
   expect(named.length > 0 || line.includes('(not about reading)'), line).toBe(true);

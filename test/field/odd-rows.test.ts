@@ -1,6 +1,6 @@
 /**
- * T9, T10 (test/field-faults.md): rows as real clusters send them, through every tool that shows the inventory. Pools have no node,
- * unreachable storages have no figures, CPUs may be fractions, and 0 is a value, not "unknown".
+ * T9, T10 (test/field-faults.md): feeds realistic rows through every tool that shows the inventory. Pools have no node, unreachable
+ * storages have no usage data, CPU counts may be fractional, and 0 is a value, not "unknown".
  */
 import { describe, expect, it } from 'vitest';
 import { renderAnswer } from '../../src/answer/render.ts';
@@ -61,7 +61,7 @@ async function textOf(name: string, args: Readonly<Record<string, unknown>> = {}
 
 describe('T9 incomplete rows', () => {
   it.each(['list_guests', 'list_nodes', 'list_storage', 'list_pools', 'get_cluster_overview', 'check_capacity', 'check_health'])(
-    '%s: pools without a node, storages without figures, unknown kinds and junk cause no error',
+    '%s: tolerates pools without a node, storages without usage data, unknown types and junk',
     async (name) => {
       const text = await textOf(name);
       expect(text).not.toMatch(/undefined|NaN|null|\[object/);
@@ -78,7 +78,7 @@ describe('T9 incomplete rows', () => {
     ]);
   });
 
-  it('a storage without figures has blanks, not zeros', async () => {
+  it('a storage without usage data has blanks, not zeros', async () => {
     const rows = tableOf(await textOf('list_storage'));
     expect(rows.find((r) => r['storage'] === 'nfs')).toMatchObject({ used: '', total: '' });
     expect(rows.find((r) => r['storage'] === 'local')).toMatchObject({ used: '0%', total: '1 KiB' });
@@ -90,8 +90,8 @@ describe('T9 incomplete rows', () => {
   });
 });
 
-describe('T10 unusual figures', () => {
-  it('fractional CPU counts are shown, even if they arrive as text', async () => {
+describe('T10 unusual numbers', () => {
+  it('fractional CPU counts are shown, even if they arrive as strings', async () => {
     const rows = tableOf(await textOf('list_guests'));
     expect(rows.find((r) => r['vmid'] === '100')).toMatchObject({ cpus: '0.5' });
     expect(rows.find((r) => r['vmid'] === '200')).toMatchObject({ cpus: '1.5', cpu: '25%' });

@@ -1,6 +1,6 @@
 /**
- * A node that is online while its status daemon is silent: the cluster lists it, its guests and its storages as `unknown`.
- * Answers must not say that the node is down, and tools must ask it directly.
+ * If a node is online but its status daemon has stopped reporting, the cluster lists the node, its guests and its storages as
+ * `unknown`. Tools must query the node directly and must not report it as down.
  */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Harness, openHarness } from '../support/harness.ts';
@@ -22,7 +22,7 @@ it.each([
   ['get_cluster_overview', /2 of 3 nodes online/],
   ['list_storage', /; 17 storages: 4 inactive/],
   ['check_health', /^pve2 reports no status or usage data/],
-])('%s: says why there are no figures', async (tool, headline) => {
+])('%s: explains why there are no metrics', async (tool, headline) => {
   const text = await ask(tool);
   expect(text).toMatch(headline);
   expect(text).toMatch(WHY);

@@ -1,6 +1,6 @@
 /**
- * T4 (test/field-faults.md): hostile arguments for every tool. Whatever a model (or a text that it read) writes into an
- * argument, the result is an answer or a short error, and no request goes to an unintended path.
+ * T4 (test/field-faults.md): passes hostile arguments to every tool. Whatever a model (or a prompt injection) puts in an argument,
+ * the result is an answer or a short error, and no request goes to an unintended path.
  */
 
 import type { LoggedRequest } from 'fake-proxmox/types.ts';
@@ -101,13 +101,13 @@ function parametersOf(tool: Tool): string[] {
   );
 }
 
-/** One call for each parameter and value. The other arguments are valid. */
+/** Builds one call per parameter and value, keeping the other arguments valid. */
 function hostileCalls(tool: Tool, values: readonly unknown[]): Args[] {
   const [base = {}] = examplesOf(tool, examples);
   return parametersOf(tool).flatMap((name) => values.map((value) => ({ ...base, [name]: value })));
 }
 
-/** What is wrong with an answer to these arguments. */
+/** Checks the answer to these arguments and returns any violations. */
 function wrongWith(tool: Tool, args: unknown, { text, isError, errorKind }: ToolOutcome): string[] {
   const said = `${tool.name} ${JSON.stringify(args)?.slice(0, 150)}`;
   return [
@@ -120,7 +120,7 @@ function wrongWith(tool: Tool, args: unknown, { text, isError, errorKind }: Tool
 
 const CONTROL = /[\u0000-\u0008\u000b-\u001f\u007f\u202a-\u202e\u2066-\u2069]/;
 
-/** What is wrong with a request that the tool made. */
+/** Checks a request made by the tool and returns any violations. */
 function wrongRequest(tool: Tool, { method, path }: LoggedRequest): string[] {
   const template = matchTemplate('9.2.11', path)?.template;
   const expected = method === 'GET' && template !== undefined && isEndpoint(template);
@@ -131,14 +131,14 @@ function wrongRequest(tool: Tool, { method, path }: LoggedRequest): string[] {
   ];
 }
 
-/** Makes the calls, several at once, and returns everything that is wrong with answers and requests. */
+/** Makes the calls concurrently and returns all violations in the answers and requests. */
 async function faultsOf(tool: Tool, calls: readonly unknown[]): Promise<string[]> {
   const from = harness.demo.requests.length;
   const limit = pLimit(12);
   const session = withReadCache(harness.session);
   const wrong = await Promise.all(
     calls.map((args) =>
-      // A client's arguments need not be an object.
+      // A client might send arguments that aren't an object.
       limit(async () => wrongWith(tool, args, await runTool(tool, args, session, { form: 'text', maxChars: 10_000 }))),
     ),
   );
@@ -147,7 +147,7 @@ async function faultsOf(tool: Tool, calls: readonly unknown[]): Promise<string[]
 }
 
 describe('T4 hostile arguments', () => {
-  it.each(coveredTools)('%s: tricks in every parameter', async (_name, tool) => {
+  it.each(coveredTools)('%s: malicious strings in every parameter', async (_name, tool) => {
     expect(await faultsOf(tool, hostileCalls(tool, TRICKS))).toEqual([]);
   });
 
@@ -160,7 +160,7 @@ describe('T4 hostile arguments', () => {
     expect(({} as Record<string, unknown>)['x']).toBeUndefined();
   });
 
-  it('a path trick in a node, storage, task or pool is refused before any request', async () => {
+  it('path injection in a node, storage, task or pool is rejected before any request is sent', async () => {
     const wrong: string[] = [];
     for (const [name, tool] of coveredTools) {
       for (const parameter of parametersOf(tool).filter((p) => ['node', 'storage', 'upid', 'vnet', 'snapshot'].includes(p))) {

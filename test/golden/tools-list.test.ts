@@ -1,7 +1,7 @@
 /**
- * T25, T27 (test/field-faults.md): the list of tools that clients get. A golden file holds names, titles, descriptions and
- * schemas, so that every change is visible and intended (`UPDATE_GOLDEN=1 npx vitest run test/golden` writes it). The list's
- * size is capped, because it costs tokens in every conversation.
+ * T25, T27 (test/field-faults.md): the tool list sent to clients. A golden file holds the names, titles, descriptions and schemas,
+ * so that every change is visible and deliberate (update it with `UPDATE_GOLDEN=1 npx vitest run test/golden`). The list's size is
+ * capped, because it costs tokens in every conversation.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -19,17 +19,17 @@ const MAX_INSTRUCTIONS = 800;
 /** The part of the instructions that Codex always shows. */
 const MAX_FIRST_LINE = 250;
 
-/** A sentence that offers to change something ("pending reboot" doesn't). */
+/** Matches a sentence that offers to change something, but not phrases such as "pending reboot". */
 const CHANGES = /(?:^|[.;:,]\s*|\b(?:and|or|to|can|will)\s+)(?:creat|delet|remov|restart|reboot|migrat|modif|start|stop|shut down|writ|set)(?:es|e|s|ies|y)?\s+(?:a|an|the|one|any|guests?|nodes?|backups?)\b/im;
 
 const listOf = (toolsets: typeof TOOLSETS | typeof DEFAULT_TOOLSETS) =>
   toolsOf(toolsets).map((tool) => describeTool(tool, false));
-/** The part of the list that the model reads; hints are for the client's search. */
+/** Measures the part of the list that the model sees. Hints are used only by the client's search. */
 const bytesOf = (tools: ReturnType<typeof listOf>): number =>
   Buffer.byteLength(JSON.stringify(tools.map(({ _meta, ...tool }) => tool)));
 
 describe('tools/list', () => {
-  it('equals the golden file', () => {
+  it('matches the golden file', () => {
     const shown = {
       default: listOf(DEFAULT_TOOLSETS).map(({ name }) => name),
       tools: listOf(TOOLSETS).map(({ annotations: _, ...tool }) => tool),
@@ -67,13 +67,13 @@ describe('tools/list', () => {
     }
   });
 
-  it('names are unique, snake_case and start with a reading verb', () => {
+  it('names are unique, use snake_case and start with a read-only verb', () => {
     const names = catalog.map(({ name }) => name);
     expect(new Set(names).size).toBe(names.length);
     for (const name of names) expect(name).toMatch(/^(?:list|get|check|search|explain|review|compare|find)_[a-z]+(?:_[a-z]+)*$/);
   });
 
-  it('no description mentions changing anything, and every tool that one names exists', () => {
+  it('descriptions never offer to change anything, and refer only to tools that exist', () => {
     const names = new Set(catalog.map(({ name }) => name));
     for (const { name, description, title } of catalog) {
       expect(description.length, name).toBeLessThanOrEqual(400);
@@ -95,7 +95,7 @@ describe('tools/list', () => {
 });
 
 describe('T25 instructions', () => {
-  it('are short, name only tools that exist, and mention no changes', () => {
+  it('are short, refer only to tools that exist, and never offer to change anything', () => {
     const names = new Set(catalog.map(({ name }) => name));
     for (const clusters of [1, 2]) {
       const text = instructionsFor(clusters);

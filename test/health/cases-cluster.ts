@@ -79,7 +79,7 @@ const master = (heartbeat: number) => ({ role: 'master' as const, node: 'n1', st
 const jobs = (...list: ReturnType<typeof replication>[]) => ({ replication: { jobs: list, clockOffset: 0 } });
 const online = [node('n1'), node('n2')];
 
-/** Cases for the checks of the cluster, nodes, versions, certificates, HA, replication and tasks. */
+/** Test cases for the cluster, node, version, certificate, HA, replication and task checks. */
 export const clusterCases: Cases = {
   'PVE-Q01': {
     fires: { membership: membership(false) },
@@ -325,7 +325,7 @@ export const clusterCases: Cases = {
       ]),
     },
     on: ['qemu'],
-    // A kernel package that only one node has is not a difference worth reporting.
+    // A kernel package installed on only one node isn't worth reporting.
     near: [
       {
         everyNode: true,

@@ -122,7 +122,7 @@ const sdnObject = (id: string, pending: 'applied' | 'new' | 'changed' | 'deleted
 });
 const zone = (status: string, where = 'n1') => ({ id: `sdn/${where}/lab`, node: where, type: 'zone', status });
 
-/** Test cases for the checks of storages, disks, backups, updates, notifications and networks. */
+/** Test cases for the storage, disk, backup, update, notification and network checks. */
 export const dataCases: Cases = {
   'PVE-S01': {
     fires: {

@@ -99,7 +99,7 @@ const people = (part: Parameters<typeof access>[0]): { access: FactData['access'
   users: part.users ?? [],
 });
 
-/** Test cases for the checks of guests, firewall, access and Ceph. */
+/** Test cases for the guest, firewall, access and Ceph checks. */
 export const guestCases: Cases = {
   'PVE-G01': {
     fires: {

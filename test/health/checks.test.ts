@@ -1,4 +1,4 @@
-/** Every health check with hand-made facts: it must report real problems and stay silent on near misses. */
+/** Runs every health check against hand-written facts. Each check must report real problems and ignore near misses. */
 import { describe, expect, test } from 'vitest';
 import { HEALTH_THRESHOLDS } from '../../src/config/health-thresholds.ts';
 import { canConcernGuest, isClusterWide } from '../../src/pve/health/asked-checks.ts';
@@ -37,7 +37,7 @@ describe.each(healthChecks.map((check) => [check.id, check] as const))('%s', (id
 
   test(`${check.what}: fires`, () => {
     const findings = judge(check, found.fires) ?? [];
-    // A call for one node or guest skips checks of the whole cluster, so their findings must not be about a node or guest.
+    // A call for one node or guest skips cluster-wide checks, so their findings must not refer to a node or guest.
     if (isClusterWide(check)) expect(findings.flatMap((f) => f.on.node ?? f.on.nodes ?? f.on.vmid ?? [])).toEqual([]);
     // A call for one guest runs only the checks that can report guests.
     expect(findings.some(({ on }) => on.vmid !== undefined || (on.vmids ?? []).length > 0)).toBe(canConcernGuest(check));
@@ -52,7 +52,7 @@ describe.each(healthChecks.map((check) => [check.id, check] as const))('%s', (id
     expect(judge(check, near)).toEqual([]);
   });
 
-  test("isn't judged if any of its facts is unknown", () => {
+  test("isn't evaluated if a required fact is unknown", () => {
     for (const name of check.needs) expect(judge(check, { ...found.fires, [name]: undefined }), name).toBeUndefined();
   });
 

@@ -1,4 +1,4 @@
-/** Every command that a finding suggests must exist, accept the options used, and fit the kind of object. */
+/** Every command that a finding suggests must exist, accept the options used, and match the object's type. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createCall } from '../../src/api/call.ts';
 import { healthChecks } from '../../src/pve/health/catalog.ts';
@@ -29,7 +29,7 @@ function faults(check: Check, findings: readonly Finding[], existsFor: (finding:
   });
 }
 
-test('the commands of every check are valid for made-up objects', () => {
+test('every check suggests valid commands for synthetic objects', () => {
   const exists =
     ({ on }: Finding): Exists =>
     (kind, name) => {
@@ -73,7 +73,7 @@ test("the commands that change a token's permissions are valid", async () => {
 
 function existsIn({ guests, nodes, storages, access }: HealthFacts): Exists {
   const users = access.data?.facts.users ?? [];
-  // If the node is down, no command reaches the guest.
+  // Commands can't reach a guest whose node is down.
   const reached = guests.data?.filter((g) => isOnline(nodes.data ?? [], g.node)) ?? [];
   const kinds: Readonly<Record<string, readonly string[]>> = {
     vm: reached.filter((g) => g.type === 'qemu').map((g) => String(g.vmid)),

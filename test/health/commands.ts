@@ -2,8 +2,8 @@ import { matchTemplate } from '../contract/facts.ts';
 import { coveredTools } from '../support/examples.ts';
 
 /**
- * The commands of Proxmox VE 9.1 that findings may suggest. A word in braces stands for an existing object of that kind, `{text}`
- * for any text. Only the listed options are accepted; `!` marks a required one.
+ * The Proxmox VE 9.1 commands that findings may suggest. A placeholder in braces matches an existing object of that type, and
+ * `{text}` matches any text. Only the listed options are accepted; `!` marks a required option.
  */
 const KNOWN = `
 ha-manager crm-command node-maintenance disable {node}
@@ -91,14 +91,14 @@ pvesh set /nodes/{node}/qemu/{vm}/firewall/rules/{text} --source
 /** System programs whose options aren't checked. */
 const SYSTEM =
   /^(?:apt|cat|ceph|chronyc|du|free|iostat|ip|less|ls|lvextend|lvs|openssl|pve\dto\d|reboot|smartctl|systemctl|timedatectl|vmstat|zfs|zpool) /;
-/** Programs that only work on the node they run on and its guests. */
+/** Commands that work only on the local node and its guests. */
 const LOCAL = /^(?:qm|pct|vzdump|pvenode|pvesr (?:run|schedule-now|status)|pvecm updatecerts|pvesubscription) /;
 const TOOLS = new Set(coveredTools.map(([name]) => name));
 
-/** Whether something of that name and kind exists, such as `vm` 100 or `user` root@pam. */
+/** Whether an object with this type and name exists, such as `vm` 100 or `user` root@pam. */
 export type Exists = (kind: string, name: string) => boolean;
 
-/** What is wrong with a suggested command; empty if it would work. */
+/** Returns the errors in a suggested command, or an empty list if it would work. */
 export function faultsOf(command: string, exists: Exists): readonly string[] {
   return command
     .replace(/ \([^)]*\)/g, '')
@@ -109,7 +109,7 @@ export function faultsOf(command: string, exists: Exists): readonly string[] {
     });
 }
 
-/** @param node where the command runs; undefined: on any node */
+/** @param node the node that the command runs on, or undefined for any node */
 function faultOf(part: string, exists: Exists, node?: string): string | undefined {
   if (/<\w+>|undefined/.test(part)) return 'not filled in';
   const [first = '', second = '', ...rest] = part.split(' ');
@@ -128,7 +128,7 @@ function faultOf(part: string, exists: Exists, node?: string): string | undefine
 
 const OTHER = 'another command';
 
-/** Why the words don't match the pattern. */
+/** Returns the reason why the command doesn't match the pattern, if any. */
 function misfit(pattern: readonly string[], words: readonly string[], exists: Exists): string | undefined {
   const isOption = (word: string): boolean => word.startsWith('--');
   const head = pattern.filter((word) => !isOption(word));

@@ -9,7 +9,7 @@ import { authFile, bearer, callTool, openHttp, post, rpcOf, send, type TestServe
 const alice = bearer('alice');
 const bob = bearer('bob');
 const ping = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'ping' });
-/** How long the demo cluster takes to refuse a wrong token. */
+/** How long the demo cluster takes to reject an invalid token. */
 const AUTH_DELAY_MS = 700;
 
 let demo: DemoCluster;
@@ -39,7 +39,7 @@ async function open(): Promise<Socket> {
   return socket;
 }
 
-/** A raw HTTP request. Its headers keep their order, and can be repeated. */
+/** Builds a raw HTTP request, preserving header order and duplicates. */
 function bytes(headers: readonly string[], body = ping, length = Buffer.byteLength(body)): string {
   const accept = 'Accept: application/json, text/event-stream';
   return `POST /mcp HTTP/1.1\r\n${[...headers, accept, `Content-Length: ${length}`].join('\r\n')}\r\n\r\n${body}`;
@@ -64,13 +64,13 @@ const HOST = 'Host: localhost';
 const TYPE = 'Content-Type: application/json';
 const ALICE = `Authorization: ${alice.headers['authorization']}`;
 
-describe('a repeated header', () => {
+describe('a duplicate header', () => {
   it.each<[string, string[]]>([
     ['Authorization', [HOST, TYPE, ALICE, 'Authorization: Bearer other']],
     ['Host', [HOST, 'Host: evil.example.com', TYPE, ALICE]],
     ['Origin', [HOST, TYPE, ALICE, 'Origin: http://localhost', 'Origin: https://evil.example.com']],
     ['Content-Type', [HOST, TYPE, 'Content-Type: text/plain', ALICE]],
-  ])('is refused: %s', async (_name, headers) => {
+  ])('is rejected: %s', async (_name, headers) => {
     expect(await statusOf(bytes(headers))).toBe(400);
   });
 
@@ -89,7 +89,7 @@ describe('a repeated header', () => {
   });
 });
 
-describe('a body', () => {
+describe('a request body', () => {
   const call = (args: string) =>
     `{"jsonrpc":"2.0","id":1,"method":"tools/call","params":{"name":"list_guests","arguments":${args}}}`;
   const nested = (levels: number, open: string, close: string) => `${open.repeat(levels)}1${close.repeat(levels)}`;
@@ -102,14 +102,14 @@ describe('a body', () => {
     ['an argument', call(`{"query":${nested(200_000, '[', ']')}}`)],
     ['metadata', `{"jsonrpc":"2.0","id":1,"method":"ping","params":{"_meta":${nested(100_000, '{"a":', '}')}}}`],
     ['never closed', '['.repeat(500_000)],
-  ])('with endless nesting is refused: %s', async (_what, body) => {
+  ])('is rejected if nested too deeply: %s', async (_what, body) => {
     const response = await sendBody(body);
     expect(response.status).toBe(400);
     expect(rpcOf(response).error?.code).toBe(-32_600);
     expect(server.lines.join()).not.toContain('call stack');
   });
 
-  it('may contain any number of brackets in its texts', async () => {
+  it('can contain any number of brackets inside strings', async () => {
     const response = await post(server.url, JSON.parse(call(JSON.stringify({ query: '[{"\\'.repeat(40) }))), alice.headers);
     expect(response.status).toBe(200);
     expect(rpcOf(response).result?.isError ?? false).toBe(false);
@@ -117,14 +117,14 @@ describe('a body', () => {
 
   it.each(['__proto__', 'constructor', 'prototype'])("can't change Object.prototype through the key %s", async (key) => {
     const response = await post(server.url, JSON.parse(call(`{"${key}":{"limit":1,"vmid":100}}`)), alice.headers);
-    // The key is refused, or dropped by the protocol's own parser, which leaves a call without arguments.
+    // The key is either rejected or dropped by the protocol parser. If it is dropped, the call runs without arguments.
     expect(rpcOf(response).result?.content?.[0]?.text).toMatch(
       /^Error \(bad-argument\)|^35 guests: [^(]+ \(on pve3\), 3 templates\n/,
     );
     expect(Object.hasOwn(Object.prototype, 'limit')).toBe(false);
   });
 
-  it('counts as a request of its caller from the first byte', async () => {
+  it("counts towards the caller's request limit from the first byte", async () => {
     const slow = await Promise.all([open(), open()]);
     for (const socket of slow) {
       socket.write(bytes([HOST, TYPE, `Authorization: ${bob.headers['authorization']}`], '{', 1_000));
@@ -137,7 +137,7 @@ describe('a body', () => {
     expect(await inFlight()).toBe(0);
   });
 
-  it('sent in thousands of tiny chunks is refused', async () => {
+  it('is rejected if sent in thousands of tiny chunks', async () => {
     const socket = await open();
     const answer = new Promise<string>((resolve) => socket.once('data', (chunk) => resolve(chunk.toString('latin1'))));
     socket.write(`POST /mcp HTTP/1.1\r\n${[HOST, TYPE, ALICE, 'Transfer-Encoding: chunked'].join('\r\n')}\r\n\r\n`);
@@ -148,7 +148,7 @@ describe('a body', () => {
 });
 
 describe('pipelined requests', () => {
-  it('end with their connection, also upstream', async () => {
+  it('are cancelled, along with their upstream requests, when the connection closes', async () => {
     const off = demo.faults.add({ kind: 'hang', match: '/nodes/pve1/status' });
     const status = JSON.stringify({
       jsonrpc: '2.0',
@@ -170,12 +170,12 @@ describe('pipelined requests', () => {
   });
 });
 
-describe('a series of wrong Proxmox tokens', () => {
+describe('a series of invalid Proxmox tokens', () => {
   const wrong = (i: number) => ({
     'x-proxmox-token': `mallory@pve!guess=00000000-0000-4000-8000-${String(i).padStart(12, '0')}`,
   });
 
-  it('blocks nobody else: neither the configured token nor a new one of another caller', async () => {
+  it("doesn't block the configured token or another caller's new token", async () => {
     await callTool(server.url, 'list_nodes', {}, alice.headers);
     // Lists are cached for two seconds.
     await sleep(2_200);

@@ -29,8 +29,8 @@ async function until(condition: () => boolean | Promise<boolean>): Promise<void>
   throw new Error('the condition was never met');
 }
 
-describe('the file of callers', () => {
-  it('is read again when it changes, but only used if all of it is valid', async () => {
+describe('the callers file', () => {
+  it('is reloaded when it changes, but only applied if it is entirely valid', async () => {
     const path = authFile([{ name: 'alice', sha256: alice.sha256 }]);
     const server = await openHttp(settings(), { authFile: path }, { pollMs: 30 });
     const statusOf = async (who: typeof alice) => (await post(server.url, ping, who.headers)).status;
@@ -49,7 +49,7 @@ describe('the file of callers', () => {
     await server.close();
   });
 
-  it('accepts two tokens per caller while one replaces the other', async () => {
+  it('accepts two tokens per caller for rotation', async () => {
     const path = authFile([{ name: 'alice', sha256: [alice.sha256, bob.sha256] }]);
     const server = await openHttp(settings(), { authFile: path });
     for (const { headers } of [alice, bob]) expect((await post(server.url, ping, headers)).status).toBe(200);
@@ -100,7 +100,7 @@ describe('the file of callers', () => {
     ['2027-01-31', '2027-01-31T00:00:00Z'],
     ['2027-01-31T12:30', '2027-01-31T12:30:00Z'],
     ['2027-01-31T12:30:00+02:00', '2027-01-31T10:30:00Z'],
-  ])('reads %s as %s, in any time zone', (expires, meant) => {
+  ])('parses %s as %s in any time zone', (expires, meant) => {
     const file = openAuthFile({
       path: authFile([{ name: 'alice', sha256: alice.sha256, expires }]),
       clusters: ['lab'],
@@ -111,13 +111,13 @@ describe('the file of callers', () => {
     file.close();
   });
 
-  it('must exist at the start', async () => {
+  it('must exist at startup', async () => {
     await expect(openHttp(settings(), { authFile: '/nowhere/callers.json' })).rejects.toThrow(/--auth-file: .*does not exist/);
   });
 });
 
-describe('callers of several clusters', () => {
-  it("learn the clusters' names only if all of them may know them", async () => {
+describe('with several clusters, callers', () => {
+  it('see the cluster names only if every caller has access to every cluster', async () => {
     const all = await openHttp(two(), { authFile: authFile([{ name: 'alice', sha256: alice.sha256 }]) });
     const hello = (url: string) =>
       post(
@@ -154,8 +154,8 @@ describe('callers of several clusters', () => {
   });
 });
 
-describe('a proxy in front', () => {
-  it('names the caller if the connection comes from it', async () => {
+describe('a reverse proxy', () => {
+  it('identifies the caller on connections from the proxy', async () => {
     const server = await openHttp(settings(), { trustProxyHeader: 'X-Forwarded-User', noAuth: undefined });
     expect(await callTool(server.url, 'list_nodes', {}, { 'x-forwarded-user': 'carol@example.com' })).toMatchObject({
       isError: false,
@@ -168,7 +168,7 @@ describe('a proxy in front', () => {
     expect(JSON.parse(log[0] ?? '')).toMatchObject({ caller: 'carol@example.com', tool: 'list_nodes', outcome: 'ok' });
   });
 
-  it('is trusted only at its own address', async () => {
+  it('is trusted only from its configured address', async () => {
     const server = await openHttp(settings(), {
       trustProxyHeader: 'X-Forwarded-User',
       trustedProxy: ['10.9.8.7'],
@@ -178,7 +178,7 @@ describe('a proxy in front', () => {
     await server.close();
   });
 
-  it('can pass on only callers in the file, with the limits set there', async () => {
+  it('can forward only callers listed in the file, whose limits still apply', async () => {
     const path = authFile([{ name: 'carol', toolsets: ['nodes'] }]);
     const server = await openHttp(settings(), { trustProxyHeader: 'X-Forwarded-User', authFile: path, noAuth: undefined });
     const as = (name: string) => ({ 'x-forwarded-user': name });

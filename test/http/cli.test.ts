@@ -67,7 +67,7 @@ describe('serve --http as a process', () => {
     expect(stdout).toBe('');
   });
 
-  it('ends at once at a second signal, whichever it is', async () => {
+  it('exits immediately on a second signal of any type', async () => {
     const child = spawn(process.execPath, [PROGRAM, 'serve', '--http', '127.0.0.1:0', '--demo', '--no-auth'], {
       stdio: ['ignore', 'ignore', 'pipe'],
     });

@@ -25,21 +25,21 @@ function refusal(flags: HttpFlags): string {
   return '';
 }
 
-describe('the flags of serve --http', () => {
+describe('serve --http flags', () => {
   it('refuse to start without authentication', () => {
     expect(refusal({ http: '' })).toMatch(/--http: needs an authentication method; use --auth-file/);
   });
 
-  it('accept --no-auth on this machine', () => {
+  it('accept --no-auth on loopback', () => {
     for (const http of ['', '127.0.0.1:1', 'localhost', '[::1]:9', '127.3.2.1'])
       expect(refusal({ http, noAuth: true }), http).toBe('');
   });
 
-  it.each(['0.0.0.0:8765', '[::]:8765', '192.168.1.5', 'mcp.example.com:80', '::'])('refuse --no-auth at %s', (http) => {
+  it.each(['0.0.0.0:8765', '[::]:8765', '192.168.1.5', 'mcp.example.com:80', '::'])('reject --no-auth on %s', (http) => {
     expect(refusal({ http, noAuth: true, allowedHost: ['a.example'] })).toMatch(/--no-auth: works only on a loopback address/);
   });
 
-  it('refuse --no-auth together with other authentication', () => {
+  it('reject --no-auth combined with an authentication method', () => {
     expect(refusal({ http: '', noAuth: true, authFile: 'x' })).toMatch(/conflicts with/);
   });
 
@@ -48,7 +48,7 @@ describe('the flags of serve --http', () => {
     expect(refusal({ http: '0.0.0.0', authFile: 'x', allowedHost: ['mcp.example.com'] })).toBe('');
   });
 
-  it('refuse metrics that other machines can reach', () => {
+  it('refuse to expose metrics to other machines', () => {
     expect(refusal({ http: '', noAuth: true, metrics: '0.0.0.0:9765' })).toMatch(/--metrics: has no authentication/);
   });
 
@@ -61,7 +61,7 @@ describe('the flags of serve --http', () => {
     ['no rate at all', { noAuth: true, rateLimit: '0' }, /--rate-limit/],
     ['no number', { noAuth: true, maxConcurrent: 'many' }, /--max-concurrent/],
     ['a port that there is not', { noAuth: true, http: '127.0.0.1:70000' }, /--http/],
-  ])('refuse %s', (_what, flags, words) => {
+  ])('reject %s', (_what, flags, words) => {
     expect(refusal({ http: '', ...flags })).toMatch(words);
   });
 
@@ -77,11 +77,11 @@ describe('the flags of serve --http', () => {
     ['a.example', { host: 'a.example', port: 1 }],
     ['[fd00::1]:80', { host: 'fd00::1', port: 80 }],
     ['fd00::1', { host: 'fd00::1', port: 1 }],
-  ])('read %j as an address', (text, value) => {
+  ])('parse %j as an address', (text, value) => {
     expect(parseListenAddress(text, { host: 'h', port: 1 })).toEqual({ value });
   });
 
-  it.each(['a:b', '1.2.3.4:99999', '[1.2.3.4]:80', 'http://x', 'a b', '-x'])('refuse %j as an address', (text) => {
+  it.each(['a:b', '1.2.3.4:99999', '[1.2.3.4]:80', 'http://x', 'a b', '-x'])('reject %j as an address', (text) => {
     expect(parseListenAddress(text, { host: 'h', port: 1 }).fault).toBeDefined();
   });
 });
@@ -90,9 +90,9 @@ describe('a local host name that resolves to another machine', () => {
   it.each([
     ['--http', { http: 'localhost:0' }],
     ['--metrics', { http: '127.0.0.1:0', metrics: 'localhost:0' }],
-  ])('is refused when the server starts to listen: %s', async (flag, flags) => {
+  ])('is rejected when the server starts listening: %s', async (flag, flags) => {
     const lookup = vi.spyOn(dns, 'lookup');
-    // A mock can't be typed with the overloads of lookup.
+    // The mock can't be typed to match the overloads of `lookup`.
     lookup.mockImplementation(((...args: unknown[]) => {
       const [name] = args;
       const done = args.at(-1);

@@ -20,13 +20,13 @@ afterAll(() => demo.close());
 
 const settings = () => settingsFor(demoClusterSettings(demo));
 
-describe('both protocol eras', () => {
+describe('both protocol versions', () => {
   it.each([
     ['2025', 'legacy'],
     ['2026-07-28', { pin: '2026-07-28' }],
   ] as const)('work without a session: %s', async (_era, mode) => {
     const [one, two] = await Promise.all([openHttp(settings()), openHttp(settings())]);
-    // A load balancer may send each request of a client to a different instance.
+    // A load balancer may send each of a client's requests to a different instance.
     let turn = 0;
     const balanced: typeof fetch = (input, init) => {
       turn += 1;
@@ -83,7 +83,7 @@ describe('both protocol eras', () => {
     },
   );
 
-  it('forbid caching of answers', async () => {
+  it('disable response caching', async () => {
     const server = await openHttp(settings());
     const envelope = {
       'io.modelcontextprotocol/protocolVersion': '2026-07-28',
@@ -103,7 +103,7 @@ describe('both protocol eras', () => {
   });
 });
 
-describe('an orderly shutdown', () => {
+describe('a graceful shutdown', () => {
   it('lets running calls finish and accepts no new ones', async () => {
     const server = await openHttp(settings());
     const off = demo.faults.add({ kind: 'slow', match: '/nodes/pve1/status', delayMs: 700 });
@@ -111,7 +111,7 @@ describe('an orderly shutdown', () => {
     await sleep(300);
     const closing = server.close();
     const ready = await send(server.url.replace('/mcp', '/readyz')).catch(() => undefined);
-    // An open connection still gets an answer; a new one is refused.
+    // An existing connection still gets a response, but a new one is refused.
     expect(ready === undefined || ready.status === 503).toBe(true);
     expect(await call).toMatchObject({ status: 200, isError: false });
     await closing;
@@ -129,7 +129,7 @@ describe('an orderly shutdown', () => {
     off();
   });
 
-  it('cancels a call whose client has left', async () => {
+  it('cancels a call whose client has disconnected', async () => {
     const server = await openHttp(settings(), { noAuth: true, metrics: '127.0.0.1:0' });
     const off = demo.faults.add({ kind: 'hang', match: '/nodes/pve1/status' });
     const abort = new AbortController();
@@ -201,7 +201,7 @@ describe('the audit log', () => {
 });
 
 describe('metrics', () => {
-  it('have their own port, which only this machine can reach', async () => {
+  it('are served on a separate, loopback-only port', async () => {
     const server = await openHttp(settings(), { noAuth: true, metrics: '127.0.0.1:0' });
     await callTool(server.url, 'list_nodes');
     await send(`${server.url}?token=x`, { method: 'POST' });
@@ -217,7 +217,7 @@ describe('metrics', () => {
 });
 
 describe('TLS', () => {
-  it('serves with a certificate and refuses invalid files', async () => {
+  it('serves HTTPS with a certificate, and rejects invalid files', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'mcp-tls-'));
     const made = await generate([{ name: 'commonName', value: 'localhost' }], { keySize: 2048 });
     const [tlsCert, tlsKey] = [join(folder, 'cert.pem'), join(folder, 'key.pem')];
@@ -231,7 +231,7 @@ describe('TLS', () => {
   });
 });
 
-describe('an address that is taken', () => {
+describe('an address that is already in use', () => {
   it('is reported as such', async () => {
     const server = await openHttp(settings());
     const { host } = new URL(server.url);

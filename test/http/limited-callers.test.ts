@@ -52,32 +52,35 @@ const example: Record<string, unknown> = {
   path: '/vms',
 };
 
-describe('a caller that may ask only one of two clusters', () => {
-  it.each(catalog.map((tool) => [tool.name, tool] as const))('learns nothing about the other from %s', async (name, tool) => {
-    const keys = Object.keys(tool.schema.shape).filter((key) => key in example);
-    const args = Object.fromEntries(keys.map((key) => [key, example[key]]));
-    for (const cluster of [
-      undefined,
-      OTHER,
-      OTHER.toUpperCase(),
-      ` ${OTHER} `,
-      'all',
-      ['lab', OTHER],
-      [OTHER],
-      { toString: OTHER },
-    ]) {
-      for (const given of [{}, args]) {
-        const { text } = await callTool(
-          server.url,
-          name,
-          { ...given, ...(cluster === undefined ? {} : { cluster }) },
-          limited.headers,
-        );
-        expectSilent(text, `${name} ${JSON.stringify(cluster)}`);
+describe('a caller with access to only one of two clusters', () => {
+  it.each(catalog.map((tool) => [tool.name, tool] as const))(
+    'learns nothing about the other cluster from %s',
+    async (name, tool) => {
+      const keys = Object.keys(tool.schema.shape).filter((key) => key in example);
+      const args = Object.fromEntries(keys.map((key) => [key, example[key]]));
+      for (const cluster of [
+        undefined,
+        OTHER,
+        OTHER.toUpperCase(),
+        ` ${OTHER} `,
+        'all',
+        ['lab', OTHER],
+        [OTHER],
+        { toString: OTHER },
+      ]) {
+        for (const given of [{}, args]) {
+          const { text } = await callTool(
+            server.url,
+            name,
+            { ...given, ...(cluster === undefined ? {} : { cluster }) },
+            limited.headers,
+          );
+          expectSilent(text, `${name} ${JSON.stringify(cluster)}`);
+        }
       }
-    }
-    expect(there.requests).toEqual([]);
-  });
+      expect(there.requests).toEqual([]);
+    },
+  );
 
   it.each<[string, object]>([
     ['initialize', { protocolVersion: '2025-11-25', capabilities: {}, clientInfo: { name: 't', version: '1' } }],
@@ -98,14 +101,14 @@ describe('a caller that may ask only one of two clusters', () => {
       { ref: { type: 'ref/resource', uri: 'proxmox://nodes/{node}' }, argument: { name: 'cluster', value: '' } },
     ],
     ['server/discover', {}],
-  ])('learns nothing about the other from %s %j', async (method, params) => {
+  ])('learns nothing about the other cluster from %s %j', async (method, params) => {
     const { text } = await post(server.url, { jsonrpc: '2.0', id: 1, method, params }, limited.headers);
-    // The error repeats the URI of the requested resource.
+    // The error echoes the requested resource's URI.
     expectSilent(text.replaceAll(`proxmox://${OTHER}/guests/100`, ''), `${method} ${text}`);
     expect(there.requests).toEqual([]);
   });
 
-  it("can't send a token for the other, nor find out its name by trying", async () => {
+  it("can't send a token for the other cluster or discover its name by guessing", async () => {
     const { id, secret } = there.token('full');
     const ping = { jsonrpc: '2.0', id: 1, method: 'ping' };
     const answers = await Promise.all(
@@ -118,7 +121,7 @@ describe('a caller that may ask only one of two clusters', () => {
     expect(there.requests).toEqual([]);
   });
 
-  it('gets no data without its own Proxmox token if that is required', async () => {
+  it('gets no data if it omits a required Proxmox token', async () => {
     const before = here.requests.length;
     for (const [method, params] of [
       ['tools/call', { name: 'list_guests', arguments: {} }],
@@ -136,7 +139,7 @@ describe('a caller that may ask only one of two clusters', () => {
     expect(here.requests.length).toBe(before);
   });
 
-  it('gets a log line that names the cluster', async () => {
+  it('has its calls logged with the cluster name', async () => {
     await callTool(server.url, 'list_guests', { cluster: OTHER, limit: 2 }, limited.headers);
     const lines = () => readFileSync(server.auditFile, 'utf8').trim().split('\n');
     // The log line is written a moment after the answer is sent.

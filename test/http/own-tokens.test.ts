@@ -8,7 +8,7 @@ import { authFile, bearer, callTool, openHttp, post, settingsForAll, type TestSe
 import { cursorOf } from '../support/read-answer.ts';
 import { normalizeCursors } from '../support/steady-cursors.ts';
 
-/** With so many calls, requests of both identities are always running or cached at the same time. */
+/** Enough calls to ensure that both identities always have requests in flight or cached at the same time. */
 const AT_ONCE = 200;
 
 let demo: DemoCluster;
@@ -39,7 +39,7 @@ function steady(text: string): string {
 }
 
 describe("a caller's own Proxmox token", () => {
-  it('decides what is visible', async () => {
+  it('determines what is visible', async () => {
     const [auditor, blind] = await Promise.all([
       callTool(server.url, 'list_guests', {}, as('auditor')),
       callTool(server.url, 'list_guests', {}, as('noacl')),
@@ -49,7 +49,7 @@ describe("a caller's own Proxmox token", () => {
     expect(blind.text).toContain('Hidden: guests: needs VM.Audit on /vms');
   });
 
-  it(`never shows another identity's rows, with ${AT_ONCE} calls at once`, async () => {
+  it(`never shows another identity's rows, with ${AT_ONCE} concurrent calls`, async () => {
     const tools: [string, Record<string, unknown>][] = [
       ['list_guests', { limit: 20 }],
       ['list_storage', {}],
@@ -83,34 +83,31 @@ describe("a caller's own Proxmox token", () => {
     expect(wrong).toEqual([]);
   });
 
-  it('has its own cursors', async () => {
+  it("gets cursors that other tokens can't use", async () => {
     const { text } = await callTool(server.url, 'list_guests', { limit: 5 }, as('auditor'));
     const cursor = cursorOf(text);
     expect(cursor).toBeDefined();
     for (const headers of [as('full'), as('noacl'), {}]) {
       const other = await callTool(server.url, 'list_guests', { limit: 5, cursor }, headers);
-      // Without headers, the server uses its own token, which is the auditor's too.
+      // Without headers, the server uses its configured token, which is also the auditor token.
       expect(other.isError, other.text).toBe(Object.keys(headers).length > 0);
     }
   });
 
-  it('is refused by Proxmox VE if it is wrong, and the answer says so', async () => {
+  it('is rejected by Proxmox VE if invalid, and the answer reports this', async () => {
     const { id } = demo.token('auditor');
     const wrong = { 'x-proxmox-token': `${id}=00000000-0000-4000-8000-000000000000` };
     const answer = await callTool(server.url, 'list_guests', {}, wrong);
     expect(answer.text).toMatch(/^Error \(unauthenticated\)/);
   });
 
-  it.each(['nonsense', 'root@pam=secret', 'a@pve!b=not-a-uuid', '=', 'a@pve!b'])(
-    'must have the right form: %j',
-    async (value) => {
-      const response = await post(server.url, { jsonrpc: '2.0', id: 1, method: 'ping' }, { 'x-proxmox-token': value });
-      expect(response.status).toBe(400);
-      expect(response.text).not.toContain('secret"');
-    },
-  );
+  it.each(['nonsense', 'root@pam=secret', 'a@pve!b=not-a-uuid', '=', 'a@pve!b'])('must be well-formed: %j', async (value) => {
+    const response = await post(server.url, { jsonrpc: '2.0', id: 1, method: 'ping' }, { 'x-proxmox-token': value });
+    expect(response.status).toBe(400);
+    expect(response.text).not.toContain('secret"');
+  });
 
-  it('appears in neither log nor answer, even if an argument contains it', async () => {
+  it('never appears in logs or answers, even if an argument contains it', async () => {
     const { id, secret } = demo.token('full');
     const { text } = await callTool(server.url, 'search_inventory', { query: `${id}=${secret}` }, as('full'));
     expect(text).not.toContain(secret);
@@ -124,8 +121,8 @@ describe("a caller's own Proxmox token", () => {
   });
 });
 
-describe('own tokens, required or for several clusters', () => {
-  it('are required of a caller if its entry says so', async () => {
+describe('caller-supplied tokens', () => {
+  it("are mandatory if the caller's entry requires them", async () => {
     const alice = bearer('alice');
     const strict = await openHttp(settingsFor(demoClusterSettings(demo)), {
       authFile: authFile([{ name: 'alice', sha256: alice.sha256, ownProxmoxToken: true }]),
@@ -137,7 +134,7 @@ describe('own tokens, required or for several clusters', () => {
     await strict.close();
   });
 
-  it("are used only for their own cluster, and the server's tokens never replace a missing one", async () => {
+  it("apply only to the cluster they are for, with no fallback to the server's tokens", async () => {
     const other = await startDemoCluster({ authDelayMs: 20 });
     const both = await openHttp(
       settingsForAll([demoClusterSettings(demo, 'auditor', 'lab'), demoClusterSettings(other, 'auditor', 'prod')]),

@@ -31,7 +31,7 @@ afterAll(async () => {
 });
 
 describe('the HTTP endpoint', () => {
-  it('answers a caller with a valid token', async () => {
+  it('serves a caller with a valid token', async () => {
     const answer = await callTool(server.url, 'list_nodes', {}, alice.headers);
     expect(answer).toMatchObject({ status: 200, isError: false });
     expect(answer.text).toContain('pve1');
@@ -45,11 +45,11 @@ describe('the HTTP endpoint', () => {
     ['another scheme', { authorization: `Basic ${alice.token}` }],
     ['a token that is too short to be one', { authorization: 'Bearer secret' }],
     ['an expired token', late.headers],
-  ])('refuses %s with 401', async (_what, headers) => {
+  ])('rejects %s with 401', async (_what, headers) => {
     const response = await post(server.url, ping, headers);
     expect(response.status).toBe(401);
     expect(response.headers['www-authenticate']).toMatch(/^Bearer realm="mcp-proxmox"/);
-    // The refusal names neither callers nor clusters.
+    // The 401 response reveals no caller or cluster names.
     expect(response.text).not.toMatch(/alice|late|demo|pve/);
   });
 
@@ -57,12 +57,9 @@ describe('the HTTP endpoint', () => {
     expect((await post(server.url, ping, late.headers)).headers['www-authenticate']).toContain('expired');
   });
 
-  it.each(['evil.example.com', '127.0.0.1.evil.example', 'localhost@evil.example'])(
-    'refuses the Host %j with 403',
-    async (host) => {
-      expect((await post(server.url, ping, { ...alice.headers, host })).status).toBe(403);
-    },
-  );
+  it.each(['evil.example.com', '127.0.0.1.evil.example', 'localhost@evil.example'])('rejects Host %j with 403', async (host) => {
+    expect((await post(server.url, ping, { ...alice.headers, host })).status).toBe(403);
+  });
 
   it.each([
     'https://evil.example.com',
@@ -71,14 +68,14 @@ describe('the HTTP endpoint', () => {
     'http://app.example.com',
     'file://',
     '127.0.0.1',
-  ])('refuses the Origin %j with 403', async (origin) => {
+  ])('rejects Origin %j with 403', async (origin) => {
     const response = await post(server.url, ping, { ...alice.headers, origin });
     expect(response.status).toBe(403);
     expect(response.headers['access-control-allow-origin']).toBeUndefined();
   });
 
   it.each(['https://app.example.com', 'http://localhost:6274', 'http://127.0.0.1:3000'])(
-    'accepts requests from pages of %s',
+    'accepts requests from the origin %s',
     async (origin) => {
       const response = await post(server.url, ping, { ...alice.headers, origin });
       expect(response.status).toBe(200);
@@ -92,7 +89,7 @@ describe('the HTTP endpoint', () => {
     },
   );
 
-  it('never accepts a token in the address', async () => {
+  it('never accepts a token in the URL', async () => {
     for (const query of [`?token=${alice.token}`, `?access_token=${alice.token}`, '?x=1']) {
       const response = await post(server.url + query, ping, alice.headers);
       expect(response.status, query).toBe(400);
@@ -100,7 +97,7 @@ describe('the HTTP endpoint', () => {
     }
   });
 
-  it('refuses wrong methods, content types and bodies', async () => {
+  it('rejects invalid methods, content types and bodies', async () => {
     expect(await send(server.url, { headers: alice.headers })).toMatchObject({
       status: 405,
       headers: { allow: 'POST, OPTIONS' },
@@ -117,7 +114,7 @@ describe('the HTTP endpoint', () => {
     expect((await send(server.url.replace('/mcp', '/other'), { headers: alice.headers })).status).toBe(404);
   });
 
-  it('refuses an oversized body, announced or not, and long headers', async () => {
+  it('rejects oversized headers and bodies, with or without Content-Length', async () => {
     const headers = { ...alice.headers, 'content-type': 'application/json' };
     const huge = Buffer.alloc(1024 * 1024 + 1, 0x20);
     const announced = await send(
@@ -132,7 +129,7 @@ describe('the HTTP endpoint', () => {
     expect([400, 431]).toContain(many.status);
   });
 
-  it("limits a caller's rate without slowing down others", async () => {
+  it('rate-limits one caller without slowing down others', async () => {
     const statuses: number[] = [];
     for (let i = 0; i < 5; i += 1) statuses.push((await post(server.url, ping, slow.headers)).status);
     expect(statuses).toEqual([200, 200, 200, 429, 429]);
@@ -141,7 +138,7 @@ describe('the HTTP endpoint', () => {
     expect((await post(server.url, ping, alice.headers)).status).toBe(200);
   });
 
-  it("limits a caller's simultaneous messages, including those of batches", async () => {
+  it("limits a caller's concurrent messages, including batched messages", async () => {
     const off = demo.faults.add({ kind: 'slow', match: '/nodes/pve1/status', delayMs: 400 });
     const both = await Promise.all([0, 1].map(() => callTool(server.url, 'get_node_status', { node: 'pve1' }, narrow.headers)));
     off();
@@ -150,7 +147,7 @@ describe('the HTTP endpoint', () => {
     expect(batch.status).toBe(400);
   });
 
-  it('limits toolsets when a tool is called; everybody gets the same list of tools', async () => {
+  it('enforces toolset limits at call time, and gives every caller the same tool list', async () => {
     const list = { jsonrpc: '2.0', id: 1, method: 'tools/list' };
     const [all, limited] = await Promise.all([post(server.url, list, alice.headers), post(server.url, list, storage.headers)]);
     expect(limited.text).toBe(all.text);
@@ -174,14 +171,14 @@ describe('the HTTP endpoint', () => {
     expect(guess.text).toContain('"values":[]');
   });
 
-  it("refuses callers' Proxmox tokens unless they are enabled", async () => {
+  it('rejects caller-supplied Proxmox tokens unless they are enabled', async () => {
     const { id, secret } = demo.token('full');
     const response = await post(server.url, ping, { ...alice.headers, 'x-proxmox-token': `${id}=${secret}` });
     expect(response.status).toBe(400);
     expect(response.text).not.toContain(secret);
   });
 
-  it('answers health checks of anybody and reveals nothing', async () => {
+  it('responds to unauthenticated health checks without revealing anything', async () => {
     for (const [path, text] of [
       ['/healthz', 'ok\n'],
       ['/readyz', 'ready\n'],

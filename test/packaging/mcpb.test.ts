@@ -12,7 +12,7 @@ const cli = 'tools/mcpb/node_modules/@anthropic-ai/mcpb/dist/cli/cli.js';
 
 // CI installs the packer separately (`npm ci --prefix tools/mcpb`); without it there is nothing to test.
 describe.runIf(existsSync(cli))('the MCPB bundle', () => {
-  it('validates and packs, and its server answers when started like the manifest says', async () => {
+  it('validates and packs, and its server responds when started as the manifest specifies', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'mcp-proxmox-mcpb-test-'));
     try {
       const bundle = join(folder, 'out.mcpb');
@@ -24,7 +24,7 @@ describe.runIf(existsSync(cli))('the MCPB bundle', () => {
       );
       const { command, args, env } = manifest.server.mcp_config;
       expect(command).toBe('node');
-      // Fills in the folder as a client does, and leaves all settings empty, as if the user had entered nothing.
+      // Substitutes the directory as a client would, and leaves all settings empty, as if the user had entered nothing.
       const here = args.map((arg) => arg.replace('$' + '{__dirname}', unpacked));
       const settings = Object.fromEntries(Object.keys(env).map((name) => [name, '']));
       expect(await talkTo(process.execPath, [...here, '--demo'], settings)).toContain('3 nodes, 2 online');

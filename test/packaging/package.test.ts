@@ -20,7 +20,7 @@ let size: number;
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'mcp-proxmox-package-'));
-  // Packs the files that `npm test` built: building again would remove them while other tests use them.
+  // Packs the files that `npm test` built, because a rebuild would delete them while other tests are using them.
   const { stdout } = await npm(['pack', '--json', '--ignore-scripts', '--pack-destination', folder], process.cwd());
   const [packed]: { filename: string; size: number; files: { path: string }[] }[] = JSON.parse(stdout);
   if (packed === undefined) throw new Error('nothing was packed');
@@ -49,7 +49,7 @@ describe('the package', () => {
     expect(size).toBeLessThan(2_000_000);
   });
 
-  it('brings no dependencies and runs nothing at installation', async () => {
+  it('has no dependencies or install scripts', async () => {
     expect((await readdir(join(folder, 'node_modules'))).filter((name) => !name.startsWith('.'))).toEqual(['mcp-proxmox']);
     const manifest: Record<string, unknown> & { scripts?: Record<string, string> } = JSON.parse(
       await readFile(join(folder, 'node_modules/mcp-proxmox/package.json'), 'utf8'),
@@ -60,7 +60,7 @@ describe('the package', () => {
     for (const script of ['preinstall', 'install', 'postinstall', 'prepare']) expect(manifest.scripts).not.toHaveProperty(script);
   });
 
-  it.each([process.execPath, ...NODES])('answers a real client on %s', async (node) => {
+  it.each([process.execPath, ...NODES])('works with a real client on %s', async (node) => {
     const home = await mkdtemp(join(folder, 'home-'));
     const script = join(folder, 'node_modules/mcp-proxmox/dist/mcp-proxmox.mjs');
     expect(await talkTo(node, [script, '--demo'], { HOME: home, USERPROFILE: home })).toContain('3 nodes, 2 online');

@@ -33,7 +33,7 @@ const Server = z.strictObject({
       transport,
       environmentVariables,
     }),
-    // An image has its version in its name, which must be in lower case.
+    // An image identifier includes the version and must be lower case.
     z.strictObject({
       registryType: z.literal('oci'),
       identifier: z.literal(`ghcr.io/some-owner/a-name:${manifest.version}`),
@@ -49,7 +49,7 @@ const Server = z.strictObject({
   ]),
 });
 
-it('a release gets a valid registry entry under the name of its repository', () => {
+it('a release gets a valid registry entry named after its repository', () => {
   const printed = execFileSync(process.execPath, ['scripts/server-json.mjs', 'Some-Owner/a-name', 'LICENSE'], { encoding: 'utf8' });
   const { name, packages } = Server.parse(JSON.parse(printed));
   expect(name).toBe('io.github.Some-Owner/a-name');

@@ -1,6 +1,6 @@
 /**
- * Lets an assistant in a shell answer the questions, with our tools or with plain GET requests, and counts the cost.
- * README.md in this folder describes a round.
+ * Lets an assistant answer the questions from a shell, using either our tools or plain GET requests, and measures the cost. See
+ * README.md in this folder for how to run a round.
  */
 import { spawn } from 'node:child_process';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';

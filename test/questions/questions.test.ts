@@ -4,7 +4,7 @@ import questions from './questions.json' with { type: 'json' };
 
 /** Verifies an expected answer: `gives` holds the rows at `get` that match `where`, or just their count. */
 interface Proof {
-  /** `{upid}` is replaced with that field of the previously found row. */
+  /** `{upid}` is replaced with the `upid` field of the previously matched row. */
   readonly get: string;
   readonly where?: object;
   readonly gives: number | readonly object[];
@@ -20,7 +20,7 @@ async function rowsAt(path: string): Promise<readonly object[]> {
   return Array.isArray(data) ? data : [data];
 }
 
-/** Whether a row has all of these fields, whatever else it has. */
+/** Whether a row matches all the given fields. Extra fields are ignored. */
 function has(row: unknown, fields: unknown): boolean {
   if (typeof fields !== 'object' || fields === null) return row === fields;
   if (typeof row !== 'object' || row === null) return false;

@@ -10,9 +10,9 @@ import { talkTo } from '../packaging/talk.ts';
 import { DOWN, ENTER, hasTerminal, openTerminal } from '../support/terminal-session.ts';
 
 /**
- * Follows the README and the pages that it leads to as a reader would: every block of commands, from top to bottom, in an empty
- * home folder, with the command installed from this checkout. README_FULL=1 also runs what installs from the network or runs
- * this very test suite.
+ * Follows the README and its linked pages as a reader would, running every command block in order in an empty home directory, with
+ * the program installed from this checkout. README_FULL=1 also runs the blocks that install from the network or run this test
+ * suite.
  */
 const full = process.env['README_FULL'] === '1';
 const run = promisify(execFile);
@@ -116,7 +116,7 @@ describe.runIf(hasTerminal)('every command block', () => {
     },
   );
 
-  it('ends with a configured client that gets answers', async () => {
+  it('ends with a configured, working client', async () => {
     const file: { mcpServers: Record<string, { command: string; args: string[] }> } = JSON.parse(
       readFileSync(join(project, '.mcp.json'), 'utf8'),
     );

@@ -53,7 +53,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
     expect(health).not.toContain('vzdump 330');
   });
 
-  it("a guest's findings include those about its backup jobs, but not those about other guests", () => {
+  it("a guest's findings cover its backup jobs but not other guests", () => {
     const health = answer(role, 'check_health', { vmid: 302 });
     expect(health).toMatch(/^critical\tPVE-B04\t.*\tusb-monthly\t/m);
     expect(health).toMatch(/^critical\tPVE-B14\t.*\toffice-nightly\t.*302 fileserv: .*No space left on device/m);
@@ -61,15 +61,15 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
     expect(health).not.toContain('F10');
   });
 
-  it('every node with failed tasks is named', () => {
+  it('every node with failed tasks is listed', () => {
     expect(answer(role, 'check_health')).toMatch(/\tpve1 \(23 tasks: .*[,;] pve2 \(10 tasks: /);
   });
 
-  it('a replica that was never made is called missing', () => {
+  it('a replica that was never created is reported as missing', () => {
     expect(answer(role, 'list_replication')).toContain('Note: No copy on the target yet: 305-0.');
   });
 
-  it("a template in a task's row is called a template", () => {
+  it('task rows label a template as a template', () => {
     const clone = answer(role, 'get_task', { upid: 'UPID:pve1:00004D93:0001C7D3:6B237D68:qmclone:320:root@pam!boot:' });
     expect(clone).toContain('guest 320 tpl-debian13\ttemplate on pve1');
   });
@@ -92,20 +92,20 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
     expect(answer(role, 'get_cluster_overview')).toMatch(/^critical\tZFS pool not healthy\t/m);
   });
 
-  it('every answer counts the same number of failures', () => {
+  it('every answer reports the same number of failures', () => {
     expect(answer(role, 'get_cluster_overview')).toContain('33 failed tasks');
     expect(answer(role, 'list_recent_tasks', { state: 'failed', since: '24h' })).toMatch(/33 failed|^33 tasks/);
   });
 
-  it('every answer counts the same number of guests and storages', () => {
+  it('every answer reports the same number of guests and storages', () => {
     expect(answer(role, 'get_cluster_overview')).toContain('16 guests, 8 running, and 2 templates');
     expect(answer(role, 'list_guests')).toMatch(/^18 guests: 8 running/);
     expect(answer(role, 'list_storage')).toMatch(/^7 storages: 1 inactive, 1 disabled, 2 unknown/);
     expect(answer(role, 'list_storage', { node: 'pve1' })).toMatch(/^6 of 7 storages: /);
   });
 
-  it('a task that failed and then worked is not reported as failed', () => {
-    // The backup of 401, the start of 402 and the migration of 312 worked at the second attempt.
+  it('a task that failed and then succeeded is not reported as failed', () => {
+    // The backup of 401, the start of 402 and the migration of 312 all succeeded at the second attempt.
     for (const vmid of [401, 402, 312]) expect(answer(role, 'get_guest', { vmid }).split('\n')[0]).not.toContain('failed');
   });
 
@@ -139,7 +139,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
     expect(answer(role, 'list_pools')).toMatch(/^infra\t.*\t2\t(?:\d*\t)?0\t1\t/m);
   });
 
-  it('members of a pool have the same state as everywhere else', () => {
+  it('pool members show the same state as in every other answer', () => {
     const office = answer(role, 'list_pools', { pool: 'office' });
     expect(office).toMatch(/^vault\tavailable\t/m);
     expect(office).toMatch(/^302\t.*\t89%\t/m);
@@ -165,12 +165,12 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
     expect(answer(role, 'list_storage_content', { storage: 'vault' })).toMatch(/\t777\t\(no such guest\)\t/);
   });
 
-  it('a backup is only missing for sure if every storage that may hold it was read', () => {
+  it('a backup is reported as definitely missing only if every storage that could hold it was read', () => {
     expect(answer(role, 'get_guest', { vmid: 310 })).toContain('; NO BACKUP on the storages checked');
     expect(answer(role, 'get_guest', { vmid: 340 })).toContain("; no backup found on vault; 1 storage couldn't be read");
   });
 
-  it("a guest's task list says that it leaves out backup jobs with several guests", () => {
+  it("a guest's task list notes that it omits multi-guest backup jobs", () => {
     const elsewhere = 'Backup jobs that cover several guests are not listed per guest';
     expect(answer(role, 'list_recent_tasks', { vmid: 302 })).toContain(elsewhere);
     expect(answer(role, 'get_guest', { vmid: 303, sections: ['tasks'] })).toContain(elsewhere);
@@ -187,13 +187,13 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
     expect(answer(role, 'check_backup_coverage')).toMatch(/^311\t.*\tlast run failed: job failed with err -5 - Input/m);
   });
 
-  it('a job without its own retention has that of its storage', () => {
+  it("a job with no retention settings inherits the storage's", () => {
     expect(answer(role, 'list_backup_jobs')).toMatch(
       /^weekly-rest\t.*\tkeep-daily=7,keep-monthly=6,keep-weekly=4 \(set on vault\)\t/m,
     );
   });
 
-  it('notes explain only columns that the answer has', () => {
+  it('notes explain only columns that appear in the answer', () => {
     expect(answer(role, 'check_capacity', { node: 'pve3' })).not.toContain('if_node_fails');
   });
 
@@ -208,15 +208,15 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
     expect(answer(role, 'list_recent_tasks')).toMatch(/:0001C76D:.*\n.*:0001C750:/);
   });
 
-  it('an offline node is no gap in a storage that it does not have', () => {
+  it("an offline node isn't reported as missing data for a storage that it doesn't have", () => {
     expect(answer(role, 'list_storage_content', { storage: 'mirror' })).not.toContain('pve3');
   });
 
-  it('the health check of an offline node says so first', () => {
+  it("an offline node's health check starts by reporting that it is offline", () => {
     expect(answer(role, 'check_health', { node: 'pve3' })).toMatch(/^pve3 is offline/);
   });
 
-  it('permissions on a guest say nothing about propagation', () => {
+  it("guest permissions don't mention propagation", () => {
     expect(answer(role, 'review_access', { on: '310' })).not.toContain('propagates');
   });
 
@@ -226,11 +226,11 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
     expect(answer(role, 'search_inventory', { depends_on: 'node:pve1' })).toContain('9 guests (4 running)');
   });
 
-  it('free space means what the nodes report as available', () => {
+  it('free space is the space that the nodes report as available', () => {
     expect(answer(role, 'list_storage', { node: 'pve1' })).toMatch(/\t75\.1 GiB\t/);
   });
 
-  it("a pool's administrator isn't called a cluster administrator", () => {
+  it("a pool administrator isn't reported as a cluster administrator", () => {
     expect(answer(role, 'review_access')).not.toMatch(/^(?:warning|administrators).*dora@pve/m);
   });
 });
@@ -241,7 +241,7 @@ it('a container depends on the storage whose directory it mounts', () => {
   );
 });
 
-it("if a guest's configuration is refused, its checks are skipped, not run in part", () => {
+it("if access to a guest's configuration is denied, its checks are skipped rather than partly run", () => {
   const health = answer('audit', 'check_health', { vmid: 402 });
   expect(health).toMatch(/G11, .*\tno\tguest 402: needs VM.Config.Options/);
   expect(health).toContain('PVE-F06');
@@ -265,7 +265,7 @@ describe('as saver, who can see two guests and a storage', () => {
   });
 });
 
-describe('what an administrator sees is reported as hidden from an auditor', () => {
+describe('data that only an administrator can see is reported as hidden for an auditor', () => {
   it.each([
     ['check_health', { deep: true }, /PVE-B11.*only 1041 B/, /^Hidden: data for checks B09-B11: needs VM\.Backup/m],
     ['get_guest', { vmid: 401 }, /only 1041 B/, /newest backup found: [^;]*size and verification hidden/],
@@ -277,12 +277,12 @@ describe('what an administrator sees is reported as hidden from an auditor', () 
   });
 });
 
-describe('a token with privileges on single guests', () => {
-  it('has the agents of these guests checked', () => {
+describe('a token with privileges on individual guests', () => {
+  it('gets guest agent checks for those guests', () => {
     expect(answer('saver', 'check_health', { deep: true })).not.toContain('VM.GuestAgent.Audit');
   });
 
-  it('is told where its own permissions override a suggested grant', () => {
+  it('is warned where its existing permissions would override a suggested grant', () => {
     expect(answer('saver', 'check_token_access')).toContain('set directly on /storage/vault override');
     expect(answer('saver', 'check_token_access')).toContain('set directly on /vms/301, /vms/401 override');
     expect(answer('audit', 'check_token_access')).not.toContain('set directly');

@@ -5,15 +5,15 @@ import type { RecordedRole } from './recording-set.ts';
  * encoding.
  */
 export interface RecordedCanary {
-  /** Its name, for the message of a failing test. */
+  /** A label for test failure messages. */
   readonly what: string;
-  /** Every string to search for: as received, and decoded. */
+  /** The strings to search for, both raw and decoded. */
   readonly forms: readonly string[];
-  /** An API path whose answer contains the secret. */
+  /** An API path whose response contains the secret. */
   readonly path: string;
   /** Tokens that can see the secret. */
   readonly seenBy: readonly RecordedRole[];
-  /** True if it is in free text (notes), where only patterns can find it. Notes are shown only on request. */
+  /** True if the secret is in free text (notes), where only pattern matching can find it. Notes are shown only on request. */
   readonly freeText?: boolean;
 }
 

@@ -9,8 +9,8 @@ beforeAll(async () => {
 afterAll(() => sessions.close());
 const ask: ReplaySessions['ask'] = (...what) => sessions.ask(...what);
 
-describe('on recorded answers of a real 9.2.11', () => {
-  it('HA: groups, rules, a deleted guest and silent managers are shown', async () => {
+describe('with responses recorded from a real 9.2.11 cluster', () => {
+  it('HA: groups, rules, a deleted guest and unresponsive managers are shown', async () => {
     const { text } = await ask('readonly', 'get_ha_status');
     expect(text).toMatch(/^HA: 5 managed resources, 3 need attention, quorate; no heartbeat: master on pve1, /);
     expect(recordOf(text, 'ha')).toMatchObject({
@@ -24,7 +24,7 @@ describe('on recorded answers of a real 9.2.11', () => {
       ['vm:100', 'started', 'started'],
       ['vm:101', 'stopped', 'stopped'],
     ]);
-    // The manager's status text without the node and the time, which have columns of their own.
+    // The manager's status text omits the node and the time, which are in separate columns.
     expect(tableOf(text, 'managers')[1]).toMatchObject({
       role: 'lrm',
       node: 'pve1',
@@ -37,7 +37,7 @@ describe('on recorded answers of a real 9.2.11', () => {
     ).toEqual(['ha-group-prefer-pve1', 'web-on-pve1']);
   });
 
-  it("replication: jobs are listed even if their source isn't configured or doesn't answer", async () => {
+  it("replication: jobs are listed even if their source isn't configured or doesn't respond", async () => {
     const { text } = await ask('readonly', 'list_replication');
     expect(tableOf(text).map((r) => [r['job'], r['source'], r['state']])).toEqual([
       ['100-0', 'pve1', 'failing'],
@@ -47,7 +47,7 @@ describe('on recorded answers of a real 9.2.11', () => {
     expect(text).toContain('Problem: pve2 (node-unreachable)');
   });
 
-  it("metrics: times without data are gaps, and a container's pressure comes as text", async () => {
+  it('metrics: periods without data are gaps, and container pressure values arrive as strings', async () => {
     const node = await ask('readonly', 'get_metrics', { node: 'pve1', timeframe: 'hour' });
     expect(node.text).toMatch(/^Metrics for node pve1, last hour: 14 points 1 min apart, 1 gap of 3 min/);
     expect(tableOf(node.text, 'percentages')[0]?.['spark']).toContain('···');
@@ -92,7 +92,7 @@ describe('on recorded answers of a real 9.2.11', () => {
     );
   });
 
-  it('logs: broken umlauts in the cluster log are repaired, and an auditor learns which privilege is missing', async () => {
+  it('logs: garbled umlauts in the cluster log are repaired, and an auditor is told which privilege is missing', async () => {
     const { text } = await ask('full', 'get_node_log', { source: 'cluster' });
     expect(text).toContain('starting task with Umlaut ü');
     expect(text).toContain('end task failed: – boom');

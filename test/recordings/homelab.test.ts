@@ -34,13 +34,13 @@ it('a job fails only if one of its guests would use the missing storage', () => 
   expect(asked?.text).not.toContain("can't be reached");
 });
 
-it('a storage that only one node has lost affects the guests there', () => {
+it("a storage that is unreachable from only one node affects that node's guests", () => {
   const asked = answers.get('full')?.find(({ args }) => args['depends_on'] === 'storage:ceph-rbd');
-  // The storage's only guest is on pve1, so none is named here.
+  // The storage's only guest is on pve1, so no guest is listed here.
   expect(asked?.text).toContain("can't be reached from pve2 now: guests there that use it are already affected");
 });
 
-it('HA that is not armed fences no node', () => {
+it("HA doesn't fence any node unless it is armed", () => {
   const asked = answers.get('full') ?? [];
   const said = (tool: string) => asked.filter((a) => a.tool === tool).map(({ text }) => text);
   expect(said('get_ha_status').join()).toContain('standby');
@@ -54,16 +54,16 @@ function answer(role: RecordedRole, name: string, given: Asked['args']): string 
   return found.text;
 }
 
-it('a disk in a directory has no replica, even if its guest has a replication job', () => {
+it('a disk on a directory storage has no replica, even if its guest has a replication job', () => {
   expect(answer('full', 'search_inventory', { depends_on: 'node:pve1' })).toMatch(/\t100\t.*HA can't start it elsewhere/);
   expect(answer('full', 'check_health', { deep: true })).toMatch(/PVE-G18\t.*100 web-01/);
 });
 
-it('HA is not expected to recover a resource in error', () => {
+it('HA is not expected to recover a resource in the error state', () => {
   expect(answer('full', 'search_inventory', { depends_on: 'node:pve2' })).toMatch(/\t203\t.*its configuration was not read$/m);
 });
 
-it('the timeline has failed tasks that only the cluster log records', () => {
+it('the timeline includes failed tasks that appear only in the cluster log', () => {
   expect(answer('full', 'get_incident_timeline', { since: '24h' })).toMatch(/\terror\tlog\t.*:qmstart:110:/);
 });
 
@@ -71,12 +71,12 @@ it('a guest agent is not blamed when its node is unreachable', () => {
   expect(answer('full', 'check_health', { deep: true })).not.toMatch(/104.*guest agent/);
 });
 
-it("an offline node's guest is not called lost while the backup server can't be read", () => {
+it("a guest on an offline node isn't reported as lost if the backup server can't be read", () => {
   expect(answer('readonly', 'get_node_status', { node: 'pve3' })).toMatch(/^105\t.*not checked/m);
   expect(answer('full', 'get_node_status', { node: 'pve3' })).toContain('found on the storages that could be read');
 });
 
-it('a configuration shows its boot disk, and whose notes it has', () => {
+it('a configuration shows the boot disk and labels the source of its notes', () => {
   expect(answer('full', 'get_guest_config', { vmid: 103 })).toContain('bootdisk: virtio0');
   expect(answer('full', 'get_guest_config', { vmid: 101, snapshot: 'before-upgrade' })).toContain('The snapshot has notes');
 });

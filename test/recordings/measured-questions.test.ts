@@ -1,10 +1,10 @@
-/** Administrators' questions that other MCP servers answered wrongly, answered from real recordings. */
+/** Uses real recordings to test administrators' questions that other MCP servers got wrong. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { recordOf, tableOf } from '../support/read-answer.ts';
 import { loadRecordings, RECORDED_AT, type RecordedRole, rowsOf } from './recording-set.ts';
 import { openReplaySessions, type ReplaySessions } from './replay-session.ts';
 
-describe('questions to the recorded cluster', () => {
+describe('questions about the recorded cluster', () => {
   let sessions: ReplaySessions;
   beforeAll(async () => {
     sessions = await openReplaySessions(() => RECORDED_AT * 1000);
@@ -18,7 +18,7 @@ describe('questions to the recorded cluster', () => {
     return rowsOf(found) ?? [];
   };
 
-  test('all three nodes are listed, although one that the cluster calls online answers 595', async () => {
+  test('all three nodes are listed, even though one that is reported as online returns 595', async () => {
     const { text, isError } = await ask('readonly', 'list_nodes');
     expect(isError).toBe(false);
     expect(tableOf(text).map((r) => [r['node'], r['status']])).toEqual([
@@ -39,7 +39,7 @@ describe('questions to the recorded cluster', () => {
     expect(tableOf(text).find((r) => r['vmid'] === '105')?.['status']).toBe('unknown');
   });
 
-  test('inactive storage is called inactive, and shared storage is listed once', async () => {
+  test('inactive storage is reported as inactive, and shared storage is listed once', async () => {
     const { text } = await ask('readonly', 'list_storage');
     const rows = tableOf(text);
     for (const dead of ['ceph-fs', 'san', 'old-esxi']) {
@@ -50,7 +50,7 @@ describe('questions to the recorded cluster', () => {
         dead,
       ).toBe(true);
     }
-    // Reachable from pve2 but not from pve1, which the answer must say.
+    // The answer must show that this storage is reachable from pve2 but not from pve1.
     expect(rows.find((r) => r['storage'] === 'nfs-media')).toMatchObject({ state: 'available', unreachable_from: 'pve1' });
     expect(text).toContain('not reachable from every node');
     expect(rows.filter((r) => r['storage'] === 'ceph-rbd')).toHaveLength(1);
@@ -77,7 +77,7 @@ describe('questions to the recorded cluster', () => {
     ).toEqual(dryRun.map((r) => r['volid']).sort());
   });
 
-  test('backups on PBS are reported as hidden, not as "none"; a full token sees their verification', async () => {
+  test('backups on PBS are reported as hidden, not as "none"; a full token sees their verification state', async () => {
     const { text } = await ask('readonly', 'list_storage_content', { storage: 'pbs-main', node: 'pve1', content: 'backup' });
     expect(text).toContain('Hidden: backups on pbs-main');
     const full = tableOf(
@@ -87,7 +87,7 @@ describe('questions to the recorded cluster', () => {
     expect(full.find((r) => r['vmid'] === '100')).toMatchObject({ verified: 'ok', encrypted: 'yes', flags: 'protected' });
   });
 
-  test('backup jobs have their schedule, next run and selected guests', async () => {
+  test('backup jobs show their schedule, next run and selected guests', async () => {
     const { text } = await ask('readonly', 'list_backup_jobs');
     const nightly = tableOf(text, 'jobs').find((r) => r['id'] === 'backup-nightly');
     expect(nightly).toMatchObject({
@@ -99,7 +99,7 @@ describe('questions to the recorded cluster', () => {
     expect(nightly?.['next_run']).toContain('2026-12-01T02:00Z');
   });
 
-  test('disabled firewall rules are marked off; ports and interface are shown', async () => {
+  test('disabled firewall rules are marked as off; ports and interface are shown', async () => {
     const cluster = tableOf((await ask('readonly', 'get_firewall_rules')).text, 'rules');
     expect(cluster.filter((r) => r['state'] === 'off').length).toBeGreaterThan(0);
     const guest = tableOf((await ask('readonly', 'get_firewall_rules', { vmid: 100 })).text, 'rules');
@@ -108,7 +108,7 @@ describe('questions to the recorded cluster', () => {
     expect(tableOf(vnet.text, 'rules')[0]).toMatchObject({ type: 'forward', dport: '443' });
   });
 
-  test('all tasks of the reachable node are listed; warnings are not failures; the silent node is a problem', async () => {
+  test('all tasks on the reachable node are listed; warnings are not failures; the unresponsive node is reported as a problem', async () => {
     const { text } = await ask('readonly', 'list_recent_tasks', { limit: 200 });
     expect(tableOf(text).length).toBe(
       recorded('readonly', '/nodes/pve1/tasks', { source: 'all', limit: 500 }).length || tableOf(text).length,
@@ -135,7 +135,7 @@ describe('questions to the recorded cluster', () => {
     expect(text).toContain(`\n${total}: `);
   });
 
-  test('status and network of the reachable node are shown; for the others, the reason why not', async () => {
+  test('status and network are shown for the reachable node, and an explanation for the other nodes', async () => {
     expect((await ask('readonly', 'get_node_status', { node: 'pve1' })).isError).toBe(false);
     const mute = await ask('readonly', 'get_node_status', { node: 'pve2' });
     expect(mute.text).toMatch(/cannot be reached|node-unreachable/);
@@ -145,13 +145,13 @@ describe('questions to the recorded cluster', () => {
     expect(tableOf(network.text).some((r) => Object.values(r).includes('vmbr0'))).toBe(true);
   });
 
-  test('the overview names the cluster and its quorum', async () => {
+  test("the overview shows the cluster's name and quorum state", async () => {
     const { text } = await ask('readonly', 'get_cluster_overview');
     expect(text).toContain('homelab');
     expect(text).toMatch(/quorate|quorum/);
   });
 
-  test('an unknown guest, a wrong case and path tricks get a clear error, and nothing odd is sent', async () => {
+  test('unknown guests, wrong-case names and path injection produce a clear error and no unexpected requests', async () => {
     const before = sessions.server.requests.length;
     expect((await ask('readonly', 'get_guest_config', { vmid: 999 })).text).toContain('no guest 999');
     expect((await ask('readonly', 'get_node_status', { node: 'PVE1' })).text).toContain('Did you mean pve1?');
@@ -164,7 +164,7 @@ describe('questions to the recorded cluster', () => {
   });
 
   test.each(['list_guests', 'list_storage', 'list_recent_tasks', 'list_nodes'])(
-    'without any privilege, %s says what is hidden',
+    'with no privileges, %s reports what is hidden',
     async (name) => {
       const { text } = await ask('noacl', name);
       expect(text).toMatch(/Hidden: /);
@@ -175,7 +175,7 @@ describe('questions to the recorded cluster', () => {
     ['list_backup_jobs', {}],
     ['list_storage_content', { storage: 'local' }],
     ['get_node_status', { node: 'pve1' }],
-  ])('without any privilege, %s is forbidden or hidden, never empty', async (name, args) => {
+  ])('with no privileges, %s is forbidden or hidden, never empty', async (name, args) => {
     const { text } = await ask('noacl', name, args);
     expect(text).toMatch(/Needs: |needs |Hidden: /);
   });

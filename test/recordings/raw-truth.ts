@@ -1,9 +1,8 @@
 import { loadRecordings, type QueryValues, type RecordedRole, type RecordingSet, rowsOf } from './recording-set.ts';
 
 /**
- * Compares answers with values computed from the raw API data, without using any of the program's code. In every answer, rows that
- * name a guest, node or storage must say the same as the API; lists must be complete; and nothing that the token can't see may be
- * named.
+ * Compares answers with values computed from the raw API data, without using any of the program's code. In every answer, guest,
+ * node and storage rows must match the API, lists must be complete, and nothing hidden from the token may appear.
  */
 
 type Row = Readonly<Record<string, unknown>>;
@@ -12,11 +11,11 @@ export interface Asked {
   readonly tool: string;
   readonly args: Row;
   readonly text: string;
-  /** The whole answer as data: tables as columns. */
+  /** The full answer as structured data, with tables stored by column. */
   readonly whole?: Row | undefined;
 }
 
-/** Where an answer differs from the raw data, and how many values were compared. */
+/** The mismatches between an answer and the raw data, and the number of values compared. */
 export interface Comparison {
   readonly compared: number;
   readonly wrong: readonly string[];
@@ -61,7 +60,7 @@ export function compareWithRaw(role: RecordedRole, answers: readonly Asked[]): C
   return { compared, wrong };
 }
 
-/** Number of a guest's backups in all recorded storages. An auditor sees them only in the prune preview. */
+/** Counts a guest's backups across all recorded storages. An auditor sees them only in the prune preview. */
 function backupsOf(vmid: unknown, { set, storages }: Raw): number {
   const lists = storages.flatMap((s) => {
     const path = `/nodes/${String(s['node'])}/storage/${String(s['storage'])}`;
@@ -111,7 +110,7 @@ function tableIn(whole: Row, section: string): Row | undefined {
   return typeof value === 'object' && value !== null ? (value as Row) : undefined;
 }
 
-/** Rows of every table, and records, each with the name of its section. */
+/** Yields every table row and record, along with its section name. */
 function* rowsIn(whole: Row, args: Row): Generator<readonly [string, Row]> {
   for (const section of Object.keys(whole)) {
     const columns = Object.entries(tableIn(whole, section) ?? {});
@@ -132,10 +131,10 @@ function guestIn(row: Row, guests: readonly Row[]): Row | undefined {
 const percent = (part: unknown, whole: unknown): number | undefined =>
   typeof part === 'number' && typeof whole === 'number' && whole > 0 ? Math.round((part / whole) * 1_000) / 10 : undefined;
 
-/** Sections whose rows have a node, state or size that isn't the guest's own. */
+/** Sections in which the node, state or size refers to something other than the guest. */
 const ABOUT_OTHERS = new Set(['tasks', 'events', 'volumes', 'orphans', 'config', 'disks', 'filesystems', 'running', 'failures']);
 
-/** What a row of that section must say about a guest. Values that change, such as CPU use, are only checked in `guests`. */
+/** Returns the expected values for a guest's row in `section`. Volatile values, such as CPU usage, are checked only in `guests`. */
 function guestTruth(g: Row, { nodes }: Raw, section: string, row: Row): Row {
   const name = g['name'];
   if (section === 'snapshots') return { guest: name };
@@ -156,7 +155,7 @@ function guestTruth(g: Row, { nodes }: Raw, section: string, row: Row): Row {
     lock: g['lock'],
     memory_bytes: g['maxmem'],
     boot_disk_bytes: g['maxdisk'],
-    // Only lists are compared with `maxcpu`: the details show the configured CPUs, and the CPU limit separately.
+    // Only lists are compared with `maxcpu`, because the details show the configured CPUs and the CPU limit separately.
     ...(section === 'guests' ? { ...moving, cpus: g['maxcpu'] } : {}),
   };
 }
@@ -172,7 +171,7 @@ function nodeTruth(n: Row): Row {
   };
 }
 
-/** @param asked the node that the call was about */
+/** @param asked the node specified in the call */
 function storageTruth(row: Row, { storages, free, nodes }: Raw, asked: unknown): Row {
   const isUp = (name: unknown): boolean => nodes.some((n) => n['node'] === name && n['status'] === 'online');
   const named: unknown[] = isUp(asked) ? [asked] : [row['nodes'] ?? row['node'] ?? 'shared'].flat();
@@ -191,7 +190,7 @@ function storageTruth(row: Row, { storages, free, nodes }: Raw, asked: unknown):
   };
 }
 
-/** A column of an answer that must match a list of the API exactly. */
+/** An answer column that must exactly match a list returned by the API. */
 interface List {
   readonly path: string;
   readonly params?: QueryValues;
@@ -242,7 +241,7 @@ function listsIn(tool: string, args: Row): readonly List[] {
         section: 'volumes',
         column: 'volid',
         key: 'volid',
-        // Names with characters outside ASCII aren't compared: the API encodes them twice, which the program reverses.
+        // Non-ASCII names aren't compared, because the API double-encodes them and the program repairs them.
         keep: (r) => /^[ -~]*$/.test(String(r['volid'])),
       },
     ];

@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 
 /**
- * Answers of two test clusters with Proxmox VE 9.2.11, each queried with three tokens, then trimmed (`data/*.jsonl`). Every secret
- * in them was planted and grants no access; `canaries.ts` lists those of the first cluster.
+ * Trimmed responses (`data/*.jsonl`) from two Proxmox VE 9.2.11 test clusters, each queried with three tokens. Every secret in them
+ * was planted and grants no access; `canaries.ts` lists the first cluster's secrets.
  */
 
 /**
- * Tokens of the first cluster, "homelab", where only pve1 answers.
+ * Tokens for the first cluster, "homelab", where only pve1 responds.
  * - `full`: `root@pam!full`, every privilege.
  * - `readonly`: `mcp@pve!readonly`, PVEAuditor on `/`.
  * - `noacl`: `mcp@pve!noacl`, privilege-separated without any ACL entry.
@@ -15,7 +15,7 @@ import { z } from 'zod';
 export const RECORDED_ROLES = ['full', 'readonly', 'noacl'] as const;
 
 /**
- * Tokens of the second cluster, "basement", where pve1 and pve2 answer and pve3 is down.
+ * Tokens for the second cluster, "basement", where pve1 and pve2 respond and pve3 is down.
  * - `admin`: `root@pam!admin`, every privilege.
  * - `audit`: `watch@pve!audit`, PVEAuditor on `/`.
  * - `saver`: `saver@pve!two`, PVEVMUser on guests 301 and 401, Datastore.Audit on one storage.
@@ -24,7 +24,7 @@ export const BASEMENT_ROLES = ['admin', 'audit', 'saver'] as const;
 
 export type RecordedRole = (typeof RECORDED_ROLES)[number] | (typeof BASEMENT_ROLES)[number];
 
-/** When each cluster was recorded, by its node's clock (epoch seconds). Use it as `now` for anything with an age. */
+/** When each cluster was recorded, according to the node's clock (epoch seconds). Use this as `now` when calculating ages. */
 export const RECORDED_AT = 1_796_025_021;
 export const BASEMENT_AT = Date.UTC(2026, 11, 17, 7, 26) / 1000;
 
@@ -33,7 +33,7 @@ export function isBasement(role: RecordedRole): boolean {
   return BASEMENT_ROLES.some((name) => name === role);
 }
 
-/** Nodes whose own API doesn't answer; the first cluster lists pve2 as online anyway. */
+/** Returns the nodes whose API doesn't respond. The first cluster still lists pve2 as online. */
 export function silentNodes(role: RecordedRole): readonly string[] {
   return isBasement(role) ? ['pve3'] : ['pve2', 'pve3'];
 }
@@ -46,16 +46,16 @@ export interface Recording {
   readonly params: QueryValues;
   readonly status: number;
   readonly reason: string;
-  /** Parsed JSON body; null if the answer had no body. */
+  /** Parsed JSON body; null if the response had no body. */
   readonly body: unknown;
 }
 
 const Line = z.strictObject({
   path: z.string(),
-  /** Absent if the request had none. */
+  /** Omitted if the request had no parameters. */
   params: z.record(z.string(), z.union([z.string(), z.number()]).transform(String)).default({}),
   status: z.number(),
-  /** Absent if it is `OK` or the first line of the message. */
+  /** Omitted if the reason is `OK` or matches the first line of the message. */
   reason: z.string().optional(),
   body: z.union([z.null(), z.looseObject({ data: z.unknown(), message: z.string().optional() })]),
 });
@@ -63,7 +63,7 @@ const Line = z.strictObject({
 export interface RecordingSet {
   readonly role: RecordedRole;
   readonly all: readonly Recording[];
-  /** The recording for this path and query. In the second cluster, a recorded refusal matches any query on its path. */
+  /** Finds the recording for a path and query. In the second cluster, a recorded 403 matches any query on that path. */
   find(path: string, params?: QueryValues): Recording | undefined;
 }
 
@@ -71,9 +71,9 @@ const dataDirectory = new URL('./data/', import.meta.url);
 const loaded = new Map<RecordedRole, RecordingSet>();
 
 /**
- * The recordings of one token. The file of `full` holds only answers that differ from those of `readonly`; refusals are never
- * inherited. In the second cluster, answers that all tokens share are in a separate file, and a refusal is recorded once per path.
- * One-day metrics keep only every fifth data point.
+ * Loads one token's recordings. The `full` file holds only the responses that differ from `readonly`, and 403s are never inherited.
+ * In the second cluster, responses common to all tokens are in a separate file, and a 403 is recorded once per path. One-day
+ * metrics keep only every fifth data point.
  */
 export function loadRecordings(role: RecordedRole): RecordingSet {
   const known = loaded.get(role);
@@ -114,13 +114,13 @@ function keyOf(path: string, params: QueryValues): string {
   return `${path}?${query.map(([name, value]) => `${name}=${value}`).join('&')}`;
 }
 
-/** The rows of a recorded list (`data` is an array of objects); undefined if the answer isn't such a list. */
+/** Returns the rows of a recorded list, or undefined if `data` isn't an array of objects. */
 export function rowsOf(recording: Recording | undefined): Record<string, unknown>[] | undefined {
   const parsed = z.object({ data: z.array(z.record(z.string(), z.unknown())) }).safeParse(recording?.body);
   return parsed.success ? parsed.data.data : undefined;
 }
 
-/** The `data` of an answer that is one object; undefined if it isn't. */
+/** Returns a response's `data`, or undefined if it isn't a single object. */
 export function objectOf(recording: Recording | undefined): Record<string, unknown> | undefined {
   const parsed = z.object({ data: z.record(z.string(), z.unknown()) }).safeParse(recording?.body);
   return parsed.success ? parsed.data.data : undefined;

@@ -158,7 +158,7 @@ describe('the planted secrets', () => {
   });
 
   it('are all listed: nothing else in the fixtures looks like a secret', () => {
-    // A secret-looking key or assignment whose value isn't a canary must be on this list of harmless ones.
+    // Any value that looks like a secret but isn't a canary must be on this list of harmless values.
     const harmless = new Set([
       '**********',
       '',
@@ -183,16 +183,16 @@ describe('the planted secrets', () => {
         if ((named || assigned || inUrl) && !known) suspects.push(`${key}: ${value.slice(0, 80)}`);
       }
     };
-    // Lists of pending changes are skipped: their `key` is the name of an option, and the configuration has the same values.
+    // Skip lists of pending changes, because their `key` is just an option name and the same values appear in the configuration.
     for (const role of RECORDED_ROLES)
       for (const { path, body } of loadRecordings(role).all) if (!/\/(?:pending|cloudinit)$/.test(path)) walk(body, '');
-    // The web hook's other header is a template that names a secret, not a secret itself.
+    // The webhook's other header is a template that refers to a secret but doesn't contain it.
     const known = /^(?:header: name=X-Auth,value=e3sgc2VjcmV0cy50b2sgfX0=|secret: name=)/;
     expect([...new Set(suspects)].filter((suspect) => !known.test(suspect))).toEqual([]);
   });
 });
 
-describe('the replay over HTTPS', () => {
+describe('the HTTPS replay server', () => {
   let server: ReplayServer;
   let dispatcher: Agent;
   beforeAll(async () => {
@@ -218,7 +218,7 @@ describe('the replay over HTTPS', () => {
     return { status: answer.statusCode, reason: answer.statusText, headers: answer.headers, text: await answer.body.text() };
   };
 
-  it('answers each token with its own recording', async () => {
+  it('serves each token the responses recorded for it', async () => {
     const counts = await Promise.all(
       RECORDED_ROLES.map(async (role) => JSON.parse((await send('/cluster/resources', { role })).text).data.length),
     );
@@ -229,7 +229,7 @@ describe('the replay over HTTPS', () => {
     expect(headers).toMatchObject({ server: 'pve-api-daemon/3.0', 'content-type': 'application/json;charset=UTF-8' });
   });
 
-  it('serves every important recording as it is', async () => {
+  it('serves every important recording unchanged', async () => {
     for (const role of RECORDED_ROLES)
       for (const [path, query] of IMPORTANT) {
         const recorded = loadRecordings(role).find(path, query);
@@ -254,7 +254,7 @@ describe('the replay over HTTPS', () => {
     );
   });
 
-  it('refuses unknown callers without a body, after a delay', async () => {
+  it('rejects unknown callers after a delay, with an empty body', async () => {
     const began = Date.now();
     const anonymous = await send('/version');
     expect(Date.now() - began).toBeGreaterThanOrEqual(25);
@@ -273,7 +273,7 @@ describe('the replay over HTTPS', () => {
     ).toBe(200);
   });
 
-  it('has the headers and connections of real errors', async () => {
+  it("matches the real API's headers and connection handling on errors", async () => {
     const offline = await send('/nodes/pve2/status', { role: 'readonly' });
     expect(offline).toMatchObject({ status: 595, reason: 'Connection refused', text: '' });
     expect(offline.headers.connection).toBe('close');
@@ -296,7 +296,7 @@ describe('the replay over HTTPS', () => {
     expect(server.missing.slice(before)).toEqual(['GET /nodes/pve1/rrddata?timeframe=day as readonly']);
   });
 
-  it('logs every request with its method, even those that it refuses', async () => {
+  it('logs every request with its method, including rejected requests', async () => {
     const before = server.requests.length;
     await send('/nodes/pve1/tasks?limit=5&source=all', { role: 'noacl' });
     await send('/pools', { role: 'readonly', method: 'POST' });
@@ -308,7 +308,7 @@ describe('the replay over HTTPS', () => {
     ]);
   });
 
-  it('can be pinned by its leaf, and is trusted only by its own authority', async () => {
+  it('can be pinned by its leaf certificate, and verifies only against its own CA', async () => {
     expect(server.fingerprint).toMatch(/^(?:[0-9A-F]{2}:){31}[0-9A-F]{2}$/);
     const stranger = new Agent();
     await expect(request(`${server.url}/api2/json/version`, { dispatcher: stranger })).rejects.toThrow(/certificate/);

@@ -12,8 +12,9 @@ export interface ReplayRequest {
 }
 
 /**
- * Finished tasks by default, newest first, 50 per page; `total` counts all matches and is absent if there are none. A running
- * task's result counts as `unknown`, so it matches `errors=1` and any `statusfilter` that includes `unknown`.
+ * Lists a node's tasks, newest first. By default it returns finished tasks, 50 per page. `total` counts all matches and is omitted
+ * if nothing matches. A running task's result counts as `unknown`, so it matches `errors=1` and any `statusfilter` that includes
+ * `unknown`.
  */
 export function nodeTasks(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   const everything = set.find(path, { limit: '500', source: 'all' });
@@ -40,7 +41,7 @@ export function nodeTasks(set: RecordingSet, { path, query }: ReplayRequest): Re
   return { ...everything, body: { data: page, ...(matches.length > 0 ? { total: matches.length } : {}) } };
 }
 
-/** A task's status, derived from the node's task list. A token whose list is empty gets a 403, as `noacl` did in the recordings. */
+/** Derives a task's status from the node's task list. A token whose list is empty gets a 403, as `noacl` did in the recordings. */
 export function taskStatus(set: RecordingSet, { path, query, params }: ReplayRequest): Recording | undefined {
   const list = set.find(`/nodes/${params.node}/tasks`, { limit: '500', source: 'all' });
   const rows = rowsOf(list);
@@ -65,8 +66,8 @@ export function taskResult(status: string): string {
 export const LogBody = z.object({ data: z.array(z.object({ n: z.number(), t: z.string() })), total: z.number() });
 
 /**
- * A page of a log, by default 50 lines, from the longest recorded page; undefined if that is too short. For a missing or empty
- * log, the API returns the same single line on every page.
+ * Slices a log page (50 lines by default) from the longest recording, or returns undefined if the recording is too short. For a
+ * missing or empty log, the API returns the same single line on every page.
  */
 export function logPage(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   if (!only(query, ['start', 'limit']) || query.limit === '0') return undefined;
@@ -82,7 +83,7 @@ export function logPage(set: RecordingSet, { path, query }: ReplayRequest): Reco
   return { ...recorded, body: { data: data.slice(first, end), total } };
 }
 
-/** With `vmid`, only that guest's volumes and all `import` and `snippets` files remain. */
+/** Filtering by `vmid` keeps that guest's volumes, plus all `import` and `snippets` files. */
 export function storageContent(set: RecordingSet, { path, query, params }: ReplayRequest): Recording | undefined {
   const whole = set.find(path);
   const narrowed = filtered(whole, (row) => {
@@ -94,7 +95,9 @@ export function storageContent(set: RecordingSet, { path, query, params }: Repla
   return narrowed ?? (whole && whole.status !== 200 ? whole : disabledStorage(set, path, params.storage));
 }
 
-/** The error for a storage that is disabled in the configuration. The API reports it before any other error. */
+/**
+ * Returns the error for a storage that is disabled in the configuration. In the API, this takes precedence over any other error.
+ */
 export function disabledStorage(set: RecordingSet, path: string, storage = ''): Recording | undefined {
   const configured = rowsOf(set.find('/storage'))?.find((row) => row.storage === storage);
   if (Number(configured?.disable ?? 0) !== 1) return undefined;
@@ -102,7 +105,7 @@ export function disabledStorage(set: RecordingSet, path: string, storage = ''): 
   return { path, params: {}, status: 500, reason: message, body: { data: null, message: `${message}\n` } };
 }
 
-/** `content` also leaves out disabled storages. `format` and `target` aren't supported, because they change the rows. */
+/** Filtering by `content` also excludes disabled storages. `format` and `target` aren't supported, because they change the rows. */
 export function nodeStorages(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   if (!only(query, ['content', 'enabled', 'storage'])) return undefined;
   const contents = query.content?.split(/[,;\s]+/);

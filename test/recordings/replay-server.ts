@@ -18,7 +18,7 @@ export interface ReplayServer {
   token(role: RecordedRole): RecordedToken;
   /** All requests, oldest first, whatever the method. */
   readonly requests: LoggedRequest[];
-  /** Requests without a recording (`GET /nodes/pve1/x?y=1 as readonly`); tests should expect none. */
+  /** Requests that had no recording (`GET /nodes/pve1/x?y=1 as readonly`). Tests should expect this to be empty. */
   readonly missing: string[];
   close(): Promise<void>;
 }
@@ -30,9 +30,9 @@ export interface RecordedToken {
 }
 
 export interface ReplayOptions {
-  /** Delay of a failed authentication in milliseconds; the real API takes 3000. */
+  /** The delay on failed authentication, in milliseconds. The real API waits 3000 ms. */
   readonly authDelayMs?: number;
-  /** The cluster's clock in epoch milliseconds; by default the machine's. */
+  /** The cluster's clock, in epoch milliseconds. Defaults to the system clock. */
   readonly now?: () => number;
 }
 
@@ -50,13 +50,13 @@ const RELEASE = '9.2.11';
 interface Answer {
   readonly status: number;
   readonly reason: string;
-  /** Undefined for answers without a body, such as 401 and 595. They have no Content-Length or Content-Type either. */
+  /** Undefined for responses without a body, such as 401 and 595, which also have no Content-Length or Content-Type. */
   readonly body: string | undefined;
   /** HTTP-layer errors are plain text without a Content-Type. */
   readonly json?: boolean;
 }
 
-/** Starts the replay on a free loopback port. */
+/** Starts the replay server on a free loopback port. */
 export async function startReplayServer({ authDelayMs = 30, now = Date.now }: ReplayOptions = {}): Promise<ReplayServer> {
   const identity = await createServerIdentity('pve1');
   const requests: LoggedRequest[] = [];
@@ -118,7 +118,7 @@ export async function startReplayServer({ authDelayMs = 30, now = Date.now }: Re
   };
 }
 
-/** The API answers any other method with a 501. */
+/** The API returns 501 for any other method. */
 const HANDLED_METHODS = new Set(['GET', 'POST', 'PUT', 'DELETE']);
 
 function answerGet(role: RecordedRole, path: string, query: QueryValues): Answer | undefined {
@@ -138,7 +138,10 @@ function fromRecording({ status, reason, body }: { status: number; reason: strin
   return { status, reason, body: body === null ? undefined : JSON.stringify(body), json: true };
 }
 
-/** An API error: the HTTP reason phrase is the message's first line; the body has the full text, usually ending in a newline. */
+/**
+ * Builds an API error. The HTTP reason phrase is the message's first line, and the body has the full text, usually ending in a
+ * newline.
+ */
 function message(status: number, text: string, end = '\n'): Answer {
   return { status, reason: text.split('\n')[0] ?? '', body: JSON.stringify({ data: null, message: text + end }), json: true };
 }
@@ -152,7 +155,7 @@ function plainText(status: number, text: string, headersOnly = false): Answer {
   return { status, reason: text, body: headersOnly ? undefined : text };
 }
 
-/** The role whose token was sent, or an error with the reason for the 401. */
+/** Returns the role for the request's token, or an error with the reason for the 401. */
 function roleOf({ headers }: IncomingMessage): RecordedRole | Error {
   // A ticket cookie takes precedence over the token, and all recorded tickets have expired.
   if (/(?:^|;\s*)PVEAuthCookie=/.test(headers.cookie ?? '')) return new Error('Authentication failed!');
@@ -189,7 +192,7 @@ function send(response: ServerResponse, { status, reason, body, json }: Answer, 
     response.setHeader('Content-Length', Buffer.byteLength(body));
     if (json) response.setHeader('Content-Type', 'application/json;charset=UTF-8');
   }
-  // UTF-8 bytes, as the API writes them. Node.js takes one character per byte here, and no control characters.
+  // Send UTF-8 bytes, as the API does. Node.js expects one character per byte here and rejects control characters.
   response.writeHead(
     status,
     Buffer.from(reason, 'utf8')

@@ -16,7 +16,7 @@ export interface ReplaySessions {
   close(): Promise<void>;
 }
 
-/** @param clock epoch milliseconds, for the replay and the program; by default the machine's clock */
+/** @param clock the time in epoch milliseconds, for both the replay server and the program; defaults to the system clock */
 export async function openReplaySessions(clock?: () => number): Promise<ReplaySessions> {
   const server = await startReplayServer(clock === undefined ? {} : { now: clock });
   const runtimes = new Map<RecordedRole, Runtime>();

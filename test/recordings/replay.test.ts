@@ -15,7 +15,7 @@ const askAs = (role: RecordedRole, path: string, query: Record<string, string> =
 const volids = (recording: Recording | undefined) => rowsOf(recording)?.map((row) => row.volid);
 const Total = z.object({ total: z.number() });
 
-/** Makes answers comparable: lists can come in any order, and live values change between two recordings. */
+/** Normalises a response for comparison, because list order is arbitrary and live values change between recordings. */
 function comparable(value: unknown, key = ''): unknown {
   if (Array.isArray(value))
     return value.map((item) => comparable(item)).sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
@@ -29,10 +29,10 @@ function comparable(value: unknown, key = ''): unknown {
 }
 const LIVE = new Set(['cpu', 'uptime', 'used', 'avail', 'used_fraction', 'pressurecpusome']);
 
-describe('derived answers equal the recorded ones', () => {
+describe('derived responses match the recorded ones', () => {
   const roles: readonly RecordedRole[] = ['full', 'readonly', 'noacl'];
 
-  it.each(roles)('%s: every narrower question, with its own recording hidden', (role) => {
+  it.each(roles)('%s: every filtered query, with its recording withheld', (role) => {
     const set = loadRecordings(role);
     const derived = new Map<string, number>();
     for (const recording of set.all) {
@@ -55,7 +55,7 @@ describe('derived answers equal the recorded ones', () => {
         body: comparable(recording.body),
       });
     }
-    // The loop above skips what it can't derive, so it must have covered at least these endpoints.
+    // The loop above skips anything it can't derive, so check that it covered at least these endpoints.
     const proved = [...derived.keys()];
     const everywhere = ['/cluster/resources', '/nodes/{node}/storage', '/nodes/{node}/tasks', '/access/permissions', '/storage'];
     expect(proved).toEqual(expect.arrayContaining(everywhere));
@@ -72,7 +72,7 @@ describe('derived answers equal the recorded ones', () => {
   });
 });
 
-it('derives that a guest without cloud-init has no pending cloud-init settings', () => {
+it('infers that a guest without cloud-init has no pending cloud-init settings', () => {
   const set = loadRecordings('audit');
   const path = '/nodes/pve1/qemu/302/cloudinit';
   const hiding: RecordingSet = { ...set, find: (asked, params) => (asked === path ? undefined : set.find(asked, params)) };
@@ -88,7 +88,7 @@ it('derives that a guest without cloud-init has no pending cloud-init settings',
 describe('tasks', () => {
   const tasks = (query: Record<string, string>) => askAs('readonly', '/nodes/pve1/tasks', query);
 
-  it('returns 50 finished ones by default, and counts all', () => {
+  it('returns 50 finished tasks by default, with the total count', () => {
     expect(rowsOf(tasks({}))).toHaveLength(50);
     expect(Total.parse(tasks({})?.body).total).toBe(68);
     expect(rowsOf(tasks({ limit: '0' }))).toEqual([]);
@@ -105,7 +105,7 @@ describe('tasks', () => {
     expect(rowsOf(tasks({ source: 'active' }))?.map((row) => row.status)).toEqual(['RUNNING']);
   });
 
-  it("derives a task's state from the list, and hides it from tokens that see none", () => {
+  it("derives a task's state from the list, and hides it from tokens that can't see any tasks", () => {
     const status = (upid: string) => `/nodes/pve1/tasks/${upid}/status`;
     const set = loadRecordings('readonly');
     const upids = [
@@ -140,10 +140,10 @@ describe('tasks', () => {
 });
 
 describe('storage', () => {
-  it('narrows the content by kind and guest', () => {
+  it('filters content by type and guest', () => {
     expect(volids(askAs('full', '/nodes/pve1/storage/local/content', { content: 'backup', vmid: '200' }))).toHaveLength(2);
     expect(volids(askAs('full', '/nodes/pve1/storage/local/content', { content: 'iso' }))?.length).toBeGreaterThan(1);
-    // An auditor's list leaves out backups without saying so.
+    // An auditor's list silently omits backups.
     expect(askAs('readonly', '/nodes/pve1/storage/local/content', { content: 'backup' })).toMatchObject({
       status: 200,
       body: { data: [] },
@@ -151,7 +151,7 @@ describe('storage', () => {
     expect(askAs('readonly', '/nodes/pve1/storage/nfs-media/content', { content: 'iso' })?.status).toBe(500);
   });
 
-  it('narrows the dry run of a prune, which shows an auditor every backup', () => {
+  it('filters the prune preview, which shows an auditor every backup', () => {
     const prune = (storage: string, query: Record<string, string>) =>
       askAs('readonly', `/nodes/pve1/storage/${storage}/prunebackups`, { 'prune-backups': 'keep-all=1', ...query });
     expect(rowsOf(prune('local', {}))).toHaveLength(5);
@@ -166,15 +166,15 @@ describe('storage', () => {
     expect(prune('local', { 'prune-backups': 'keep-last=1' })).toBeUndefined();
   });
 
-  it('leaves disabled storages out if content is filtered', () => {
+  it('omits disabled storages when filtering by content', () => {
     const names = rowsOf(askAs('readonly', '/nodes/pve1/storage', { content: 'backup' }))?.map((row) => row.storage);
     expect(names?.sort()).toEqual(['backup-dir', 'local', 'pbs-main']);
     expect(askAs('readonly', '/nodes/pve1/storage', { target: 'pve2' })).toBeUndefined();
   });
 });
 
-describe('rights', () => {
-  it('knows the privileges at any existing kind of path', () => {
+describe('permissions', () => {
+  it('returns the privileges for every type of path', () => {
     expect(askAs('readonly', '/access/permissions', { path: '/vms/203' })?.body).toMatchObject({
       data: { '/vms/203': { 'VM.Audit': 1 } },
     });
@@ -191,7 +191,7 @@ describe('rights', () => {
     expect(askAs('readonly', '/access/permissions', { path: '/nonsense' })).toBeUndefined();
   });
 
-  it('refuses other objects of an endpoint like the recorded ones', () => {
+  it('applies a recorded 403 to other objects on the same endpoint', () => {
     expect(askAs('noacl', '/nodes/pve2/lxc/203/config')).toMatchObject({
       status: 403,
       reason: 'Permission check failed (/vms/203, VM.Audit)',
@@ -201,21 +201,21 @@ describe('rights', () => {
       status: 403,
       reason: 'Permission check failed (/vms/102, VM.Console)',
     });
-    // The ACL path of a VNet contains its zone, which the request doesn't name.
+    // A VNet's ACL path contains its zone, which isn't part of the request.
     expect(askAs('noacl', '/cluster/sdn/vnets/v20/subnets')).toBeUndefined();
   });
 });
 
 describe('nodes and guests', () => {
-  it("can't reach the nodes that don't answer", () => {
+  it('treats unresponsive nodes as unreachable', () => {
     for (const path of ['/nodes/pve2/qemu/104/status/current', '/nodes/pve3/network', '/nodes/pve2/storage/local/content'])
       expect(askAs('readonly', path), path).toMatchObject({ status: 595, reason: 'Connection refused', body: null });
     expect(askAs('noacl', '/nodes/pve2/network')?.status).toBe(595);
-    // The entry node answers this itself, from what it knows about the others, but no such answer was recorded.
+    // The entry node serves this request from its local data on the other nodes, but no such response was recorded.
     expect(askAs('readonly', '/nodes/pve2/rrddata', { timeframe: 'hour' })).toBeUndefined();
   });
 
-  it('returns the same error for a guest on another node, of another type or missing', () => {
+  it('returns the same error whether a guest is on another node, of the wrong type or missing', () => {
     for (const [path, file] of [
       ['/nodes/pve1/qemu/104/status/current', 'nodes/pve1/qemu-server/104.conf'],
       ['/nodes/pve1/lxc/101/config', 'nodes/pve1/lxc/101.conf'],
@@ -225,7 +225,7 @@ describe('nodes and guests', () => {
     expect(askAs('noacl', '/nodes/pve1/qemu/777/config')?.status).toBe(403);
   });
 
-  it('answers if a guest or storage is known to lack the thing in question', () => {
+  it('derives a response if the guest or storage is known not to have the requested data', () => {
     const agent = '/nodes/pve1/qemu/102/agent/network-get-interfaces';
     expect(askAs('readonly', agent)).toMatchObject({ status: 500, reason: 'QEMU guest agent is not running' });
     expect(askAs('noacl', agent)?.status).toBe(403);
@@ -237,7 +237,7 @@ describe('nodes and guests', () => {
     expect(askAs('readonly', '/nodes/pve1/storage/unheard-of/content')).toBeUndefined();
   });
 
-  it('reports taken guest ids to every token', () => {
+  it('reports to any token that a guest ID is taken', () => {
     expect(askAs('noacl', '/cluster/nextid', { vmid: '203' })).toMatchObject({
       status: 400,
       body: { errors: { vmid: 'VM 203 already exists' } },
@@ -245,7 +245,7 @@ describe('nodes and guests', () => {
     expect(askAs('noacl', '/cluster/nextid', { vmid: '555' })?.body).toEqual({ data: '555' });
   });
 
-  it('returns the configuration as the running one if nothing is pending', () => {
+  it('returns the saved configuration as the running configuration if nothing is pending', () => {
     const running = (vmid: string) => objectOf(askAs('readonly', `/nodes/pve1/qemu/${vmid}/config`, { current: '1' }));
     expect(running('100')?.cores).toBe(4);
     expect(running('102')?.cores).toBe(2);

@@ -26,14 +26,14 @@ import {
 } from './replay-lists.ts';
 
 /**
- * Finds the recorded answer to a request, or derives it from another recording if the API's own rule is known and the recordings
- * prove it (`replay.test.ts` compares derived answers with real ones). A request whose answer would be a guess gets none: the
- * server reports it loudly instead of inventing data.
+ * Finds the recorded response to a request, or derives it from another recording if the API's behaviour is known and confirmed by
+ * the recordings (`replay.test.ts` compares derived responses with real ones). If the response would be a guess, the server fails
+ * loudly instead of inventing data.
  */
 
 type Rule = (set: RecordingSet, request: ReplayRequest) => Recording | undefined;
 
-/** The answer to a valid request; undefined if it is neither recorded nor follows from other recordings. */
+/** Returns the response to a valid request, or undefined if it wasn't recorded and can't be derived. */
 export function replay(set: RecordingSet, request: ReplayRequest): Recording | undefined {
   const query = withoutDefaults(request);
   const exact = set.find(request.path, request.query) ?? set.find(request.path, query);
@@ -48,7 +48,7 @@ export function replay(set: RecordingSet, request: ReplayRequest): Recording | u
   );
 }
 
-/** Parameters that have their default value, or that don't change what is recorded here. */
+/** Parameter values that are defaults or have no effect on these recordings. */
 const MEANINGLESS: Readonly<Record<string, readonly string[]>> = {
   'current=0': ['/nodes/{node}/qemu/{vmid}/config', '/nodes/{node}/lxc/{vmid}/config'],
   'full=0': ['/nodes/{node}/qemu', '/access/users'],
@@ -64,7 +64,7 @@ const MEANINGLESS: Readonly<Record<string, readonly string[]>> = {
   // The recorded list of disks is empty, so there is no SMART column to leave out.
   'skipsmart=0': ['/nodes/{node}/disks/list'],
   'skipsmart=1': ['/nodes/{node}/disks/list'],
-  // The API would leave out everything that isn't about versions; the replay keeps it.
+  // The real API would return only version data, but the replay returns everything.
   'scope=versions': ['/cluster/ceph/metadata'],
   'verbose=1': ['/nodes/{node}/hardware/pci'],
   'start=0': ['/nodes/{node}/tasks', '/nodes/{node}/tasks/{upid}/log', '/nodes/{node}/replication/{id}/log'],
@@ -127,8 +127,8 @@ const RULES: Readonly<Record<string, Rule>> = {
 const NETWORK_TYPES = new Set(['bridge', 'bond', 'eth', 'alias', 'vlan', 'OVSBridge', 'OVSBond', 'OVSPort', 'OVSIntPort']);
 
 /**
- * A guest without any rule or option is assumed to have no firewall file, like CT 201 and 202 in the recordings: no aliases, no
- * IP sets.
+ * A guest with no rules or options is assumed to have no firewall file, and so no aliases or IP sets, like CT 201 and 202 in the
+ * recordings.
  */
 function emptyGuestFirewall(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   const base = path.replace(/[^/]+$/, '');
@@ -138,7 +138,7 @@ function emptyGuestFirewall(set: RecordingSet, { path, query }: ReplayRequest): 
   return { path, params: query, status: 200, reason: 'OK', body: { data: [] } };
 }
 
-/** The running configuration: the saved one without its pending changes. */
+/** Derives the running configuration by removing pending changes from the saved configuration. */
 function currentConfig(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   if (!only(query, ['current']) || query.current !== '1') return undefined;
   const plain = set.find(path);
@@ -151,7 +151,7 @@ function currentConfig(set: RecordingSet, { path, query }: ReplayRequest): Recor
   return { ...plain, body: { data: { ...objectOf(plain), ...inForce } } };
 }
 
-/** A machine without cloud-init settings has no pending ones. */
+/** A VM without cloud-init settings has no pending cloud-init changes. */
 function noCloudInit(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   const config = set.find(path.replace(/cloudinit$/, 'config'));
   const settings = objectOf(config);
@@ -162,8 +162,8 @@ function noCloudInit(set: RecordingSet, { path, query }: ReplayRequest): Recordi
 const CLOUD_INIT = /^(?:ci(?:custom|password|type|upgrade|user)|ipconfig\d+|nameserver|searchdomain|sshkeys)$/;
 
 /**
- * Privileges at a path that wasn't recorded. The ACL behind the recordings has no entry below the recorded paths for these
- * tokens, so a listed path has its own privileges, and any other inherits what is propagated to it.
+ * Derives the privileges for a path that wasn't recorded. These tokens have no ACL entries below the recorded paths, so a listed
+ * path uses its listed privileges and any other path inherits the propagated ones.
  */
 function permissionsAtPath(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   const asked = query.path;
@@ -186,17 +186,17 @@ function inheritedRights(set: RecordingSet, path: string, asked: string): unknow
   return undefined;
 }
 
-/** Any token can ask whether a guest id is free, and guests that it can't see count, too. */
+/** Any token can check whether a guest ID is free, even if the ID belongs to a guest that the token can't see. */
 function nextId(set: RecordingSet, { query }: ReplayRequest): Recording | undefined {
   if (query.vmid === undefined || !only(query, ['vmid'])) return undefined;
   const taken = guests(set).some((row) => String(row.vmid) === query.vmid);
   const known = taken ? '100' : '12345';
-  // This wasn't recorded for the second cluster, but every cluster answers the same.
+  // This wasn't recorded for the second cluster, but the response is the same on every cluster.
   const example = (isBasement(set.role) ? loadRecordings('noacl') : set).find('/cluster/nextid', { vmid: known });
   return example && { ...example, body: JSON.parse(JSON.stringify(example.body).replaceAll(known, query.vmid)) };
 }
 
-/** One pool with its members; nested pools list only their own guests. */
+/** Returns a pool with its members. Nested pools list only their own guests. */
 function poolMembers(set: RecordingSet, { query }: ReplayRequest): Recording | undefined {
   const { poolid, type } = query;
   if (poolid === undefined) return undefined;
@@ -235,7 +235,7 @@ interface Sibling {
 
 const siblingIndexes = new WeakMap<readonly Recording[], ReadonlyMap<string, readonly Sibling[]>>();
 
-/** All recordings of an endpoint, whatever object they are about. */
+/** Returns all recordings of an endpoint, regardless of path parameters. */
 function siblingsOf({ all }: RecordingSet, template: string): readonly Sibling[] {
   let index = siblingIndexes.get(all);
   if (!index) {
@@ -274,13 +274,13 @@ function namesOnlyItself(shape: string): boolean {
   return aclPath.split('/').every((segment) => segment === '' || ACL_WORDS.has(segment) || /^\{[\w-]+\}$/.test(segment));
 }
 
-/** The error for a request that would be forwarded to a node that doesn't answer. */
+/** Returns the error for a request that would be forwarded to an unresponsive node. */
 function unreachable({ role }: RecordingSet, { path, query, params, facts }: ReplayRequest): Recording | undefined {
   if (facts.proxyto !== 'node' || !silentNodes(role).includes(params.node ?? '')) return undefined;
   return { path, params: query, status: 595, reason: 'Connection refused', body: null };
 }
 
-/** A guest on another node, of the other type, or missing: the same 500 for all three. */
+/** The API returns the same 500 whether the guest is on another node, of the wrong type or missing. */
 function missingGuest(set: RecordingSet, { path, query, params }: ReplayRequest): Recording | undefined {
   const asked = /^\/nodes\/(pve\d)\/(qemu|lxc)\/\d+\/(?:config|status\/current)$/.exec(path);
   if (!asked) return undefined;
@@ -291,7 +291,7 @@ function missingGuest(set: RecordingSet, { path, query, params }: ReplayRequest)
   return { path, params: query, status: 500, reason: message, body: { data: null, message: `${message}\n` } };
 }
 
-/** The API checks whether the agent runs before it sends a command, so every command gets the same error. */
+/** The API checks that the agent is running before sending a command, so every command gets the same error. */
 function muteAgent(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   const agent = /^(.*\/agent\/)[\w-]+$/.exec(path)?.[1];
   const recorded = agent === undefined ? undefined : set.find(`${agent}get-osinfo`);

@@ -23,7 +23,7 @@ const row = (text: string, area: string) =>
     .find((line) => line.startsWith(`${area}\t`))
     ?.split('\t') ?? [];
 
-describe('check_token_access on recorded answers of a real 9.2.11', () => {
+describe('check_token_access with responses recorded from a real 9.2.11 cluster', () => {
   it('an auditor sees everything, though /nodes lists its privileges as held but not inherited', async () => {
     const text = await ask('readonly');
     expect(text).toContain(
@@ -31,24 +31,24 @@ describe('check_token_access on recorded answers of a real 9.2.11', () => {
     );
     expect(text).toContain('privilege_separated: yes');
     expect(row(text, 'nodes')[1]).toBe('all');
-    // Through its group, the user has another role on /mapping, which the token's command must not include.
+    // The user has another role on /mapping through a group. The command for the token must not include that role.
     expect(text).toContain("pveum acl modify / --tokens 'mcp@pve!readonly' --roles MCPLogView");
   });
 
-  it("asks one thing that was not recorded, its user's privileges, and reports that it got no answer", async () => {
+  it("makes one unrecorded request, for the user's privileges, and reports that it failed", async () => {
     const text = await ask('readonly');
     expect(new Set(sessions.server.missing)).toEqual(new Set(['GET /access/permissions?userid=mcp@pve as readonly']));
     expect(text).toContain('Problem');
     expect(text).toContain('so run the --users line unless mcp@pve already has the role there');
   });
 
-  it('a token without rights sees nothing', async () => {
+  it('a token with no privileges sees nothing', async () => {
     const text = await ask('noacl');
     expect(text).toContain('it has no privileges');
     expect(row(text, 'guests')[1]).toBe('none');
   });
 
-  it('a token of root without privilege separation can do everything', async () => {
+  it('a root token without privilege separation can do everything', async () => {
     const text = await ask('full');
     expect(text).toContain('can_write: yes');
     expect(text).toContain('privilege_separated: no');
@@ -56,7 +56,7 @@ describe('check_token_access on recorded answers of a real 9.2.11', () => {
   });
 });
 
-it.each(['admin', 'full'] as const)('as %s: everybody has the privileges that Proxmox VE itself lists for them', (role) => {
+it.each(['admin', 'full'] as const)("as %s: everyone's privileges match those that Proxmox VE reports", (role) => {
   const set = loadRecordings(role);
   const data = (path: string, params = {}) => rowsOf(set.find(path, params));
   const members = (data('/cluster/resources') ?? []).filter((r) => r['pool'] !== undefined && r['vmid'] !== undefined);

@@ -9,12 +9,12 @@ const Property = z.looseObject({
   items: z.looseObject({ enum: z.array(z.string()).optional() }).optional(),
 });
 
-/** If a list parameter has more values than this, `someCalls` tries only all of them together. */
+/** If a list parameter has more values than this, `someCalls` passes them all together instead of one at a time. */
 const MANY = 12;
 
 /**
- * The calls that try every parameter of a tool: all its examples, and one example of each kind combined with every variation of
- * every parameter.
+ * Returns calls that exercise all of a tool's parameters: every example, plus one example of each shape combined with every
+ * variation of every parameter.
  */
 export function everyCall(tool: Tool, examples: readonly Args[]): Args[] {
   const variations = variationsOf(tool).flat();
@@ -23,7 +23,7 @@ export function everyCall(tool: Tool, examples: readonly Args[]): Args[] {
 }
 
 /**
- * One example of each kind, plus one call per variation. Each variation is applied to an example that already has its
+ * Returns one example of each shape, plus one call per variation. Each variation is applied to an example that already has its
  * parameter, or else to the first example.
  */
 export function someCalls(tool: Tool, examples: readonly Args[]): Args[] {
@@ -34,7 +34,7 @@ export function someCalls(tool: Tool, examples: readonly Args[]): Args[] {
   return [...variations.map((variation) => ({ ...baseOf(variation), ...variation })), ...shapes];
 }
 
-/** The values to try for each parameter, from the tool's own schema. For a list, all values together come last. */
+/** Derives the values to try for each parameter from the tool's schema. For a list, the last variation contains all the values. */
 function variationsOf(tool: Tool): Args[][] {
   const { properties } = z
     .object({ properties: z.record(z.string(), Property).default({}) })
@@ -46,7 +46,7 @@ function variationsOf(tool: Tool): Args[][] {
       return [...all.map((value) => ({ [name]: [value] })), { [name]: all }];
     }
     if (property.type === 'boolean') return [{ [name]: true }, { [name]: false }];
-    // A name that doesn't exist, because tools search in more places before they report it as missing.
+    // Use a nonexistent name, because tools search in additional places before reporting it as missing.
     if (name === 'name' || name === 'snapshot') return [{ [name]: 'not-there' }];
     if (name === 'limit') return [{ limit: 1 }];
     if (name === 'since') return [{ since: '7d' }, { since: '2000-01-01T00:00:00Z' }];
@@ -56,7 +56,8 @@ function variationsOf(tool: Tool): Args[][] {
 }
 
 /**
- * One or two typical calls: the first example, and one with other parameters. Skips `deep` calls, which send many similar requests.
+ * Returns one or two typical calls: the first example, and one with different parameters. Skips `deep` calls, which send many
+ * similar requests.
  */
 export function typical(examples: readonly Args[]): Args[] {
   return representatives(
@@ -65,7 +66,7 @@ export function typical(examples: readonly Args[]): Args[] {
   ).slice(0, 2);
 }
 
-/** A few examples of each set of parameters, spread over the list. */
+/** Picks a few evenly spaced examples for each set of parameters. */
 export function representatives(examples: readonly Args[], perShape: number): Args[] {
   const shapes = new Map<string, Args[]>();
   for (const args of examples) {

@@ -7,10 +7,10 @@ import { spread } from './spread.ts';
 export type Args = Readonly<Record<string, unknown>>;
 
 /**
- * Useful arguments for every tool in the demo cluster, for tests across all tools (contract, canary, faults, clients, fuzz).
- * test/sweep/every-call.test.ts fails for a tool without an entry.
+ * Example arguments for calling each tool on the demo cluster, used by the suites that cover all tools (contract, canary, faults,
+ * clients, fuzz). test/sweep/every-call.test.ts fails if a tool has no entry.
  *
- * An entry names the things that a tool can be asked about; `everyCall` varies enumerations, booleans and sections.
+ * An entry lists the objects that the tool can query; `everyCall` varies the enums, booleans and sections.
  */
 export type Examples = Readonly<Record<string, readonly Args[]>>;
 
@@ -102,7 +102,7 @@ export function examplesFor(world: DemoWorld): Examples {
       ...(guest === undefined ? [] : storages.map((args) => ({ ...args, vmid: guest.vmid, content: 'backup' }))),
       ...whole,
       { content: 'iso' },
-      // Backups are summed up by guest only if there is no limit.
+      // Backups are summarised per guest only if there is no limit.
       { content: 'backup', limit: undefined },
     ],
     list_backup_jobs: whole,
@@ -171,13 +171,13 @@ export function examplesFor(world: DemoWorld): Examples {
   };
 }
 
-/** Tools with example arguments; test/sweep/every-call.test.ts reports those without. */
+/** Tools that have example arguments. test/sweep/every-call.test.ts reports any that don't. */
 export const coveredTools: readonly (readonly [name: string, tool: Tool])[] = ((): (readonly [string, Tool])[] => {
   const lacking = new Set(unmatched(examplesFor(createWorld({}))).tools);
   return catalog.filter(({ name }) => !lacking.has(name)).map((tool) => [tool.name, tool]);
 })();
 
-/** The example calls of one tool; throws if there are none. */
+/** Returns a tool's example calls, or throws if it has none. */
 export function examplesOf(tool: Tool, examples: Examples): readonly Args[] {
   const found = examples[tool.name];
   if (found === undefined || found.length === 0) {
@@ -200,7 +200,7 @@ function uniqueNames(guests: readonly DemoGuest[]): string[] {
   return names.filter((name) => names.filter((other) => other === name).length === 1);
 }
 
-/** An IP address, a MAC address and a volume of the guests. */
+/** Picks a guest IP address, MAC address and volume to search for. */
 function searchable(guests: readonly DemoGuest[]): string[] {
   const agents = guests.flatMap(({ detail }) => (detail.agent.kind === 'answers' ? (detail.agent.facts.interfaces ?? []) : []));
   const ip = agents.flatMap((nic) => nic['ip-addresses'] ?? []).find((a) => !a['ip-address'].startsWith('127.'))?.['ip-address'];
@@ -211,7 +211,7 @@ function searchable(guests: readonly DemoGuest[]): string[] {
   return [ip, mac, disk === undefined ? undefined : String(disk).split(',')[0]].filter((text) => text !== undefined);
 }
 
-/** Values for `depends_on`: every node, and one example of each other kind of dependency. */
+/** Values for `depends_on`: every node, plus one example of every other dependency type. */
 function dependedOn(world: DemoWorld): string[] {
   const named = (kind: string, id: string | undefined): string[] => (id === undefined ? [] : [`${kind}:${id}`]);
   return [
@@ -224,7 +224,7 @@ function dependedOn(world: DemoWorld): string[] {
   ];
 }
 
-/** One task for each combination of node, type and result that exists, also with and without a log. */
+/** Picks one task for each existing combination of node, type, result and presence of a log. */
 function taskVariety(world: DemoWorld): DemoTask[] {
   const kinds = new Map<string, DemoTask>();
   for (const task of [...world.tasks.values()].flat()) {

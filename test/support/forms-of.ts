@@ -1,4 +1,4 @@
-/** A secret in plain and encoded forms that could get past a text filter. */
+/** Returns a secret in plain text and in encodings that could slip past a text filter. */
 export function encodingsOf(secret: string): string[] {
   const bytes = Buffer.from(secret, 'utf8');
   // In a longer base64 string the secret can start at any of three alignments. Characters that also encode adjacent bytes are

@@ -1,6 +1,6 @@
 import type { Guest } from '../../src/pve/inventory/read-inventory.ts';
 
-/** A guest with only its identity and state. */
+/** Builds a minimal guest with just an identity and a state. */
 export function guestOf(part: Partial<Guest> = {}): Guest {
   return {
     vmid: 100,

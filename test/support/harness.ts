@@ -27,18 +27,18 @@ export interface Harness {
   readonly demo: DemoCluster | LocalCluster;
   readonly runtime: Runtime;
   readonly session: Session;
-  /** Calls a tool as the server does, from the arguments to the text. */
+  /** Calls a tool as the server would, from argument parsing to text output. */
   call(
     tool: string,
     args?: Readonly<Record<string, unknown>>,
     options?: Partial<RunOptions> & { form?: OutputForm },
   ): Promise<ToolOutcome>;
-  /** The same cluster with another token and an empty cache; closed together with this one. */
+  /** Returns a harness for the same cluster with a different token and an empty cache. It is closed along with this harness. */
   as(role: DemoRole): Harness;
   close(): Promise<void>;
 }
 
-/** Settings for one cluster: all toolsets are on, everything else has its default. */
+/** Returns default settings for one cluster, with all toolsets enabled. */
 export function settingsFor(cluster: ClusterSettings): Settings {
   return {
     clusters: new Map([[cluster.name, cluster]]),
@@ -50,7 +50,7 @@ export function settingsFor(cluster: ClusterSettings): Settings {
   };
 }
 
-/** A demo cluster called in this process, and a session with one of its tokens. */
+/** Opens an in-process demo cluster and a session that uses one of its tokens. */
 export async function openHarness(options: HarnessOptions = {}): Promise<Harness> {
   return harnessAt(options.demo ?? (await createLocalCluster({ authDelayMs: 20, now: NOON, ...options })), options);
 }
@@ -82,7 +82,7 @@ function harnessAt(demo: Harness['demo'], options: HarnessOptions): Harness {
   };
 }
 
-/** One call to a running demo cluster with another of its tokens. */
+/** Makes one call to a running demo cluster with a different token. */
 export async function callAs(
   demo: Harness['demo'],
   role: DemoRole,

@@ -17,7 +17,7 @@ import type { Storage, StorageDefinition } from '../../src/pve/storage/read-stor
 import type { Task } from '../../src/pve/tasks/read-tasks.ts';
 import { guestOf } from './guest-of.ts';
 
-/** The current time in tests of the health checks, in seconds since the epoch. */
+/** The current time for health check tests, in epoch seconds. */
 export const NOW = 1_800_000_000;
 export const HOUR = 3_600;
 export const DAY = 86_400;
@@ -31,11 +31,11 @@ export function factsOf(given: GivenFacts): HealthFacts {
     name,
     { data: given[name], omissions: given[name] === undefined ? [{ why: 'not given' }] : [] },
   ]);
-  // One entry for each name in the list, with the value given under that name.
+  // The cast is safe because every listed fact name has an entry with the matching value.
   return Object.fromEntries(entries) as HealthFacts;
 }
 
-/** The scope of a health check of a cluster with these nodes, all online, and a token that sees everything. */
+/** Builds a health check scope in which all the given nodes are online and the token can see everything. */
 export function scopeOf(nodes: readonly string[], part: Partial<Scope> = {}): Scope {
   return {
     base: {
@@ -178,7 +178,7 @@ export function details(...list: readonly GuestDetail[]): FactData['details'] {
   return new Map(list.map((d) => [d.guest.vmid, d]));
 }
 
-/** HA with resources given as `sid: state`. */
+/** Builds HA facts from resources given as `sid: state`. */
 export function ha(
   resources: Readonly<Record<string, string>>,
   part: {

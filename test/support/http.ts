@@ -17,9 +17,9 @@ export function settingsForAll(clusters: readonly ClusterSettings[], more: Parti
 }
 
 export interface TestServer extends HttpServer {
-  /** What the server prints. */
+  /** The server's output. */
   readonly lines: string[];
-  /** Path of its audit log. */
+  /** The path to the server's audit log. */
   readonly auditFile: string;
 }
 
@@ -63,7 +63,7 @@ export interface RawResponse {
 
 const agent = new Agent({ keepAlive: true, maxSockets: 256 });
 
-/** One request with any headers, even those that a well-behaved client wouldn't send. */
+/** Sends a request with arbitrary headers, including ones that a well-behaved client wouldn't send. */
 export function send(
   url: string,
   options: RequestOptions & { readonly ca?: string } = {},
@@ -85,7 +85,7 @@ export function send(
   });
 }
 
-/** Posts one JSON-RPC message like an MCP client of the 2025 protocol. */
+/** Posts a JSON-RPC message as an MCP client would under the 2025 protocol. */
 export function post(
   url: string,
   message: unknown,
@@ -109,7 +109,7 @@ export interface ToolAnswer {
   readonly isError: boolean;
 }
 
-/** Calls a tool; returns the text of the answer or refusal. */
+/** Calls a tool and returns the text of the answer or error. */
 export async function callTool(
   url: string,
   name: string,
@@ -136,9 +136,9 @@ interface RpcAnswer {
   readonly error?: { readonly code: number; readonly message: string };
 }
 
-/** The JSON-RPC answer in a response, plain or as a server-sent event. */
+/** Extracts the JSON-RPC response from a plain body or a server-sent event. */
 export function rpcOf({ text }: RawResponse): RpcAnswer {
   const data = /^data: (.*)$/m.exec(text)?.[1] ?? text;
-  // Not validated here: the tests fail if the answer has another form.
+  // Not validated here, because the tests will fail if the response has a different shape.
   return JSON.parse(data) as RpcAnswer;
 }

@@ -4,7 +4,7 @@ import { afterAll, expect, test } from 'vitest';
 import { createSender, type RawAnswer, type Sender } from '../../src/api/get.ts';
 import { inProcess } from './in-process.ts';
 
-/** The in-process cluster must answer as it does over HTTPS, because the tool tests use it. */
+/** The tool tests rely on the in-process cluster, so it must respond exactly as it does over HTTPS. */
 const AT = { now: Date.UTC(2026, 10, 30, 12), frozenClock: true, authDelayMs: 0 };
 const served = await startDemoCluster(AT);
 const local = await createLocalCluster(AT);
@@ -49,11 +49,14 @@ test.each([
   expect(called).toEqual(wired);
 });
 
-test.each<FaultKind>(['html', 'broken-json', 'status-500', 'status-595', 'status-596', 'slow'])('%s both ways', async (kind) => {
-  for (const { faults } of [served, local]) faults.add({ kind, match: '/nodes', times: 1, delayMs: 5 });
-  const [wired, called] = await Promise.all(ways.map((way) => ask(way, '/nodes')));
-  expect(called).toEqual(wired);
-});
+test.each<FaultKind>(['html', 'broken-json', 'status-500', 'status-595', 'status-596', 'slow'])(
+  '%s over HTTPS and in process',
+  async (kind) => {
+    for (const { faults } of [served, local]) faults.add({ kind, match: '/nodes', times: 1, delayMs: 5 });
+    const [wired, called] = await Promise.all(ways.map((way) => ask(way, '/nodes')));
+    expect(called).toEqual(wired);
+  },
+);
 
 test('a hanging request fails with the same error over HTTPS and in process', async () => {
   for (const { faults } of [served, local]) faults.add({ kind: 'hang', match: '/nodes', times: 1 });
@@ -63,6 +66,6 @@ test('a hanging request fails with the same error over HTTPS and in process', as
   expect(wired).toMatchObject({ reason: { message: 'no answer within 0.3 s' } });
 });
 
-test('a connection fault is refused if there is no connection', () => {
+test("a connection fault can't be injected without a connection", () => {
   expect(() => local.faults.add({ kind: 'reset', match: '/' })).toThrow(/needs a connection/);
 });

@@ -4,13 +4,13 @@ import type { LocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 export interface RoundRecorder {
   readonly cluster: LocalCluster;
   /**
-   * The paths requested since `rounds` was last called, by round. The requests of a round were sent together, after the answers
-   * to the previous round.
+   * Returns the paths requested since the last call, grouped by round. The requests in a round were sent together, after the
+   * previous round's responses arrived.
    */
   rounds(): readonly (readonly string[])[];
 }
 
-/** Delays answers until nothing more is requested, so that the number of rounds doesn't depend on the machine. */
+/** Holds back responses until no more requests arrive, so that the number of rounds doesn't depend on machine speed. */
 export function recordRounds(cluster: LocalCluster): RoundRecorder {
   let rounds: string[][] = [];
   let round: { readonly paths: string[]; readonly answers: Promise<unknown>[]; readonly end: Promise<void> } | undefined;
@@ -47,7 +47,7 @@ export function recordRounds(cluster: LocalCluster): RoundRecorder {
   };
 }
 
-/** Waits until the program has done everything that doesn't depend on an answer. */
+/** Waits until the program has finished all the work that doesn't depend on a response. */
 async function idle(): Promise<void> {
   for (let turn = 0; turn < 5; turn += 1) await new Promise(setImmediate);
 }

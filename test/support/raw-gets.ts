@@ -1,6 +1,6 @@
 import type { LocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 
-/** Repeats a demo cluster's successful requests with a token that sees everything, and returns the answers. */
+/** Repeats a demo cluster's successful requests with a fully privileged token, and returns the response bodies. */
 export async function rawBodies({ requests, token, get }: LocalCluster): Promise<string> {
   const { id, secret } = token('full');
   const targets = requests

@@ -1,4 +1,4 @@
-/** The first table in an answer's text (or the one under the title), as rows by column. */
+/** Parses the first table in an answer's text (or the table under `title`) into rows keyed by column name. */
 export function tableOf(text: string, title?: string): Record<string, string>[] {
   const lines = text.split('\n');
   const start = title === undefined ? 0 : lines.findIndex((l) => l.startsWith(`## ${title}`));
@@ -15,7 +15,7 @@ export function tableOf(text: string, title?: string): Record<string, string>[] 
   return rows;
 }
 
-/** The `key: value` lines under a title. */
+/** Parses the `key: value` lines under a title. */
 export function recordOf(text: string, title: string): Record<string, string> {
   const lines = text.split('\n');
   const start = lines.findIndex((l) => l.startsWith(`## ${title}`));

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { vi } from 'vitest';
 import { runCommand } from '../../src/cli/commands.ts';
 
-/** Folder of the built program, with a trailing slash. */
+/** The build output directory, with a trailing slash. */
 export const DIST = fileURLToPath(new URL('../../dist/', import.meta.url));
 
 export interface CliResult {
@@ -40,7 +40,7 @@ export function runCli(
   });
 }
 
-/** Like `runCli`, but in this process, for tests that don't need a separate one. Run only one at a time. */
+/** Like `runCli`, but in-process, for tests that don't need a child process. Calls must not overlap. */
 export async function runCliInProcess(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<CliResult> {
   const started = Date.now();
   const before = process.env;

@@ -8,14 +8,16 @@ import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import type { DemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import type { DemoRole } from 'fake-proxmox/types.ts';
 
-/** The built program; `npm run build` creates it. MCP_PROXMOX_BINARY names another one, such as that of an installed package. */
+/**
+ * The program built by `npm run build`. Set MCP_PROXMOX_BINARY to test a different binary, such as one from an installed package.
+ */
 export const BINARY = process.env['MCP_PROXMOX_BINARY'] ?? fileURLToPath(new URL('../../dist/mcp-proxmox.mjs', import.meta.url));
 
-/** The versions of the protocol that a server must speak: with a handshake, and without. */
+/** The protocol versions that the server must support: one with a handshake and one without. */
 export const ERAS = ['legacy', '2026-07-28'] as const;
 export type Era = (typeof ERAS)[number];
 
-/** Environment for a server process with a demo cluster: only PATH is inherited from this process. */
+/** Builds the environment for a server process that uses a demo cluster. Only PATH is inherited from this process. */
 export function serverEnv(
   demo: DemoCluster,
   role: DemoRole = 'auditor',
@@ -37,13 +39,13 @@ export function serverEnv(
 
 export interface ConnectedClient {
   readonly client: Client;
-  /** Everything that the server wrote to standard error so far. */
+  /** Everything that the server has written to standard error so far. */
   stderr(): string;
   readonly pid: number;
   close(): Promise<void>;
 }
 
-/** The official client over standard input and output, with its own server process. */
+/** Starts a server process and connects the official client to it over stdio. */
 export async function connectClient(
   env: Record<string, string>,
   args: readonly string[] = [],
@@ -73,7 +75,7 @@ export interface RawServer {
   /** Everything written to standard output so far. */
   stdout(): string;
   stderr(): string;
-  /** Closes standard input and waits for the process; returns exit code and milliseconds. */
+  /** Closes standard input and waits for the process to exit. Returns the exit code and elapsed time. */
   end(): Promise<{ readonly code: number | null; readonly tookMs: number }>;
   kill(signal?: NodeJS.Signals): void;
 }

@@ -4,12 +4,12 @@ import { Secret } from '../../src/redact/secret.ts';
 
 export interface SmallServer {
   readonly url: string;
-  /** Path and query of the requests, below `/api2/json`, oldest first. */
+  /** Each request's path (relative to `/api2/json`) and query, oldest first. */
   readonly asked: readonly string[];
   close(): void;
 }
 
-/** A loopback server for answers that no Proxmox VE would send. */
+/** Starts a loopback server for responses that Proxmox VE would never send. */
 export async function openSmallServer(answer: RequestListener): Promise<SmallServer> {
   const asked: string[] = [];
   const server = createServer((request, response) => {
@@ -29,7 +29,7 @@ export async function openSmallServer(answer: RequestListener): Promise<SmallSer
   };
 }
 
-/** Settings of a cluster at these addresses. */
+/** Returns settings for a cluster at these URLs. */
 export function clusterAt(urls: readonly string[], timeoutMs = 5_000): ClusterSettings {
   return {
     name: 'small',

@@ -1,4 +1,4 @@
-/** `count` items spread evenly over a list. */
+/** Picks `count` evenly spaced items from a list. */
 export function spread<T>(items: readonly T[], count: number): T[] {
   if (items.length <= count) return [...items];
   const step = (items.length - 1) / Math.max(1, count - 1);

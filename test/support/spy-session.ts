@@ -2,22 +2,22 @@ import type { EndpointPath } from '../../src/api/endpoints.ts';
 import { type ErrorKind, toApiError } from '../../src/api/errors.ts';
 import type { ApiResponse, Query, Session } from '../../src/api/session.ts';
 
-/** One read by a tool, whether or not it became a request. */
+/** A read made by a tool, whether or not it resulted in a request. */
 export interface RecordedRead {
   readonly path: EndpointPath;
   readonly params: Readonly<Record<string, string | number>>;
   readonly query: Query;
-  /** Why the read failed; undefined while it runs, or if it succeeded. */
+  /** Why the read failed; undefined if it is still pending or succeeded. */
   failed: ErrorKind | undefined;
   done: boolean;
 }
 
-/** A session that works like the given one and records its reads. */
+/** A session wrapper that records every read. */
 export interface SpySession extends Session {
   readonly reads: readonly RecordedRead[];
 }
 
-/** Records the reads of one tool call, because the cluster's log mixes those of concurrent calls. */
+/** Records the reads of one tool call, because the cluster's log interleaves requests from concurrent calls. */
 export function spyOn(session: Session): SpySession {
   const reads: RecordedRead[] = [];
   return {

@@ -16,8 +16,8 @@ export type StubAnswer = (
 ) => unknown | Promise<unknown>;
 
 /**
- * A call whose reads are answered by a function, for what the demo cluster can't do: missing packages, odd rows. If it returns an
- * `ApiError`, that is thrown; an unknown path (`undefined`) fails the test.
+ * Creates a call with stubbed reads, for cases that the demo cluster can't simulate, such as missing packages or unusual rows. If
+ * the stub returns an `ApiError`, the read throws it. Returning `undefined` (an unknown path) fails the test.
  */
 export function stubCall(answer: StubAnswer, release = '9.2.11'): Call {
   return createCall({

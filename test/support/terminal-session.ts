@@ -1,16 +1,16 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { stripVTControlCharacters } from 'node:util';
 
-/** A program in a pseudo-terminal, used the way a person would use it. */
+/** Drives a program interactively through a pseudo-terminal. */
 export interface TerminalSession {
   /** Waits until `text` appears in the output after the previous match. */
   expect(text: string | RegExp): Promise<void>;
   type(keys: string): void;
-  /** Everything shown, including control sequences. */
+  /** All output, including control sequences. */
   raw(): string;
-  /** Everything shown, as a person reads it. */
+  /** All output, as plain text. */
   text(): string;
-  /** Exit code, once the program has ended. */
+  /** Resolves to the exit code when the program exits. */
   readonly ended: Promise<number | null>;
   kill(): void;
 }
@@ -19,7 +19,7 @@ export const ENTER = '\r';
 export const DOWN = '\u001b[B';
 export const CTRL_C = '\u0003';
 
-/** True if util-linux's script(1) is installed: it gives a program a real pseudo-terminal. */
+/** True if util-linux's script(1), which provides the pseudo-terminal, is installed. */
 export const hasTerminal = /util-linux/.test(String(spawnSync('script', ['--version']).stdout ?? ''));
 
 const PATIENCE_MS = 20_000;

@@ -1,9 +1,9 @@
 import { readdirSync } from 'node:fs';
 
-/** Folders of a checkout that aren't committed. */
+/** Folders in a checkout that aren't committed. */
 const OTHERS: ReadonlySet<string> = new Set(['.git', 'node_modules', 'dist', 'coverage']);
 
-/** Paths of the files in the checkout, relative to its root, with slashes on every system. */
+/** Lists the files in the checkout, relative to its root, with forward slashes on every platform. */
 export function listRepoFiles(folder = './'): string[] {
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
     if (OTHERS.has(entry.name)) return [];

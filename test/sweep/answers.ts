@@ -1,13 +1,13 @@
 import type { Args } from '../support/examples.ts';
 import { type Seen, Structured } from './seen.ts';
 
-/** Errors that are always our own fault, whatever the token's privileges and the state of the cluster. */
+/** Errors that always indicate a bug in our code, regardless of the token's privileges or the cluster's state. */
 const OUR_FAULT: ReadonlySet<string> = new Set(['internal', 'bad-parameter', 'malformed-answer']);
 
-/** Traces of code that a mistake in a template leaves in an answer. */
+/** Matches code fragments that a broken template string leaves in an answer. */
 const PROGRAM_TEXT = /\)\.(join|map)\(|\[object |\bNaN\b/;
 
-/** T20: an answer must not report errors of our own, refuse the tool's example call, be empty, or contain traces of code. */
+/** T20: an answer must not report an internal error, reject the tool's example call, be empty, or contain code fragments. */
 export function wrongAnswer({ args, outcome }: Seen, examples: readonly Args[]): string[] {
   const ours = [outcome.errorKind, ...problemKinds(outcome.structured)].filter((kind) => OUR_FAULT.has(kind ?? ''));
   return [

@@ -11,14 +11,14 @@ export function columnsOf({ name, output }: Tool): readonly string[] {
   );
 }
 
-/** The columns that have a value in an answer; `whole` omits empty columns. */
+/** Returns the columns that have a value in an answer; `whole` omits empty columns. */
 export function filledIn({ name }: Tool, { whole = {} }: ToolOutcome): readonly string[] {
   return Object.entries(whole).flatMap(([section, data]) =>
     typeof data === 'object' && data !== null ? Object.keys(data).map((column) => `${name} ${section}.${column}`) : [],
   );
 }
 
-/** Columns that the embedded cluster leaves empty, by reason. */
+/** Columns that the embedded cluster leaves empty, grouped by reason. */
 export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
   'nothing in it is set up like that': [
     ...['comment', 'dest', 'icmp', 'iface', 'log', 'sport'].map((column) => `get_firewall_rules group_rules.${column}`),

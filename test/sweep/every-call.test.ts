@@ -1,6 +1,6 @@
 /**
- * T1, T5, T13, T18, T20, T22, T29 (test/field-faults.md): every tool with every parameter, in every release, with more and less
- * privileged tokens. Each call is made once and checked in every way.
+ * T1, T5, T13, T18, T20, T22, T29 (test/field-faults.md): calls every tool with every parameter, on every release, using tokens
+ * with different privileges. Each call is made once and run through all the checks.
  */
 
 import { createLocalCluster, type LocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
@@ -33,7 +33,7 @@ import { wrongTimes } from './times.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
-/** Number of calls made at the same time. Identical reads among them become one request, which saves time. */
+/** The number of concurrent calls. Their identical reads share one request, which saves time. */
 const AT_ONCE = 24;
 /** Large enough to avoid truncation, so that the whole answer can be checked. */
 const MAX_CHARS = 40_000;
@@ -46,11 +46,11 @@ interface Round {
 }
 
 const few: Round['calls'] = (_tool, examples) => representatives(examples, 2);
-/** All examples, because every guest, storage and task may contain a secret. */
+/** Uses all examples, because any guest, storage or task may contain a secret. */
 const everything: Round['calls'] = (tool, examples) => [...someCalls(tool, examples), ...examples];
 /**
- * The first two rounds, one for each output form, make the most calls. The others make fewer, because only the code that reads
- * from the API depends on the release and on privileges.
+ * The first two rounds, one per output format, make the most calls. The others need fewer, because only the code that reads from
+ * the API depends on the release and privileges.
  */
 const ROUNDS: readonly Round[] = [
   { release: '9.2.11', role: 'full', form: 'text', calls: everything },
@@ -64,7 +64,7 @@ const LESS: readonly DemoRole[] = ['noacl', 'scoped', 'blind-one', 'auditor', 'b
 /** This tool describes the token itself, so fewer rows for a less privileged token don't mean that any are hidden. */
 const ABOUT_ITSELF = 'check_token_access';
 
-/** One accepted finding, so that answers can list it. */
+/** Ignore one finding, so that answers have an accepted finding to list. */
 const HEALTH: Settings['health'] = { ignore: [{ id: 'PVE-B01', on: '117', reason: 'retired' }], thresholds: {} };
 
 const clusters = new Map<DemoRelease, LocalCluster>();
@@ -101,17 +101,20 @@ function clusterOf(release: DemoRelease): LocalCluster {
   return demo;
 }
 
-/** Asks for the whole list at once, unless the arguments have their own limit. */
+/** Requests the whole list in one page, unless the arguments specify a limit. */
 const pageOf = (tool: Tool, args: Args): Args => (tool.paged ? { limit: 1000, ...args } : args);
 
 /** The endpoints that each tool requested in any of its calls. */
 const recorded = new Map(catalog.map(({ name }) => [name, new Set<EndpointPath>()]));
-/** Columns that had a value in some answer. One is preset, because whether the overview shows it depends on the cache. */
+/**
+ * Columns that had a value in at least one answer. The release is added up front, because whether the overview shows it depends on
+ * the cache.
+ */
 const filled = new Set(['get_cluster_overview cluster.release']);
-/** Progress messages of all calls. */
+/** Progress messages from all calls. */
 const progress: string[] = [];
 
-/** Makes the calls and returns everything that is wrong with any of them. */
+/** Makes the calls and returns all violations. */
 async function faultsOf(
   tool: Tool,
   { release, role, form, calls }: Round,
@@ -145,7 +148,7 @@ async function faultsOf(
   return [...new Set([...answers.flat(), ...requests])];
 }
 
-it('every tool has example arguments in every release, and no entry is left over', () => {
+it('every tool has example arguments in every release, and there are no stale entries', () => {
   const found = RELEASES.map((release) => unmatched(examplesFor(createWorld({ release }))));
   expect([...new Set(found.flatMap(({ tools }) => tools))]).toEqual([]);
   expect([...new Set(found.flatMap(({ entries }) => entries))]).toEqual([]);
@@ -158,7 +161,7 @@ describe.each(ROUNDS)('T1 T13 T18 T20 T22 on $release as $role', (round) => {
 });
 
 const toldToAll = new Map<string, Promise<ToolOutcome>>();
-/** The answer for a token that sees everything; each call is made only once. */
+/** Returns the answer for a fully privileged token. Results are memoised. */
 function askAsFull(tool: string, args: Args): Promise<ToolOutcome> {
   const key = `${tool} ${JSON.stringify(args)}`;
   const told = toldToAll.get(key) ?? harnessOf('full').call(tool, args, { form: 'structured', maxChars: MAX_CHARS });
@@ -176,7 +179,7 @@ describe.each(LESS)("T5 T13 T29 as %s: answers say what the token can't see", (r
   });
 });
 
-it('T5 backups are never "none" to a token that can\'t see them', async () => {
+it("T5 backups that a token can't see are never reported as absent", async () => {
   const { world } = clusterOf('9.2.11');
   const asked = world.storages
     .filter(({ content, disabled }) => content.includes('backup') && !disabled)
@@ -195,43 +198,47 @@ it('T5 backups are never "none" to a token that can\'t see them', async () => {
 });
 
 describe('T13 secrets in the calls above', () => {
-  it('planted secrets were read: most of those that GET can reach arrived in the process', async () => {
+  it('the process actually received most of the planted secrets that GET requests can reach', async () => {
     const bodies = await rawBodies(clusterOf('9.2.11'));
     expect(clusterOf('9.2.11').canaries.filter((canary) => bodies.includes(canary)).length).toBeGreaterThan(40);
   });
 
-  it('no progress text contains a secret', () => {
+  it('no progress message contains a secret', () => {
     const said = progress.join('\n');
     expect(progress).not.toEqual([]);
     expect(clusterOf('9.2.11').canaries.filter((canary) => said.includes(canary))).toEqual([]);
   });
 });
 
-it('every column has a value in some answer', () => {
+it('every column has a value in at least one answer', () => {
   const empty = catalog.flatMap((tool) => columnsOf(tool).filter((column) => !filled.has(column)));
   expect(empty.sort()).toEqual(Object.values(EMPTY_IN_DEMO).flat().sort());
 });
 
-it(`${READS_FILE} names the endpoints that each tool reads`, () => {
+it(`${READS_FILE} lists the endpoints that each tool reads`, () => {
   const reads = Object.fromEntries([...recorded].map(([name, paths]) => [name, [...paths].sort()]));
   keepFile(READS_FILE, `${JSON.stringify(reads, null, 2)}\n`);
 });
 
 describe('T7 a standalone node', () => {
-  it.each(['9.2.11', '8.4'] as const)('release %s: every tool answers, none misses a cluster or its quorum', async (release) => {
-    const harness = await openHarness({ release, standalone: true });
-    const wrong: string[] = [];
-    for (const [name, tool] of coveredTools) {
-      const examples = examplesOf(tool, examplesFor(harness.demo.world));
-      for (const args of typical(examples)) {
-        const outcome = await harness.call(name, args, { form: 'structured', maxChars: 20_000 });
-        const faults = wrongAnswer({ release, tool, args, outcome }, examples);
-        if (faults.length > 0 || outcome.errorKind === 'upstream' || /"kind":"upstream"/.test(outcome.text))
-          wrong.push(`${name} ${JSON.stringify(args)} -> ${outcome.text.slice(0, 300)}`);
-        if (/not quorate|no quorum|lost quorum|without quorum/i.test(outcome.text)) wrong.push(`quorum: ${name} ${outcome.text}`);
+  it.each(['9.2.11', '8.4'] as const)(
+    'release %s: every tool answers without complaining about a missing cluster or quorum',
+    async (release) => {
+      const harness = await openHarness({ release, standalone: true });
+      const wrong: string[] = [];
+      for (const [name, tool] of coveredTools) {
+        const examples = examplesOf(tool, examplesFor(harness.demo.world));
+        for (const args of typical(examples)) {
+          const outcome = await harness.call(name, args, { form: 'structured', maxChars: 20_000 });
+          const faults = wrongAnswer({ release, tool, args, outcome }, examples);
+          if (faults.length > 0 || outcome.errorKind === 'upstream' || /"kind":"upstream"/.test(outcome.text))
+            wrong.push(`${name} ${JSON.stringify(args)} -> ${outcome.text.slice(0, 300)}`);
+          if (/not quorate|no quorum|lost quorum|without quorum/i.test(outcome.text))
+            wrong.push(`quorum: ${name} ${outcome.text}`);
+        }
       }
-    }
-    await harness.close();
-    expect(wrong).toEqual([]);
-  });
+      await harness.close();
+      expect(wrong).toEqual([]);
+    },
+  );
 });

@@ -1,13 +1,13 @@
 /**
- * T5, T29 (test/field-faults.md): hidden things never look as if they didn't exist. If a token sees less than a fully
- * privileged one, the answer must say so and name the missing privilege.
+ * T5, T29 (test/field-faults.md): hidden objects must never be presented as nonexistent. If a token sees less than a fully
+ * privileged one, the answer must say so and state the missing privilege.
  */
 import type { ToolOutcome } from '../../src/tool/run-tool.ts';
 import { Structured } from './seen.ts';
 
 const NO_TABLES: ReadonlySet<string> = new Set(['problems', 'hidden', 'notes', 'next']);
 
-/** Number of rows in all tables together. */
+/** Counts the rows across all tables. */
 export function rowsIn({ structured }: ToolOutcome): number {
   const lists = Object.entries(structured ?? {}).flatMap(([key, value]) =>
     Array.isArray(value) && !NO_TABLES.has(key) ? [value.length] : [],

@@ -18,7 +18,7 @@ test.each([
   ['get_cluster_overview', {}, 8, 8],
   ['get_guest_status', { vmid: 100 }, 2, 2],
   ['get_guest_config', { vmid: 100 }, 3, 2],
-])('%s %j waits for the cluster %i times, then %i', async (tool, args, first, later) => {
+])('%s %j takes %i round trips on the first call and %i later', async (tool, args, first, later) => {
   let now = Date.now();
   const h = await openHarness({ demo: cluster, clock: () => now });
   opened.push(h);

@@ -1,4 +1,4 @@
-/** T13: no planted secret appears in any encoding, and hidden ones are counted. */
+/** T13: no planted secret appears in any encoding, and redactions are counted. */
 import { type Seen, Structured, shownBy } from './seen.ts';
 
 export function leaks({ outcome }: Seen, secrets: readonly string[]): string[] {
@@ -6,7 +6,7 @@ export function leaks({ outcome }: Seen, secrets: readonly string[]): string[] {
   return secrets.filter((secret) => shown.includes(secret)).map((secret) => `shows the secret ${secret}`);
 }
 
-/** An answer with hidden secrets must say how many there are. */
+/** An answer must report how many secrets were redacted. */
 export function miscounted({ outcome }: Seen): string[] {
   if (outcome.isError) return [];
   const { text, structured, stats } = outcome;

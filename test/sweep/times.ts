@@ -1,4 +1,4 @@
-/** T22: times are in UTC, in ISO form; no answer shows seconds since the epoch, or a time in the machine's time zone. */
+/** T22: times are in UTC and ISO format. No answer shows epoch seconds or a time in the machine's time zone. */
 import { sectionKey } from '../../src/answer/structured-shape.ts';
 import type { Seen } from './seen.ts';
 
@@ -22,7 +22,7 @@ function ownWords(text: string): string {
     .replace(/UPID:\S+|\b[0-9a-f]{16,}\b|"?cursor"?[=:]\s*"[^"]*"/g, '');
 }
 
-/** Cells declared as times that aren't in UTC. */
+/** Finds cells in time columns that aren't in UTC. */
 function oddCells({ tool, outcome: { structured } }: Seen): string[] {
   return Object.entries(tool.output).flatMap(([name, section]) => {
     if (section.form !== 'table' && section.form !== 'record') return [];

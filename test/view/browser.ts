@@ -4,28 +4,28 @@ import { type Browser, type BrowserContextOptions, chromium, type Frame, type Pa
 
 const PROGRAMS = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome'];
 
-/** A Chromium on this machine; undefined if there is none. */
+/** The path to Chromium, or undefined if it isn't installed. */
 export const CHROMIUM = process.env['CHROMIUM'] ?? PROGRAMS.map((name) => `/usr/bin/${name}`).find(existsSync);
 if (CHROMIUM === undefined)
   process.stderr.write(
     'The view is not tested: there is no Chromium. Install it (apt-get install chromium) or set CHROMIUM to its path.\n',
   );
 
-/** Long, because a browser can be slow on a busy machine. */
+/** A generous timeout, because a browser can be slow on a busy machine. */
 export const PATIENCE_MS = 120_000;
 
 export function launch(): Promise<Browser> {
-  // Containers run tests as root, where Chromium's own sandbox doesn't start.
+  // In containers the tests run as root, and Chromium's sandbox won't start as root.
   return chromium.launch({ executablePath: CHROMIUM, args: process.getuid?.() === 0 ? ['--no-sandbox'] : [] });
 }
 
 export interface Opened {
   readonly page: Page;
-  /** Errors, warnings, dialogs, and requests to other origins. Tests expect none. */
+  /** Errors, warnings, dialogs and cross-origin requests. Tests expect this to be empty. */
   readonly faults: readonly string[];
 }
 
-/** Opens an address and waits until all answers are drawn. */
+/** Opens a URL and waits until all answers have been drawn. */
 export async function open(browser: Browser, url: string, options: BrowserContextOptions = {}): Promise<Opened> {
   const page = await browser.newPage({ viewport: { width: 1200, height: 900 }, ...options });
   page.setDefaultTimeout(PATIENCE_MS / 2);
@@ -47,9 +47,9 @@ export async function open(browser: Browser, url: string, options: BrowserContex
   return { page, faults };
 }
 
-/** The accessibility problems that axe finds, each with its rule and the HTML element. */
+/** Runs axe and returns the accessibility violations, each with its rule and HTML element. */
 export async function barriers(page: Page | Frame): Promise<readonly string[]> {
-  // The page's security policy blocks injected scripts, but not what the test evaluates in the page.
+  // The page's Content Security Policy blocks injected scripts, but not `page.evaluate`.
   await page.evaluate(axe.source);
   const { violations } = await page.evaluate(() => Reflect.get(globalThis, 'axe').run());
   return violations.flatMap((found: { id: string; nodes: { html: string }[] }) =>
@@ -57,7 +57,7 @@ export async function barriers(page: Page | Frame): Promise<readonly string[]> {
   );
 }
 
-/** Whether something is too wide, so that the page scrolls sideways. */
+/** Whether the page overflows horizontally. */
 export function overflows(page: Page): Promise<boolean> {
   return page.evaluate(() => {
     const { scrollWidth, clientWidth } = Reflect.get(globalThis, 'document').documentElement;

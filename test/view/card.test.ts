@@ -15,7 +15,7 @@ async function connected(h: Harness, extensions: typeof UI | undefined): Promise
   return client;
 }
 
-/** A minimal chat: shows a view in a sandbox, passes it one call with its result, and forwards its requests. */
+/** A minimal chat client that shows a view in a sandbox, passes it one call and its result, and forwards its requests. */
 const HOST = `<!doctype html><html lang="en"><title>chat</title><iframe title="view" sandbox="allow-scripts" width="400" height="600"></iframe><script>
 const frame = document.querySelector('iframe');
 const send = (message) => frame.contentWindow.postMessage({ jsonrpc: '2.0', ...message }, '*');
@@ -98,7 +98,7 @@ describe.skipIf(CHROMIUM === undefined)('the card in a chat', { timeout: PATIENC
     return { page, card };
   }
 
-  test('says what is wrong, asks only read-only tools, and unfolds in place', async () => {
+  test('shows the problems, calls only read-only tools, and expands in place', async () => {
     const { page, card } = await shown('check_health', {});
     expect(await card.textContent('h1')).toContain('pve3 is offline');
     expect(await card.evaluate('getComputedStyle(document.body).backgroundColor')).toBe('rgb(1, 2, 3)');
@@ -118,7 +118,7 @@ describe.skipIf(CHROMIUM === undefined)('the card in a chat', { timeout: PATIENC
     ['get_guest', { vmid: 100 }, 'web-01 is running'],
     ['get_metrics', { node: 'pve2' }, 'pve2 used'],
     ['get_cluster_overview', {}, 'pve3 is offline'],
-  ])('%s shows its own view', async (name, args, title) => {
+  ])('%s shows the matching view', async (name, args, title) => {
     const { page, card } = await shown(name, args);
     expect(await card.textContent('h1')).toContain(title);
     // The card shows the overview that the assistant got, without running check_health.

@@ -6,7 +6,7 @@ import { worldOf } from '../support/demo-world.ts';
 import { type Harness, type HarnessOptions, openHarness } from '../support/harness.ts';
 import { barriers, CHROMIUM, launch, type Opened, open, PATIENCE_MS } from './browser.ts';
 
-describe.skipIf(CHROMIUM === undefined)('states of the view', { timeout: PATIENCE_MS }, () => {
+describe.skipIf(CHROMIUM === undefined)('view states', { timeout: PATIENCE_MS }, () => {
   let browser: Browser;
   beforeAll(async () => {
     browser = await launch();
@@ -19,7 +19,7 @@ describe.skipIf(CHROMIUM === undefined)('states of the view', { timeout: PATIENC
     readonly route?: string;
   }
 
-  /** Opens a view in this state. Whatever the state, the page has no errors and no accessibility problems. */
+  /** Opens a view in the given state and checks that the page has no errors or accessibility problems. */
   async function inState({ options, prepare, route = '' }: State, look: (opened: Opened) => Promise<void>): Promise<void> {
     const harness = await openHarness(options);
     prepare?.(harness);
@@ -33,7 +33,7 @@ describe.skipIf(CHROMIUM === undefined)('states of the view', { timeout: PATIENC
     await harness.close();
   }
 
-  test('fine: nothing is wrong in what could be read', () => {
+  test('healthy: reports no problems in the data that could be read', () => {
     // Ignores the findings of all checks.
     const ignore = healthChecks.map(({ id }) => ({ id, reason: 'test' }));
     const options = { nodes: 1, guests: 3, settings: { health: { ignore, thresholds: {} } } };
@@ -42,7 +42,7 @@ describe.skipIf(CHROMIUM === undefined)('states of the view', { timeout: PATIENC
     });
   });
 
-  test('empty: "there are none" is said only if everything was visible', async () => {
+  test('empty: shows "there are none" only if everything was visible', async () => {
     await inState({ options: { nodes: 1, guests: 0 }, route: 'guests' }, async ({ page }) => {
       expect(await page.textContent('h1')).toBe('Guests: there are none.');
     });
@@ -51,7 +51,7 @@ describe.skipIf(CHROMIUM === undefined)('states of the view', { timeout: PATIENC
     });
   });
 
-  test('hidden: what the token lacks, and the commands that grant it', () =>
+  test('hidden: shows the missing privileges and the commands that grant them', () =>
     inState({ options: { role: 'noacl' } }, async ({ page }) => {
       await page.click('.un summary');
       expect(await page.textContent('.un table')).toContain('hidden from this token: needs VM.Audit');
@@ -59,7 +59,7 @@ describe.skipIf(CHROMIUM === undefined)('states of the view', { timeout: PATIENC
       expect(await page.textContent('main')).not.toMatch(/none failed|there are none/);
     }));
 
-  test('unreachable: a node that does not answer is hatched, not empty', () =>
+  test('unreachable: an unresponsive node is hatched, not empty', () =>
     inState({ prepare: ({ demo }) => demo.faults.add('node-refuses') }, async ({ page }) => {
       expect(await page.textContent('h1')).toContain('pve2 is not responding');
       expect(await page.textContent('.un summary')).toContain('pve2');
@@ -72,7 +72,7 @@ describe.skipIf(CHROMIUM === undefined)('states of the view', { timeout: PATIENC
       expect((await page.textContent('main'))?.match(/Proxmox VE refused the token/g)).toHaveLength(2);
     }));
 
-  test('loading: answers are shown as they arrive, the rest is hatched', async () => {
+  test('loading: answers are shown as they arrive, and pending sections are hatched', async () => {
     const harness = await openHarness();
     const view = await serveView(harness.runtime, 0);
     const page = await browser.newPage();
@@ -88,7 +88,7 @@ describe.skipIf(CHROMIUM === undefined)('states of the view', { timeout: PATIENC
     await page.waitForSelector('h1:has-text("pve3 is offline")');
     await page.waitForSelector('[data-map] a');
     expect(await page.locator('.wait').count()).toBe(2);
-    // A part that the reader opened stays open when further answers arrive.
+    // A section that the user expanded stays open as more answers arrive.
     await page.click('summary:has-text("warnings")');
     release();
     await page.waitForSelector('.wait', { state: 'detached' });
@@ -99,7 +99,7 @@ describe.skipIf(CHROMIUM === undefined)('states of the view', { timeout: PATIENC
     await harness.close();
   });
 
-  test('unreachable later: the last data stays, with its time and the error', async () => {
+  test('unreachable later: the previous data stays visible, with its timestamp and the error', async () => {
     const harness = await openHarness();
     const view = await serveView(harness.runtime, 0);
     const { page } = await open(browser, view.url);
@@ -112,7 +112,7 @@ describe.skipIf(CHROMIUM === undefined)('states of the view', { timeout: PATIENC
     await harness.close();
   });
 
-  test('names and notes of others are text: nothing runs, nothing is loaded', () => {
+  test('untrusted names and notes are rendered as text, so nothing runs or loads', () => {
     const evil = '"><img src=https://evil.example/x onerror=alert(1)><script>alert(2)</script>&#x27;{{7*7}}';
     const prepare = ({ demo }: Harness): void => {
       for (const guest of worldOf(demo).guests.values()) {

@@ -31,7 +31,7 @@ describe.skipIf(CHROMIUM === undefined)('the view in a browser', { timeout: PATI
     await page.close();
   });
 
-  test('the keyboard is enough to get into the map, through it, and out again', async () => {
+  test('the map can be entered, navigated and exited with the keyboard alone', async () => {
     const { page } = await open(browser, view.url);
     const focused = () => page.evaluate<string>('document.activeElement.textContent');
     for (let presses = 0; presses < 60 && (await focused()) !== '100'; presses += 1) await page.keyboard.press('Tab');
@@ -52,7 +52,7 @@ describe.skipIf(CHROMIUM === undefined)('the view in a browser', { timeout: PATI
     await page.close();
   });
 
-  test('requests without the secret path, or from other origins, are refused', async () => {
+  test('requests without the secret path, or from other origins, are rejected', async () => {
     const { origin, pathname } = new URL(view.url);
     const status = async (path: string, init: RequestInit = {}) => (await fetch(`${origin}${path}`, init)).status;
     const call = { method: 'POST', body: '{"tool":"list_nodes"}' };
@@ -61,7 +61,7 @@ describe.skipIf(CHROMIUM === undefined)('the view in a browser', { timeout: PATI
     expect(await status(`/${'x'.repeat(32)}/call`, call)).toBe(404);
     expect(await status(pathname, { headers: { origin: 'https://evil.example' } })).toBe(403);
     expect(await status(`${pathname}call`, { ...call, headers: { origin: 'null' } })).toBe(403);
-    // The address that is handed to the browser program works only once.
+    // The URL used to launch the browser works only once.
     expect(await status(new URL(view.once).pathname, { redirect: 'manual' })).toBe(303);
     expect(await status(new URL(view.once).pathname, { redirect: 'manual' })).toBe(404);
   });

@@ -1,4 +1,4 @@
-/** Runs the MCP Inspector's command line, an independent client, against the built server and its demo cluster. */
+/** Runs the MCP Inspector CLI, an independent client, against the built server and its demo cluster. */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
@@ -8,7 +8,7 @@ const golden = JSON.parse(readFileSync(new URL('../../test/golden/tools.json', i
 const call = (name, ...args) => ['--method', 'tools/call', '--tool-name', name, ...args.flatMap((arg) => ['--tool-arg', arg])];
 const strictList = (era) => ['--method', 'tools/list', '--strict', '--protocol-era', era];
 
-/** With --strict, the Inspector exits with an error for a schema that some client can't use. */
+/** With --strict, the Inspector exits with an error if a schema isn't portable across clients. */
 const isPortable = ({ tools }, exit) => exit === 0 && tools.length > golden.default.length;
 
 /** Each check has flags for the server, flags for the Inspector, and a test of the Inspector's output (a result or an error). */
@@ -33,7 +33,7 @@ const CHECKS = {
   'an unknown tool': [[], call('delete_guest', 'vmid=100'), ({ code }) => code === 'tool_not_found'],
 };
 
-/** @returns a sentence for each check that failed */
+/** @returns a message for each failed check */
 export async function checkWithInspector(node, inspector, program) {
   const problems = [];
   for (const [what, [flags, args, isRight]] of Object.entries(CHECKS)) {

@@ -1,8 +1,8 @@
-/** The suite's results for each scenario, compared with the expected ones. */
+/** Compares the conformance suite's results for each scenario with the expected results. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Failed checks by scenario with their messages, from the suite's folder. */
+/** Reads the failed checks and their messages from the suite's output folder, grouped by scenario. */
 export function readFailures(folder) {
   const failures = new Map();
   let checks = 0;

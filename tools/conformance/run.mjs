@@ -1,6 +1,6 @@
 /**
  * Runs the official conformance suite against the built HTTP server, and the MCP Inspector against the stdio server, both with the
- * demo cluster. Exit code 0: exactly the failures in expected-failures.json occurred; 1: anything else.
+ * demo cluster. Exits with 0 if the failures match expected-failures.json exactly, and 1 otherwise.
  *
  * npm run build && npm run test:conformance
  */

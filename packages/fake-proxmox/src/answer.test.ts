@@ -25,7 +25,7 @@ describe('authentication', () => {
       { authorization: authorization('mcp@pve!readonly'), cookie: 'PVEAuthCookie=PVE%3Ax' },
       'Authentication failed!',
     ],
-  ])('%s is refused without a body', async (_, headers, reason) => {
+  ])('%s is rejected with an empty body', async (_, headers, reason) => {
     const answer = await call(server, `${PREFIX}/version`, { token: null, headers });
     expect(answer).toMatchObject({ status: 401, reason, text: '' });
     expect(answer.headers).toMatchObject({ connection: 'close' });
@@ -43,7 +43,7 @@ describe('authentication', () => {
     },
   );
 
-  test("a refusal is delayed, a success isn't", async () => {
+  test('delays the response only if authentication fails', async () => {
     const slow = await startServer({ authDelayMs: 300 });
     const begin = performance.now();
     await call(slow, `${PREFIX}/version`);
@@ -82,7 +82,7 @@ describe('paths', () => {
     expect((await get(path)).status).toBe(status);
   });
 
-  test('an unknown path is named in the message, without a trailing newline', async () => {
+  test('the error message includes the unknown path, without a trailing newline', async () => {
     expect(await get('/nope')).toMatchObject({
       status: 501,
       reason: "Method 'GET /nope' not implemented",
@@ -90,7 +90,7 @@ describe('paths', () => {
     });
   });
 
-  test('an endpoint that the release lacks is unknown', async () => {
+  test("an endpoint that doesn't exist in the release is treated as unknown", async () => {
     const old = await startServer({ release: '7.4' });
     const answer = await call(old, `${PREFIX}/cluster/ha/rules`);
     expect(answer).toMatchObject({ status: 501, text: '{"data":null}' });
@@ -109,7 +109,7 @@ describe('paths', () => {
     ['/api2/version', 501, 'no formatter for uri /, version'],
     ['/api/version', 500, "no such file '/api/version'"],
     ['/api2/json/pools/a%0Ab', 501, 'no such uri'],
-  ])('%s is answered in plain text without a content type', async (path, status, reason) => {
+  ])('%s gets a plain-text response without a content type', async (path, status, reason) => {
     const answer = await call(server, path);
     expect(answer).toMatchObject({ status, reason });
     expect(answer.text.trim()).toBe(reason);
@@ -136,7 +136,7 @@ describe('paths', () => {
 });
 
 describe('parameters', () => {
-  test('an unknown parameter is refused with an `errors` map', async () => {
+  test('an unknown parameter is rejected with an `errors` map', async () => {
     const answer = await get('/nodes?foo=bar');
     expect(answer).toMatchObject({ status: 400, reason: 'Parameter verification failed.' });
     expect(json(answer)).toEqual({
@@ -146,7 +146,7 @@ describe('parameters', () => {
     });
   });
 
-  test('query values are decoded; & and ; separate them; broken encodings are accepted', async () => {
+  test('splits the query on & and ;, decodes the values and tolerates invalid encodings', async () => {
     expect(json(await get('/nodes/pve1/tasks?typefilter=a+b;errors=1&limit=2'))).toEqual({
       data: [{ typefilter: 'a b', errors: '1', limit: '2' }],
       total: 68,
@@ -161,7 +161,7 @@ describe('parameters', () => {
     });
   });
 
-  test('a query value that contradicts the path is refused before the permission check; an equal one is accepted', async () => {
+  test('a query value that contradicts the path is rejected before the permission check; a matching value is accepted', async () => {
     const conflict = { errors: { vmid: 'duplicate parameter (already defined in URI) with conflicting values!' } };
     expect(json(await get('/nodes/pve1/qemu/100/config?vmid=101'))).toMatchObject(conflict);
     expect(json(await get('/nodes/pve1/qemu/100/config?vmid=101', 'mcp@pve!noacl'))).toMatchObject(conflict);
@@ -209,7 +209,7 @@ describe('permissions', () => {
     expect(json(await get('/nodes', 'mcp@pve!noacl'))).toEqual({ data: [{ node: 'pve1' }] });
   });
 
-  test('a change of the ACL applies from the next request on', async () => {
+  test('an ACL change takes effect on the next request', async () => {
     const world = tinyWorld();
     const own = await startServer({ world });
     const path = `${PREFIX}/nodes/pve1/status`;
@@ -243,25 +243,25 @@ describe('nodes', () => {
     });
   });
 
-  test("requests that aren't forwarded are answered by the entry node, even about offline nodes", async () => {
+  test("requests that aren't forwarded are handled by the entry node, even if they refer to offline nodes", async () => {
     expect(json(await get('/nodes/pve3/rrddata?timeframe=hour'))).toEqual({ data: [{ node: 'pve3', timeframe: 'hour' }] });
   });
 
-  test('localhost is the local node, other online nodes answer for themselves', async () => {
+  test('localhost is the local node; other online nodes handle their own requests', async () => {
     expect(json(await get('/nodes/localhost/status'))).toMatchObject({ data: { node: 'pve1' } });
     expect(json(await get('/nodes/pve2/status'))).toMatchObject({ data: { node: 'pve2', identity: 'mcp@pve!readonly' } });
   });
 });
 
-describe('errors of handlers', () => {
-  test('the reason is the first line, the message contains everything', async () => {
+describe('handler errors', () => {
+  test('the reason phrase has the first line and the message has the full text', async () => {
     const answer = await get('/cluster/status');
     expect(answer).toMatchObject({ status: 500, reason: 'first line' });
     expect(json(answer)).toEqual({ data: null, message: 'first line\nsecond line – ü\n' });
     expect(answer.headers.connection).toBe('close');
   });
 
-  test('7.4 gives the message only in the reason', async () => {
+  test('7.4 returns the message only in the reason phrase', async () => {
     const old = await startServer({ release: '7.4' });
     expect(await call(old, `${PREFIX}/nodes/pve1/qemu/999/config`)).toMatchObject({
       status: 500,
@@ -271,12 +271,12 @@ describe('errors of handlers', () => {
     expect(json(await call(old, `${PREFIX}/nodes?foo=1`))).toMatchObject({ data: null, errors: { foo: expect.any(String) } });
   });
 
-  test('reasons are UTF-8 bytes', async () => {
+  test('reason phrases are encoded as UTF-8', async () => {
     const answer = await get('/nodes/n%C3%B6pe/version');
     expect(Buffer.from(answer.reason, 'latin1').toString('utf8')).toContain("hostname lookup 'nöpe' failed");
   });
 
-  test('a bug in a handler is a 500 and is reported', async () => {
+  test('a bug in a handler returns a 500 and is reported', async () => {
     const crashes: string[] = [];
     const own = await startServer({ onCrash: (error, path) => crashes.push(`${path}: ${String(error)}`) });
     expect((await call(own, `${PREFIX}/cluster/tasks`)).status).toBe(500);
@@ -339,7 +339,7 @@ describe('other methods', () => {
     expect(server.requests.at(-1)).toMatchObject({ method, path, token: 'admin@pve!write', status: 400 });
   });
 
-  test('a complete write is refused, too, and nothing changes', async () => {
+  test('even a valid write is rejected and changes nothing', async () => {
     const world = tinyWorld();
     const own = await startServer({ world });
     const before = JSON.stringify(world);

@@ -1,6 +1,6 @@
 /**
- * Turns a parsed request into a reply, in this order: authentication, routing, permission, forwarding, validation, handler. A
- * forwarded request goes through all of it again on the node that answers it.
+ * Turns a parsed request into a reply, in this order: authentication, routing, permission check, forwarding, validation, handler. A
+ * forwarded request goes through every step again on the target node.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { authenticate } from './authenticate.ts';
@@ -22,11 +22,11 @@ import type { Route } from './route.ts';
 import { DemoHttpError, type DemoRelease, type Handler, type HandlerTable, type World } from './types.ts';
 import { compileWrites } from './writes.ts';
 
-/** The current state of a node: what it knows about the cluster, and what happens to requests to it. */
+/** A node's current state: its view of the cluster and how it handles requests. */
 export interface NodeState {
   readonly world: World;
   readonly handlers: HandlerTable;
-  /** The reply that another node gets when it forwards a request here; undefined while this node answers. */
+  /** The reply that another node gets when it forwards a request here; undefined while this node is reachable. */
   readonly unreachable?: Reply | undefined;
   /** False while the daemon for privileged requests is stopped. */
   readonly pvedaemon: boolean;
@@ -67,7 +67,7 @@ export function apiPathOf(decoded: string): ApiPath | undefined {
   return root === 'api2' ? { format, path: `/${rest.join('/')}` } : undefined;
 }
 
-/** A failed authentication is answered with a delay. */
+/** The response delay after a failed authentication. */
 const PENALTY_MS = 3000;
 
 export type Engine = (request: ParsedRequest) => Reply;
@@ -101,7 +101,7 @@ interface Routed {
   readonly ask: Engine;
 }
 
-/** Replies outside the API: a page in place of the web interface, and an error for any other path. */
+/** Handles paths outside the API: serves a placeholder for the web interface, and an error for any other path. */
 function outsideApi(path: string): Reply {
   if (segmentsOf(path).length === 0)
     return htmlReply('Proxmox Virtual Environment', 'The embedded cluster has no web interface.');
@@ -154,19 +154,19 @@ function call(options: EngineOptions, request: ParsedRequest, path: string, form
   return endpoint.protected ? relayed('close', reply) : reply;
 }
 
-/** A relayed answer, with the `Connection` header of the daemon that wrote it. */
+/** Marks a reply as relayed, adding the `Connection` header of the daemon that sent it. */
 function relayed(connection: string, reply: Reply): Reply {
   return { ...reply, relayed: reply.relayed === undefined ? connection : `${reply.relayed},${connection}` };
 }
 
 const ROOT_INDEX = ['version', 'cluster', 'nodes', 'storage', 'access', 'pools'].map((subdir) => ({ subdir }));
 
-/** A write that gets here is permitted and well formed. This cluster still refuses it. */
+/** A write that gets this far is authorised and well formed, but this cluster still rejects it. */
 const refuseWrite: Handler = ({ template }) => {
   throw new DemoHttpError(400, 'Parameter verification failed.', { [template]: 'the embedded cluster can not be changed' });
 };
 
-/** Parameters that are not in the path. Throws if one repeats a path parameter with another value. */
+/** Returns the non-path parameters. Throws if a path parameter is repeated with a different value. */
 function withoutPathParams(route: Route, values: ParamValues): ParamValues {
   const own = new Map<string, ParamValue>();
   const errors: Record<string, string> = {};
@@ -186,7 +186,9 @@ export function firstValues(values: ParamValues): Record<string, string> {
   return first;
 }
 
-/** The node to forward a call to. If there is none, the receiving node answers, even for objects on offline nodes. */
+/**
+ * Returns the node to forward a call to, if any. Otherwise the receiving node handles the call, even for objects on offline nodes.
+ */
 function answeringNode(world: World, endpoint: Endpoint, route: Route): string | undefined {
   const name = endpoint.proxyto === undefined ? undefined : route.params[endpoint.proxyto];
   if (name === undefined || name === 'localhost') return undefined;
@@ -202,7 +204,7 @@ function lookupFailure(world: World, name: string): string {
     : `hostname lookup '${name}' failed - failed to get address info for: ${name}: Name or service not known`;
 }
 
-/** The node whose API answers. */
+/** Returns the node that serves the API. */
 export function localNode(world: World): string {
   const { nodes } = world;
   return (nodes.find((node) => node.local === true) ?? nodes.find((node) => node.online) ?? nodes[0])?.node ?? 'localhost';

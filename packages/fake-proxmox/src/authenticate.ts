@@ -8,8 +8,8 @@ export type Authentication = { readonly identity: string } | { readonly refused:
 /**
  * Checks `Authorization: PVEAPIToken=ID=SECRET`, and whether the token has expired at `nowSeconds` (epoch).
  *
- * A ticket cookie takes precedence over the token, and this cluster issues no tickets. Releases up to 8.4 give the reason for a
- * refusal, 9.x doesn't.
+ * A ticket cookie takes precedence over the token, and this cluster issues no tickets. Releases up to 8.4 report why authentication
+ * failed; 9.x doesn't.
  */
 export function authenticate(
   world: World,
@@ -27,7 +27,7 @@ export function authenticate(
   return { refused: hidesReasons(release) ? 'Authentication failed!' : problem };
 }
 
-/** The id of the token that a request names, if there is such a token, even if the secret is wrong; for the log. */
+/** Returns the request's token id for logging, provided that the token exists. The secret isn't checked. */
 export function knownTokenOf(world: World, headers: IncomingHttpHeaders): string | undefined {
   const id = presentedToken(headers)?.id;
   return id !== undefined && findToken(world, id).token !== undefined ? id : undefined;
@@ -43,7 +43,7 @@ interface PresentedToken {
   readonly secret: string | undefined;
 }
 
-/** The scheme is case-sensitive, may be followed by a space instead of `=`, and the value ends at a semicolon. */
+/** The scheme is case-sensitive and may be followed by a space instead of `=`. The value ends at a semicolon. */
 function presentedToken({ authorization }: IncomingHttpHeaders): PresentedToken | undefined {
   const value = /^PVEAPIToken[= ]([^;]*)/.exec(authorization ?? '')?.[1];
   if (value === undefined) return undefined;

@@ -1,6 +1,6 @@
 import { createServer, type Socket } from 'node:net';
 
-/** What is wrong with a node's web server. */
+/** The ways in which a node's web server can fail. */
 export type ListenerFault = 'frozen' | 'stopped' | 'without TLS';
 
 /** A node's listening port. The port number stays the same when the node's web server restarts. */

@@ -9,7 +9,7 @@ export interface Endpoint {
   readonly parameters: ParameterTest;
   /** The path parameter that names the node to forward to. */
   readonly proxyto: string | undefined;
-  /** Answered by the privileged daemon. */
+  /** Handled by the privileged daemon. */
   readonly protected: boolean;
   /** Needs no authentication. */
   readonly open: boolean;
@@ -20,7 +20,7 @@ export interface EndpointTable {
   get(template: string): Endpoint | undefined;
 }
 
-/** Compiles all endpoints of one HTTP method; throws on facts that it doesn't understand. */
+/** Compiles all endpoints for one HTTP method. Throws on unrecognised schema facts. */
 export function compileEndpoints(facts: ReleaseFacts): EndpointTable {
   const endpoints = new Map(Object.entries(facts).map(([template, entry]) => [template, compileEndpoint(entry)]));
   const match = createRouter(endpoints.keys());

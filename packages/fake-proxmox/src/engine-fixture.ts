@@ -1,4 +1,4 @@
-/** A tiny cluster with its handlers, and a plain HTTPS client, for the tests of the engine. */
+/** Fixtures for the engine tests: a tiny cluster, its handlers and a plain HTTPS client. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { type Agent, request as httpsRequest, type RequestOptions } from 'node:https';
 import type { NodeState } from './answer.ts';
@@ -164,7 +164,7 @@ export async function closeServers(): Promise<void> {
   await Promise.all(servers.splice(0).map((server) => server.close()));
 }
 
-/** `Authorization` value of a token of the tiny cluster. */
+/** Returns the `Authorization` header value for one of the tiny cluster's tokens. */
 export function authorization(id: string): string {
   return `PVEAPIToken=${id}=secret-of-${id.split('!')[1] ?? ''}`;
 }
@@ -180,14 +180,14 @@ export interface WireAnswer {
 
 export interface CallOptions {
   readonly method?: string;
-  /** Token id; `readonly` of mcp@pve by default, none with `null`. */
+  /** Token id. Defaults to `mcp@pve!readonly`; `null` sends no token. */
   readonly token?: string | null;
   readonly headers?: Record<string, string>;
   readonly body?: string;
   readonly agent?: Agent;
 }
 
-/** One request over HTTPS; `path` goes into the request line unchanged. */
+/** Sends one HTTPS request; `path` goes into the request line unchanged. */
 export function call(server: Pick<DemoServer, 'url' | 'ca'>, path: string, options: CallOptions = {}): Promise<WireAnswer> {
   const id = options.token === undefined ? 'mcp@pve!readonly' : options.token;
   const { port } = new URL(server.url);

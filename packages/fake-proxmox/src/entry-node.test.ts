@@ -27,7 +27,7 @@ async function shownCertificate(): Promise<string | undefined> {
   return fingerprint;
 }
 
-test('each entry node answers as itself, from the same data', async () => {
+test('each entry node identifies as itself but serves the same data', async () => {
   for (const node of ['pve1', 'pve2']) {
     const { data } = JSON.parse((await ask(node, '/cluster/status')).text);
     expect(data.filter((row: { local?: number }) => row.local === 1)).toMatchObject([{ name: node }]);
@@ -35,7 +35,7 @@ test('each entry node answers as itself, from the same data', async () => {
   }
 });
 
-test('node-hangs: open and new connections wait, and are answered after the outage', async () => {
+test('node-hangs: existing and new connections wait, and get a response after the outage', async () => {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   await ask('pve2', '/version', { agent });
   const answered: string[] = [];
@@ -62,7 +62,7 @@ test('node-refuses, node-without-tls: the node recovers on the same port', async
   expect((await ask('pve2', '/version')).status).toBe(200);
 });
 
-test('entry-node-dies: the entry node goes down at the next request, the other one keeps working', async () => {
+test('entry-node-dies: one entry node goes down on the next request while the other keeps working', async () => {
   cluster.faults.add('entry-node-dies');
   await expect(ask('pve1', '/nodes')).rejects.toThrow(/hang up|ECONNRESET/);
   expect(cluster.requests.at(-1)).toMatchObject({ node: 'pve1', path: '/nodes', status: 0 });
@@ -85,7 +85,7 @@ test('certificate-renewed: the next connection gets a new certificate from the s
   expect(await shownCertificate()).toBe(renewed);
 });
 
-test('guest-moved: its configuration is on the other node', async () => {
+test("guest-moved: the guest's configuration is on the other node", async () => {
   cluster.faults.add('guest-moved');
   expect((await ask('pve1', '/nodes/pve1/qemu/124/config')).status).toBe(200);
   expect((await ask('pve1', '/nodes/pve2/qemu/124/config')).reason).toMatch(/does not exist$/);
@@ -97,7 +97,7 @@ test('rights-extended: the auditor can read logs', async () => {
   expect((await ask('pve1', '/nodes/pve1/syslog')).status).toBe(200);
 });
 
-test('pvestatd-stopped: /cluster/resources shows old figures, the status of the node current ones', async () => {
+test('pvestatd-stopped: /cluster/resources shows stale metrics, but the node status is current', async () => {
   cluster.faults.add('pvestatd-stopped');
   const { data: resources } = JSON.parse((await ask('pve1', '/cluster/resources?type=node')).text);
   const { data: status } = JSON.parse((await ask('pve1', '/nodes/pve2/status')).text);

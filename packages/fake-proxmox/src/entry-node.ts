@@ -42,7 +42,7 @@ const MAX_HEAD_BYTES = 256 * 1024;
 /** Starts the server; it listens once the promise resolves. */
 export async function startEntryNode({ node, responder, authority, port, idleTimeoutMs }: EntryOptions): Promise<EntryNode> {
   const connections = createRequestCounter();
-  /** How the node's pveproxy is broken at the moment, if at all. */
+  /** The current failure mode of the node's pveproxy, if any. */
   let proxy: BrokenParts['pveproxy'];
   const timers = new Set<NodeJS.Timeout>();
 
@@ -119,7 +119,7 @@ export async function startEntryNode({ node, responder, authority, port, idleTim
     },
     (request, response) => door.pass(() => receive(request, response)),
   );
-  // Silent connections and garbage are dropped without an answer.
+  // Drops connections that send nothing or send garbage, without responding.
   server.on('clientError', (_error, socket) => socket.destroy());
   // Node.js starts checking for idle connections on this event. It is emitted manually because this server never listens itself:
   // `openDoor` hands it the connections.
@@ -169,12 +169,12 @@ export async function startEntryNode({ node, responder, authority, port, idleTim
 function hasTooManyHeaders({ rawHeaders }: IncomingMessage): boolean {
   if (rawHeaders.length / 2 >= MAX_HEADER_LINES) return true;
   let bytes = 0;
-  // Each name is followed by a colon and a space, each value by a line end: two bytes each.
+  // Adds two bytes for the `: ` after each name and two for the CRLF after each value.
   for (const part of rawHeaders) bytes += part.length + 2;
   return bytes >= MAX_HEADER_BYTES;
 }
 
-/** The body, or undefined if it is longer than the API accepts. */
+/** Passes the body to `done`, or undefined if it exceeds the API's size limit. */
 function readBody(request: IncomingMessage, done: (body: string | undefined) => void): void {
   const chunks: Buffer[] = [];
   let size = 0;

@@ -17,7 +17,7 @@ function ask(path: string): Promise<number | undefined> {
   });
 }
 
-test('a node hangs, and recovers', async () => {
+test('a node hangs and then recovers', async () => {
   const recover = cluster.faults.add('node-hangs');
   expect(await ask('/nodes/pve2/status')).toBe(596);
   expect(await ask('/nodes/pve1/status')).toBe(200);

@@ -27,7 +27,7 @@ const endpointFacts = z.object({
   permissions: permissionFacts.optional(),
   /** The path parameter that names the node to forward to. */
   proxyto: z.string().optional(),
-  /** 1 = answered by the privileged daemon. */
+  /** 1 = handled by the privileged daemon. */
   protected: z.number().optional(),
 });
 

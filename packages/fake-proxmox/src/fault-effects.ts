@@ -1,4 +1,4 @@
-/** What active faults do to a request. */
+/** Applies active faults to a request. */
 import type { ServerResponse } from 'node:http';
 import { bareReply, errorReply, htmlReply, type Reply } from './reply.ts';
 import { writeHead } from './send.ts';
@@ -9,8 +9,8 @@ const DEFAULT_DRIP_MS = 1000;
 const DRIP_BYTES = 86_400;
 
 /**
- * The reply that a fault returns instead of the normal one. Undefined if it replaces none (`slow`) or acts on the connection itself
- * (`hang`, `reset`, `drip`, `cut`, `huge`). `truth` produces the normal reply.
+ * Returns a fault's replacement for the normal reply, which `truth` produces. Returns undefined if the fault leaves the reply
+ * unchanged (`slow`) or acts on the connection itself (`hang`, `reset`, `drip`, `cut`, `huge`).
  */
 export function faultReply(fault: Fault, release: DemoRelease, truth: () => Reply): Reply | undefined {
   switch (fault.kind) {
@@ -33,7 +33,7 @@ export function faultReply(fault: Fault, release: DemoRelease, truth: () => Repl
   }
 }
 
-/** The first half of a successful body, with status 200 and a matching Content-Length. */
+/** Returns the first half of a successful response body, with status 200 and a matching Content-Length. */
 function half(reply: Reply): Reply {
   const whole = reply.status === 200 && reply.body !== undefined ? reply.body : '{"data":[{"id":"node/pve1","type":"node"}]}';
   return { ...reply, status: 200, reason: 'OK', body: whole.slice(0, Math.ceil(whole.length / 2)) };
@@ -59,7 +59,7 @@ function cutOff(response: ServerResponse): void {
   response.write('{"data":[{"id":"node/pve1","type":"node"}', () => response.destroy());
 }
 
-/** Sends the headers at once, then one byte per interval. The body would take a day at one byte per second. */
+/** Sends the headers immediately, then one byte per interval. The body would take a day at one byte per second. */
 function drip(response: ServerResponse, intervalMs: number): void {
   writeHead(response, 200, 'OK', [...JSON_HEADERS, 'Content-Length', String(DRIP_BYTES)]);
   response.flushHeaders();
@@ -67,7 +67,7 @@ function drip(response: ServerResponse, intervalMs: number): void {
   response.on('close', () => clearInterval(timer));
 }
 
-/** An endless JSON list, as fast as the client reads it. */
+/** Streams an endless JSON array as fast as the client reads it. */
 function flood(response: ServerResponse): void {
   writeHead(response, 200, 'OK', JSON_HEADERS);
   const block = '{"id":"qemu/100","type":"qemu","status":"running"},'.repeat(1300);

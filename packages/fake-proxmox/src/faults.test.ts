@@ -30,7 +30,7 @@ describe('createFaultBoard', () => {
   });
 });
 
-test('hang: never answered', async () => {
+test('hang: never responds', async () => {
   server.faults.add({ kind: 'hang', match: '/nodes/pve1' });
   const winner = await Promise.race([
     call(server, PATH).catch(() => 'error'),
@@ -40,7 +40,7 @@ test('hang: never answered', async () => {
   expect(server.requests.at(-1)).toMatchObject({ path: '/nodes/pve1/status', status: 0 });
 });
 
-test('reset: the connection ends', async () => {
+test('reset: drops the connection', async () => {
   server.faults.add({ kind: 'reset', match: '/nodes/pve1' });
   await expect(call(server, PATH)).rejects.toThrow(/hang up|ECONNRESET/);
 });
@@ -69,7 +69,7 @@ test('html: a page with status 200', async () => {
   expect(answer.text).toMatch(/^<!DOCTYPE html>/);
 });
 
-test('broken-json: complete by its length, but truncated', async () => {
+test('broken-json: the body matches Content-Length, but the JSON is truncated', async () => {
   server.faults.add({ kind: 'broken-json', match: '/nodes' });
   for (const token of ['mcp@pve!readonly', 'mcp@pve!noacl']) {
     const answer = await call(server, PATH, { token });
@@ -79,26 +79,26 @@ test('broken-json: complete by its length, but truncated', async () => {
   }
 });
 
-test('cut: less than the Content-Length', async () => {
+test('cut: the body is shorter than Content-Length', async () => {
   server.faults.add({ kind: 'cut', match: '/nodes' });
   await expect(call(server, PATH)).rejects.toThrow(/aborted|ECONNRESET/);
 });
 
-test('changed: the answer is replaced', async () => {
+test('changed: replaces the response', async () => {
   server.faults.add({ kind: 'changed', match: '/nodes', times: 1, change: () => ({ body: '{"data":null}' }) });
   server.faults.add({ kind: 'changed', match: '/nodes', change: () => ({ status: 302, reason: 'Found', location: '/login' }) });
   expect(await call(server, PATH)).toMatchObject({ status: 200, text: '{"data":null}' });
   expect(await call(server, PATH)).toMatchObject({ status: 302, headers: { location: '/login' } });
 });
 
-test('slow: the right answer, but late', async () => {
+test('slow: delays the normal response', async () => {
   server.faults.add({ kind: 'slow', match: '/nodes', delayMs: 300 });
   const begin = performance.now();
   expect((await call(server, PATH)).status).toBe(200);
   expect(performance.now() - begin).toBeGreaterThan(290);
 });
 
-/** Reads a streamed answer until `enough` bytes have arrived or `ms` have passed, then hangs up. */
+/** Reads a streamed response until `enough` bytes have arrived or `ms` have passed, then disconnects. */
 function read(enough: number, ms: number): Promise<{ status: number; bytes: number; text: string }> {
   return new Promise((resolve, reject) => {
     const headers = { authorization: authorization('mcp@pve!readonly') };
@@ -122,7 +122,7 @@ function read(enough: number, ms: number): Promise<{ status: number; bytes: numb
   });
 }
 
-test('drip: headers at once, then byte by byte', async () => {
+test('drip: sends the headers immediately, then the body byte by byte', async () => {
   server.faults.add({ kind: 'drip', match: '/nodes', delayMs: 50 });
   const { status, bytes } = await read(1000, 400);
   expect(status).toBe(200);
@@ -130,7 +130,7 @@ test('drip: headers at once, then byte by byte', async () => {
   expect(bytes).toBeLessThan(12);
 });
 
-test('huge: more than any reasonable limit', async () => {
+test('huge: the body exceeds any reasonable limit', async () => {
   server.faults.add({ kind: 'huge', match: '/nodes' });
   const { status, bytes, text } = await read(64 * 1024 * 1024, 20_000);
   expect(status).toBe(200);

@@ -11,7 +11,7 @@ export interface FaultSwitch {
   clear(): void;
 }
 
-/** The `FaultSwitch` that tests use, plus the methods with which the engine reads the active faults. */
+/** The `FaultSwitch` that tests use, plus methods that let the engine read the active faults. */
 export interface FaultBoard extends FaultSwitch {
   /** The fault, if any, for a request to this path (decoded, relative to /api2/json). Uses up one of the fault's `times`. */
   take(path: string): Fault | undefined;

@@ -1,6 +1,6 @@
 /** Checks values against the API schema's named formats. */
 
-/** Returns what is wrong with a value; undefined if nothing is. */
+/** Returns an error message, or undefined if the value is valid. */
 type FormatTest = (value: string) => string | undefined;
 
 const CONTENT_TYPES: ReadonlySet<string> = new Set([

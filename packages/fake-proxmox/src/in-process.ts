@@ -1,4 +1,4 @@
-/** The cluster without a network: the same answers through function calls. */
+/** An in-process cluster that returns the same responses through function calls, with no network. */
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { localNode } from './answer.ts';
 import type { OutageName } from './outages/outages.ts';
@@ -7,7 +7,7 @@ import { createResponder, type Responder, type ResponderOptions } from './respon
 import { shownReason } from './send.ts';
 import type { FaultKind } from './types.ts';
 
-/** What an HTTP client would read. */
+/** A response as an HTTP client would see it. */
 export interface ReadAnswer {
   readonly status: number;
   readonly reason: string;
@@ -25,8 +25,8 @@ export interface Wait {
 
 export interface InProcess extends Pick<Responder, 'faults' | 'requests' | 'now'> {
   /**
-   * A GET for a target such as `/api2/json/nodes?x=1`. Undefined if a simulated delay exceeds the time limit or a fault prevents
-   * the response. Real elapsed time is ignored, so machine load doesn't affect the result.
+   * Performs a GET for a target such as `/api2/json/nodes?x=1`. Resolves to undefined if a simulated delay exceeds the timeout or a
+   * fault prevents the response. Real elapsed time is ignored, so machine load doesn't affect the result.
    */
   get(target: string, authorization: string, wait?: Wait): Promise<ReadAnswer | undefined>;
 }
@@ -56,7 +56,7 @@ export function createInProcess(options: ResponderOptions): InProcess {
     now,
     async get(target, authorization, { timeoutMs, signal } = { timeoutMs: 30_000 }) {
       const { path, query } = parseTarget(target);
-      // Like an answer from a socket, this one comes in a later turn of the event loop, so that timers can run before it.
+      // Responds in a later turn of the event loop, as a socket would, so that timers can run first.
       await setImmediate(undefined, { signal });
       const answer = respond({ node, method: 'GET', path, values: query, headers: { authorization } });
       const delayMs = answer.reply === undefined ? Number.POSITIVE_INFINITY : answer.delayMs;

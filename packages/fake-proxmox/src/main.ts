@@ -1,4 +1,4 @@
-/** The program behind `npm start`. */
+/** The entry point for `npm start`. */
 import { start, USAGE } from './start.ts';
 
 try {

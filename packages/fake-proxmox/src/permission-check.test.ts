@@ -13,7 +13,7 @@ const AUDITOR = 'mcp@pve!readonly';
 const NOTHING = 'mcp@pve!noacl';
 
 describe('perm', () => {
-  test('fills in the path and names the first missing privilege', () => {
+  test('fills in the path and reports the first missing privilege', () => {
     const check = ['perm', '/vms/{vmid}', ['VM.Audit', 'VM.Console']];
     expect(refusal(check, NOTHING, { vmid: '100' })).toBe('403 Permission check failed (/vms/100, VM.Audit)');
     expect(refusal(check, AUDITOR, { vmid: '100' })).toBe('403 Permission check failed (/vms/100, VM.Console)');
@@ -39,13 +39,13 @@ describe('perm', () => {
   });
 });
 
-test('one alternative that succeeds is enough; if all fail, the reason names no privilege', () => {
+test('passes if any alternative does; if all fail, the reason mentions no privilege', () => {
   const or = (first: string, second: string) => ['or', ['perm', '/', [first]], ['perm', '/nodes/{node}', [second]]];
   expect(refusal(or('VM.Console', 'Sys.Modify'), AUDITOR, { node: 'pve1' })).toBe('403 Permission check failed');
   expect(refusal(or('VM.Console', 'Sys.Audit'), AUDITOR, { node: 'pve1' })).toBeUndefined();
 });
 
-test('if all conditions must be met, the first that fails is named', () => {
+test('reports the first failure when all conditions are required', () => {
   const and = ['and', ['perm', '/sdn', ['SDN.Audit']], ['perm', '/', ['Sys.Modify']]];
   expect(refusal(and, AUDITOR)).toBe('403 Permission check failed (/, Sys.Modify)');
   expect(refusal(['and', ['perm', '/sdn', ['SDN.Audit']]], AUDITOR)).toBeUndefined();
@@ -87,7 +87,7 @@ test('an endpoint without declared permissions allows only root@pam itself, not 
   expect(compilePermission(undefined)(context)?.message).toBe('Permission check failed (user != root@pam)');
 });
 
-test('the privilege to change the ACL may come from the object', () => {
+test('a privilege on the object itself can allow changing its ACL', () => {
   const check = ['perm-modify', '{path}'];
   expect(refusal(check, AUDITOR)).toBe('403 Permission check failed (/access, Permissions.Modify)');
   expect(refusal(check, AUDITOR, { path: '/storage/local' })).toBe(

@@ -12,7 +12,7 @@ export interface PermissionContext {
   readonly rights: RightsAt;
 }
 
-/** Returns the error that refuses the request, or undefined if it is allowed. */
+/** Returns an error if the request is denied, or undefined if it is allowed. */
 export type PermissionTest = (context: PermissionContext) => DemoHttpError | undefined;
 
 /**
@@ -108,7 +108,7 @@ function compileOr(tests: readonly PermissionTest[]): PermissionTest {
   return (context) => (tests.some((test) => test(context) === undefined) ? undefined : refusal());
 }
 
-/** `["userid-group", [privileges]]`: any of the privileges on all groups, or on a group of the user in question. */
+/** `["userid-group", [privileges]]`: requires any of the privileges on all groups, or on one of the target user's groups. */
 function compileUserGroup([list]: readonly unknown[]): PermissionTest {
   const privileges = stringsOf(list);
   return ({ world, params, rights }) => {
@@ -123,7 +123,7 @@ function compileUserGroup([list]: readonly unknown[]): PermissionTest {
   };
 }
 
-/** `["userid-param", "self"]`: the user in question is the caller. A token doesn't count as its owner. */
+/** `["userid-param", "self"]`: the target user must be the caller. A token doesn't count as its owner. */
 function compileUserParam([what]: readonly unknown[]): PermissionTest {
   if (what !== 'self') throw new Error(`unknown permission expression: userid-param ${JSON.stringify(what)}`);
   return ({ identity, params }) => (identity !== undefined && identity === params.userid ? undefined : refusal());

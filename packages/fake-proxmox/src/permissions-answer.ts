@@ -14,10 +14,11 @@ export interface PermissionsWorld extends World {
 export type PermissionsAnswer = Record<string, Record<string, 0 | 1>>;
 
 /**
- * The `data` of /access/permissions for a user or token.
+ * Builds the /access/permissions response for a user or token.
  *
- * Without `path`: the top-level paths, every path with an ACL entry and the members of pools. A path without privileges is left
- * out, so NoAccess looks the same as a path that wasn't checked. With `path`: only that path, even without privileges.
+ * Without `path`, it covers the top-level paths, every path with an ACL entry, and pool members. Paths without privileges are
+ * omitted, so NoAccess looks the same as a path that wasn't checked. With `path`, it covers only that path, even if there are no
+ * privileges on it.
  */
 export function permissionsAnswer(world: PermissionsWorld, identity: string, path?: string): PermissionsAnswer {
   const rights = rightsOf(world, identity);

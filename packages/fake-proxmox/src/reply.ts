@@ -1,13 +1,13 @@
-/** A reply before it is sent. */
+/** The `Reply` type and functions that build replies. */
 import { type ChangeableAnswer, type DemoHttpError, type DemoRelease, HandlerReply } from './types.ts';
 
 export interface Reply extends ChangeableAnswer {
   /** If undefined, the reply has neither a body nor a Content-Length. */
   readonly body: string | undefined;
   readonly contentType?: string;
-  /** `Connection` header of the daemon that wrote the answer: pvedaemon, or another node's pveproxy. */
+  /** The `Connection` header from the daemon that produced the response: pvedaemon, or another node's pveproxy. */
   readonly relayed?: string;
-  /** How long the real API takes for this answer, in milliseconds. */
+  /** How long the real API takes to send this response, in milliseconds. */
   readonly afterMs?: number;
   /** Always compressed, and without Content-Length: the body ends when the connection closes. */
   readonly streamed?: boolean;
@@ -19,12 +19,12 @@ export type ReplyFormat = 'json' | 'extjs' | 'html';
 const JSON_TYPE = 'application/json;charset=UTF-8';
 const HTML_TYPE = 'text/html;charset=UTF-8';
 
-/** Whether a path segment names a response format. */
+/** Whether a path segment is a response format. */
 export function isReplyFormat(text: string): text is ReplyFormat {
   return text === 'json' || text === 'extjs' || text === 'html';
 }
 
-/** A successful answer; a `HandlerReply` puts its extra keys beside `data`. */
+/** Builds a success reply. A `HandlerReply`'s extra keys go alongside `data`. */
 export function successReply(result: unknown, format: ReplyFormat): Reply {
   const { data, extra, streamed } = result instanceof HandlerReply ? result : new HandlerReply(result, {});
   const answer = { ...(format === 'extjs' ? { success: 1 } : {}), data: data ?? null, ...extra };
@@ -33,8 +33,8 @@ export function successReply(result: unknown, format: ReplyFormat): Reply {
 }
 
 /**
- * An error: the reason phrase is the first line of the message; the body is `{"data":null,"message":...}`, or just `{"data":null}`
- * in 7.4. In the `extjs` format, every error has status 200.
+ * Builds an error reply. The reason phrase is the first line of the message. The body is `{"data":null,"message":...}`, or just
+ * `{"data":null}` in 7.4. In the `extjs` format, every error has status 200.
  */
 export function errorReply(error: DemoHttpError, format: ReplyFormat, release: DemoRelease): Reply {
   const { status, errors, afterMs } = error;
@@ -53,7 +53,7 @@ export function errorReply(error: DemoHttpError, format: ReplyFormat, release: D
   return { status, reason, body: JSON.stringify({ data: null, ...told, ...map }), contentType: JSON_TYPE, afterMs };
 }
 
-/** An error of the HTTP layer: plain text without a content type. */
+/** Builds an HTTP-level error reply: plain text without a content type. */
 export function plainReply(status: number, text: string): Reply {
   return { status, reason: text.split('\n')[0] ?? '', body: text };
 }

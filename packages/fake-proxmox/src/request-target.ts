@@ -1,6 +1,6 @@
 /** Parses request targets and form bodies, and tolerates the same broken encodings as the API. */
 
-/** One value, or all of them if the key is repeated. */
+/** A single value, or an array if the key is repeated. */
 export type ParamValue = string | readonly string[];
 export type ParamValues = ReadonlyMap<string, ParamValue>;
 
@@ -17,7 +17,7 @@ export function parseTarget(target: string): RequestTarget {
   return { path: percentDecode(rawPath), query: mark === -1 ? new Map() : parseForm(target.slice(mark + 1)) };
 }
 
-/** Parses `a=1&b=2;c=3`; both separators count, `+` is a space, a key without `=` has an empty value. */
+/** Parses `a=1&b=2;c=3`. Both separators are accepted, `+` means a space, and a key without `=` has an empty value. */
 export function parseForm(text: string): ParamValues {
   const values = new Map<string, ParamValue>();
   for (const pair of text.split(/[&;]/)) {
@@ -41,7 +41,7 @@ function decodeComponent(text: string): string {
   return percentDecode(text.includes('+') ? text.replaceAll('+', ' ') : text);
 }
 
-/** Decodes what it can: stray percent signs stay, and bytes that aren't UTF-8 become U+FFFD. */
+/** Decodes leniently: stray percent signs are kept, and invalid UTF-8 becomes U+FFFD. */
 function percentDecode(text: string): string {
   if (!text.includes('%')) return text;
   try {

@@ -1,4 +1,4 @@
-/** Decides what the answer to a request is and when to send it: adds faults, delays, a log and a clock to the engine. */
+/** Decides how and when to respond to a request. Wraps the engine with faults, delays, a log and a clock. */
 import { apiPathOf, createEngine, firstValues, type NodeState, type ParsedRequest } from './answer.ts';
 import { knownTokenOf } from './authenticate.ts';
 import type { ReleaseFacts } from './facts.ts';
@@ -13,7 +13,7 @@ export interface ResponderOptions {
   readonly stateOf: (node: string, outages: readonly ActiveOutage[]) => NodeState;
   readonly release: DemoRelease;
   readonly facts: ReleaseFacts;
-  /** Added to every answer. */
+  /** A delay added to every response. */
   readonly latencyMs?: number;
   /** Delay after a failed authentication; default 3000, like the real API. The other simulated API delays scale in proportion. */
   readonly authDelayMs?: number;
@@ -39,7 +39,7 @@ export interface Responder {
   refuse(request: ParsedRequest, reply: Reply): Outcome;
 }
 
-/** How long the real API delays its answer to a wrong token. */
+/** How long the real API delays its response to an invalid token. */
 const REAL_AUTH_DELAY_MS = 3000;
 
 const METHODS: ReadonlySet<string> = new Set(['GET', 'POST', 'PUT', 'DELETE']);

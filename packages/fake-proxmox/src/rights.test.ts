@@ -21,12 +21,12 @@ describe('rightsOf', () => {
     expect(held('alice@pve!cli', '/vms/101')).toEqual({ 'VM.Audit': 0, 'VM.GuestAgent.Audit': 0 });
   });
 
-  test("a separated token without entries has nothing, one without separation has its owner's privileges", () => {
+  test("a token without ACL entries has no privileges if it is privilege-separated, and its owner's otherwise", () => {
     expect(held('mcp@pve!noacl', '/')).toEqual({});
     expect(held('mcp@pve!nopriv', '/mapping')).toEqual({ 'Mapping.Audit': 1, 'Mapping.Use': 1 });
   });
 
-  test('entries for the user override those of their groups on the same path', () => {
+  test('user entries override group entries on the same path', () => {
     const world = tinyWorld();
     world.acl.push({ path: '/mapping', type: 'user', ugid: 'mcp@pve', roleid: 'Watcher', propagate: 1 });
     expect(held('mcp@pve', '/mapping', world)).toEqual({ 'Sys.Audit': 1, 'VM.Audit': 1 });
@@ -51,7 +51,7 @@ describe('rightsOf', () => {
     expect(held('alice@pve!own', '/vms/103')).toEqual({});
   });
 
-  test('NoAccess on a guest overrides its pool, NoAccess on the pool hides its members', () => {
+  test('NoAccess on a guest overrides its pool, and NoAccess on a pool hides its members', () => {
     expect(held('alice@pve!own', '/vms/102')).toEqual({});
     const world = tinyWorld();
     world.acl.push({ path: '/pool/lab', type: 'user', ugid: 'mcp@pve', roleid: 'NoAccess', propagate: 1 });
@@ -59,7 +59,7 @@ describe('rightsOf', () => {
     expect(held('mcp@pve', '/vms/100', world)).toMatchObject({ 'VM.Audit': 1 });
   });
 
-  test('root@pam has every privilege everywhere, its separated token only what the ACL grants', () => {
+  test('root@pam has every privilege everywhere, but its privilege-separated token has only what the ACL grants', () => {
     expect(held('root@pam!full', '/nonsense!')).toMatchObject({ 'Sys.Modify': 1 });
     expect(held('root@pam!narrow', '/nodes/pve1')).toEqual({ 'Sys.Audit': 1, 'VM.Audit': 1 });
     expect(held('root@pam!narrow', '/nodes/pve2')).toEqual({});
@@ -79,7 +79,7 @@ test('normalizeAclPath', () => {
 });
 
 describe('permissionsAnswer', () => {
-  test('lists exactly the paths that the API listed for a recorded auditor', () => {
+  test('lists exactly the paths recorded from the real API for an auditor', () => {
     const answer = permissionsAnswer(tinyWorld(), 'mcp@pve!readonly');
     expect(Object.keys(answer).sort()).toEqual([
       '/',
@@ -112,7 +112,7 @@ describe('permissionsAnswer', () => {
     expect(permissionsAnswer(tinyWorld(), 'mcp@pve!noacl')).toEqual({});
   });
 
-  test('a requested path is always answered, even if empty', () => {
+  test('always includes a requested path, even without privileges', () => {
     expect(permissionsAnswer(tinyWorld(), 'mcp@pve!noacl', '/vms/100')).toEqual({ '/vms/100': {} });
     expect(permissionsAnswer(tinyWorld(), 'mcp@pve!readonly', '/nodes')).toEqual({ '/nodes': { 'Sys.Audit': 0, 'VM.Audit': 0 } });
   });

@@ -1,13 +1,13 @@
 /**
- * Privileges of users and tokens, computed from the ACL like the real API: a deeper entry replaces inherited ones, an entry for
- * the user overrides those of their groups on the same path, NoAccess removes everything, pools grant privileges on their
- * members, and a privilege-separated token has at most what its owner has.
+ * Computes user and token privileges from the ACL, as the real API does: a deeper entry replaces inherited ones, user entries
+ * override group entries on the same path, NoAccess removes everything, pools grant privileges on their members, and a
+ * privilege-separated token never has more privileges than its owner.
  */
 import type { Rights, World, WorldUser } from './types.ts';
 
 export type RightsAt = (path: string) => Rights;
 
-/** Propagate flags by role. */
+/** Maps each role to its propagate flag. */
 type Roles = ReadonlyMap<string, 0 | 1>;
 type RolesByPath = ReadonlyMap<string, Roles>;
 
@@ -22,7 +22,7 @@ export function normalizeAclPath(path: string): string | undefined {
   return collapsed.length > 1 && collapsed.endsWith('/') ? collapsed.slice(0, -1) : collapsed;
 }
 
-/** Splits `user@realm!token`; `token` is undefined for a plain user. */
+/** Splits `user@realm!token`; `tokenid` is undefined for a plain user. */
 export function splitIdentity(identity: string): { readonly userid: string; readonly tokenid: string | undefined } {
   const mark = identity.indexOf('!');
   return mark === -1
@@ -31,8 +31,8 @@ export function splitIdentity(identity: string): { readonly userid: string; read
 }
 
 /**
- * Privileges of a user (`user@realm`) or token (`user@realm!token`). The returned object caches its results, so create one per
- * request: the ACL may change between requests.
+ * Returns a privilege lookup for a user (`user@realm`) or token (`user@realm!token`). The lookup caches its results and the ACL may
+ * change between requests, so create one per request.
  */
 export function rightsOf(world: World, identity: string): RightsAt {
   const { userid, tokenid } = splitIdentity(identity);
@@ -116,7 +116,7 @@ function aclRights(world: World, subject: SubjectRoles): RightsAt {
   };
 }
 
-/** Roles of a subject at a path, without pools. */
+/** Returns a lookup for a subject's roles at a path, ignoring pools. */
 function rolesOf(subject: SubjectRoles): (path: string) => Roles {
   const inherited = new Map<string, Roles>();
   const passedOn = (path: string): Roles => {
@@ -130,7 +130,7 @@ function rolesOf(subject: SubjectRoles): (path: string) => Roles {
   return (path) => entryRoles(subject, path, true) ?? (path === '/' ? NO_ROLES : passedOn(parentOf(path)));
 }
 
-/** Roles from entries on this path, for the path itself (`final`) or for everything below. */
+/** Returns the roles that this path's ACL entries grant, either on the path itself (`final`) or on its descendants. */
 function entryRoles(subject: SubjectRoles, path: string, final: boolean): Roles | undefined {
   return effective(subject.first.get(path), final) ?? effective(subject.second.get(path), final);
 }
@@ -146,7 +146,7 @@ function parentOf(path: string): string {
   return slash <= 0 ? '/' : path.slice(0, slash);
 }
 
-/** Adds the roles that pools grant on their members; those are never inherited below. */
+/** Adds the roles that pools grant on their members. These roles never propagate. */
 function withPools(world: World, path: string, rolesAt: (path: string) => Roles): Roles {
   const roles = rolesAt(path);
   if (roles.has('NoAccess')) return roles;

@@ -13,7 +13,7 @@ interface Branch {
   template?: string;
 }
 
-/** Parameters whose value may contain slashes: they take the rest of the path. */
+/** Parameters that consume the rest of the path, because their values may contain slashes. */
 const REST_PARAMETERS: ReadonlySet<string> = new Set(['volume', 'cidr']);
 
 /**

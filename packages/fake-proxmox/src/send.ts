@@ -6,7 +6,7 @@ import type { Reply } from './reply.ts';
 const COMPRESS_ABOVE_BYTES = 1024;
 
 export interface SendOptions {
-  /** True if the connection must end after this answer. */
+  /** True if the connection must close after this response. */
   readonly lastOnConnection: boolean;
   /** The cluster's clock, for `Date` and `Expires`. */
   readonly date: Date;
@@ -25,7 +25,7 @@ export function sendReply(request: IncomingMessage, response: ServerResponse, re
   const close = options.lastOnConnection || !response.shouldKeepAlive;
   const date = options.date.toUTCString();
   const headers: string[] = ['Cache-Control', 'max-age=0'];
-  // A relayed answer includes the other daemon's `Connection` header, which says nothing about this connection.
+  // A relayed response includes the other daemon's `Connection` header, which doesn't apply to this connection.
   if (reply.relayed !== undefined && !close) headers.push('Connection', reply.relayed);
   headers.push('Connection', close ? 'close' : 'Keep-Alive', 'Date', date, 'Pragma', 'no-cache', 'Server', 'pve-api-daemon/3.0');
   if (encoding !== undefined) headers.push('Content-Encoding', encoding);
@@ -39,14 +39,14 @@ export function sendReply(request: IncomingMessage, response: ServerResponse, re
 }
 
 /**
- * Node.js closes the connection if any `Connection` header says `close`; the real API leaves it open. Node.js has no public way
- * to do that, but checks `_last` after the answer (in 20, 22 and 24).
+ * Keeps the connection open, as the real API does, even if one `Connection` header says `close`. Node.js has no public API for
+ * this, but versions 20, 22 and 24 check `_last` after the response.
  */
 function keepOpen(response: ServerResponse): void {
   Object.assign(response, { _last: false });
 }
 
-/** Writes the status line, and the headers exactly as given. Without a Content-Length, the body ends with the connection. */
+/** Writes the status line and the headers exactly as given. Without a Content-Length, the body ends when the connection closes. */
 export function writeHead(response: ServerResponse, status: number, reason: string, headers: string[]): void {
   response.sendDate = false;
   response.useChunkedEncodingByDefault = false;
@@ -54,7 +54,7 @@ export function writeHead(response: ServerResponse, status: number, reason: stri
   response.writeHead(status, Buffer.from(shownReason(reason), 'utf8').toString('latin1'), headers);
 }
 
-/** A reason for the status line, without control characters. */
+/** Strips control characters from a reason phrase. */
 export function shownReason(reason: string): string {
   return reason.replace(/[\u0000-\u001f\u007f]/g, ' ').trim();
 }

@@ -15,7 +15,7 @@ const nodeAnswer = z.object({ data: z.object({ node: z.string() }) });
 const get = (path: string, token?: string | null) => call(server, `${PREFIX}${path}`, token === undefined ? {} : { token });
 const lastRequest = (of: DemoServer = server) => of.requests.at(-1);
 
-/** Sends text over one TLS connection and gathers what comes back until the server closes. */
+/** Sends text over one TLS connection and collects the response until the server disconnects. */
 function raw(of: DemoServer, text: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = connect({ port: Number(new URL(of.url).port), host: '127.0.0.1', ca: of.ca }, () => socket.write(text));
@@ -60,7 +60,7 @@ describe('TLS', () => {
 });
 
 describe('headers', () => {
-  test('a successful answer has the headers of the real API, in the same order', async () => {
+  test('a successful response has the same headers as the real API, in the same order', async () => {
     const answer = await call(server, `${PREFIX}/version`, { agent: new Agent({ keepAlive: true, maxSockets: 1 }) });
     expect(answer).toMatchObject({ status: 200, reason: 'OK' });
     const date = new Date(NOW).toUTCString().slice(0, 16);
@@ -85,7 +85,7 @@ describe('headers', () => {
     expect(answer.headers.date?.startsWith(date)).toBe(true);
   });
 
-  test('answers are compressed only on request, and only above 1024 bytes', async () => {
+  test('responses are compressed only on request, and only above 1024 bytes', async () => {
     const path = `${PREFIX}/cluster/resources`;
     const plain = await call(server, path);
     expect(plain.headers['content-encoding']).toBeUndefined();
@@ -98,7 +98,7 @@ describe('headers', () => {
     expect(small.headers['content-encoding']).toBeUndefined();
   });
 
-  test('a stream is compressed without a request for it, has no length and ends with the connection', async () => {
+  test('a stream is always compressed, has no Content-Length and ends when the connection closes', async () => {
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
     const answer = await call(server, `${PREFIX}/nodes/pve1/journal`, { agent, token: 'admin@pve!write' });
     expect(answer.headers).toMatchObject({ 'content-encoding': 'gzip', connection: 'close' });
@@ -110,7 +110,7 @@ describe('headers', () => {
 });
 
 describe('connections', () => {
-  test('a relayed answer says close and Keep-Alive, and the connection can still be used', async () => {
+  test('stay usable after a relayed response with both close and Keep-Alive', async () => {
     const paths = ['/nodes/pve1/qemu', '/nodes/pve2/status', '/nodes/pve2/qemu', '/version'];
     const requests = paths.map((path, index) => {
       const end = index === paths.length - 1 ? 'Connection: close\r\n' : '';
@@ -134,7 +134,7 @@ describe('connections', () => {
     expect(own.requests).toHaveLength(100);
   });
 
-  test('end after any error', async () => {
+  test('are closed after any error', async () => {
     const request = (path: string) =>
       `GET ${PREFIX}${path} HTTP/1.1\r\nHost: x\r\nAuthorization: ${authorization('mcp@pve!readonly')}\r\n\r\n`;
     const received = await raw(server, request('/version') + request('/nope') + request('/version'));
@@ -142,7 +142,7 @@ describe('connections', () => {
     expect(received).toContain('501');
   });
 
-  test('are closed without an answer if they are idle or silent', async () => {
+  test('are closed without a response if they are idle or never send anything', async () => {
     const own = await startServer({ idleTimeoutMs: 300 });
     const begin = performance.now();
     const received = await raw(
@@ -155,7 +155,7 @@ describe('connections', () => {
     expect(performance.now() - begin).toBeLessThan(5000);
   });
 
-  test('too long or too many headers are never answered', async () => {
+  test('a request with oversized or too many headers gets no response', async () => {
     const own = await startServer({ idleTimeoutMs: 100 });
     const big = { 'x-big': 'y'.repeat(9000) };
     await expect(call(own, `${PREFIX}/version`, { headers: big })).rejects.toThrow(/hang up|ECONNRESET/);
@@ -165,7 +165,7 @@ describe('connections', () => {
     expect((await call(own, `${PREFIX}/version`, { headers: sixty })).status).toBe(200);
   });
 
-  test('a pooled client gets thousands of answers', async () => {
+  test('a pooled client can make thousands of requests', async () => {
     const own = await startServer();
     const agent = new UndiciAgent({ connect: { ca: own.ca }, connections: 8 });
     const headers = { authorization: authorization('mcp@pve!readonly') };
@@ -179,7 +179,7 @@ describe('connections', () => {
     await agent.close();
   });
 
-  test('every answer can be delayed', async () => {
+  test('latency can be added to every response', async () => {
     const own = await startServer({ latencyMs: 200 });
     const begin = performance.now();
     await Promise.all([call(own, `${PREFIX}/version`), call(own, `${PREFIX}/nope`)]);
@@ -200,7 +200,7 @@ test('every request is logged with its token, status and query', async () => {
   expect(lastRequest()).toMatchObject({ method: 'PATCH', path: '/version', token: undefined, status: 501 });
 });
 
-test('a closed server ends open requests', async () => {
+test('closing the server aborts pending requests', async () => {
   const own = await startServer();
   own.faults.add({ kind: 'hang', match: '/version' });
   const pending = call(own, `${PREFIX}/version`);

@@ -1,4 +1,4 @@
-/** The cluster behind HTTPS: one responder, and a server for each node that can be reached from outside. */
+/** Serves the cluster over HTTPS, with one shared responder and a server for each externally reachable node. */
 import { localNode } from './answer.ts';
 import { type EntryNode, startEntryNode } from './entry-node.ts';
 import type { FaultSwitch } from './faults.ts';
@@ -9,7 +9,7 @@ import type { LoggedRequest } from './types.ts';
 export interface DemoServerOptions extends ResponderOptions {
   /** The nodes that can be reached from outside; by default the one marked `local` in the data set. */
   readonly entryNodes?: readonly string[] | undefined;
-  /** Port of the first entry node on 127.0.0.1; the others use the next ones. By default, any free ports. */
+  /** The first entry node's port on 127.0.0.1; the other nodes use consecutive ports. By default, free ports are chosen. */
   readonly port?: number | undefined;
   /** Connections are closed after this long without data; default 5000. */
   readonly idleTimeoutMs?: number;
@@ -18,7 +18,7 @@ export interface DemoServerOptions extends ResponderOptions {
 export interface DemoServer {
   /** `https://127.0.0.1:port` of the first entry node. */
   readonly url: string;
-  /** PEM of the certificate authority. */
+  /** The CA certificate in PEM format. */
   readonly ca: string;
   /** SHA-256 of the first entry node's certificate, `AA:BB:...`. */
   readonly fingerprint: string;

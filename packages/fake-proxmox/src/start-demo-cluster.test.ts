@@ -34,11 +34,11 @@ const rows = (data: unknown) => z.array(z.record(z.string(), z.unknown())).parse
 describe('the hand-made cluster', async () => {
   const { cluster, get } = await start();
 
-  test.each(ROLES)('knows the token of %s', async (role) => {
+  test.each(ROLES)('accepts the %s token', async (role) => {
     expect((await get('/version', role)).status).toBe(200);
   });
 
-  test('an auditor sees everything, a token without privileges only the nodes', async () => {
+  test('an auditor sees everything, while an unprivileged token sees only the nodes', async () => {
     const all = rows((await get('/cluster/resources')).data);
     const few = rows((await get('/cluster/resources', 'noacl')).data);
     expect(new Set(all.map((row) => row.type))).toEqual(new Set(['node', 'qemu', 'lxc', 'storage', 'pool', 'network']));
@@ -66,7 +66,7 @@ describe('the hand-made cluster', async () => {
     expect((await get(`/nodes/${offline}/rrddata?timeframe=hour`)).status).toBe(200);
   });
 
-  test('an auditor can read the main lists of the cluster', async () => {
+  test("an auditor can read the cluster's main lists", async () => {
     for (const path of [
       '/nodes',
       '/cluster/status',
@@ -80,13 +80,13 @@ describe('the hand-made cluster', async () => {
     }
   });
 
-  test('secrets are planted, including those of the tokens', () => {
+  test('the planted secrets include the token secrets', () => {
     expect(cluster.canaries.length).toBeGreaterThan(30);
     expect(cluster.canaries).toContain(cluster.token('auditor').secret);
   });
 });
 
-test.each(['7.4', '8.4', '9.0', '9.2.11'] as const)('answers as release %s', async (release) => {
+test.each(['7.4', '8.4', '9.0', '9.2.11'] as const)('simulates release %s', async (release) => {
   const { get } = await start({ release });
   const version = z.object({ version: z.string() }).parse((await get('/version')).data).version;
   expect(version.startsWith(release)).toBe(true);

@@ -9,10 +9,10 @@ import { collectCanaries } from './world/canaries.ts';
 import { createWorld } from './world/create-world.ts';
 import type { DemoWorld } from './world/types.ts';
 
-/** The data set of a cluster, and its tokens. */
+/** A cluster's data set and tokens. */
 export interface DemoData {
   token(role: DemoRole): DemoToken;
-  /** Every secret planted in the data set, in every form in which it may appear. None of them may ever leave the MCP server. */
+  /** Every secret planted in the data set, in every form in which it may appear. These must never leave the MCP server. */
   readonly canaries: readonly string[];
   readonly world: DemoWorld;
 }
@@ -20,7 +20,7 @@ export interface DemoData {
 /** A cluster with an HTTPS server. */
 export interface DemoCluster extends DemoServer, DemoData {}
 
-/** A cluster in this process, called without a network. */
+/** An in-process cluster that needs no network. */
 export interface LocalCluster extends InProcess, DemoData {}
 
 /**

@@ -5,7 +5,7 @@ import { Agent, request } from 'undici';
 import { expect, test } from 'vitest';
 import { start } from './start.ts';
 
-test('the printed command gets an answer', async () => {
+test('the printed command gets a response', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'fake-proxmox-'));
   const started = await start(['--port', '0', '--release', '8.4'], folder);
   try {

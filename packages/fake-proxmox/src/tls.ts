@@ -1,4 +1,4 @@
-/** Certificates of the cluster, created at each start. */
+/** Generates the cluster's certificates on each start. */
 import { randomUUID, X509Certificate } from 'node:crypto';
 import { generate } from 'selfsigned';
 
@@ -6,7 +6,7 @@ import { generate } from 'selfsigned';
 export interface Leaf {
   /** PEM */
   readonly cert: string;
-  /** PEM of the private key. */
+  /** The private key in PEM format. */
   readonly key: string;
   /** SHA-256, `AA:BB:...`. */
   readonly fingerprint: string;
@@ -79,7 +79,7 @@ export async function createAuthority(): Promise<Authority> {
   };
 }
 
-/** The certificate of a single server, signed by an authority of its own. */
+/** Creates a certificate for a single server, signed by a dedicated CA. */
 export async function createServerIdentity(node: string): Promise<Leaf & { readonly ca: string }> {
   const authority = await createAuthority();
   return { ca: authority.ca, ...(await authority.issue(node)) };

@@ -26,20 +26,20 @@ export interface DemoToken {
 
 /** What a fault does to the requests that it matches. */
 export type FaultKind =
-  | 'hang' // accept, never answer
+  | 'hang' // accept, never respond
   | 'reset' // destroy the socket
-  | 'drip' // headers, then one byte a second
+  | 'drip' // headers, then one byte per second
   | 'html' // 200 with an HTML page, such as the login page of a proxy
   | 'broken-json' // 200 with a truncated body
-  | 'cut' // half of the body, then the connection ends
+  | 'cut' // part of the body, then the connection drops
   | 'huge' // an endless JSON body, beyond any sensible limit
   | 'status-596' // like the real proxy: 596 with the reason `Connection timed out`
   | 'status-595' // 595 `No route to host`
   | 'status-500'
-  | 'slow' // the right answer after `delayMs`
-  | 'changed'; // the true answer, changed by `change`
+  | 'slow' // the normal response after `delayMs`
+  | 'changed'; // the normal response, modified by `change`
 
-/** The answer that `change` receives. */
+/** The response passed to `change`. */
 export interface ChangeableAnswer {
   readonly status: number;
   readonly reason: string;
@@ -52,10 +52,10 @@ export interface Fault {
   readonly kind: FaultKind;
   /** Matches the concrete path below /api2/json, such as `/nodes/pve1/storage/nfs/content`; a string is a prefix. */
   readonly match: string | RegExp;
-  /** How many requests it affects before it ends; by default all. */
+  /** The number of requests to affect; unlimited by default. */
   readonly times?: number;
   readonly delayMs?: number;
-  /** For `changed`: returns the parts of the answer to replace. */
+  /** For `changed`: returns the parts of the response to replace. */
   readonly change?: (answer: ChangeableAnswer) => Partial<ChangeableAnswer>;
 }
 
@@ -76,20 +76,20 @@ export interface LoggedRequest {
 
 export interface DemoOptions {
   readonly release?: DemoRelease;
-  /** Number of nodes. With this or `guests`, the cluster is generated instead of hand-made. */
+  /** Number of nodes. Setting this or `guests` replaces the hand-made cluster with a generated one. */
   readonly nodes?: number;
   readonly guests?: number;
   /** One node without cluster configuration. */
   readonly standalone?: boolean;
-  /** The moment that the data set describes, in epoch milliseconds; default: now. */
+  /** The data set's reference time, in epoch milliseconds. Defaults to the current time. */
   readonly now?: number;
   /** Freezes the clock at `now`, for reproducible responses. By default it starts at `now` and keeps running. */
   readonly frozenClock?: boolean;
-  /** Delay added to every answer. */
+  /** A delay added to every response. */
   readonly latencyMs?: number;
   /** Delay after a failed authentication; default 3000, like the real API. The other simulated API delays scale in proportion. */
   readonly authDelayMs?: number;
-  /** Port of the first entry node on 127.0.0.1; the others use the next ones. By default, any free ports. */
+  /** The first entry node's port on 127.0.0.1; the other nodes use consecutive ports. By default, free ports are chosen. */
   readonly port?: number;
   /** The nodes that can be reached from outside; by default `pve1`. */
   readonly entryNodes?: readonly string[];
@@ -113,9 +113,9 @@ export interface WorldUser {
   tokens: { tokenid: string; secret: string; privsep: 0 | 1; expire: number; comment?: string }[];
 }
 
-/** What the engine itself needs from the data set; the handlers see the full type of `world/`. */
+/** The part of the data set that the engine needs. Handlers see the full type, defined in `world/`. */
 export interface World {
-  /** The moment that the data set describes, in epoch milliseconds. */
+  /** The data set's reference time, in epoch milliseconds. */
   readonly now: number;
   readonly users: WorldUser[];
   readonly acl: AclEntry[];
@@ -123,7 +123,7 @@ export interface World {
   readonly roles: Record<string, readonly string[]>;
   /** `local` marks the node that serves the API; by default, the first online node. */
   readonly nodes: { node: string; online: boolean; local?: boolean }[];
-  /** The pool of a guest, for permissions inherited from `/pool/NAME`. */
+  /** Returns a guest's pool, for permissions inherited from `/pool/NAME`. */
   poolOf(vmid: number): string | undefined;
   poolsOfStorage(storage: string): readonly string[];
 }
@@ -141,7 +141,7 @@ export interface HandlerRequest {
   readonly release: DemoRelease;
   /** `user@realm!token` of the caller. */
   readonly identity: string;
-  /** Rights of the caller at an ACL path, e.g. `/vms/100`. */
+  /** Returns the caller's privileges at an ACL path, e.g. `/vms/100`. */
   rights(path: string): Rights;
   /** True if the caller has at least one of the privileges at the path. */
   may(path: string, ...anyOf: string[]): boolean;
@@ -154,9 +154,9 @@ export type Handler = (request: HandlerRequest) => unknown;
 
 export class HandlerReply {
   readonly data: unknown;
-  /** Keys beside `data` (`total`, `changes`). */
+  /** Keys sent alongside `data` (`total`, `changes`). */
   readonly extra: Readonly<Record<string, unknown>>;
-  /** Sent while it is being produced: always compressed, and without `Content-Length`. */
+  /** Streamed responses are always compressed and have no `Content-Length`. */
   readonly streamed: boolean;
   constructor(data: unknown, extra: Readonly<Record<string, unknown>>, streamed = false) {
     this.data = data;

@@ -13,7 +13,7 @@ function errorsOf(template: string, values: string) {
 }
 
 test.each(['7.4', '8.4', '9.0', '9.2.11'] as const)(
-  'the facts of %s compile: every permission and pattern is understood',
+  'every permission and pattern in the %s schema facts compiles',
   async (release) => {
     const release_ = await loadFacts(release);
     expect(Object.keys(release_).length).toBeGreaterThan(270);
@@ -75,7 +75,7 @@ describe('valid values are accepted', () => {
   });
 });
 
-describe('invalid values are refused', () => {
+describe('invalid values are rejected', () => {
   test.each([
     [
       '/nodes/{node}/storage/{storage}/prunebackups',

@@ -18,7 +18,7 @@ const TYPES: Readonly<Record<ParameterFacts['type'], RegExp>> = {
   boolean: /^[01]$/,
 };
 
-/** Compiles the parameters of an endpoint into one check of all values, including those in the path. */
+/** Compiles an endpoint's parameters, including path parameters, into a single validator. */
 export function compileParameters(facts: Readonly<Record<string, ParameterFacts>>): ParameterTest {
   const known = new Map(Object.entries(facts).map(([name, parameter]) => [name, compileParameter(parameter)]));
   const required = Object.keys(facts).filter((name) => facts[name]?.optional !== 1);

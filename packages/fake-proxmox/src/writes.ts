@@ -1,6 +1,6 @@
 /**
- * The few write endpoints that the cluster implements. They exist only to probe a token's privileges: the answer is 403 without the
- * privilege, and 400 with it. They never change anything.
+ * The few write endpoints that the cluster implements. They exist only for probing a token's privileges, and return 403 without the
+ * privilege and 400 with it. They never change anything.
  */
 import { compileEndpoints, type EndpointTable } from './endpoints.ts';
 import type { EndpointFacts, ParameterFacts, ReleaseFacts } from './facts.ts';
@@ -10,7 +10,7 @@ const node: ParameterFacts = { type: 'string', format: 'pve-node' };
 const storage: ParameterFacts = { type: 'string', format: 'pve-storage-id' };
 const vmid: ParameterFacts = { type: 'integer', format: 'pve-vmid', minimum: 100, maximum: 999999999 };
 
-/** Only required parameters are declared, so any other is refused as unknown. */
+/** Only required parameters are declared, so any others are rejected as unknown. */
 function write(params: Record<string, ParameterFacts>, check: unknown[], proxyto?: 'node'): EndpointFacts {
   return { params, permissions: { check }, protected: 1, ...(proxyto === undefined ? {} : { proxyto }) };
 }
@@ -43,7 +43,7 @@ const PUT: ReleaseFacts = {
   '/access/acl': write({ path: text, roles: text }, ['perm-modify', '{path}']),
 };
 
-/** The endpoints for writes, by HTTP method. */
+/** Compiles the write endpoints, keyed by HTTP method. */
 export function compileWrites(): ReadonlyMap<string, EndpointTable> {
   return new Map([
     ['POST', compileEndpoints(POST)],

@@ -50,7 +50,7 @@ it('keeps the old file and leaves no temporary file when writing fails', async (
 });
 
 it.skipIf(process.platform === 'win32')(
-  'gives the file and its backup the requested mode, otherwise keeps the old one, and follows links',
+  'applies the requested mode to the file and its backup, defaults to the existing mode, and follows symlinks',
   async () => {
     const path = join(folder, 'x.env');
     await writeFile(path, 'old', { mode: 0o640 });

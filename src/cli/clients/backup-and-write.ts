@@ -14,7 +14,7 @@ export class UnusableFile extends Error {
   }
 }
 
-/** The text of a file; undefined if it doesn't exist. @throws UnusableFile */
+/** Reads a text file, or returns undefined if it doesn't exist. @throws UnusableFile */
 export async function readIfExists(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, 'utf8');
@@ -25,7 +25,7 @@ export async function readIfExists(path: string): Promise<string | undefined> {
 }
 
 export interface WriteOptions {
-  /** Permissions of the file; by default those of the old file, or the system's for a new one. */
+  /** File mode. Defaults to the existing file's mode, or the system default for a new file. */
   readonly mode?: number;
   /** Applies protection that `mode` can't express. Called for the backup, and for the new file before it is renamed into place. */
   readonly protect?: (path: string) => Promise<void>;
@@ -59,7 +59,7 @@ async function replace(path: string, text: string, options: WriteOptions): Promi
   const old = await stat(target).catch(() => undefined);
   const backup = old === undefined ? undefined : await copyBeside(target, stampOf(now));
   if (backup !== undefined) {
-    // The copy has the old file's permissions, which may let others read a secret.
+    // The backup inherits the old file's permissions, which could expose a secret to other users.
     if (mode !== undefined) await chmod(backup, mode);
     await protect?.(backup);
   }
@@ -88,7 +88,7 @@ async function copyBeside(path: string, stamp: string): Promise<string> {
   }
 }
 
-/** The time as `20261130-174200`, which sorts by time and is valid in any file name. */
+/** Formats a time as `20261130-174200`, which sorts chronologically and is safe in file names. */
 function stampOf(now: Date): string {
   return now.toISOString().replace(/\..*/, '').replaceAll(/[-:]/g, '').replace('T', '-');
 }

@@ -20,8 +20,8 @@ function client(id: string) {
   return found;
 }
 
-describe('the file of each client', () => {
-  it.each(CLIENTS.map((c) => c.id))('%s, settings from the env file, and the embedded cluster', (id) => {
+describe('client configuration files', () => {
+  it.each(CLIENTS.map((c) => c.id))('%s, with a settings file and with the embedded cluster', (id) => {
     expect(renderFile(client(id), clientSnippet(client(id), OPTIONS))).toMatchSnapshot('env file');
     const demo = { ...OPTIONS, name: 'proxmox-demo', demo: true, toolsets: 'default,logs' };
     expect(renderFile(client(id), clientSnippet(client(id), demo))).toMatchSnapshot('demo');
@@ -47,7 +47,7 @@ describe('the file of each client', () => {
     }
   });
 
-  it('keeps the backslashes of a path on Windows', () => {
+  it('preserves backslashes in Windows paths', () => {
     const launch = { command: 'node', args: ['C:\\src\\mcp-proxmox.mjs'] };
     expect(renderFile(client('codex'), clientSnippet(client('codex'), { ...OPTIONS, launch }))).toContain(
       '"C:\\\\src\\\\mcp-proxmox.mjs"',
@@ -55,7 +55,7 @@ describe('the file of each client', () => {
   });
 });
 
-describe('where the files are', () => {
+describe('file locations', () => {
   const linux: HostEnvironment = { platform: 'linux', home: '/home/a', cwd: '/project', env: {} };
   const mac: HostEnvironment = { platform: 'darwin', home: '/Users/a', cwd: '/project', env: {} };
   const windows: HostEnvironment = {
@@ -65,12 +65,12 @@ describe('where the files are', () => {
     env: { APPDATA: 'C:\\Users\\a\\AppData\\Roaming' },
   };
 
-  it('on each system', () => {
+  it('are correct on each platform', () => {
     const table = CLIENTS.map((c) => [c.id, c.file(linux), c.file(mac), c.file(windows)]);
     expect(table).toMatchSnapshot();
   });
 
-  it('follows XDG_CONFIG_HOME and CODEX_HOME', () => {
+  it('respect XDG_CONFIG_HOME and CODEX_HOME', () => {
     expect(client('zed').file({ ...linux, env: { XDG_CONFIG_HOME: '/cfg' } })).toBe('/cfg/zed/settings.json');
     expect(client('codex').file({ ...linux, env: { CODEX_HOME: '/cx' } })).toBe('/cx/config.toml');
   });

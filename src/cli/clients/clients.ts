@@ -10,34 +10,34 @@ export interface HostEnvironment {
 }
 
 /**
- * How a client can refer to a value that must not be in its file.
- * - `file`: the server reads it from the file in `--settings`; works with every client
- * - `env`: the client takes it from its own environment
- * - `prompt`: the client asks for it and stores it
+ * How a secret is supplied without storing it in the client's file.
+ * - `file`: the server reads it from the `--settings` file; works with every client
+ * - `env`: the client reads it from its environment
+ * - `prompt`: the client prompts for it and stores it
  */
 export type SecretSource = 'file' | 'env' | 'prompt';
 
-/** A program that starts MCP servers, and the form of its configuration file. */
+/** An MCP client and the format of its configuration file. */
 export interface ClientDefinition {
   readonly id: string;
   readonly title: string;
-  /** The key that holds the servers by name; in TOML, the table. */
+  /** The JSON key or TOML table under which servers are listed by name. */
   readonly root: 'mcpServers' | 'servers' | 'context_servers' | 'mcp_servers';
   readonly format: 'json' | 'toml';
   /** Whether the entry needs `"type": "stdio"`. */
   readonly typed: boolean;
   /** Whether the entry needs `env` even if it is empty. */
   readonly alwaysEnv: boolean;
-  /** Ways to give the client the token's secret, the default first. */
+  /** Supported ways of supplying the token secret. The first is the default. */
   readonly secretBy: readonly SecretSource[];
-  /** How the client refers to a variable of its own environment; only with `env` in `secretBy`. */
+  /** The client's syntax for referencing an environment variable. Only applies if `secretBy` includes `env`. */
   readonly reference?: (variable: string) => string;
   readonly file: (place: HostEnvironment) => string;
   /** What to do after the file has changed. */
   readonly after: string;
 }
 
-/** Where programs keep a user's settings on this system. */
+/** Returns the platform's per-user application settings folder. */
 function applicationFolder({ platform, home, env }: HostEnvironment): string {
   if (platform === 'win32') return env['APPDATA'] ?? win32.join(home, 'AppData', 'Roaming');
   if (platform === 'darwin') return posix.join(home, 'Library', 'Application Support');
@@ -48,7 +48,7 @@ function below({ platform }: HostEnvironment, ...parts: readonly string[]): stri
   return platform === 'win32' ? win32.join(...parts) : posix.join(...parts);
 }
 
-/** The clients that this program can configure, in the order of the docs. */
+/** The clients that this program can configure, in the order they appear in the docs. */
 export const CLIENTS: readonly ClientDefinition[] = [
   {
     id: 'claude-desktop',

@@ -4,7 +4,7 @@ import type { ClientDefinition, SecretSource } from './clients.ts';
 /** The default settings file. The server itself expands `~`. */
 export const DEFAULT_ENV_FILE = '~/.config/mcp-proxmox.env';
 
-/** What a client's entry is made from. */
+/** Options for building a client's entry. */
 export interface EntryOptions {
   /** Name of the server in the client. */
   readonly name: string;
@@ -15,7 +15,7 @@ export interface EntryOptions {
   /** Path of the settings file; for `secretBy: 'file'`. */
   readonly envFile: string;
   readonly toolsets: string | undefined;
-  /** Values that aren't secret and may be in the client's file; for `env` and `prompt`. */
+  /** Non-secret values that can be stored in the client's file. Used with `env` and `prompt`. */
   readonly values: Readonly<Partial<Record<PlainVariable, string>>>;
 }
 
@@ -27,11 +27,11 @@ export interface ServerEntry {
   readonly command: string;
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** Codex: names of variables that it passes on from its own environment. */
+  /** Codex only: the environment variables to forward to the server. */
   readonly env_vars?: readonly string[];
 }
 
-/** A value that VS Code asks for. */
+/** A value that VS Code prompts for. */
 export interface PromptInput {
   readonly type: 'promptString';
   readonly id: string;
@@ -53,7 +53,7 @@ const NEEDED = [
   { variable: 'PROXMOX_TOKEN_SECRET', id: 'proxmox-token-secret', description: 'API token secret' },
 ] as const;
 
-/** The entry that starts this server in a client. It never contains a secret. */
+/** Builds the client entry that starts this server. It never contains a secret. */
 export function clientSnippet(client: ClientDefinition, options: EntryOptions): ClientSnippet {
   const { name, demo, secretBy, toolsets } = options;
   const flags = [

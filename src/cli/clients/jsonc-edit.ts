@@ -1,6 +1,6 @@
 /**
- * Sets one value in the text of a JSON file and leaves the rest alone: comments, order, indentation, trailing commas. People
- * write these files by hand, and parsing and printing them would lose all that.
+ * Sets one value in a JSON file while preserving comments, order, indentation and trailing commas. People edit these files by hand,
+ * and parsing and re-serialising them would lose all that.
  */
 
 /** A value and its position in the text; `end` is exclusive. */
@@ -34,7 +34,7 @@ function plainValue(node: JsonNode): unknown {
 }
 
 /**
- * Returns the text with one value set, at a path of object keys. Creates missing parent objects and replaces an existing value.
+ * Sets the value at a key path and returns the new text. Creates missing parent objects and replaces an existing value.
  *
  * @throws SyntaxError if the text isn't JSON, TypeError if a parent isn't an object
  */
@@ -53,8 +53,8 @@ export function setJsonc(text: string, path: readonly string[], value: unknown):
 }
 
 /**
- * Returns the text with a value appended to the list at a path of object keys. Creates the list if it is missing; an existing one
- * is rewritten without its comments.
+ * Appends a value to the array at a key path and returns the new text. A missing array is created; an existing one is rewritten and
+ * loses its comments.
  */
 export function appendJsonc(text: string, path: readonly string[], value: unknown): string {
   let node: JsonNode | undefined = text.trim() === '' ? undefined : parse(text);
@@ -87,13 +87,13 @@ function print(value: unknown, indent: string, unit: string, eol: string): strin
   return JSON.stringify(value, undefined, unit).split('\n').join(`${eol}${indent}`);
 }
 
-/** The indentation of the line that contains a position. */
+/** Returns the indentation of the line containing `position`. */
 function lineIndent(text: string, position: number): string {
   const lineStart = text.lastIndexOf('\n', position - 1) + 1;
   return /^[ \t]*/.exec(text.slice(lineStart))?.[0] ?? '';
 }
 
-/** One level of the file's indentation. */
+/** Detects the file's indentation unit. */
 function unitOf(text: string, root: JsonNode): string {
   const first = root.members[0];
   const indent = first === undefined ? '' : lineIndent(text, first.keyStart);
@@ -105,7 +105,7 @@ function commaAfter(text: string, position: number): number | undefined {
   return text[next] === ',' ? next : undefined;
 }
 
-/** The next position outside white space and comments. */
+/** Skips whitespace and comments, and returns the next position. */
 function skip(text: string, from: number): number {
   const gap = /(?:[\s\uFEFF]+|\/\/[^\n]*|\/\*[\s\S]*?\*\/)*/y;
   gap.lastIndex = from;

@@ -1,6 +1,8 @@
 import type { ClientSnippet } from './entry.ts';
 
-/** A link that opens the client and offers to add the server; undefined if the client has no such links. */
+/**
+ * Builds a link that opens the client and offers to add the server. Returns undefined if the client doesn't support install links.
+ */
 export function installLink(clientId: string, { name, entry, inputs }: ClientSnippet): string | undefined {
   const server = encodeURIComponent(name);
   if (clientId === 'vscode') {

@@ -66,7 +66,7 @@ describe('JSON files', () => {
     expect(merge('gemini', once)).toMatchObject({ change: 'none', text: once });
   });
 
-  it('replaces an entry of the same name, and only that', () => {
+  it('replaces only the entry with the same name', () => {
     const once = merge('gemini', text).text;
     const { text: twice, change } = merge('gemini', once, { demo: false });
     expect(change).toBe('replaced');
@@ -91,7 +91,7 @@ describe('JSON files', () => {
     expect(after.endsWith('}') || after.endsWith('}\n')).toBe(true);
   });
 
-  it('keeps Windows line ends', () => {
+  it('preserves Windows line endings', () => {
     const { text: merged } = merge('cursor', '{\r\n\t"mcpServers": {\r\n\t\t"a": {}\r\n\t}\r\n}\r\n');
     expect(merged.replaceAll('\r\n', '')).not.toContain('\n');
     expect(merged).toContain('\r\n\t\t"proxmox": {\r\n\t\t\t"command"');
@@ -115,7 +115,7 @@ describe('JSON files', () => {
     ['servers that are not an object', '{"mcpServers": []}', 'mcpServers is not an object'],
     ['text after the end', '{} {}', 'line 1 is not JSON'],
     ['a malformed number', '{"a": 1.2.3}', 'line 1 is not JSON'],
-  ])('refuses %s', (_, before, why) => {
+  ])('rejects %s', (_, before, why) => {
     expect(() => merge('cursor', before)).toThrow(why);
   });
 
@@ -151,7 +151,7 @@ describe('TOML files', () => {
   ].join('\n');
   const mine = '[mcp_servers.proxmox]\ncommand = "node"\nargs = ["/x.mjs", "--demo"]';
 
-  it('replaces the tables of the server, and only those', () => {
+  it("replaces only this server's tables", () => {
     const { text: merged, change } = merge('codex', text);
     expect(change).toBe('replaced');
     expect(merged).toBe(text.replace(/\[mcp_servers\.'proxmox'\][\s\S]*A = "1"/, mine));
@@ -169,7 +169,7 @@ describe('TOML files', () => {
     ['an inline table', 'mcp_servers = { proxmox = { command = "x" } }'],
     ['dotted keys', 'mcp_servers.proxmox.command = "x"'],
     ['a key of the parent', '[mcp_servers]\nproxmox = { command = "x" }'],
-  ])('refuses %s', (_, before) => {
+  ])('rejects %s', (_, before) => {
     expect(() => merge('codex', before)).toThrow(/defines mcp_servers.* without a table of its own/);
   });
 });

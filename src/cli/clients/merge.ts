@@ -11,10 +11,10 @@ export type Merged =
   | { readonly ok: false; readonly why: string };
 
 /**
- * Adds this server to a client's file and leaves everything else as it was. Pure: writes nothing. Refuses a file that it can't
- * understand instead of repairing it.
+ * Adds this server to the text of a client's file and leaves everything else unchanged. Writes nothing to disk. A file that can't
+ * be understood is rejected rather than repaired.
  *
- * @param text content of the file; undefined if there is none
+ * @param text the file's contents; undefined if it doesn't exist
  */
 export function mergeClientFile(client: ClientDefinition, snippet: ClientSnippet, text: string | undefined): Merged {
   if (text === undefined || text.trim() === '') return { ok: true, text: renderFile(client, snippet), change: 'new file' };

@@ -4,7 +4,7 @@ import type { ClientSnippet } from './entry.ts';
 import { mergeClientFile } from './merge.ts';
 import { renderFile } from './render.ts';
 
-/** What adding a server to a client's file would do. */
+/** The planned change to a client's file. */
 export type ClientChange =
   | { readonly kind: 'none' }
   | { readonly kind: 'refused'; readonly why: string }
@@ -12,13 +12,13 @@ export type ClientChange =
       readonly kind: 'change';
       /** `new file`, `added` or `replaced`. */
       readonly what: string;
-      /** The part of the new file that concerns this server. Other parts aren't shown: they may hold secrets of other servers. */
+      /** This server's section of the new file. The rest isn't shown, because it may contain other servers' secrets. */
       readonly lines: readonly string[];
       /** Writes the change; returns the path of the backup, if there was a file. */
       readonly write: () => Promise<string | undefined>;
     };
 
-/** Shows what would change in a client's file. Writes nothing until `write` is called. */
+/** Plans the change to a client's file. Nothing is written until `write` is called. */
 export async function planChange(client: ClientDefinition, snippet: ClientSnippet, file: string): Promise<ClientChange> {
   let before: string | undefined;
   try {

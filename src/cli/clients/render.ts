@@ -1,7 +1,7 @@
 import type { ClientDefinition } from './clients.ts';
 import type { ClientSnippet, ServerEntry } from './entry.ts';
 
-/** A client configuration file that contains only this server, ending with a newline. */
+/** Renders a client configuration file containing only this server, with a trailing newline. */
 export function renderFile(client: ClientDefinition, snippet: ClientSnippet): string {
   return client.format === 'toml'
     ? renderToml(client.root, snippet)
@@ -12,7 +12,7 @@ function documentOf(client: ClientDefinition, { name, entry, inputs }: ClientSni
   return { ...(inputs.length === 0 ? {} : { inputs }), [client.root]: { [name]: entry } };
 }
 
-/** The tables of one server, for Codex. */
+/** Renders a server's TOML tables, for Codex. */
 export function renderToml(root: string, { name, entry }: Pick<ClientSnippet, 'name' | 'entry'>): string {
   const { env, env_vars: names, command, args }: ServerEntry = entry;
   const table = `${root}.${tomlKey(name)}`;

@@ -9,9 +9,9 @@ interface Header {
 }
 
 /**
- * Replaces the table `root.name` and its subtables with the given ones, or adds them at the end.
+ * Replaces the table `root.name` and its subtables with `tables`, or appends them.
  *
- * @param tables TOML text of the tables, with a line feed at its end
+ * @param tables the tables as TOML, with a trailing newline
  * @throws TypeError if the server is defined in a form that can't be replaced line by line
  */
 export function setToml(text: string, root: string, name: string, tables: string): string {
@@ -49,7 +49,7 @@ function trimEnd(lines: readonly string[]): readonly string[] {
   return lines.slice(0, last + 1);
 }
 
-/** Table headers outside multi-line strings. */
+/** Finds the table headers, ignoring any inside multi-line strings. */
 function headersOf(lines: readonly string[]): readonly Header[] {
   const headers: Header[] = [];
   let inside: '"""' | "'''" | undefined;
@@ -63,7 +63,7 @@ function headersOf(lines: readonly string[]): readonly Header[] {
   return headers;
 }
 
-/** The quotes of the multi-line string that is still open after a line, if any. */
+/** Returns the delimiter of any multi-line string that is still open at the end of the line. */
 function stringAfter(line: string, inside: '"""' | "'''" | undefined): '"""' | "'''" | undefined {
   let rest = line;
   let open = inside;

@@ -7,7 +7,7 @@ import { absolute } from '../configure-client.ts';
 import { inspectTls, type Leaf, type TlsState } from '../inspect-tls.ts';
 import type { Dialog } from './dialog.ts';
 
-/** The variables that say where the cluster is and how to trust it. */
+/** The variables for the cluster's address and TLS trust. */
 export interface ConnectionAnswers {
   readonly PROXMOX_URL: string;
   readonly PROXMOX_CA_FILE?: string;
@@ -23,7 +23,7 @@ interface InspectedNode {
 
 const SYSTEM_TRUST: TlsSettings = { verify: true, fingerprints: [] };
 
-/** Asks for the URL until it leads to a node that the user trusts. */
+/** Prompts for a URL until it points to a node that the user trusts. */
 export async function askConnection(ui: Dialog, now: () => number): Promise<ConnectionAnswers> {
   let initial: string | undefined;
   for (;;) {

@@ -21,7 +21,7 @@ export async function askToken(ui: Dialog, earlier: string | undefined): Promise
   return { id, secret: await askSecret(ui) };
 }
 
-/** Reads the secret without showing it. */
+/** Prompts for the secret without echoing it. */
 export async function askSecret(ui: Dialog): Promise<Secret> {
   const fault = (text: string): string | undefined => parseTokenSecret(text).fault?.what;
   return new Secret(await ui.secret("The token's secret (nothing appears while you paste it)", fault));

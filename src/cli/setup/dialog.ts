@@ -1,6 +1,6 @@
 import * as clack from '@clack/prompts';
 
-/** One option of a question. */
+/** An option in a multiple-choice prompt. */
 export interface Choice<T extends string> {
   readonly value: T;
   readonly label: string;
@@ -15,10 +15,10 @@ export interface Dialog {
   success(text: string): void;
   warn(text: string): void;
   error(text: string): void;
-  /** Shows several lines together, unchanged. */
+  /** Prints a block of lines verbatim. */
   show(title: string, lines: readonly string[]): void;
   text(question: TextQuestion): Promise<string>;
-  /** Asks for a secret; what is typed doesn't appear on the screen. */
+  /** Prompts for a secret without echoing it. */
   secret(message: string, fault: (text: string) => string | undefined): Promise<string>;
   choose<T extends string>(message: string, choices: readonly Choice<T>[], first?: T): Promise<T>;
   confirm(message: string, yes?: boolean): Promise<boolean>;
@@ -26,7 +26,7 @@ export interface Dialog {
 
 export interface TextQuestion {
   readonly message: string;
-  /** Text that is already filled in and can be changed. */
+  /** Pre-filled, editable text. */
   readonly initial?: string;
   readonly placeholder?: string;
   /** Validates the input: returns an error message, or undefined if it is valid. */
@@ -46,7 +46,7 @@ export function terminalDialog(): Dialog {
     success: (text) => clack.log.success(text),
     warn: (text) => clack.log.warn(text),
     error: (text) => clack.log.error(text),
-    // Without the bar on the left and without a box, so that commands can be copied.
+    // Omit the left-hand bar and the box, so that commands can be copied.
     show: (title, lines) => clack.log.message([title, ...lines.map((line) => `  ${line}`)].join('\n'), { withGuide: false }),
     text: async ({ message, initial, placeholder, fault }) =>
       answered(

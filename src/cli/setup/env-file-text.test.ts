@@ -3,14 +3,14 @@ import { parseEnvironmentFile } from '../../config/environment-file.ts';
 import { setVariables } from './env-file-text.ts';
 
 describe('setVariables', () => {
-  it('sets, adds and removes variables, and keeps every other line', () => {
+  it('sets, adds and removes variables, leaving other lines unchanged', () => {
     const before = '# mine\nexport PROXMOX_URL="https://a:8006"\n\nOTHER=1\nPROXMOX_TLS_FINGERPRINT=AA\n#PROXMOX_CA_FILE=x\n';
     expect(
       setVariables(before, { PROXMOX_URL: 'https://b:8006', PROXMOX_CA_FILE: '/ca.pem', PROXMOX_TLS_FINGERPRINT: undefined }),
     ).toBe('# mine\nPROXMOX_URL=https://b:8006\n\nOTHER=1\n#PROXMOX_CA_FILE=x\nPROXMOX_CA_FILE=/ca.pem\n');
   });
 
-  it('keeps only one of several lines for the same variable', () => {
+  it('removes duplicate lines for a variable', () => {
     expect(setVariables('A=1\nB=2\nA=3\n', { A: '4' })).toBe('B=2\nA=4\n');
   });
 
@@ -30,11 +30,11 @@ describe('setVariables', () => {
     `a'b"c`,
     'x=y',
     "~/it's a #1.pem",
-  ])('writes %j so that it is read back', (value) => {
+  ])('round-trips %j', (value) => {
     expect(parseEnvironmentFile(setVariables('', { PROXMOX_CA_FILE: value })).value).toEqual({ PROXMOX_CA_FILE: value });
   });
 
-  it('refuses values that the format cannot hold', () => {
+  it('rejects values that the format cannot represent', () => {
     expect(() => setVariables('', { A: '\'"`' })).toThrow(TypeError);
     expect(() => setVariables('', { A: 'a\nB=1' })).toThrow(TypeError);
   });

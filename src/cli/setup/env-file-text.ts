@@ -1,8 +1,8 @@
 /**
- * Sets some variables in the text of a settings file and removes others; every other line stays. If a variable to set occurs more
- * than once, its last line is changed and its earlier lines are removed.
+ * Sets or removes variables in the text of a settings file, leaving other lines unchanged. If a variable being set occurs more than
+ * once, the last occurrence is updated and the rest are removed.
  *
- * @param values by name; undefined removes a variable
+ * @param values new values by variable name; undefined removes the variable
  */
 export function setVariables(text: string, values: Readonly<Record<string, string | undefined>>): string {
   const lines = text === '' ? [] : text.replace(/\r?\n$/, '').split(/\r?\n/);

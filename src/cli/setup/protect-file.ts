@@ -8,8 +8,8 @@ export type RunProgram = (program: string, args: readonly string[]) => Promise<u
 const runProgram: RunProgram = (program, args) => promisify(execFile)(program, [...args], { windowsHide: true });
 
 /**
- * Makes a file readable by its owner only: mode 0600, or on Windows, which ignores modes, an access list with one entry and
- * nothing inherited.
+ * Makes a file readable only by its owner. Uses mode 0600, or a single-entry ACL with no inheritance on Windows, which ignores
+ * modes.
  */
 export async function ownerOnly(path: string, platform: NodeJS.Platform = process.platform, run = runProgram): Promise<void> {
   if (platform !== 'win32') {

@@ -7,8 +7,8 @@ import { verify } from './verify.ts';
 import { writeEnvFile } from './write-env-file.ts';
 
 /**
- * `mcp-proxmox setup`: from a URL to a configured client, one question at a time. It shows every change and asks before it
- * writes; it never changes anything on the cluster.
+ * `mcp-proxmox setup`: an interactive wizard that takes the user from a URL to a configured client. It shows every change and asks
+ * before writing, and never changes anything on the cluster.
  */
 export async function runSetup(): Promise<ExitCode> {
   if (process.stdin.isTTY !== true || process.stdout.isTTY !== true) {

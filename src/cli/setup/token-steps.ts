@@ -13,7 +13,7 @@ function partsOf(tokenId: string): TokenParts {
   return { user, realm: user.slice(user.lastIndexOf('@') + 1), name: tokenId.slice(bang + 1) };
 }
 
-/** Commands that create a read-only token, to be run as root on any node. */
+/** Returns the commands that create a read-only token, to be run as root on any node. */
 export function pveumLines(tokenId: string): readonly string[] {
   const { user, name } = partsOf(tokenId);
   return [
@@ -24,7 +24,7 @@ export function pveumLines(tokenId: string): readonly string[] {
   ];
 }
 
-/** The steps in the web interface that create the same token. */
+/** Returns the steps for creating the same token in the web interface. */
 export function webSteps(tokenId: string): readonly string[] {
   const { user, realm, name } = partsOf(tokenId);
   const login = user.slice(0, user.lastIndexOf('@'));

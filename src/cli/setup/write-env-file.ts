@@ -12,9 +12,9 @@ const HEAD = '# Settings for mcp-proxmox. .env.example lists them all. Keep this
 const MODE = 0o600;
 
 /**
- * Shows what would be written and where, asks, and writes. An existing file keeps its other lines, and a copy of it is kept.
+ * Previews the settings file and writes it after confirmation. An existing file is backed up, and its other lines are preserved.
  *
- * @returns path of the file for a client's configuration; undefined if the user declined
+ * @returns the path to use in a client's configuration; undefined if the user declined
  */
 export async function writeEnvFile(ui: Dialog, variables: Readonly<Record<string, string>>): Promise<string | undefined> {
   for (;;) {
@@ -45,7 +45,7 @@ async function writeTo(ui: Dialog, path: string, wanted: Readonly<Record<string,
     ui.success(`${path} already contains these settings.`);
     return true;
   }
-  // Shows only these variables: anything else in the file may be secret.
+  // Show only these variables, because anything else in the file may be secret.
   const gone = Object.keys(wanted).filter((name) => wanted[name] === undefined && old.value[name] !== undefined);
   ui.show(before === undefined ? `${path} (new file):` : `${path} (the old file is kept as a backup):`, [
     ...setVariables('', wanted).trimEnd().split('\n').map(masked),
@@ -57,12 +57,12 @@ async function writeTo(ui: Dialog, path: string, wanted: Readonly<Record<string,
   return true;
 }
 
-/** Every connection variable is set or removed, so that an old fingerprint can't stay beside a new CA. */
+/** Sets or removes every connection variable, so that a stale fingerprint isn't left alongside a new CA. */
 function connectionOf(variables: Readonly<Record<string, string>>): Record<string, string | undefined> {
   return Object.fromEntries(CONNECTION_VARIABLES.map((name) => [name, variables[name]]));
 }
 
-/** The secret goes into the file, not onto the screen. */
+/** Masks the secret for display. */
 function masked(line: string): string {
   return line.replace(/^(\w*SECRET=).*/, '$1***');
 }

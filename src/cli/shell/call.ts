@@ -18,8 +18,8 @@ function printLine(line: string): void {
 }
 
 /**
- * `mcp-proxmox call <tool> [--param value ... | --json '{...}']`: one tool call. Prints the answer that an MCP client would get
- * to standard output, and errors and progress to standard error.
+ * `mcp-proxmox call <tool> [--param value ... | --json '{...}']`: calls one tool. The answer, as an MCP client would receive it,
+ * goes to stdout; errors and progress go to stderr.
  */
 export async function runCall(words: readonly string[]): Promise<ExitCode> {
   try {
@@ -122,7 +122,7 @@ async function ask(tool: Tool, { flags, params }: CallWords): Promise<ExitCode> 
   }
 }
 
-/** JSON for a structured answer. Otherwise a terminal gets aligned columns, anything else the plain text. */
+/** Formats a structured answer as JSON. A text answer is aligned in columns on a terminal, and left as is otherwise. */
 function forOutput(text: string, structured: Readonly<Record<string, unknown>> | undefined): string {
   if (structured !== undefined) return JSON.stringify(structured, undefined, 2);
   return process.stdout.isTTY === true ? columnsOf(text).join('\n') : text;
@@ -148,7 +148,7 @@ async function readStandardInput(): Promise<string> {
 
 const UNREACHABLE = new Set(['unauthenticated', 'unreachable', 'tls']);
 
-/** The exit code for a tool's error. */
+/** Maps a tool error to an exit code. */
 export function exitOf(kind: string | undefined): ExitCode {
   if (kind === 'bad-argument') return EXIT.usage;
   return kind !== undefined && UNREACHABLE.has(kind) ? EXIT.unreachable : EXIT.failed;

@@ -28,10 +28,10 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
 const SERVE_FLAG_NAMES = Object.keys(SERVE_FLAGS).map((name) => `--${name}`);
 
 /**
- * Completions for the word at the cursor. Has no side effects.
+ * Returns completions for the word at the cursor. Has no side effects.
  *
- * @param words the words after the program's name; the last one is being typed and may be empty. In bash, an equals sign can be a
- * word of its own.
+ * @param words the words after the program name; the last one is being typed and may be empty. In bash, an equals sign can be a
+ * separate word.
  */
 export function completions(words: readonly string[], program: Command): readonly string[] {
   const { before, current } = typedSoFar(words);

@@ -3,8 +3,8 @@ export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 export type Shell = (typeof SHELLS)[number];
 
 /**
- * The completion script for each shell. The program itself supplies the candidates, so an installed script is never out of date. A
- * first line `:file` makes the shell complete file names.
+ * The completion script for each shell. The program itself supplies the candidates, so an installed script is never out of date. If
+ * the first line of its output is `:file`, the shell completes file names.
  */
 export const COMPLETION_SCRIPTS: Readonly<Record<Shell, string>> = {
   bash: `# bash completion for mcp-proxmox; load with: source <(mcp-proxmox completion bash)

@@ -11,7 +11,7 @@ function record(isTTY: boolean) {
   return { line: progressLine(screen, () => time), wait, text: () => parts.join('') };
 }
 
-it('prints nothing in the first moments, and never the same line twice', () => {
+it('prints nothing at first, and never repeats a line', () => {
   const { line, wait, text } = record(false);
   line.report(1, 3, 'guests');
   expect(text()).toBe('');

@@ -2,7 +2,7 @@ import type { Tool } from '../../tool/define-tool.ts';
 import { hangingColumns, wrapWords } from '../terminal.ts';
 import { parametersOf } from './tool-words.ts';
 
-/** A tool's description and parameters, formatted for a terminal. */
+/** Formats a tool's description and parameters for a terminal. */
 export function toolHelp(tool: Tool, width: number): string {
   const rows = parametersOf(tool).map(({ flag, type, values, required, description }) => {
     const shape = values.length > 0 ? values.join('|') : type === 'list' ? 'A,B' : 'VALUE';

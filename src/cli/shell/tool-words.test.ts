@@ -20,11 +20,11 @@ describe('readCallWords', () => {
     });
   });
 
-  it('accepts name=value, as answers suggest it', () => {
+  it('accepts name=value, the form suggested in answers', () => {
     expect(read('check_health', 'area=backups', 'deep=true').params).toEqual({ area: ['backups'], deep: 'true' });
   });
 
-  it('accepts a list in one parameter or in several', () => {
+  it('accepts a list as a single argument or as repeated flags', () => {
     expect(read('list_guests', '--fields', 'vmid, name', '--fields=node').params).toEqual({ fields: ['vmid', 'name', 'node'] });
   });
 
@@ -34,7 +34,7 @@ describe('readCallWords', () => {
     expect(read('search_inventory', '--deep', 'false', '--query', '--x').params).toEqual({ deep: 'false', query: '--x' });
   });
 
-  it('finds the flags of the command before and after the name of the tool', () => {
+  it('accepts command flags before and after the tool name', () => {
     expect(read('--demo', '--output', 'json', 'list_nodes', '--toolsets=all', '--limit', '1')).toEqual({
       tool: 'list_nodes',
       flags: { demo: 'true', output: 'json', toolsets: 'all' },
@@ -50,19 +50,19 @@ describe('readCallWords', () => {
     [['get_guest', '-v', '100'], '"-v" is not a parameter'],
     [['get_guest', '--vmid'], '--vmid needs a value'],
     [['--vmid=100'], 'specify a tool'],
-  ])('%j is refused with an explanation', (words, message) => {
+  ])('%j is rejected with an explanation', (words, message) => {
     expect(() => read(...words)).toThrow(message);
   });
 });
 
-it('no parameter of a tool has the name of a flag of the command', () => {
+it('no tool parameter clashes with a command flag', () => {
   for (const tool of catalog) {
     for (const { flag } of parametersOf(tool))
       expect(Object.keys(CALL_FLAGS), `${tool.name} ${flag}`).not.toContain(flag.slice(2));
   }
 });
 
-it('knows every parameter of every tool, with the values of enumerations', () => {
+it('recognises every parameter of every tool, including enum values', () => {
   for (const tool of catalog) {
     const names = parametersOf(tool).map((p) => p.name);
     expect(names).toEqual(expect.arrayContaining(Object.keys(tool.schema.shape)));

@@ -4,12 +4,12 @@ import type { Tool } from '../../tool/define-tool.ts';
 
 /** A tool's parameter as a flag. */
 export interface Parameter {
-  /** The tool's own name for it: `guest_type`. */
+  /** The name in the tool's schema: `guest_type`. */
   readonly name: string;
   /** `--guest-type`; `--guest_type` works as well. */
   readonly flag: string;
   readonly type: 'boolean' | 'list' | 'value';
-  /** The accepted values, if there are few. */
+  /** The accepted values, if there is a fixed set. */
   readonly values: readonly string[];
   readonly required: boolean;
   readonly description: string;
@@ -30,7 +30,7 @@ export const CALL_FLAGS = {
 
 export type CallFlag = keyof typeof CALL_FLAGS;
 
-/** The words after `call`. */
+/** The parsed arguments to `call`. */
 export interface CallWords {
   readonly tool: string | undefined;
   readonly flags: Readonly<Partial<Record<CallFlag, string>>>;
@@ -42,7 +42,7 @@ export class WordError extends Error {
   override readonly name = 'WordError';
 }
 
-/** A tool's parameters, from its schema. `cluster` is always one of them. */
+/** Extracts a tool's parameters from its schema. `cluster` is always included. */
 export function parametersOf(tool: Tool): readonly Parameter[] {
   const { properties = {}, required = [] } = z.toJSONSchema(tool.schema, { io: 'input' });
   const own = Object.entries(properties).map(([name, schema]): Parameter => {
@@ -72,8 +72,8 @@ export function flagOf(name: string): string {
 }
 
 /**
- * Reads `TOOL --param value --other=value --flag --no-flag`, with the command's own flags anywhere in between. Parameters can't
- * be understood before the tool is known, so this looks for the tool's name first.
+ * Parses `TOOL --param value --other=value --flag --no-flag`. The command's own flags can appear anywhere. Finds the tool name
+ * first, because parsing the parameters depends on the tool.
  *
  * @throws WordError
  */
@@ -116,7 +116,7 @@ export function readCallWords(words: readonly string[], toolOf: (name: string) =
   return { tool: tool?.name, flags, params };
 }
 
-/** The first word that is neither a flag nor the value of one of the command's own flags. */
+/** Returns the index of the first argument that is neither a flag nor the value of a command flag. */
 function findTool(words: readonly string[]): number | undefined {
   for (let i = 0; i < words.length; i += 1) {
     const word = words[i] ?? '';

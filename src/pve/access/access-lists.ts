@@ -2,7 +2,7 @@ import { bool, int, list, type OutputSpec, type Paged, table, text } from '../..
 import { counted, isoTime } from '../../answer/units.ts';
 import type { AccessData, AccessUser } from './read-access.ts';
 
-/** What `list=` of review_access can show instead of the review. */
+/** The lists that review_access can show instead of the review, selected with `list=`. */
 export const ACCESS_LISTS = ['users', 'tokens', 'groups', 'roles', 'acl'] as const;
 export type AccessList = (typeof ACCESS_LISTS)[number];
 
@@ -32,7 +32,7 @@ export const ACCESS_TABLES = {
   }),
 } as const satisfies OutputSpec;
 
-/** One list with its headline; undefined if the token can't read it. */
+/** Returns the requested list with its headline, or undefined if the token can't read it. */
 export function accessList(wanted: AccessList, data: AccessData) {
   switch (wanted) {
     case 'users':

@@ -253,7 +253,7 @@ describe('who can do what', () => {
     poolsOf: new Map([['/vms/100', ['prod']]]),
   });
 
-  test('a guest: rights through a group and a pool, NoAccess, and a disabled user', () => {
+  test('guest access accounts for groups, pools, NoAccess and disabled users', () => {
     expect(holdersOf(f, '/vms/100').map((h) => [h.principal, h.level, h.through, h.blocked])).toEqual([
       ['a@pve', 'can administer', 'group g on /', undefined],
       ['a@pve!all', 'can administer', 'all privileges of its user: group g on /', undefined],
@@ -268,16 +268,16 @@ describe('who can do what', () => {
     expect(holdersOf(f, '/nodes/pve1').map((h) => h.principal)).toEqual(['a@pve', 'a@pve!all']);
   });
 
-  test('a given privilege limits the result to its holders', () => {
+  test('filtering by privilege returns only those who hold it', () => {
     expect(holdersOf(f, '/vms/100', 'VM.PowerMgmt').map((h) => h.principal)).toEqual(['a@pve', 'a@pve!all', 'b@pve', 'd@pve']);
   });
 
-  test('administrators include tokens with all privileges of an administrator', () => {
+  test("administrators include tokens that have all of an administrator's privileges", () => {
     expect(administrators(f)).toEqual(['a@pve', 'a@pve!all']);
   });
 });
 
-test('a second factor that the identity provider may demand is not reported as "none"', () => {
+test('a second factor that the identity provider may require is not reported as "none"', () => {
   expect(factorOf(facts({}), user('a@sso'))).toBe('elsewhere');
   expect(factorOf(facts({}), user('a@pve', { legacyKeys: true }))).toBe('legacy');
 });

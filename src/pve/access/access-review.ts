@@ -20,7 +20,7 @@ export interface AccessFinding {
   readonly fix: string | undefined;
 }
 
-/** Existing objects, to find permissions on deleted ones. A list that may be incomplete is undefined. */
+/** The objects that exist, used to detect permissions on deleted objects. A set is undefined if it might be incomplete. */
 export interface KnownObjects {
   readonly vmids: ReadonlySet<number> | undefined;
   readonly storages: ReadonlySet<string> | undefined;
@@ -28,7 +28,7 @@ export interface KnownObjects {
   readonly pools: ReadonlySet<string> | undefined;
 }
 
-/** All findings. Rules whose data could not be read are left out. */
+/** Returns all findings, skipping rules whose data could not be read. */
 export function accessFindings(facts: AccessFacts, known: KnownObjects): readonly AccessFinding[] {
   const resolution = resolutionOf(facts);
   return [
@@ -40,8 +40,8 @@ export function accessFindings(facts: AccessFacts, known: KnownObjects): readonl
 }
 
 /**
- * Commands that remove the ACL entry of a deleted user, group or token, which `pveum acl delete` refuses to do. Deleting a user or
- * group removes its entries. That works for a user who is already gone, but a group or token must be recreated first.
+ * Builds the commands to remove the ACL entry for a deleted user, group or token, which `pveum acl delete` refuses to do. Deleting
+ * a user or group removes its entries. That works for a user who is already gone, but a group or token must be recreated first.
  */
 function deleteEntry(row: AclRow): string {
   const { type, ugid } = row;
@@ -54,7 +54,7 @@ function deleteEntry(row: AclRow): string {
   return `pveum user token add ${token}; pveum acl delete ${aclArguments(row)}; pveum user token delete ${token}`;
 }
 
-/** An ACL entry as arguments of `pveum acl`. */
+/** Formats an ACL entry as `pveum acl` arguments. */
 export function aclArguments({ path, type, ugid, role }: AclRow): string {
   return `${path} --${type}s ${shellQuoted(ugid)} --roles ${role}`;
 }
@@ -110,7 +110,9 @@ function isGone(path: string, known: KnownObjects): boolean {
   return set !== undefined && !set.has(name);
 }
 
-/** ACL paths to check for a user or token: `/`, and every path with an entry for the user, its groups or the token. */
+/**
+ * Returns the ACL paths to check for a user or token: `/`, plus every path with an entry for the user, their groups or the token.
+ */
 function pathsOf(facts: AccessFacts, user: AccessUser, token?: AccessToken): readonly string[] {
   const mine = facts.acl.filter((row) =>
     row.type === 'group' ? user.groups.includes(row.ugid) : row.ugid === user.user || row.ugid === token?.id,
@@ -119,12 +121,15 @@ function pathsOf(facts: AccessFacts, user: AccessUser, token?: AccessToken): rea
 }
 
 /**
- * Paths on which administrator privileges amount to full control: anyone who grants permissions, opens a shell on a node or
- * changes users can get all other privileges.
+ * Paths on which administrator privileges amount to full control. Anyone who can grant permissions, open a node shell or modify
+ * users can obtain every other privilege.
  */
 const FULL_CONTROL_PATHS = /^\/(?:$|access(?:\/|$)|nodes(?:\/|$))/;
 
-/** The highest level on any path. Outside REACHES_ALL, for example on a pool, `can administer` counts as `can make changes`. */
+/**
+ * Returns the highest access level on any path. Outside REACHES_ALL, for example on a pool, `can administer` counts as `can make
+ * changes`.
+ */
 function levelIn(facts: AccessFacts, resolution: Resolution, user: AccessUser, token?: AccessToken): Level | undefined {
   const levels = pathsOf(facts, user, token).flatMap((path) => {
     const level = levelOf(heldAt(resolution, token?.id ?? user.user, path));
@@ -246,7 +251,7 @@ function userFindings(facts: AccessFacts, resolution: Resolution): readonly Acce
   });
 }
 
-/** A user's groups in words: `group admins` or `groups admins, operators`. */
+/** Formats a user's groups: `group admins` or `groups admins, operators`. */
 export function groupsText({ groups }: AccessUser): string {
   return `${groups.length === 1 ? 'group' : 'groups'} ${groups.join(', ')}`;
 }
@@ -316,7 +321,7 @@ function unusedFindings(facts: AccessFacts): readonly AccessFinding[] {
   ];
 }
 
-/** Users and tokens that can take over the cluster, without those that are disabled or expired. */
+/** Lists the users and tokens that can take over the cluster, excluding any that are disabled or expired. */
 export function administrators(facts: AccessFacts): readonly string[] {
   const resolution = resolutionOf(facts);
   return (facts.users ?? []).flatMap((user) => {

@@ -1,6 +1,6 @@
 import { effectOf } from './token-areas.ts';
 
-/** What a privilege allows, in an administrator's words. */
+/** A plain-language description of each privilege. */
 const VERBS: Readonly<Record<string, string>> = {
   'Datastore.Allocate': 'remove storages and volumes',
   'Datastore.AllocateSpace': 'store disks and backups',
@@ -68,7 +68,7 @@ export function verbsOf(privileges: Iterable<string>): readonly string[] {
   return [...verbs, ...[...rest].sort()];
 }
 
-/** Privileges with which somebody could take over the cluster or lock others out. */
+/** Privileges that would let someone take over the cluster or lock others out. */
 const ADMINISTERS: ReadonlySet<string> = new Set([
   'Permissions.Modify',
   'Realm.Allocate',
@@ -80,7 +80,7 @@ const ADMINISTERS: ReadonlySet<string> = new Set([
 
 export type Level = 'can administer' | 'can make changes' | 'can use' | 'read-only';
 
-/** The highest level that these privileges give. */
+/** Returns the highest access level that these privileges grant. */
 export function levelOf(privileges: Iterable<string>): Level | undefined {
   let level: Level | undefined;
   for (const privilege of privileges) {

@@ -31,7 +31,7 @@ function row(text: string, area: string): readonly string[] {
 }
 
 describe('check_token_access', () => {
-  it('auditor: sees every area, holds no other privileges, and gets the commands for more', async () => {
+  it('auditor: sees every area, holds no other privileges, and is shown the commands to grant more', async () => {
     const { text, data, requests } = await as('auditor');
     expect(text.split('\n')[0]).toBe(
       "mcp@pve!auditor sees all 11 areas that PVEAuditor covers; logs and updates need more than PVEAuditor; it holds only audit privileges and can't write",
@@ -50,12 +50,12 @@ describe('check_token_access', () => {
     expect(requests).toBeLessThanOrEqual(7);
   });
 
-  it('makes no more requests for a cluster a hundred times as large', async () => {
+  it('needs no extra requests for a cluster 100 times the size', async () => {
     const large = await createLocalCluster({ nodes: 8, guests: 2_000 });
     expect((await as('auditor', large)).requests).toBeLessThanOrEqual(7);
   });
 
-  it('noacl: sees no area, and gets the commands for all of them', async () => {
+  it('noacl: sees no areas, and is shown the commands to grant them all', async () => {
     const { text, requests } = await as('noacl');
     expect(text.split('\n')[0]).toBe(
       'mcp@pve!noacl has a full view of 0 of the 11 areas that PVEAuditor covers; logs and updates need more than PVEAuditor; it has no privileges',
@@ -81,7 +81,7 @@ describe('check_token_access', () => {
     );
   });
 
-  it('full: names every privilege beyond reading', async () => {
+  it('full: lists every privilege beyond read access', async () => {
     const { text, data } = await as('full');
     expect(text).toContain('can_write: yes');
     for (const privilege of demo.world.roles['Administrator'] ?? []) {
@@ -100,7 +100,7 @@ describe('check_token_access', () => {
     expect(text.split('\n')[0]).toContain(`sees all ${release === '8.4' ? 10 : 9} areas`);
   });
 
-  it('still answers when roles and user cannot be read, and says what failed', async () => {
+  it('still returns an answer if the roles and the user cannot be read, and reports what failed', async () => {
     const undo = demo.faults.add({ kind: 'status-500', match: /^\/access\/(roles|users\/)/ });
     try {
       const { text } = await as('auditor');
@@ -111,7 +111,7 @@ describe('check_token_access', () => {
     }
   });
 
-  it('reveals no secret', async () => {
+  it('reveals no secrets', async () => {
     for (const role of ['auditor', 'full', 'noacl'] as const) {
       const { text, data } = await as(role);
       const everything = text + JSON.stringify(data);
@@ -119,7 +119,7 @@ describe('check_token_access', () => {
     }
   });
 
-  it('refuses unknown arguments', async () => {
+  it('rejects unknown arguments', async () => {
     const { isError, text } = await (await openHarness({ demo })).call('check_token_access', { user: 'x' });
     expect(isError).toBe(true);
     expect(text).toContain('no arguments');

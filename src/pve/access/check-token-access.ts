@@ -40,7 +40,7 @@ export const checkTokenAccess = defineTool({
     grants: table({ shows: text(), kind: text('core or optional'), run: text('run as root on a node') }),
   },
   async run(_args, call) {
-    // People often call this right after changing permissions, so cached answers must not be used.
+    // Clear the cache, because people often call this right after changing permissions.
     call.session.forget();
     const { data: access, ...gaps } = await readTokenAccess(call);
     const grants = grantsToShow(access.grants);
@@ -89,7 +89,7 @@ function areaRow(area: AreaAccess) {
   };
 }
 
-/** Leaves out discouraged grants, and also the core grants of single areas if one grant covers them all. */
+/** Omits discouraged grants, and also the per-area core grants if a single grant covers them all. */
 function grantsToShow(grants: readonly Grant[]): readonly Grant[] {
   const everything = grants.some((g) => g.everything);
   return grants.filter((g) => g.everything || g.kind === 'optional' || (g.kind === 'core' && !everything));

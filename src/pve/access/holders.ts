@@ -29,7 +29,7 @@ export interface Holder {
   readonly roles: readonly string[];
   /** The origin of the privileges: `group admins on /`. */
   readonly through: string;
-  /** What they can do, in words. */
+  /** Plain-language descriptions of what the holder can do. */
   readonly may: readonly string[];
   /** Privileges that matter for the object. */
   readonly privileges: readonly string[];
@@ -39,7 +39,7 @@ export interface Holder {
   readonly blocked: string | undefined;
 }
 
-/** Works out everybody's privileges from the access data. */
+/** Resolves every user's and token's privileges from the access data. */
 export function resolutionOf(facts: Pick<AccessFacts, 'acl' | 'roles' | 'users' | 'poolsOf'>): Resolution {
   return createResolution({
     acl: facts.acl,
@@ -54,7 +54,7 @@ export function resolutionOf(facts: Pick<AccessFacts, 'acl' | 'roles' | 'users' 
 interface Principal {
   readonly id: string;
   readonly kind: Holder['kind'];
-  /** Whose roles apply: a token without privilege separation has those of its user, everybody else their own. */
+  /** The principal whose roles apply: the owner for a token without privilege separation, otherwise the same as `id`. */
   readonly asUser: string;
   readonly blocked: string | undefined;
 }
@@ -75,8 +75,8 @@ function principalsOf(user: AccessUser, now: number): readonly Principal[] {
 }
 
 /**
- * Users and tokens with privileges on the object at a path, most powerful first, then those locked out by NoAccess. If `privilege`
- * is given, lists only those who hold it.
+ * Lists the users and tokens with privileges on a path, most privileged first, followed by those locked out by NoAccess. If
+ * `privilege` is given, lists only those who hold it.
  */
 export function holdersOf(facts: AccessFacts, path: string, privilege?: string): readonly Holder[] {
   const resolution = resolutionOf(facts);
@@ -87,7 +87,7 @@ export function holdersOf(facts: AccessFacts, path: string, privilege?: string):
     .sort((a, b) => rank(a) - rank(b) || b.privileges.length - a.privileges.length || byText(a.principal, b.principal));
 }
 
-/** What a user and its tokens can do on each path that has an entry for them or the user's groups. */
+/** Lists what a user and their tokens can do on each path that has an entry for the user, their tokens or their groups. */
 export function rightsOf(facts: AccessFacts, user: AccessUser): readonly Holder[] {
   const resolution = resolutionOf(facts);
   const places = ({ asUser }: Principal): readonly string[] => {

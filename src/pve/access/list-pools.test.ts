@@ -12,7 +12,7 @@ describe('list_pools', () => {
   });
   afterAll(() => h.close());
 
-  test('lists every pool with its own guests, and counts those of nested pools separately', async () => {
+  test('lists every pool with its direct guests, and counts guests in nested pools separately', async () => {
     const { text } = await h.call('list_pools');
     const guests = [...worldOf(h.demo).guests.values()];
     const rows = tableOf(text);
@@ -42,7 +42,7 @@ describe('list_pools', () => {
     await at.close();
   });
 
-  test('on 7.4, a single pool is read by its own path', async () => {
+  test('on 7.4, a single pool is read from /pools/{poolid}', async () => {
     const old = await openHarness({ release: '7.4' });
     const { text } = await old.call('list_pools', { pool: 'prod' });
     expect(recordOf(text, 'pool')['pool']).toBe('prod');
@@ -59,7 +59,7 @@ describe('list_pools', () => {
     );
   });
 
-  test('a misspelt pool gets a suggestion, and an invalid name is refused', async () => {
+  test('a misspelt pool gets a suggestion, and an invalid name is rejected', async () => {
     const near = await h.call('list_pools', { pool: 'prd' });
     expect(near.text).toContain('Did you mean prod?');
     const bad = await h.call('list_pools', { pool: '../access/users' });
@@ -81,7 +81,7 @@ describe('list_pools', () => {
   });
 });
 
-test('guests whose pool is hidden do not count as being in no pool', async () => {
+test('guests in a hidden pool are not reported as having no pool', async () => {
   const rows = [
     { type: 'node', node: 'n1', status: 'online' },
     { type: 'qemu', vmid: 100, node: 'n1', status: 'running' },

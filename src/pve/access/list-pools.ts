@@ -71,7 +71,7 @@ export const listPools = defineTool({
   },
 });
 
-/** If no guest is visible, a count would mean nothing. */
+/** Describes the guest counts, omitting them if the token can't see any guests. */
 function describeGuests(guests: readonly Guest[], pools: Gaps, gaps: Gaps): string {
   if (guests.length === 0 && gaps.coverage !== 'complete') return "; this token can't see any guests";
   const loose = guests.filter((g) => g.pool === undefined).length;
@@ -109,7 +109,7 @@ async function onePool(call: Call, name: string, pools: readonly Pool[], invento
   };
 }
 
-/** Replaces members with their inventory entries, so that all answers show the same state and figures. */
+/** Replaces members with their inventory entries, so that all answers show the same state and metrics. */
 function asListed(members: readonly Guest[], inventory: Inventory): readonly Guest[] {
   const guests = new Map(inventory.guests.map((g) => [g.vmid, g]));
   return members.map((g) => guests.get(g.vmid) ?? g);

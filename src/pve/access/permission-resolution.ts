@@ -1,32 +1,32 @@
 import type { AclRow, HeldPrivileges } from '../../api/rights.ts';
 
 /**
- * Who has which privileges on an ACL path, by the rules of Proxmox VE:
- * - from `/` downwards, the deepest level with entries for somebody replaces everything above
- * - on one level, entries for the user replace those for the user's groups
- * - an entry that isn't propagated counts only on its own path
+ * Resolves privileges on an ACL path, following the Proxmox VE rules:
+ * - the deepest level with entries for a principal overrides all levels above it
+ * - within a level, user entries override group entries
+ * - a non-propagating entry applies only to its own path
  * - NoAccess overrides every other role on its level; on a pool, it also overrides the roles on the pool's members
- * - roles on `/pool/P` (including inherited ones) are added for the pool's guests and storages, and go no further down
- * - a privilege-separated token has what both it and its user have; any other token has what its user has
- * - root@pam has everything
+ * - roles on `/pool/P` (including inherited ones) also apply to the pool's guests and storages, but propagate no further
+ * - a privilege-separated token gets the intersection of its own and its user's privileges; other tokens get the user's
+ * - root@pam has every privilege
  */
 
-/** Everybody who can have privileges: users (`user@realm`) with their groups, and tokens (`user@realm!token`). */
+/** All principals: users (`user@realm`) with their groups, and tokens (`user@realm!token`). */
 export interface AccessPrincipals {
-  /** Groups by user; a user that is missing here has none. */
+  /** Each user's groups. A user who isn't in the map has no groups. */
   readonly groupsOf: ReadonlyMap<string, readonly string[]>;
-  /** By full token id. */
+  /** Keyed by full token id. */
   readonly tokens: ReadonlyMap<string, { readonly user: string; readonly privsep: boolean }>;
 }
 
 export interface ResolutionInput extends AccessPrincipals {
   readonly acl: readonly AclRow[];
   readonly roles: ReadonlyMap<string, ReadonlySet<string>>;
-  /** Pools by the ACL path of their members: `/vms/100`, `/storage/nas`. */
+  /** Maps a member's ACL path (`/vms/100`, `/storage/nas`) to its pools. */
   readonly poolsOf: ReadonlyMap<string, readonly string[]>;
 }
 
-/** A role that applies to somebody on a path, and the entry that grants it. */
+/** A role that applies to a principal on a path, and the entry that grants it. */
 export interface RoleGrant {
   readonly role: string;
   /** Also applies below the path. */
@@ -40,7 +40,7 @@ export interface RoleGrant {
 }
 
 export interface Resolution {
-  /** Roles that apply to a user or token itself, ignoring a token's user. `root@pam` needs none. */
+  /** Returns the roles that apply to a user or token. A token's roles don't include its owner's, and `root@pam` needs no roles. */
   roles(principal: string, path: string): readonly RoleGrant[];
   /** Effective privileges; the value is true if the privilege also applies below the path. */
   privileges(principal: string, path: string): HeldPrivileges;
@@ -115,7 +115,7 @@ export function createResolution(input: ResolutionInput): Resolution {
   return { roles, privileges };
 }
 
-/** A path with everything above it: `/a/b` gives `/`, `/a`, `/a/b`. */
+/** Returns a path and all its ancestors: `/a/b` gives `/`, `/a`, `/a/b`. */
 export function levelsOf(path: string): readonly string[] {
   const parts = path.split('/').filter((part) => part !== '');
   return ['/', ...parts.map((_, index) => `/${parts.slice(0, index + 1).join('/')}`)];
@@ -139,7 +139,7 @@ function indexEntries(acl: readonly AclRow[]): ReadonlyMap<string, readonly AclR
   return byPath;
 }
 
-/** The distinct roles granted by the entries on one level. Entries above the requested path count only if they propagate. */
+/** Returns the distinct roles granted by one level's entries. Entries above the requested path count only if they propagate. */
 function grantsOf(rows: readonly AclRow[], final: boolean): readonly RoleGrant[] {
   const grants = new Map<string, RoleGrant>();
   for (const row of rows) {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { parseAccessRoles, parseAccessUsers, parseGroups, parseRealms, parseTfa } from './read-access.ts';
 
 describe('users', () => {
-  test('flags and times can be strings, and tokens a list', () => {
+  test('flags and timestamps can be strings, and tokens can be a list', () => {
     const [user] = parseAccessUsers([
       {
         userid: 'a@pve',
@@ -60,7 +60,7 @@ test('roles: a role without privileges is kept', () => {
   ]);
 });
 
-test('realms: the type of second factor is read from the short form or the whole setting', () => {
+test('realms: the second-factor type is read from the short form or the full setting', () => {
   expect(parseRealms([{ realm: 'ad', type: 'ad', tfa: 'type=yubico,id=1' }, { realm: 'b', tfa: 'oath' }, {}])).toEqual([
     { realm: 'ad', type: 'ad', tfa: 'yubico' },
     { realm: 'b', type: 'unknown', tfa: 'oath' },

@@ -41,13 +41,13 @@ export interface AccessRole {
 export interface AccessRealm {
   readonly realm: string;
   readonly type: string;
-  /** Second factor that the realm requires from everybody: `oath`, `yubico`. */
+  /** The second factor that the realm requires for all users: `oath`, `yubico`. */
   readonly tfa: string | undefined;
 }
 
 export interface SecondFactors {
   readonly user: string;
-  /** Enabled kinds: `totp`, `webauthn`, `recovery`, ... */
+  /** Enabled factor types: `totp`, `webauthn`, `recovery`, ... */
   readonly enabled: readonly string[];
   readonly disabled: readonly string[];
 }
@@ -63,7 +63,7 @@ export interface AccessData {
 }
 
 /**
- * Users, tokens, groups, roles, ACL entries, realms and second factors, with at most six requests. The API silently filters some
+ * Reads users, tokens, groups, roles, ACL entries, realms and second factors in at most six requests. The API silently filters some
  * lists for tokens without Sys.Audit on /access or /access/groups, so those lists stay undefined and are reported as hidden.
  *
  * Source: GET /access/acl, /access/roles, /access/users?full=1, /access/groups, /access/domains, /access/tfa.
@@ -103,7 +103,7 @@ export async function readAccess(call: Call): Promise<Reading<AccessData>> {
   return withGaps(data, mergeGaps(hidden, acl, roles, users, groups, realms, tfa));
 }
 
-/** A user is in a group if either the list of users or the list of groups says so. */
+/** Merges group memberships from the user list and the group list. */
 function withMembers(users: readonly AccessUser[], groups: readonly AccessGroup[]): readonly AccessUser[] {
   return users.map((user) => {
     const more = groups.filter((g) => g.members.includes(user.user)).map((g) => g.group);
@@ -111,7 +111,7 @@ function withMembers(users: readonly AccessUser[], groups: readonly AccessGroup[
   });
 }
 
-/** Rows of `/access/users?full=1`, where tokens are a list. For a single user, the API returns them as an object by name. */
+/** Parses `/access/users?full=1`, where tokens are a list. For a single user, the API returns tokens as an object keyed by name. */
 export function parseAccessUsers(data: unknown): readonly AccessUser[] {
   return listOf(data, 'users')
     .flatMap((row) => {

@@ -13,7 +13,7 @@ export async function knownObjects(call: Call, inventory: Inventory): Promise<Re
   ]);
   const known: KnownObjects = {
     vmids: guests.coverage === 'complete' ? new Set(inventory.guests.map((g) => g.vmid)) : undefined,
-    // Not from the inventory, because disabled storages have no row there.
+    // Don't use the inventory here, because it omits disabled storages.
     storages: storages.data?.coverage === 'complete' ? new Set(storages.data.data.map((s) => s.storage)) : undefined,
     nodes: new Set(inventory.nodes.map((n) => n.node)),
     pools: pools.coverage === 'complete' ? new Set(inventory.pools) : undefined,

@@ -18,7 +18,7 @@ describe('parsePoolMembers', () => {
     { type: 'mystery' },
   ];
 
-  test('members are read from the newer answer (a list with one pool) and the older one (the pool itself)', () => {
+  test('members are parsed from both the new response format (a list with one pool) and the old one (the pool itself)', () => {
     const newer = parsePoolMembers([{ poolid: 'prod', comment: 'c', members }], 'prod');
     const older = parsePoolMembers({ comment: 'c', members }, 'prod');
     expect(newer).toEqual(older);
@@ -32,7 +32,7 @@ describe('parsePoolMembers', () => {
   });
 });
 
-test('templates count only with their disks, stopped guests with everything assigned to them', () => {
+test('only disks are counted for templates, but all assigned resources are counted for stopped guests', () => {
   const sums = sumGuests([
     guestOf({ vmid: 100, status: 'running', cpu: 0.5, maxCpu: 4, mem: 10, maxMem: 20, maxDisk: 7 }),
     guestOf({ vmid: 101, status: 'stopped', cpu: undefined, maxCpu: 2, mem: undefined, maxMem: 30, maxDisk: 1, template: false }),
@@ -41,14 +41,14 @@ test('templates count only with their disks, stopped guests with everything assi
   expect(sums).toEqual({ guests: 3, running: 1, cpus: 6, cpusUsed: 2, memory: 50, memoryUsed: 10, disk: 17 });
 });
 
-test('usage is unknown, not zero, if there are no figures', () => {
+test('usage is unknown, not zero, if there are no metrics', () => {
   expect(sumGuests([guestOf({ status: 'unknown', cpu: undefined, mem: undefined })])).toMatchObject({
     cpusUsed: undefined,
     memoryUsed: undefined,
   });
 });
 
-test('nested pools begin with the name of the pool and a slash', () => {
+test("nested pool names start with the parent's name and a slash", () => {
   const pools = ['prod', 'prod/web', 'prod/web/x', 'production'].map((pool) => ({ pool, comment: undefined }));
   expect(nestedPools(pools, 'prod').map((p) => p.pool)).toEqual(['prod/web', 'prod/web/x']);
 });

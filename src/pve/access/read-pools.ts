@@ -16,12 +16,12 @@ export interface Pool {
 export interface PoolMembers extends Pool {
   /** Guests directly in this pool, not in a nested one. */
   readonly guests: readonly Guest[];
-  /** Only names, because the API reports the state of a storage on one node only. */
+  /** Names only, because the API reports each storage's state for just one node. */
   readonly storages: readonly string[];
 }
 
 /**
- * All pools that the token can see.
+ * Reads all pools that the token can see.
  *
  * Source: GET /pools (rows need Pool.Audit).
  */
@@ -43,10 +43,10 @@ export function parsePools(data: unknown): readonly Pool[] {
 }
 
 /**
- * Members of one pool. `GET /pools?poolid=` doesn't check any privilege, so this function refuses pools that the token can't see.
+ * Reads a pool's members. `GET /pools?poolid=` doesn't check privileges, so this function rejects pools that the token can't see.
  *
- * Source: GET /pools?poolid= from 8.1 on (where names may be nested), GET /pools/{poolid} before.
- * @throws ApiError `not-found` (with a similar name) or `forbidden`
+ * Source: GET /pools?poolid= since 8.1 (which allows nested names), GET /pools/{poolid} on older releases.
+ * @throws ApiError `not-found` (suggesting a similar name) or `forbidden`
  */
 export async function readPoolMembers(call: Call, name: string, pools: readonly Pool[]): Promise<PoolMembers> {
   await requirePool(call, name, { pools: pools.map((p) => p.pool), guests: [] });
@@ -71,17 +71,17 @@ export function nestedPools(pools: readonly Pool[], name: string): readonly Pool
 export interface PoolSums {
   readonly guests: number;
   readonly running: number;
-  /** Guests whose state is unknown, because their nodes report nothing. Undefined if there are none. */
+  /** Number of guests whose state is unknown because their node isn't reporting. Undefined instead of zero. */
   readonly unknown: number | undefined;
   /** CPUs assigned to all guests except templates. */
   readonly cpus: number;
-  /** CPUs in use now, by running guests; undefined if no value is known. */
+  /** CPUs currently used by running guests; undefined if unknown. */
   readonly cpusUsed: number | undefined;
   /** Bytes assigned to all guests except templates. */
   readonly memory: number;
-  /** Bytes in use now; undefined if no value is known. */
+  /** Bytes currently in use; undefined if unknown. */
   readonly memoryUsed: number | undefined;
-  /** Bytes of boot disks and root file systems. */
+  /** Total size of the boot disks and root file systems, in bytes. */
   readonly disk: number;
 }
 
@@ -102,13 +102,13 @@ export function sumGuests(guests: readonly Guest[]): PoolSums {
   };
 }
 
-/** The sum of the known values; undefined if none is known. */
+/** Sums the known values. Returns undefined if there are none. */
 function sum(values: readonly (number | undefined)[]): number | undefined {
   const known = values.filter((v) => v !== undefined);
   return known.length === 0 ? undefined : known.reduce((total, v) => total + v, 0);
 }
 
-/** Guests in the pool or in one nested in it. */
+/** Returns the guests in a pool, including its nested pools. */
 export function guestsIn(inventory: Inventory, pool: string): readonly Guest[] {
   return inventory.guests.filter((g) => isInPool(g, pool));
 }

@@ -35,7 +35,7 @@ describe('reachFrom', () => {
     hidden: [{ what: 'guests', privilege: 'VM.Audit', path }],
   });
 
-  it('complete coverage is "all", and unknown coverage stays "unknown" with its reason', () => {
+  it('maps complete coverage to "all" and unknown coverage to "unknown", keeping the reason', () => {
     expect(reachFrom(NO_GAPS, read, new Map()).held).toBe('all');
     expect(reachFrom({ ...NO_GAPS, coverage: 'unknown', why: 'not a list' }, read, new Map())).toMatchObject({
       held: 'unknown',
@@ -43,11 +43,11 @@ describe('reachFrom', () => {
     });
   });
 
-  it('a privilege that is missing on a deeper path is "except", with that path', () => {
+  it('returns "except" and the path if the privilege is missing on a deeper path', () => {
     expect(reachFrom(hidden('/vms/105'), read, new Map())).toEqual({ held: 'except', paths: ['/vms/105'], why: undefined });
   });
 
-  it('a privilege held only on deeper paths or on pools is "some", otherwise "none"', () => {
+  it('returns "some" if the privilege is held only on deeper paths or pools, otherwise "none"', () => {
     expect(
       reachFrom(hidden('/vms'), read, parsePermissions({ '/vms/100': { 'VM.Audit': 1 }, '/vms/101': { 'VM.Backup': 1 } })),
     ).toMatchObject({

@@ -8,7 +8,7 @@ import { assessToken, type TokenAccess } from './token-access.ts';
 import { areasOf, type OwnerFacts, type Reach, type Read } from './token-areas.ts';
 
 /**
- * What this call's token can see, which privileges it lacks, and which others it holds. The number of requests doesn't depend on
+ * Works out what the current token can see and which privileges are missing or surplus. The number of requests doesn't depend on
  * the size of the cluster.
  *
  * Source: GET /access/permissions (own privileges, always allowed), /access/roles, and if the token can read them: /access/acl,
@@ -55,7 +55,7 @@ function keyOf(read: Read): string {
   return `${read.any.join('|')} ${read.on} ${read.scope}`;
 }
 
-/** The widest access that any of the alternative privileges gives. */
+/** Returns the widest access granted by any of the alternative privileges. */
 async function reachOf(call: Call, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Promise<Reach> {
   const order: readonly Reach['held'][] = ['all', 'except', 'unknown', 'some', 'none'];
   const found: Reach[] = [];
@@ -83,7 +83,7 @@ async function reachOfOne(call: Call, read: Read, permissions: ReadonlyMap<strin
   return reachFrom(gaps, read, permissions);
 }
 
-/** Which paths a privilege covers, derived from the gaps that `rights.over` found. */
+/** Works out which paths a privilege covers from the gaps that `rights.over` found. */
 export function reachFrom(gaps: Gaps, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Reach {
   if (gaps.coverage === 'complete') return { held: 'all', paths: [], why: undefined };
   if (gaps.coverage === 'unknown') return { held: 'unknown', paths: [], why: gaps.why };

@@ -49,14 +49,14 @@ describe('review_access', () => {
     expect(tableOf(text).map((r) => [r['who'], r['roles'], r['through']])).toEqual(rights);
   });
 
-  test('rights on a pool show how many guests it has', async () => {
+  test('shows the guest count for a permission on a pool', async () => {
     const world = worldOf(h.demo);
     const members = [...world.guests.keys()].filter((vmid) => world.poolOf(vmid)?.startsWith('prod') === true);
     const { text } = await h.call('review_access', { user: 'carla' });
     expect(tableOf(text)[0]?.['guests']).toBe(`${members.length} guests`);
   });
 
-  test('all privileges on guests together are shown as "fully manage guests"', async () => {
+  test('summarises the full set of guest privileges as "fully manage guests"', async () => {
     const { text } = await h.call('review_access', { on: '/pool/prod' });
     expect(tableOf(text).find((r) => r['who'] === 'carla@pve')?.['can']).toBe('fully manage guests');
     expect(tableOf(text).find((r) => r['who'] === 'mcp@pve!logs')?.['can']).toBe(
@@ -74,7 +74,7 @@ describe('review_access', () => {
     expect((await as('noacl', { user: 'carla' })).text).toMatch(/^Can't show what carla can do: /);
   });
 
-  test('privileges are resolved as in the cluster, for every user and token on every path', async () => {
+  test('resolves privileges as the cluster does, for every user and token on every path', async () => {
     const world = worldOf(h.demo);
     const { data } = await readAccess(createCall(h.session));
     if (data.acl === undefined || data.roles === undefined) throw new Error('an auditor reads entries and roles');
@@ -172,14 +172,14 @@ describe('review_access', () => {
     expect(tableOf(text).find((r) => r['who'] === 'mcp@pve!blind-one')?.['level']).toBe('locked out');
   });
 
-  test('shows rights on a storage that come through a pool', async () => {
+  test('shows storage permissions inherited from a pool', async () => {
     const rows = tableOf((await h.call('review_access', { on: 'nas-media' })).text);
     expect(rows.map((r) => r['who'])).toContain('root@pam');
     const withPool = tableOf((await h.call('review_access', { on: '/storage/local' })).text);
     expect(withPool.find((r) => r['who'] === 'mcp@pve!scoped')?.['through']).toContain('pool prod');
   });
 
-  test('privilege= shows only its holders, and a misspelt one gets a suggestion', async () => {
+  test('privilege= shows only who holds the privilege, and suggests a correction for a typo', async () => {
     const rows = tableOf((await h.call('review_access', { on: '/', privilege: 'Sys.Modify' })).text);
     expect(rows.map((r) => r['who'])).toEqual([
       'anna@pve',
@@ -235,13 +235,13 @@ describe('review_access', () => {
     ['nas-mediaa', 'Did you mean nas-media?'],
     ['9999', 'There is no guest 9999'],
     ['/vms/10 0', 'is not an ACL path'],
-  ])('on=%s is refused: %s', async (on, said) => {
+  ])('on=%s is rejected: %s', async (on, said) => {
     const { text, isError } = await h.call('review_access', { on });
     expect(isError).toBe(true);
     expect(text).toContain(said);
   });
 
-  test.each(['scoped', 'noacl'] as const)('as %s: reports what is hidden, and claims no findings', async (role) => {
+  test.each(['scoped', 'noacl'] as const)('as %s: reports what is hidden, and returns no findings', async (role) => {
     for (const args of [{}, { on: '/vms/100' }]) {
       const { text, isError } = await as(role, args);
       expect(isError).toBe(false);
@@ -272,7 +272,7 @@ describe('review_access', () => {
     }
   });
 
-  test('the structured form lists the holders', async () => {
+  test('the structured output lists who has access', async () => {
     const { structured } = await as('auditor', { on: '/vms/100' }, 'structured');
     expect(structured).toMatchObject({
       holders: expect.arrayContaining([expect.objectContaining({ who: 'root@pam', can: ['everything'] })]),

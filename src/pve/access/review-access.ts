@@ -105,7 +105,7 @@ export const reviewAccess = defineTool({
   },
 });
 
-/** A user with all its tokens, or only the given token. */
+/** A user and all their tokens, or one specific token. */
 interface UserSelection {
   readonly user: AccessUser;
   readonly token: string | undefined;
@@ -164,7 +164,7 @@ function reviewUser(given: string, data: AccessData, gaps: Gaps, call: Call, inv
   };
 }
 
-/** The names of a pool's guests or, if there are many, only their number. */
+/** Returns the names of a pool's guests, or just a count if there are many. */
 function namesInPool(path: string, inventory: Inventory): readonly string[] | undefined {
   const pool = /^\/pool\/(.+)$/.exec(path)?.[1];
   const members = pool === undefined ? [] : guestsIn(inventory, pool).map(labelOf);
@@ -264,7 +264,7 @@ function lacking(data: AccessData): string {
   return missing.join(' or ');
 }
 
-/** The ACL path for a vmid, an exact name or a path. */
+/** Resolves a vmid, an exact name or a path to an ACL path. */
 export function objectPath(on: string, inventory: Inventory): string {
   const given = on.trim();
   if (given.startsWith('/')) {
@@ -314,7 +314,7 @@ interface PoolMembership {
   readonly unread: readonly string[];
 }
 
-/** The pools that contain an object: for guests from the inventory, for storages with one request per pool. */
+/** Finds the pools that contain an object. Guests are looked up in the inventory; storages take one request per pool. */
 async function poolsOf(call: Call, path: string, inventory: Inventory): Promise<PoolMembership> {
   const vmid = /^\/vms\/(\d+)$/.exec(path)?.[1];
   if (vmid !== undefined) {

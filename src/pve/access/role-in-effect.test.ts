@@ -23,11 +23,11 @@ describe('rolesInEffect', () => {
     row('/pool', 'user', 'mcp@pve', 'PVEAdmin'),
   ];
 
-  it('roles on the same path add up, and entries for the user replace those for its groups', () => {
+  it('roles on the same path are combined, and user entries override group entries', () => {
     expect(effectiveRoles(acl, USER, '/')).toEqual({ roles: ['LogReader', 'PVEAuditor'], own: true });
   });
 
-  it('roles are inherited from above, and entries for other users ignored', () => {
+  it('roles are inherited from parent paths, and entries for other users are ignored', () => {
     expect(effectiveRoles(acl, USER, '/nodes/pve1')).toEqual({ roles: ['LogReader', 'PVEAuditor'], own: false });
   });
 
@@ -36,7 +36,7 @@ describe('rolesInEffect', () => {
     expect(effectiveRoles(acl, USER, '/vms')).toEqual({ roles: ['PVEVMUser'], own: false });
   });
 
-  it('an entry that does not propagate counts at its own path only', () => {
+  it('a non-propagating entry applies only to its exact path', () => {
     expect(effectiveRoles(acl, USER, '/storage').roles).toEqual(['Watcher']);
     expect(effectiveRoles(acl, USER, '/storage/local').roles).toEqual(['LogReader', 'PVEAuditor']);
   });
@@ -45,7 +45,7 @@ describe('rolesInEffect', () => {
     expect(effectiveRoles(acl, USER, '/pool/x').roles).toEqual(['NoAccess']);
   });
 
-  it("a token has its own entries only, not its user's", () => {
+  it("a token does not inherit its user's entries", () => {
     expect(effectiveRoles(acl, { type: 'token', id: 'mcp@pve!a', groups: [] }, '/')).toEqual({ roles: [], own: false });
   });
 });

@@ -5,7 +5,7 @@ import { levelsOf, NO_ACCESS } from './permission-resolution.ts';
 export interface Principal {
   readonly type: 'user' | 'token';
   readonly id: string;
-  /** Groups of a user; tokens have none. */
+  /** The user's groups; empty for a token. */
   readonly groups: readonly string[];
 }
 
@@ -19,8 +19,8 @@ export interface EffectiveRoles {
 }
 
 /**
- * The roles of a principal on a path: the deepest level with entries for it replaces everything above, and on one level, entries
- * for a user replace those for its groups. Ignores roles on pools.
+ * Resolves a principal's roles on a path. The deepest level with matching entries overrides everything above it, and within a
+ * level, user entries override group entries. Ignores roles on pools.
  */
 export function effectiveRoles(acl: readonly AclRow[], principal: Principal, path: string): EffectiveRoles {
   let found: EffectiveRoles = { roles: [], own: false };

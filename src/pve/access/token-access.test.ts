@@ -27,7 +27,7 @@ const OWNER: OwnerFacts = {
 
 const reach = (held: Reach['held'], paths: readonly string[] = []): Reach => ({ held, paths, why: undefined });
 
-/** Facts about a token that holds these privileges on `/` and everything below. */
+/** Builds the facts for a token that holds these privileges on `/` and everything below. */
 function facts(held: Readonly<Record<string, number>>, more: Partial<TokenFacts> = {}): TokenFacts {
   const permissions: ReadonlyMap<string, HeldPrivileges> = parsePermissions(Object.keys(held).length === 0 ? {} : { '/': held });
   return {
@@ -63,7 +63,7 @@ describe('areas', () => {
 });
 
 describe('assessToken', () => {
-  it('a token with PVEAuditor is good and cannot write', () => {
+  it('a token with PVEAuditor is rated good and cannot write', () => {
     const access = assessToken(facts(AUDIT));
     expect(access).toMatchObject({ good: true, canWrite: false, holdsAny: true, excess: [] });
     expect(access.areas.flatMap((a) => a.lacks)).toEqual([]);
@@ -83,7 +83,7 @@ describe('assessToken', () => {
     });
   });
 
-  it('an extra privilege is acceptable only if it opens an area', () => {
+  it('an extra privilege is acceptable only if it gives access to an area', () => {
     expect(assessToken(facts({ ...AUDIT, 'Sys.Syslog': 1 }))).toMatchObject({ good: true, canWrite: false });
     expect(assessToken(facts({ ...AUDIT, 'VM.Backup': 1 }))).toMatchObject({ good: true, canWrite: true });
     expect(assessToken(facts({ ...AUDIT, 'Sys.Modify': 1 }))).toMatchObject({ good: false, canWrite: true });
@@ -97,7 +97,7 @@ describe('assessToken', () => {
 });
 
 describe('excessOf', () => {
-  it('names only the topmost paths if the privilege propagates from there', () => {
+  it('lists only the topmost paths if the privilege propagates from there', () => {
     const held = parsePermissions({
       '/': { 'VM.Audit': 1 },
       '/vms': { 'VM.PowerMgmt': 1 },
@@ -120,7 +120,7 @@ describe('excessOf', () => {
 });
 
 describe('grants', () => {
-  it('include a command for the user if it lacks the privilege or its privileges are hidden', () => {
+  it("include a command for the user if the user's privileges are insufficient or hidden", () => {
     const both = [
       "pveum acl modify / --tokens 'mcp@pve!a' --roles PVEAuditor",
       "pveum acl modify / --users 'mcp@pve' --roles PVEAuditor",
@@ -131,14 +131,14 @@ describe('grants', () => {
     expect(unknown?.notes.join()).toContain('so run the --users line unless mcp@pve already has the role there');
   });
 
-  it('contain only the command for the user if the token is not separated', () => {
+  it('contain only the command for the user if the token has no privilege separation', () => {
     const owner: OwnerFacts = { ...OWNER, token: { privsep: false, expires: 'never', comment: undefined } };
     expect(assessToken(facts({}, { owner, ownerPermissions: new Map() })).grants[0]?.lines).toEqual([
       "pveum acl modify / --users 'mcp@pve' --roles PVEAuditor",
     ]);
   });
 
-  it('name the inherited roles again below /, since an entry there replaces them', () => {
+  it('repeat the inherited roles below /, since an entry there replaces them', () => {
     const acl: AclRow[] = ['PVEAuditor', 'LogReader'].map((role) => ({
       path: '/',
       type: 'token',
@@ -154,20 +154,20 @@ describe('grants', () => {
     ]);
   });
 
-  it('need only one command if it applies to /, and use an existing role that fits', () => {
+  it('need only one command on /, and reuse a suitable existing role', () => {
     const roles = new Map([...ROLES, ['Ours', new Set(['Sys.Syslog'])]]);
     const access = assessToken(facts(AUDIT, { roles, ownerPermissions: parsePermissions({ '/': { 'Sys.Syslog': 1 } }) }));
     expect(grant(access, 'logs', 'optional').lines).toEqual(["pveum acl modify / --tokens 'mcp@pve!a' --roles Ours"]);
   });
 
-  it('need two paths for the details of backups', () => {
+  it('need two paths for backup details', () => {
     const lines = grant(assessToken(facts(AUDIT)), 'backups', 'optional').lines;
     expect(lines[0]).toBe("pveum role add MCPBackupView --privs 'VM.Backup Datastore.AllocateSpace'");
     expect(lines).toContain("pveum acl modify /vms --tokens 'mcp@pve!a' --roles PVEAuditor,MCPBackupView");
     expect(lines).toContain("pveum acl modify /storage --users 'mcp@pve' --roles PVEAuditor,MCPBackupView");
   });
 
-  it('name only the new role if the path already has entries', () => {
+  it('specify only the new role if the path already has entries', () => {
     const acl: AclRow[] = [{ path: '/vms', type: 'token', ugid: 'mcp@pve!a', role: 'PVEAuditor', propagate: true }];
     const owner = parsePermissions({ '/': { ...AUDIT, 'VM.Config.Disk': 1 } });
     expect(grant(assessToken(facts(AUDIT, { acl, ownerPermissions: owner })), 'storage', 'optional').lines[1]).toBe(

@@ -35,14 +35,14 @@ export interface TokenAccess {
   readonly excess: readonly Excess[];
   /** False if the token has no privilege anywhere. */
   readonly holdsAny: boolean;
-  /** True if a privilege allows changing something. */
+  /** True if the token has any write privilege. */
   readonly canWrite: boolean;
   readonly grants: readonly Grant[];
-  /** True if the token has all privileges of PVEAuditor, and no needless ones that allow changes. */
+  /** True if the token has every PVEAuditor privilege and no unnecessary write privileges. */
   readonly good: boolean;
 }
 
-/** Judges what a token can see, what it lacks, and what it holds beyond that. Makes no requests. */
+/** Assesses what a token can see and which privileges are missing or surplus. Makes no requests. */
 export function assessToken(facts: TokenFacts): TokenAccess {
   const [user = facts.identity, name = ''] = facts.identity.split('!');
   const areas = areasOf(facts.release).map((area) => areaAccess(area, facts));
@@ -74,7 +74,7 @@ function areaAccess({ area, reads }: Area, facts: TokenFacts): AreaAccess {
   };
 }
 
-/** Combines the reach of several reads into one value. */
+/** Combines the access levels of several reads into one. */
 function combinedReach(reads: readonly ReadAccess[]): Reach['held'] {
   const kinds = new Set(reads.map((r) => r.held));
   const [only] = kinds;
@@ -83,7 +83,7 @@ function combinedReach(reads: readonly ReadAccess[]): Reach['held'] {
   return kinds.has('except') ? 'except' : 'unknown';
 }
 
-/** Every privilege that isn't an audit privilege, with the topmost paths where it is held; those that change things first. */
+/** Lists the non-audit privileges, write privileges first, each with the topmost paths where it is held. */
 export function excessOf(permissions: ReadonlyMap<string, HeldPrivileges>, release: Release): readonly Excess[] {
   const where = new Map<string, string[]>();
   for (const [path, held] of permissions) {

@@ -2,11 +2,11 @@ import type { Privilege } from '../../api/privileges.ts';
 import { atLeast, type Release } from '../../api/release.ts';
 import type { AclRow, HeldPrivileges } from '../../api/rights.ts';
 
-/** What this program can read with a privilege, and where it is required. */
+/** Data that this program can read, and the privilege and ACL path required to read it. */
 export interface Read {
-  /** What it shows: `storages, their usage, ISO images and templates`. */
+  /** Describes the data, e.g. `storages, their usage, ISO images and templates`. */
   readonly opens: string;
-  /** One of these is enough; the first one is the one to grant. */
+  /** Any one of these is enough; the first is recommended. */
   readonly any: readonly [Privilege, ...Privilege[]];
   /** ACL path. */
   readonly on: string;
@@ -20,7 +20,7 @@ export interface Read {
   readonly kind: 'core' | 'optional' | 'discouraged';
 }
 
-/** One area of the cluster, in an administrator's words. */
+/** An area of the cluster, named as an administrator would know it. */
 export interface Area {
   readonly area: string;
   readonly reads: readonly Read[];
@@ -49,7 +49,8 @@ const further = (
 });
 
 /**
- * Everything that this program reads, by area, with the release's privileges. Areas that the release doesn't have are left out.
+ * Lists everything this program reads, by area, with the privileges required in the given release. Omits areas that the release
+ * doesn't have.
  *
  * Source: the privilege checks of the endpoints in `api/endpoints.ts`.
  */
@@ -131,8 +132,8 @@ const READ_ONLY_PRIVILEGES: ReadonlySet<string> = new Set(['Sys.Syslog', 'VM.Gue
 const DEPENDENT_PRIVILEGES: ReadonlySet<string> = new Set(['SDN.Use', 'Mapping.Use']);
 
 /**
- * What a non-audit privilege allows: `reads` shows more than configuration and state, `uses` changes something only together with
- * another privilege, `changes` is everything else. Unknown privileges of later releases count as `changes`.
+ * What a non-audit privilege allows: `reads` reveals more than configuration and state, `uses` allows changes only in combination
+ * with another privilege, and `changes` is everything else. Unknown privileges from later releases count as `changes`.
  */
 export type Effect = 'reads' | 'uses' | 'changes';
 
@@ -143,9 +144,9 @@ export function effectOf(privilege: string): Effect {
 
 /**
  * How much a privilege covers.
- * - `all`: certainly everything
- * - `except`: everything except what is below `paths`
- * - `some`: only what is below `paths`
+ * - `all`: known to cover everything
+ * - `except`: everything except objects under `paths`
+ * - `some`: only objects under `paths`
  * - `none`
  * - `unknown`: held, but a deeper ACL entry may override it (or the privileges could not be read); `why` gives the reason
  */
@@ -161,7 +162,7 @@ export interface OwnerFacts {
   /** Epoch seconds. */
   readonly expires: number | 'never' | undefined;
   readonly groups: readonly string[];
-  /** Undefined if the user has no token of this name. */
+  /** Undefined if the user has no token with this name. */
   readonly token:
     | {
         readonly privsep: boolean | undefined;
@@ -171,7 +172,7 @@ export interface OwnerFacts {
     | undefined;
 }
 
-/** What was read about a token; `undefined` always means that it can't be read. */
+/** The data collected about a token. A field is `undefined` only if it couldn't be read. */
 export interface TokenFacts {
   /** `user@realm!name` */
   readonly identity: string;

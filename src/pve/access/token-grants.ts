@@ -5,7 +5,7 @@ import { aclArguments } from './access-review.ts';
 import { effectiveRoles, type Principal } from './role-in-effect.ts';
 import { type AreaAccess, isAudit, type ReadAccess, type TokenFacts } from './token-areas.ts';
 
-/** Commands with which an administrator can give the token more access. This program never runs them. */
+/** Commands that an administrator can run to give the token more access. This program never runs them. */
 export interface Grant {
   /** True for the single grant that covers all of PVEAuditor. */
   readonly everything: boolean;
@@ -18,7 +18,7 @@ export interface Grant {
   readonly kind: 'core' | 'optional' | 'discouraged';
   /** Commands to run as root on any node. */
   readonly lines: readonly string[];
-  /** Remarks, one sentence each. */
+  /** One sentence per note. */
   readonly notes: readonly string[];
 }
 
@@ -53,7 +53,7 @@ const AUDITOR = 'PVEAuditor';
 const MANY_AREAS = 3;
 const MAX_PATHS = 4;
 
-/** The grants for everything that the token lacks, core ones first. */
+/** Builds the grants for all missing privileges, core grants first. */
 export function grantsFor(areas: readonly AreaAccess[], facts: TokenFacts): readonly Grant[] {
   const lacking = areas.filter((a) => a.lacks.some((r) => r.held !== 'except'));
   const core = lacking.map((a) =>
@@ -145,7 +145,7 @@ function grant(areas: readonly string[], reads: readonly ReadAccess[], kind: Gra
   };
 }
 
-/** A role on `/vms` doesn't reach a guest that has permissions of its own. */
+/** Warns that a role on `/vms` doesn't apply to guests that have their own ACL entries. */
 function overrideNotes({ on, any: [privilege] }: ReadAccess['read'], { permissions }: TokenFacts): readonly string[] {
   if (on === '/') return [];
   const own = [...permissions].flatMap(([path, held]) =>
@@ -166,8 +166,8 @@ interface PathPrivileges {
 }
 
 /**
- * The commands that grant a role on some paths. A privilege-separated token has only what both it and its user have, so the user
- * gets a line too, unless it certainly has the privileges already.
+ * Builds the commands that grant a role on the given paths. A privilege-separated token is limited to its user's privileges, so the
+ * role is also granted to the user, unless the user is known to have the privileges already.
  */
 function aclLines(
   role: string,
@@ -200,8 +200,8 @@ function aclLines(
 }
 
 /**
- * The roles for a new ACL entry. An entry below `/` replaces inherited roles, so it must repeat them. It also needs PVEAuditor,
- * because the suggested commands must work together in any order.
+ * Returns the roles for a new ACL entry. An entry below `/` replaces inherited roles, so it must repeat them. It also needs
+ * PVEAuditor, because the suggested commands must work in any order.
  */
 function rolesToGrant(
   role: string,
@@ -236,7 +236,7 @@ function holds(permissions: ReadonlyMap<string, HeldPrivileges>, privilege: stri
   return up === undefined ? holds(permissions, privilege, above) : up.get(privilege) === true;
 }
 
-/** Entries on deeper paths that take a privilege away again. Another grant doesn't help: these entries must be removed. */
+/** Handles entries on deeper paths that revoke a privilege. These must be removed, since another grant wouldn't help. */
 function revokedBelow(area: AreaAccess, facts: TokenFacts): readonly Grant[] {
   return area.lacks
     .filter((r) => r.held === 'except')

@@ -7,7 +7,7 @@ export function expiryText(expires: number | 'never' | undefined, nowMs: number)
   return typeof expires === 'number' ? formatTime(expires, nowMs) : expires;
 }
 
-/** The distinct privileges that are missing for these reads, such as `VM.Audit on /vms`. */
+/** Lists the distinct missing privileges for these reads, such as `VM.Audit on /vms`. */
 export function missingText(reads: readonly ReadAccess[]): readonly string[] {
   return [
     ...new Set(
@@ -19,10 +19,10 @@ export function missingText(reads: readonly ReadAccess[]): readonly string[] {
   ];
 }
 
-/** Maximum number of paths that are named; the rest are only counted. */
+/** Maximum number of paths to list; the rest are only counted. */
 const NAMED_PATHS = 4;
 
-/** Why an area isn't completely visible, in a few words; undefined if there is nothing to add. */
+/** Briefly explains why an area isn't fully visible. Returns undefined if there is nothing to add. */
 export function reachText(area: AreaAccess): string | undefined {
   const words = area.reads.flatMap((r) => {
     if (r.held === 'some') return [`only ${pathsText(r.paths)}`];
@@ -51,7 +51,7 @@ export function tokenHeadline(access: TokenAccess): string {
   return `${access.identity.id} ${sees}${more}; ${writeText(access)}`;
 }
 
-/** Whether the token could change something, judged by its privileges. */
+/** Describes whether the token's privileges allow changes. */
 export function writeText(access: TokenAccess): string {
   const changing = access.excess.filter((e) => e.effect === 'changes');
   if (changing.length > 0) return `${changing.length} of its privileges ${changing.length === 1 ? 'allows' : 'allow'} changes`;

@@ -34,14 +34,14 @@ function runs(known: number | undefined, ...own: readonly GuestRun[]): BackupRun
 const ok = (ago: number): GuestRun => ({ time: night(ago), ok: true, why: undefined, storage: undefined });
 const failed = (ago: number, why?: string): GuestRun => ({ time: night(ago), ok: false, why, storage: undefined });
 
-test('a day without a backup is unknown, unless the runs of that day are known', () => {
+test("a day without a backup is unknown unless that day's runs are known", () => {
   const kept = guest([night(0), night(1), night(2)]);
   expect(daysOf(kept, 'fresh', runs(undefined), NOW)).toBe('???????????bbb');
   expect(daysOf(kept, 'fresh', runs(night(30)), NOW)).toBe('nnnnnnnnnnnbbb');
   expect(daysOf(kept, 'fresh', runs(night(5)), NOW)).toBe('?????????nnbbb');
 });
 
-test('a successful run counts as a backup even if the backup was pruned since', () => {
+test('a successful run counts as a backup even if the backup has since been pruned', () => {
   expect(daysOf(guest([night(1)]), 'fresh', runs(night(30), ok(1), failed(2), failed(3), ok(4), ok(5)), NOW)).toBe(
     'nnnnnnnnbboobf',
   );
@@ -52,7 +52,7 @@ test('today shows the current state of the guest', () => {
   expect(daysOf(guest([night(3)]), 'old', runs(undefined), NOW)).toBe('??????????b??o');
 });
 
-test('the reason is the most specific one that is known', () => {
+test('gives the most specific known reason', () => {
   const why = (more: Partial<GuestCoverage>, ...own: readonly GuestRun[]) => reasonOf(guest([], more), 'old', runs(0, ...own));
   expect(why({}, failed(1, 'no space'), failed(2), ok(3))).toBe('failed 2 times: no space');
   expect(why({}, ok(1), failed(2))).toBe('never backed up by nightly');

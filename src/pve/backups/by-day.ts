@@ -7,14 +7,14 @@ const DAYS = 14;
 /** How far back to read runs. A backup made before the first day may still be fresh on that day. */
 export const RUNS_SPAN = DAYS * DAY + UNKNOWN_SCHEDULE;
 
-/** Describes the column `days`, which has one letter per day. */
+/** Describes the `days` column, which has one letter per day. */
 export const DAYS_ABOUT = `end of each of the last ${DAYS} days (UTC): b backed up that day, f an earlier one still fresh, o too old, n none found, ? unknown`;
 
 const TODAY: Readonly<Record<Restorable, string>> = { fresh: 'f', old: 'o', none: 'n', unseen: '?' };
 
 /**
- * How well a guest was backed up at the end of each day, oldest first. If a backup was pruned, only the log of its run shows that
- * it existed, so days for which the logs are incomplete may be unknown.
+ * Returns a guest's backup status at the end of each day, oldest first. The task log is the only record of a pruned backup, so days
+ * with incomplete logs may be unknown.
  *
  * @param now seconds since the epoch
  */
@@ -36,7 +36,7 @@ export function daysOf(c: GuestCoverage, today: Restorable, runs: BackupRuns, no
   }).join('');
 }
 
-/** Why a guest has no fresh backup, or what is missing from it, in a few words. */
+/** Briefly explains why a guest has no fresh backup, or what its backup excludes. */
 export function reasonOf(c: GuestCoverage, today: Restorable, runs: BackupRuns): string | undefined {
   if (today === 'fresh') return c.excluded.length === 0 ? undefined : `without ${c.excluded.join(', ')}`;
   const own = runs.byGuest.get(c.guest.vmid) ?? [];

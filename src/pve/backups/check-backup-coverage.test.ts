@@ -17,11 +17,11 @@ describe('check_backup_coverage', () => {
     const outcome = await callAs(h.demo, role, 'check_backup_coverage', args);
     return { ...outcome, rows: guestsOf(outcome.text) };
   };
-  /** The text gives tables a title only if there are several. */
+  /** In text output, tables have titles only if there is more than one. */
   const guestsOf = (text: string): Rows => tableOf(text, text.includes('## guests') ? 'guests' : undefined);
   const states = (rows: Rows) => Object.fromEntries(rows.map((r) => [r['vmid'], r['state']]));
 
-  test.each(['auditor', 'full'] as const)('as %s: reports the right state of every guest', async (role) => {
+  test.each(['auditor', 'full'] as const)('as %s: reports the correct state for every guest', async (role) => {
     const { rows, text } = await as(role);
     expect(rows).toHaveLength([...worldOf(h.demo).guests.values()].filter((g) => !g.template).length);
     expect(states(rows)).toMatchObject({
@@ -45,7 +45,7 @@ describe('check_backup_coverage', () => {
     expect(text.length).toBeLessThan(6_000);
   });
 
-  test('days and reasons can be requested, and come from the logs of the runs', async () => {
+  test('derives days and reasons from the task logs on request', async () => {
     const noon = await openHarness({ frozenClock: true });
     const rows = guestsOf((await noon.call('check_backup_coverage', { fields: ['vmid', 'days', 'reason'] })).text);
     await noon.close();
@@ -57,7 +57,7 @@ describe('check_backup_coverage', () => {
     expect(of(131)?.['days']).toBe('?'.repeat(14));
   });
 
-  test('last_backup is right even where only the prune dry run shows it', async () => {
+  test('last_backup is correct even if only the prune dry run reveals it', async () => {
     const { rows } = await as('auditor');
     const world = worldOf(h.demo);
     const all = world.nodes
@@ -78,7 +78,7 @@ describe('check_backup_coverage', () => {
     expect(order.lastIndexOf('stale')).toBeLessThan(order.indexOf('covered'));
   });
 
-  test('a broken backup is ignored with the backup privileges; without them, any backup counts as good', async () => {
+  test('ignores a broken backup if the token has backup privileges, and otherwise counts any backup as good', async () => {
     const full = await as('full');
     expect(full.rows.find((r) => r['vmid'] === '220')).toMatchObject({
       state: 'stale',
@@ -101,7 +101,7 @@ describe('check_backup_coverage', () => {
     expect(auditor.text).toContain('may belong to another cluster');
   });
 
-  test('backups of a hidden guest are not reported as those of a deleted one', async () => {
+  test("a hidden guest's backups are not attributed to a deleted guest", async () => {
     const { blindVmid } = worldOf(h.demo).areas.access.scenario;
     const { text, rows } = await as('blind-one');
     expect(rows.every((r) => r['vmid'] !== String(blindVmid))).toBe(true);
@@ -133,7 +133,7 @@ describe('check_backup_coverage', () => {
     expect(rows.find((r) => r['vmid'] === '130')?.['issues']).toBe('no job can back it up while pve3 is offline');
   });
 
-  test('a guest is unreachable, not stale, if the target of its job does not answer', async () => {
+  test("a guest is unreachable, not stale, if its job's target storage does not respond", async () => {
     const other = await openHarness({ authDelayMs: 1 });
     try {
       other.demo.faults.add({ kind: 'status-500', match: /\/storage\/pbs-main\/prunebackups/ });
@@ -162,7 +162,7 @@ describe('check_backup_coverage', () => {
     [{ node: 'PVE1' }, 'Did you mean pve1?'],
     [{ vmid: 99_999 }, 'There is no guest 99999'],
     [{ state: 'bad' }, 'state'],
-  ])('%j is refused', async (args, said) => {
+  ])('%j is rejected', async (args, said) => {
     const { text, isError } = await as('auditor', args);
     expect(isError).toBe(true);
     expect(text).toContain(said);
@@ -185,7 +185,7 @@ describe('check_backup_coverage', () => {
     expect(asked.every((p) => !p.startsWith('/nodes/pve3'))).toBe(true);
   });
 
-  test('state=no-job returns the same guests as the whole answer, but reads only the jobs', async () => {
+  test('state=no-job agrees with the unfiltered answer, but reads only the jobs', async () => {
     const { rows } = await as('auditor');
     const before = h.demo.requests.length;
     const alone = await as('auditor', { state: 'no-job' });
@@ -196,7 +196,7 @@ describe('check_backup_coverage', () => {
     expect(asked.filter((path) => !path.startsWith('/access/'))).toEqual(['/cluster/resources', '/cluster/backup']);
   });
 
-  test('if backup servers must be asked guest by guest, many guests are paged by number', async () => {
+  test('paginates many guests by vmid if backup servers must be queried per guest', async () => {
     const big = await openHarness({ nodes: 5, guests: 200 });
     try {
       const seen: string[] = [];
@@ -263,13 +263,13 @@ describe('check_backup_coverage', () => {
     }
   });
 
-  test('the structured form has typed values', async () => {
+  test('the structured output has typed values', async () => {
     const { structured } = await h.call('check_backup_coverage', { vmid: 100 }, { form: 'structured' });
     expect(structured).toMatchObject({ guests: [{ vmid: 100, state: 'covered', max_age_s: 129_600, excluded: ['scsi1'] }] });
   });
 });
 
-test("a job without a storage is judged by its node's default storage", async () => {
+test("a job without a storage is checked against its node's default storage", async () => {
   const h = await openHarness();
   const serve = (match: RegExp, data: unknown) =>
     h.demo.faults.add({ kind: 'changed', match, change: () => ({ body: JSON.stringify({ data }) }) });

@@ -42,7 +42,7 @@ const MAX_SERVER_READS = 120;
 const MAX_LOGS = 60;
 /** Maximum number of backup logs to read if only each guest's last run matters. */
 const MAX_LAST_LOGS = 10;
-/** Sort key prefix for rows of a guest-by-guest scan of backup servers that spans several pages. */
+/** Sort key prefix used when a per-guest scan of backup servers spans several pages. */
 const SCAN = 'scan';
 
 const guestColumns = {
@@ -197,7 +197,7 @@ function ageOf(given: string): number {
   return -parseTimeParam('max_age', given, 0);
 }
 
-/** The results, for one page, of scanning backup servers that can only be queried guest by guest. */
+/** One page of results from backup servers that can only be queried per guest. */
 interface Scan {
   readonly server: ServerBackups;
   /** True if the rows are sorted by vmid, because they need more than one page. */
@@ -242,7 +242,9 @@ interface LabelledOrphan extends OrphanGroup {
   readonly label: Absence | 'VMID now belongs to another guest';
 }
 
-/** Labels orphaned backups with the reason, such as a deleted guest or a reused VMID. Drops those of hidden guests. */
+/**
+ * Labels orphaned backups with the reason, such as a deleted guest or a reused VMID. Drops backups that belong to hidden guests.
+ */
 async function labelled(call: Call, orphans: readonly OrphanGroup[], guests: Gaps): Promise<readonly LabelledOrphan[]> {
   const numbers = orphans.filter((o) => !o.numberReused).flatMap((o) => o.vmid ?? []);
   const absence = await absenceOf(call, numbers, guests);

@@ -77,7 +77,7 @@ test.each<[string, readonly GuestRun[], readonly Backup[], readonly RegExp[]]>([
   ['the storage of the last backup is silent', [run(5 * H, { storage: 'usb' })], [], [/^some storages couldn't/]],
   ['the storage of the last backup is unknown', [run(5 * H, { storage: undefined })], [], [/^some storages couldn't/]],
   ['the last run failed', [run(H, { ok: false, why: 'full' }), run(30 * H)], [backup(30 * H)], [/^last run failed: full$/]],
-])('issues if %s', (_, runs, backups, issues) => {
+])('reports the expected issues if %s', (_, runs, backups, issues) => {
   const said = judge({ backups, runs: new Map([[100, runs]]) }).issues;
   expect(said).toHaveLength(issues.length);
   for (const [index, issue] of issues.entries()) expect(said[index]).toMatch(issue);
@@ -149,7 +149,7 @@ describe('state', () => {
     expect(judge(facts, maxAge).state).toBe(state);
   });
 
-  test('an unplugged disk of one job does not hide the failure of another', () => {
+  test("one job's unplugged disk does not mask another job's failure", () => {
     const jobs = [job(), job({ ...monthly, storage: 'usb' })];
     expect(judge({ jobs, backups: [backup(9 * D)] })).toMatchObject({ state: 'stale', allowed: 36 * H });
     expect(judge({ jobs })).toMatchObject({ state: 'no-usable-backup-found' });
@@ -161,7 +161,7 @@ describe('state', () => {
     expect(judge({ jobs: away, backups: [backup(9 * D)] })).toMatchObject({ state: 'unreachable', allowed: 36 * H });
   });
 
-  test('a manual backup does not make up for old backups by the jobs, unless the jobs made none', () => {
+  test('a manual backup does not make up for stale scheduled backups, but counts if there are none', () => {
     const jobs = [job({ storage: 'nas' })];
     const byHand = backup(H, { storage: 'local' });
     expect(judge({ jobs, backups: [byHand, backup(9 * D)] })).toMatchObject({
@@ -173,13 +173,13 @@ describe('state', () => {
     expect(judge({ jobs, backups: [byHand, backup(9 * D)] }, 2 * H).state).toBe('covered');
   });
 
-  test('a backup is not missing if it may be on a server that was not asked', () => {
+  test('a backup is not reported as missing if it may be on a server that was not queried', () => {
     const blind = { places: [place('pbs', 'guests')], server: NO_SERVER };
     expect(judge(blind).state).toBe('hidden');
     expect(judge({ ...blind, backups: [backup(9 * D)] }).state).toBe('stale');
   });
 
-  test('a job that names no storage writes to the default of the node', () => {
+  test("a job without a storage writes to the node's default storage", () => {
     const bare = job({ storage: undefined, defaults: new Map([['pve1', 'nas']]) });
     expect(judge({ jobs: [bare], backups: [backup(9 * D)] }).state).toBe('stale');
     expect(judge({ jobs: [bare] }).state).toBe('no-usable-backup-found');
@@ -187,7 +187,7 @@ describe('state', () => {
     expect(untold).toMatchObject({ state: 'hidden', issues: ['backups on the default storage of pve1 not visible'] });
   });
 
-  test('a guest whose pool is hidden may be covered by a job for a pool', () => {
+  test('a guest whose pool is hidden may be covered by a pool-based job', () => {
     const jobs = [job({ selection: { kind: 'pool', pool: 'prod', hidden: true } })];
     expect(judge({ jobs }).state).toBe('hidden');
     expect(judge({ jobs, of: guest({ pool: 'prod' }) }).state).toBe('no-usable-backup-found');
@@ -196,7 +196,7 @@ describe('state', () => {
 });
 
 describe('details', () => {
-  test('every flawed backup is reported, and the last good one counts', () => {
+  test('reports every bad backup, and uses the last good one', () => {
     const bad = { verification: 'failed' };
     const c = judge({
       backups: [
@@ -213,7 +213,7 @@ describe('details', () => {
     expect(c).toMatchObject({ state: 'covered', count: 4, last: { time: NOW - 5 * H } });
   });
 
-  test('the retention is that of the job, or else of its storage', () => {
+  test("uses the job's retention, falling back to the storage's", () => {
     const definitions = [definition('nas', { retention: 'keep-daily=7' })];
     expect(judge({ jobs: [job({ retention: 'keep-last=3' })], definitions }).retention).toBe('keep-last=3');
     expect(judge({ definitions }).retention).toBe('keep-daily=7');
@@ -268,14 +268,14 @@ describe('details', () => {
   });
 });
 
-test('a backup can be late by half the interval of its job, but at least 2 h and at most a day', () => {
+test("allows a backup to be late by half its job's interval, clamped to between 2 h and a day", () => {
   expect(allowedAge({ schedule: '02:00' })).toBe(36 * H);
   expect(allowedAge({ schedule: 'hourly' })).toBe(3 * H);
   expect(allowedAge({ schedule: 'sat 03:30' })).toBe(8 * D);
   expect(allowedAge({ schedule: undefined })).toBe(8 * D);
 });
 
-test('a backup is flawed if its verification failed or it is too small', () => {
+test('a backup is bad if it failed verification or is too small', () => {
   expect(flawOf(backup(1))).toBeUndefined();
   expect(flawOf(backup(1, { verification: 'none' }))).toBeUndefined();
   expect(flawOf(backup(1, { verification: 'failed' }))).toBe('failed verification');

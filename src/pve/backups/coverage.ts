@@ -11,14 +11,14 @@ import type { ClusterBackups, JobVolumes, LocationReading, ServerBackups } from 
 import { type BackupJob, targetOf } from './read-jobs.ts';
 
 /**
- * - `covered`: the last good backup by the guest's jobs is recent enough for the most frequent job; if these jobs made none, any
- *   other backup counts
+ * - `covered`: the last good backup from the guest's jobs is recent enough for the most frequent job; if the jobs made no backups,
+ * any other backup counts
  * - `stale`: the last good backup is too old for a job whose storage is neither hidden nor unreachable
- * - `no-usable-backup-found`: in an enabled job, but without a visible good backup; storages that weren't read may hold one
- * - `no-job`: in no enabled job
- * - `hidden`: can't be known: a privilege is missing, or a storage was skipped
- * - `unreachable`: can't be known now: the job's storage or the storage's node does not answer
- * - `template`: not judged
+ * - `no-usable-backup-found`: in an enabled job, but no good backup is visible; there may be one on a storage that wasn't read
+ * - `no-job`: not in any enabled job
+ * - `hidden`: unknown because a privilege is missing or a storage was skipped
+ * - `unreachable`: currently unknown because the job's storage or its node isn't responding
+ * - `template`: not evaluated
  */
 export const COVERAGE_STATES = [
   'no-usable-backup-found',
@@ -31,7 +31,7 @@ export const COVERAGE_STATES = [
 ] as const;
 export type CoverageState = (typeof COVERAGE_STATES)[number];
 
-/** The data that decides the state of each guest's backups. */
+/** The input for determining each guest's backup state. */
 export interface BackupFacts {
   /** Undefined if jobs can't be read. */
   readonly jobs: readonly BackupJob[] | undefined;
@@ -39,7 +39,7 @@ export interface BackupFacts {
   /** Backups on servers that this token can only read guest by guest. */
   readonly server: Pick<ServerBackups, 'backups' | 'asked' | 'failed'>;
   readonly definitions: readonly StorageDefinition[];
-  /** True if no storage is hidden. A storage without a definition then doesn't exist. */
+  /** True if no storage is hidden, so a storage without a definition is known not to exist. */
   readonly allStorages: boolean;
   /** Volumes that jobs exclude, by guest. */
   readonly volumes?: ReadonlyMap<number, JobVolumes> | undefined;
@@ -51,7 +51,7 @@ export interface BackupFacts {
 export interface CoverageOptions {
   /** Seconds since the epoch. */
   readonly now: number;
-  /** Maximum age in seconds, instead of the one derived from schedules. */
+  /** Maximum age in seconds. Overrides the limit derived from the schedules. */
   readonly maxAge?: number | undefined;
 }
 
@@ -60,20 +60,20 @@ export interface GuestCoverage {
   readonly state: CoverageState;
   /** Enabled jobs that select the guest. */
   readonly jobs: readonly string[] | undefined;
-  /** The newest visible backup without a known flaw. */
+  /** The newest visible backup with no known defects. */
   readonly last: Backup | undefined;
   /** When the good backups were made, in seconds since the epoch. */
   readonly times: readonly number[];
-  /** Age in seconds of the backup that decides the state; undefined without one. */
+  /** Age in seconds of the backup that determines the state, if there is one. */
   readonly age: number | undefined;
   /** The limit that `age` was compared with, in seconds, if any. */
   readonly allowed: number | undefined;
-  /** Number of backups that were found; undefined if none was found but there may be some. */
+  /** Number of backups found; undefined instead of zero if the search was incomplete. */
   readonly count: number | undefined;
   readonly protectedCount: number;
   readonly excluded: readonly string[];
   readonly retention: string | undefined;
-  /** Problems and remarks in addition to the state. */
+  /** Problems and notes that the state doesn't convey. */
   readonly issues: readonly string[];
 }
 
@@ -84,8 +84,8 @@ const DAY = 86_400;
 export const UNKNOWN_SCHEDULE = 8 * DAY;
 
 /**
- * How old the last backup of a job may be, in seconds: the longest interval between its scheduled runs, plus half of that (at least
- * two hours, at most a day) for the run itself. Daily: 36 h; weekly: 8 d.
+ * Returns the maximum age of a job's last backup, in seconds: the longest interval between scheduled runs, plus half as much again
+ * (at least two hours, at most a day) for the run itself. Daily: 36 h; weekly: 8 d.
  */
 export function allowedAge(job: Pick<BackupJob, 'schedule'>): number {
   const pause = job.schedule === undefined ? undefined : longestPause(job.schedule);
@@ -104,7 +104,7 @@ interface Target {
   readonly needs?: string | undefined;
 }
 
-/** Returns a function that judges one guest. Data shared by all guests is prepared only once. */
+/** Returns a function that evaluates one guest. Data shared by all guests is prepared only once. */
 export function backupJudge(facts: BackupFacts, options: CoverageOptions): (guest: Guest) => GuestCoverage {
   const backupsOf = backupsByGuest([...facts.everywhere.backups, ...facts.server.backups]);
   const enabled = facts.jobs?.filter((job) => job.enabled);
@@ -150,9 +150,9 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
 }
 
 /**
- * What the last run reports about a guest, and whether the last good backup still exists.
+ * Reports whether the guest's last run failed and whether its last good backup has disappeared.
  *
- * @param isRead whether all backups on a storage are known; called with undefined, it checks every storage
+ * @param isRead whether all backups on a storage are known; checks every storage if passed undefined
  */
 function runIssues(
   runs: readonly GuestRun[],
@@ -219,7 +219,7 @@ function verdictOn(
   if (late.some(({ state }) => state === 'hidden') || targets.some(({ state }) => state === 'unasked'))
     return verdict('hidden', late);
   if (byJobs === undefined && unasked) return verdict('hidden', late);
-  // Jobs on an unreachable storage can't be judged, but one overdue job on another storage is enough to report a failure.
+  // Jobs on an unreachable storage can't be evaluated, but one overdue job on another storage is enough to report a failure.
   const failed = late.filter(({ state }) => state !== 'unreachable');
   if (failed.length === 0) return verdict('unreachable', late);
   return verdict(judged === undefined ? 'no-usable-backup-found' : 'stale', failed);
@@ -230,7 +230,7 @@ function wasSkipped({ vmid }: Guest, { server, everywhere }: BackupFacts): boole
   return !server.asked.has(vmid) && !server.failed.has(vmid) && everywhere.places.some(({ state }) => state === 'guests');
 }
 
-/** Where a job writes the guest's backups, and whether they could be read. */
+/** Determines where a job writes the guest's backups, and whether they could be read. */
 function targetOfJob(job: BackupJob, guest: Guest, facts: BackupFacts): Target {
   const storage = targetOf(job, guest.node);
   if (storage === undefined)
@@ -251,7 +251,7 @@ function targetOfJob(job: BackupJob, guest: Guest, facts: BackupFacts): Target {
   return { job, storage, state: place.state, needs: place.needs };
 }
 
-/** Whether every storage that may hold backups of the guest was read; with `only`, whether that storage was. */
+/** Whether every storage that may hold the guest's backups was read. `only` limits the check to one storage. */
 function isAllRead(guest: Guest, { allStorages, server, everywhere }: BackupFacts, only?: string): boolean {
   const isRead = ({ state, node }: LocationReading): boolean =>
     state === 'read' || (state === 'guests' && server.asked.has(guest.vmid)) || (node !== undefined && node !== guest.node);
@@ -272,7 +272,7 @@ function targetIssue({ storage, state, needs }: Target, { node }: Guest): readon
 /** Sort key: the worst coverage comes first. */
 export function coverageRank(c: GuestCoverage): number {
   const rank = COVERAGE_STATES.indexOf(c.state) * 10;
-  // A guest in no job is worse off if it has no backup at all.
+  // A guest without a job ranks worse if it also has no backups.
   if (c.state === 'no-job') return c.last === undefined ? 1 : rank;
   return c.state === 'covered' && c.issues.length + c.excluded.length === 0 ? rank + 5 : rank;
 }
@@ -287,7 +287,7 @@ export interface OrphanGroup {
   /** In bytes; undefined if sizes are hidden. */
   readonly size: number | undefined;
   readonly protectedCount: number;
-  /** A guest with this vmid is visible, but of the other type: the vmid was reused. */
+  /** True if the vmid was reused, i.e. it now belongs to a visible guest of the other type. */
   readonly numberReused: boolean;
 }
 
@@ -326,7 +326,9 @@ function belongsTo(backup: Backup, kinds: ReadonlyMap<number, GuestType>): boole
   return kind !== undefined && (backup.type === undefined || backup.type === kind);
 }
 
-/** Finds a guest's backups. They are indexed once, because searching all backups for every guest would be slow. */
+/**
+ * Returns a function that looks up a guest's backups. Uses an index, because searching all backups for every guest would be slow.
+ */
 export function backupsByGuest(backups: readonly Backup[]): (guest: Guest) => readonly Backup[] {
   const byVmid = new Map<number, Backup[]>();
   for (const backup of backups) {

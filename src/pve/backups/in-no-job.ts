@@ -5,7 +5,7 @@ import { type Guest, guestCoverage } from '../inventory/read-inventory.ts';
 import { jobCoverage } from './job-coverage.ts';
 import { readSelections } from './read-jobs.ts';
 
-/** The guests that are in no enabled backup job. This needs only the jobs, so no backups are read. */
+/** Finds the guests that aren't in any enabled backup job. This needs only the jobs, so no backups are read. */
 export async function guestsWithoutJob(call: Call, guests: readonly Guest[]) {
   const [{ data: jobs, ...gaps }, coverage] = await Promise.all([readSelections(call), guestCoverage(call)]);
   const { uncovered } = jobCoverage(jobs, guests);

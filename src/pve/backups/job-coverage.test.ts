@@ -29,7 +29,7 @@ describe('which guests a job selects', () => {
     expect(guests.filter((g) => jobSelects(job(row), g)).map((g) => g.vmid)).toEqual(expected);
   });
 
-  test('disabled jobs cover no guests, templates need no job, and missing guests are named', () => {
+  test('disabled jobs cover no guests, templates need no job, and missing guests are listed', () => {
     const jobs = [job({ id: 'off', all: 1, enabled: 0 }), job({ id: 'on', vmid: '100,999' })];
     const { uncovered, missing, jobsOf } = jobCoverage(jobs, guests);
     expect(uncovered.map((g) => g.vmid)).toEqual([101]);
@@ -37,7 +37,7 @@ describe('which guests a job selects', () => {
     expect([...missing]).toEqual([['on', [999]]]);
   });
 
-  test('rows without an id are skipped, and old forms of schedule and retention are understood', () => {
+  test('skips rows without an id, and parses legacy schedule and retention formats', () => {
     const jobs = parseBackupJobs([
       { all: 1 },
       null,

@@ -2,8 +2,8 @@ import type { Guest } from '../inventory/read-inventory.ts';
 import type { BackupJob } from './read-jobs.ts';
 
 /**
- * Whether a job selects a guest, even if the job is disabled. A job selects all guests except excluded ones, the members of a pool
- * (not of nested pools), or listed guests; if it has a node, only guests there. Undefined if the guest's pool is hidden.
+ * Whether a job selects a guest, even if the job is disabled. A job selects either all guests minus exclusions, a pool's direct
+ * members, or an explicit list, and can be restricted to one node. Returns undefined if the guest's pool is hidden.
  */
 export function jobSelects(job: BackupJob, guest: Pick<Guest, 'vmid' | 'node' | 'pool'>): boolean | undefined {
   const { selection } = job;
@@ -16,15 +16,15 @@ export function jobSelects(job: BackupJob, guest: Pick<Guest, 'vmid' | 'node' | 
 export interface JobCoverage {
   /** Ids of the enabled jobs that select each guest, by vmid. */
   readonly jobsOf: ReadonlyMap<number, readonly string[]>;
-  /** Guests that are certainly in no enabled job, except templates. */
+  /** Guests known not to be in any enabled job, excluding templates. */
   readonly uncovered: readonly Guest[];
-  /** Templates that are certainly in no enabled job. */
+  /** Templates known not to be in any enabled job. */
   readonly templates: readonly Guest[];
-  /** Vmids that a job lists although the token sees no such guest, by job. */
+  /** For each job, the listed vmids that don't match a visible guest. */
   readonly missing: ReadonlyMap<string, readonly number[]>;
 }
 
-/** Which guests are in which enabled job. The API's own "not backed up" list can't be used, because it counts disabled jobs. */
+/** Matches guests to enabled jobs. The API's "not backed up" list can't be used, because it counts disabled jobs. */
 export function jobCoverage(jobs: readonly BackupJob[], guests: readonly Guest[]): JobCoverage {
   const enabled = jobs.filter((job) => job.enabled);
   const jobsOf = new Map(guests.map((g) => [g.vmid, enabled.filter((job) => jobSelects(job, g)).map((job) => job.id)]));

@@ -53,7 +53,7 @@ describe('list_backup_jobs', () => {
     expect((await h.call('list_backup_jobs')).text).toContain('Job backup-two includes 9001');
   });
 
-  test('without privileges, the error names the one that is needed; with a hidden guest, only visible ones count', async () => {
+  test('reports the missing privilege if access is denied, and counts only visible guests', async () => {
     const { isError, text } = await callAs(h.demo, 'noacl', 'list_backup_jobs');
     expect(isError).toBe(true);
     expect(text).toContain('Needs: Sys.Audit on /');

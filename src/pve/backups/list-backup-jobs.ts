@@ -89,7 +89,7 @@ function toRow(job: BackupJob, guests: readonly Guest[]) {
   };
 }
 
-/** A job without its own retention follows that of its storage. */
+/** A job with no retention setting inherits the storage's. */
 function retentionOf(job: BackupJob, definitions: readonly StorageDefinition[]): string | undefined {
   if (job.retention !== undefined) return job.retention;
   const targets = targetsOf(job);
@@ -100,7 +100,8 @@ function retentionOf(job: BackupJob, definitions: readonly StorageDefinition[]):
 }
 
 /**
- * Who is notified of a failed run. Mode `auto` sends mail if the job has an address, and otherwise uses the notification system.
+ * Returns who is notified of a failed run. `auto` mode sends email if the job has an address, and otherwise uses the notification
+ * system.
  */
 function recipientsOf(job: BackupJob, notifications: Notifications | undefined): string | undefined {
   if (!job.enabled) return undefined;
@@ -112,9 +113,9 @@ function recipientsOf(job: BackupJob, notifications: Notifications | undefined):
 /** Storages at least this full are checked for remaining writable space. */
 const NEARLY_FULL = 0.85;
 
-/** Messages about anything that prevents jobs from writing to their storages. */
+/** Reports anything that prevents jobs from writing to their storages. */
 async function readTargets(call: Call, inventory: Inventory, jobs: readonly BackupJob[]): Promise<Reading<readonly string[]>> {
-  // A job runs on the nodes of its guests, and only needs its storage there.
+  // A job runs on its guests' nodes, so it only needs the storage there.
   const writers = (storage: Storage): readonly BackupJob[] => {
     const guests = inventory.guests.filter(({ node }) => storage.nodes.includes(node));
     return jobs.filter(

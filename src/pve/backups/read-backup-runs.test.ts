@@ -8,7 +8,7 @@ const now = Math.floor(Date.now() / 1000);
 const since = now - 22 * DAY;
 const inventory = parseInventory([{ type: 'node', node: 'a', status: 'online' }]);
 
-/** How many days back the run history is complete on a node with these tasks (type and age in days). */
+/** Returns the number of days of complete run history for a node with these tasks (type and age in days). */
 async function knownDays(tasks: readonly (readonly [type: string, ago: number])[], privileges: object = { 'Sys.Audit': 1 }) {
   const rows = tasks.map(([type, ago]) => {
     const starttime = now - ago * DAY;
@@ -31,12 +31,12 @@ async function knownDays(tasks: readonly (readonly [type: string, ago: number])[
   return known === undefined ? undefined : (now - known) / DAY;
 }
 
-test('a node without backup runs had none if its task list goes back far enough', async () => {
+test('an empty run history is complete if the task list goes back far enough', async () => {
   expect(await knownDays([['qmstart', 30]])).toBe(22);
   expect(await knownDays([['qmstart', 10]])).toBeUndefined();
 });
 
-test('runs are known since the oldest one, or longer if the task list goes back further', async () => {
+test('the history is complete back to the oldest run, or earlier if the task list goes back further', async () => {
   expect(await knownDays([['vzdump', 5]])).toBe(5);
   expect(
     await knownDays([
@@ -46,7 +46,7 @@ test('runs are known since the oldest one, or longer if the task list goes back 
   ).toBe(22);
 });
 
-test("a token that sees only its own tasks doesn't know all runs", async () => {
+test('the history is incomplete if the token sees only its own tasks', async () => {
   expect(
     await knownDays(
       [

@@ -18,22 +18,22 @@ export interface GuestRun {
   readonly time: number;
   readonly ok: boolean;
   readonly why: string | undefined;
-  /** The backup's storage, if the log was read and names it. */
+  /** The backup's storage, if the log was read and mentions it. */
   readonly storage: string | undefined;
 }
 
-/** Results of backup runs, including runs whose backups have been pruned since. */
+/** Results of backup runs, including runs whose backups have since been pruned. */
 export interface BackupRuns {
   /** By guest, newest first. */
   readonly byGuest: ReadonlyMap<number, readonly GuestRun[]>;
-  /** For each node, the time since which its run history is complete, in seconds since the epoch. Missing if uncertain. */
+  /** The start of each node's complete run history, in seconds since the epoch. Omitted if uncertain. */
   readonly knownSince: ReadonlyMap<string, number>;
 }
 
 /**
- * Backup runs since a given time. The task of a job doesn't name its guests or the storage; only its log does.
+ * Reads the backup runs since a given time. A job's guests and storage appear only in the task log, not in the task list.
  *
- * Source: GET /nodes/{node}/tasks?typefilter=vzdump, and GET /nodes/{node}/tasks/{upid}/log of the newest runs.
+ * Source: GET /nodes/{node}/tasks?typefilter=vzdump, and GET /nodes/{node}/tasks/{upid}/log for the newest runs.
  *
  * @param logs maximum number of logs to read, newest first
  * @param byDay also determine how far back the run history is complete, at the cost of one more request per node
@@ -48,7 +48,7 @@ export async function readBackupRuns(
   const { data, ...gaps } = await readTasks(call, inventory, { type: 'vzdump', since, perNode: PER_NODE });
   const ended = data.tasks.filter((task) => task.state !== 'running');
   // For single-guest runs, read at most two logs per guest: the latest run if it failed for an unclear reason, and the latest
-  // successful run, whose log names the storage.
+  // successful run, to find the storage.
   const seen = new Set<number>();
   const good = new Set<number>();
   const relevant = ended.filter((task) => {

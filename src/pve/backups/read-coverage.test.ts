@@ -25,7 +25,7 @@ test('excluded volumes are grouped by guest, and invalid entries skipped', () =>
   expect(found.size).toBe(3);
 });
 
-test('a backup with only an EFI disk and TPM state counts as one without disks', () => {
+test('a backup with only an EFI disk and TPM state counts as having no disks', () => {
   const disks = (...children: unknown[]) => parseIncludedVolumes({ children: [{ id: 1000, children }] }).get(1000)?.none;
   const out = { id: '1000:scsi0', included: 0, reason: 'backup=no' };
   expect(disks(out, { id: '1000:efidisk0', included: 1 }, { id: '1000:tpmstate0', included: 1 })).toBe(true);
@@ -33,7 +33,7 @@ test('a backup with only an EFI disk and TPM state counts as one without disks',
   expect(disks()).toBe(false);
 });
 
-test('an answer without a tree is refused', () => {
+test('rejects a response that is not a tree', () => {
   expect(() => parseIncludedVolumes(null)).toThrow('not a list');
   expect(() => parseIncludedVolumes({ children: 'x' })).toThrow('not a list');
 });

@@ -23,14 +23,14 @@ export interface ExcludedVolume {
 /** The jobs (undefined if they could not be read) and the volumes that they exclude. */
 export interface JobFacts {
   readonly jobs: readonly BackupJob[] | undefined;
-  /** What backups exclude, by vmid. Only guests in jobs that were read are listed. */
+  /** Excluded volumes, by vmid. Only covers guests whose jobs were read. */
   readonly volumes: ReadonlyMap<number, JobVolumes>;
 }
 
-/** What a job excludes from the backups of one guest. */
+/** The volumes that a job excludes from one guest's backups. */
 export interface JobVolumes {
   readonly excluded: readonly ExcludedVolume[];
-  /** True if no data is included: a backup then holds the configuration, and at most EFI variables and TPM state. */
+  /** True if backups contain no data, just the configuration and possibly EFI variables and TPM state. */
   readonly none: boolean;
 }
 
@@ -60,7 +60,7 @@ export async function readJobFacts(call: Call, inventory: Inventory): Promise<Re
   return { data: { jobs: jobs.data, volumes }, ...mergeGaps(jobs, opened.gaps, unopened) };
 }
 
-/** The volumes that a job excludes, by vmid. Guests without excluded volumes are listed, too. */
+/** Parses a job's excluded volumes, by vmid. Guests with no excluded volumes also get an entry. */
 export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, JobVolumes> {
   const guests = new Map<number, JobVolumes>();
   for (const row of listOf(rawOf(data)['children'], "the job's volumes")) {
@@ -100,13 +100,13 @@ export interface ClusterBackups {
   readonly places: readonly LocationReading[];
   /** Backup servers that this token can only query guest by guest, with the nodes that can reach them. */
   readonly byGuest: readonly { readonly storage: string; readonly nodes: readonly string[] }[];
-  /** True if size, verification and encryption of some backups are hidden. */
+  /** True if the size, verification state and encryption status of some backups are hidden. */
   readonly bare: boolean;
 }
 
 /**
- * The backups on every storage: one request per storage (a local one counts once per node), or two if the token can only see some
- * backups. Backup servers are left to `readServerBackups` if the token lacks the backup privileges.
+ * Reads the backups on every storage. Takes one request per storage (per node for local storages), or two if the token can only see
+ * some backups. Backup servers are left to `readServerBackups` if the token lacks the backup privileges.
  *
  * Source: see readStorageBackups.
  */
@@ -161,7 +161,7 @@ function nodesOf(inventory: Inventory, storage: string): readonly string[] {
 
 export interface ServerBackups {
   readonly backups: readonly Backup[];
-  /** Guests whose backups were asked for; `failed` lists those with errors. */
+  /** Guests whose backups were queried; see `failed` for errors. */
   readonly asked: ReadonlySet<number>;
   /** Servers from which a guest's backups could not be read, by vmid. */
   readonly failed: ReadonlyMap<number, readonly string[]>;
@@ -170,7 +170,7 @@ export interface ServerBackups {
   readonly gaps: Gaps;
 }
 
-/** The result if no server was read guest by guest. */
+/** The empty result, used when no server was queried per guest. */
 export const NO_SERVER: ServerBackups = {
   backups: [],
   asked: new Set(),
@@ -180,9 +180,11 @@ export const NO_SERVER: ServerBackups = {
 };
 
 /**
- * Backups on servers, guest by guest. Each request starts a client program on a node, so the requests are spread over the nodes.
+ * Queries backup servers one guest at a time. Each request starts a client process on a node, so the requests are spread across the
+ * nodes.
  *
- * Source: GET /nodes/{node}/storage/{storage}/prunebackups?prune-backups=keep-all=1&vmid=N&type=T (a dry run: never deletes).
+ * Source: GET /nodes/{node}/storage/{storage}/prunebackups?prune-backups=keep-all=1&vmid=N&type=T (a dry run, which never deletes
+ * anything).
  */
 export async function readServerBackups(
   call: Call,

@@ -35,7 +35,7 @@ const read = (ends: readonly string[], jobs: readonly BackupJob[], more: readonl
 const all = job('nightly', { schedule: '02:00' });
 
 describe('failed runs of a job', () => {
-  test('are counted since the last success, with the time of the first and the guests without a backup', async () => {
+  test('are counted since the last success, and include the first failure time and the affected guests', async () => {
     const { data } = await read(['job errors', 'job errors', 'job errors', 'OK', 'job errors'], [all]);
     expect(data).toMatchObject([{ job: { id: 'nightly' }, count: 3, guests: [{ vmid: 100, why: 'no space left' }] }]);
     expect(data[0]?.since).toBe(night - 2 * DAY + 2);

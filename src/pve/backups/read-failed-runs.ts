@@ -29,15 +29,16 @@ export interface FailedRuns {
   readonly isWhole: boolean;
 }
 
-/** True for a finished backup task that the scheduler may have started: it always runs jobs as root@pam, never as a token. */
+/** True for a finished backup task that may have been scheduled. The scheduler always runs jobs as root@pam, never as a token. */
 export function isScheduled({ type, user, state }: Task): boolean {
   return type === 'vzdump' && user === 'root@pam' && state !== 'running';
 }
 
 /**
- * Jobs whose last run on a node failed, and since when. Tasks don't name their job, but their log begins with the command.
+ * Finds jobs whose last run on a node failed, and how long they have been failing. Tasks don't record their job, so it is inferred
+ * from the command at the start of the log.
  *
- * Source: GET /nodes/{node}/tasks?typefilter=vzdump, and GET /nodes/{node}/tasks/{upid}/log of the last failures.
+ * Source: GET /nodes/{node}/tasks?typefilter=vzdump, and GET /nodes/{node}/tasks/{upid}/log for the latest failures.
  *
  * @param logs maximum number of logs to read, newest first
  */
@@ -70,14 +71,17 @@ export async function readFailedRuns(
   return withGaps(runs, gaps, out.gaps);
 }
 
-/** The newest task for each time of day. */
+/** Returns the newest task for each time of day. */
 function latestPerTimeOfDay(tasks: readonly Task[]): readonly Task[] {
   const last: Task[] = [];
   for (const task of tasks) if (!last.some((later) => isSameTimeOfDay(task, later))) last.push(task);
   return last;
 }
 
-/** The job that ran a command such as `vzdump 100 101 --storage nas --mode snapshot`; undefined unless exactly one fits. */
+/**
+ * Finds the job that ran a command such as `vzdump 100 101 --storage nas --mode snapshot`. Returns undefined unless exactly one job
+ * matches.
+ */
 export function jobForCommand(line: string, node: string, jobs: readonly BackupJob[]): BackupJob | undefined {
   const command = /\bvzdump\b(.*)/.exec(line)?.[1] ?? '';
   const option = (name: string): string | undefined => new RegExp(` --${name} (\\S+)`).exec(command)?.[1];
@@ -91,10 +95,10 @@ export function jobForCommand(line: string, node: string, jobs: readonly BackupJ
   return alike.length === 1 ? alike[0] : undefined;
 }
 
-/** The job's consecutive failed runs, going back from `last`; empty if the job has run again since. */
+/** Returns the job's consecutive failed runs, going back from `last`, or an empty list if the job has run again since. */
 function consecutiveFailures(scheduled: readonly Task[], last: Task, { schedule }: BackupJob): readonly Task[] {
   const pause = schedule === undefined ? undefined : longestPause(schedule);
-  // A job's runs repeat daily, or at the interval of its schedule if that fits evenly into a day.
+  // A job's runs repeat daily, or at the scheduled interval if that divides evenly into a day.
   const period = pause !== undefined && DAY % pause === 0 ? pause : DAY;
   const at = ({ start = 0 }: Task): number => (start - (last.start ?? 0) + 2 * SPAN + MAX_START_DELAY_S) % period;
   const runs = scheduled.filter((task) => at(task) <= 2 * MAX_START_DELAY_S);

@@ -27,7 +27,7 @@ const inventory = parseInventory([
   { type: 'storage', storage: 'isos', node: 'n1', status: 'available', content: 'iso', shared: 1 },
 ]);
 
-test('each shared storage is asked once, through a node that reaches it; backup servers come first', () => {
+test('queries each shared storage once, through a node that can reach it, starting with backup servers', () => {
   const { places, unreachable } = backupLocations(inventory, 'n1', false);
   expect(places.map((p) => [p.storage, p.node])).toEqual([
     ['pbs', 'n1'],
@@ -37,7 +37,7 @@ test('each shared storage is asked once, through a node that reaches it; backup 
   expect(unreachable).toMatchObject([{ where: { storage: 'dead' }, kind: 'unreachable' }]);
 });
 
-test('if the home node is down, shared storages are read through others and its local storage is a problem', () => {
+test("if the guest's node is down, reads shared storages through other nodes and reports its local storage as a problem", () => {
   const { places, unreachable } = backupLocations(inventory, 'n3', false);
   expect(places.map((p) => p.storage)).toEqual(['pbs', 'nas']);
   expect(unreachable.map((p) => [p.where.storage, p.kind])).toEqual([

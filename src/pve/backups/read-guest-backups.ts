@@ -19,7 +19,7 @@ export interface StorageBackups {
   /** Set for a storage that is not shared. */
   readonly node: string | undefined;
   readonly count: number;
-  /** The newest backup without a known flaw. */
+  /** The newest backup with no known defects. */
   readonly newest: Backup | undefined;
   /** Seconds since the epoch. */
   readonly oldest: number | undefined;
@@ -27,11 +27,11 @@ export interface StorageBackups {
 }
 
 export interface GuestBackups {
-  /** Storages that were read, the one with the newest backup first. */
+  /** The storages that were read, sorted by most recent backup. */
   readonly storages: readonly StorageBackups[];
   /** Backup storages that were skipped to save requests. */
   readonly notAsked: readonly string[];
-  /** How many more backup storages couldn't be read. */
+  /** Number of other backup storages that couldn't be read. */
   readonly unread: number;
   /** The token can't see every storage, so there may be backups on hidden ones. */
   readonly hidden: boolean;
@@ -40,18 +40,18 @@ export interface GuestBackups {
 }
 
 export interface GuestBackupQuery {
-  /** Maximum number of storages to ask. */
+  /** Maximum number of storages to query. */
   readonly limit: number;
   /** Whether to read the other nodes' local storages, and to check whether individual storages are hidden. */
   readonly thorough: boolean;
 }
 
-/** If the newest backup is younger than this, hidden storages are not reported, unless the read is thorough. */
+/** Hidden storages aren't reported if the newest backup is more recent than this, unless `thorough` is set. */
 const RECENT_SECONDS = 2 * 86_400;
 
 /**
- * A guest's backups on the backup storages that can be reached, up to the limit. If the guest's own node is down, shared storages
- * are read through another node. One or two requests per storage.
+ * Reads a guest's backups from the reachable backup storages, up to the limit. If the guest's node is down, shared storages are
+ * read through another node. Takes one or two requests per storage.
  *
  * Source: see readStorageBackups.
  */
@@ -82,7 +82,7 @@ export async function readGuestBackups(
   const coverage = known ?? (recent ? NO_GAPS : await storageAuditGaps(call));
   const notAsked = places.slice(asked.length).map(labelOf);
   const missing = unreachable.length > 0 || notAsked.length > 0;
-  // If no backup was found, the local storages of other nodes may still hold some, unless they were read, too.
+  // Finding no backups is inconclusive unless the other nodes' local storages were also read.
   const unsure = !query.thorough && storages.every((s) => s.count === 0);
   const left: Gaps = {
     problems: unreachable,
@@ -134,13 +134,14 @@ async function readLocation(call: Call, guest: Guest, place: StorageLocation): P
 }
 
 /**
- * The storages most likely to hold the newest backup come first: backup servers, shared storages, then those of the guest's node.
+ * The storages most likely to hold the newest backup come first: backup servers, then shared storages, then local storages on the
+ * guest's node.
  */
 const PLUGIN_RANK: Readonly<Record<string, number>> = { pbs: 0 };
 
 /**
- * Where backups of a guest can be: on shared storages and those of its own node. `everywhere` adds the local ones of other nodes,
- * for guests that used to run there.
+ * Lists the storages that may hold a guest's backups: shared storages and those on its node. `everywhere` adds the other nodes'
+ * local storages, in case the guest used to run there.
  */
 export function backupLocations(
   inventory: Inventory,

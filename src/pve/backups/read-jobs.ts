@@ -14,7 +14,7 @@ export interface BackupJob {
   /** Seconds since the epoch; missing in old releases and for disabled jobs. */
   readonly nextRun: number | undefined;
   readonly storage: string | undefined;
-  /** For a job without a storage: the default storage of each node, if it can be read. */
+  /** Each node's default storage, if readable. Used when the job doesn't specify a storage. */
   readonly defaults: ReadonlyMap<string, string>;
   readonly selection:
     | { readonly kind: 'all'; readonly exclude: readonly number[] }
@@ -29,7 +29,7 @@ export interface BackupJob {
   readonly node: string | undefined;
   readonly mode: string;
   readonly compress: string | undefined;
-  /** The job's own retention; without it, the storage's applies. */
+  /** The job's retention setting, which overrides the storage's. */
   readonly retention: string | undefined;
   readonly mailto: string | undefined;
   /** `auto`, `legacy-sendmail` or `notification-system`. */
@@ -39,7 +39,7 @@ export interface BackupJob {
 }
 
 /**
- * The backup jobs of the datacenter and what they select.
+ * Reads the datacenter's backup jobs and their guest selections.
  *
  * Source: GET /cluster/backup (Sys.Audit on /).
  */
@@ -55,10 +55,10 @@ export async function readSelections(call: Call): Promise<Reading<readonly Backu
 }
 
 /**
- * The backup jobs with the storages that they write to.
+ * Reads the backup jobs and their target storages.
  *
- * Source: if an enabled job names no storage, also GET /nodes/{node}/vzdump/defaults of each online node (Datastore.Audit on the
- * storage).
+ * Source: if an enabled job doesn't specify a storage, also GET /nodes/{node}/vzdump/defaults on each online node (Datastore.Audit
+ * on the storage).
  */
 export async function readBackupJobs(call: Call, inventory: Inventory): Promise<Reading<readonly BackupJob[]>> {
   const { data: jobs, ...gaps } = await readSelections(call);
@@ -78,7 +78,7 @@ async function readDefaultStorages(call: Call, inventory: Inventory): Promise<Re
   return withGaps(new Map(out.results.flatMap(({ item, data }) => (data === undefined ? [] : [[item, data]]))), out.gaps);
 }
 
-/** The storage that a job writes to when it runs on a node; undefined if unknown. */
+/** Returns a job's target storage on the given node, or undefined if it is unknown. */
 export function targetOf(job: Pick<BackupJob, 'storage' | 'defaults'>, node: string): string | undefined {
   return job.storage ?? job.defaults.get(node);
 }
@@ -144,7 +144,7 @@ function maxfiles(value: unknown): string | undefined {
   return n === undefined ? undefined : `keep-last=${n}`;
 }
 
-/** What a job selects, in words: `all on pve1 except 102, 111`. */
+/** Describes a job's selection, e.g. `all on pve1 except 102, 111`. */
 export function selectionText(job: BackupJob): string {
   const { selection } = job;
   const where = job.node === undefined ? '' : ` on ${job.node}`;

@@ -2,7 +2,7 @@ import { mergeGaps } from '../../api/reading.ts';
 import { type Inventory, offlineGaps } from '../inventory/read-inventory.ts';
 import type { CephAbsent } from './read-ceph.ts';
 
-/** The answer if none of the nodes that were asked has Ceph. It also mentions those that were not asked. */
+/** Builds the answer for when none of the queried nodes has Ceph. It also lists the nodes that weren't queried. */
 export function absentAnswer({ why, asked }: CephAbsent, inventory: Inventory) {
   const rest = inventory.nodes.map((n) => n.node).filter((node) => !asked.includes(node));
   const named = rest.length > 6 ? `${rest.length} nodes` : rest.join(', ');

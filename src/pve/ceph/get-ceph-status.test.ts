@@ -34,7 +34,7 @@ describe('get_ceph_status', () => {
     expect(text).toContain('Note: Daemons run 2 versions: 19.2.2, 19.2.3.');
   });
 
-  test('shows the sections asked for by name, with secrets redacted', async () => {
+  test('shows the requested sections, with secrets redacted', async () => {
     const sections = ['daemons', 'filesystems', 'rules', 'config', 'crush'];
     const { ceph } = h.demo.world.areas;
     const { text, stats } = await h.call('get_ceph_status', { sections }, { maxChars: 40_000 });
@@ -52,7 +52,7 @@ describe('get_ceph_status', () => {
     expect(stats.requests).toBeLessThanOrEqual(12);
   });
 
-  test('a failed request drops only its own section', async () => {
+  test('a failed request affects only one section', async () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: /ceph\/mgr/ });
     const { text, isError } = await h.call('get_ceph_status', { sections: ['daemons', 'rules'] });
     off();
@@ -62,7 +62,7 @@ describe('get_ceph_status', () => {
     expect(text).not.toContain('## daemons');
   });
 
-  test('the structured form has no secrets', async () => {
+  test('the structured output contains no secrets', async () => {
     const { structured } = await h.call('get_ceph_status', {}, { form: 'structured' });
     expect(structured).toMatchObject({
       coverage: 'complete',
@@ -71,7 +71,7 @@ describe('get_ceph_status', () => {
     for (const canary of h.demo.canaries) expect(JSON.stringify(structured)).not.toContain(canary);
   });
 
-  test('a request that hangs drops only its own section', async () => {
+  test('a hanging request affects only one section', async () => {
     const slow = await openHarness({ demo: h.demo, cluster: { timeoutMs: 700 } });
     const off = h.demo.faults.add({ kind: 'hang', match: /ceph\/pool/ });
     const { text, isError } = await slow.call('get_ceph_status');
@@ -83,7 +83,7 @@ describe('get_ceph_status', () => {
     await slow.close();
   });
 
-  test('unreadable health is reported first', async () => {
+  test('a failure to read the health status is reported first', async () => {
     const slow = await openHarness({ demo: h.demo, cluster: { timeoutMs: 700 } });
     const off = h.demo.faults.add({ kind: 'hang', match: /ceph\/status/ });
     const { text } = await slow.call('get_ceph_status');
@@ -92,7 +92,7 @@ describe('get_ceph_status', () => {
     await slow.close();
   });
 
-  test('a Ceph that hangs entirely is an error, and other tools still work', async () => {
+  test('returns an error if Ceph hangs completely, and other tools still work', async () => {
     const slow = await openHarness({ demo: h.demo, cluster: { timeoutMs: 700 } });
     const off = h.demo.faults.add({ kind: 'hang', match: /ceph/ });
     const { text, isError } = await slow.call('get_ceph_status');
@@ -104,7 +104,7 @@ describe('get_ceph_status', () => {
     await slow.close();
   });
 
-  test('T29 a missing privilege is named', async () => {
+  test('T29 reports which privilege is missing', async () => {
     const { text, isError } = await callAs(h.demo, 'noacl', 'get_ceph_status');
     expect(isError).toBe(true);
     expect(text).toContain('Sys.Audit or Datastore.Audit on /');

@@ -21,7 +21,7 @@ import { readCephConfig, readCephCrush, readCephDaemons, readCephFileSystems, re
 
 const SECTIONS = ['pools', 'versions', 'daemons', 'filesystems', 'rules', 'config', 'crush'] as const;
 type Section = (typeof SECTIONS)[number];
-/** Sections that are read by default, in addition to the health. */
+/** Sections that are read by default, in addition to the health status. */
 const DEFAULT_SECTIONS: readonly Section[] = ['pools', 'versions'];
 
 export const getCephStatus = defineTool({
@@ -144,7 +144,9 @@ export const getCephStatus = defineTool({
 
 const NOTHING = { data: undefined, ...NO_GAPS };
 
-/** Online nodes, those with a monitor first: they certainly have Ceph, and monitors are usually named after their hosts. */
+/**
+ * Returns the online nodes, monitor hosts first because they are sure to have Ceph. Monitors are usually named after their hosts.
+ */
 function likelyNodes(monitors: readonly string[], inventory: Inventory): readonly string[] {
   const online = onlineNodes(inventory);
   return [...online.filter((n) => monitors.includes(n)), ...online.filter((n) => !monitors.includes(n))];

@@ -45,7 +45,7 @@ describe('list_ceph_osds', () => {
     expect((await h.call('list_ceph_osds', { node: 'pve4' })).text).toContain('Did you mean');
   });
 
-  test('one OSD comes with details of its devices; an unknown OSD is an error', async () => {
+  test('shows device details for a single OSD, and rejects an unknown OSD', async () => {
     const osd = h.demo.world.areas.ceph.osds[0];
     const { text, stats } = await h.call('list_ceph_osds', { osd: osd?.id });
     expect(tableOf(text).map((r) => r['osd'])).toEqual([`osd.${osd?.id}`]);
@@ -60,7 +60,7 @@ describe('list_ceph_osds', () => {
     expect((await h.call('list_ceph_osds', { osd: 99 })).text).toContain('There is no OSD "osd.99".');
   });
 
-  test('if the first node hangs, another node is asked', async () => {
+  test('tries another node if the first one hangs', async () => {
     const slow = await openHarness({ demo: h.demo, cluster: { timeoutMs: 700 } });
     const off = h.demo.faults.add({ kind: 'hang', match: '/nodes/pve1' });
     const { text } = await slow.call('list_ceph_osds');
@@ -70,7 +70,7 @@ describe('list_ceph_osds', () => {
     await slow.close();
   });
 
-  test('T29 a missing privilege is named; the structured form has no secrets', async () => {
+  test('T29 reports which privilege is missing; the structured output contains no secrets', async () => {
     expect((await callAs(h.demo, 'noacl', 'list_ceph_osds')).text).toContain('Sys.Audit or Datastore.Audit on /');
     const { structured } = await h.call('list_ceph_osds', {}, { form: 'structured' });
     for (const canary of h.demo.canaries) expect(JSON.stringify(structured)).not.toContain(canary);

@@ -12,7 +12,7 @@ import { absentAnswer } from './ceph-words.ts';
 import { type CephOsd, readCephOsds } from './read-ceph.ts';
 import { type CephOsdDetail, readCephOsdDetail } from './read-ceph-details.ts';
 
-/** Ceph's defaults for "near full" and "full"; a cluster may use others. */
+/** Ceph's default "near full" and "full" ratios; a cluster may override them. */
 const NEAR_FULL = 0.85;
 const FULL = 0.95;
 
@@ -93,7 +93,7 @@ export const listCephOsds = defineTool({
   },
 });
 
-/** Only an OSD's host knows its devices. */
+/** Device details are only available from the OSD's host. */
 async function readDetail(
   call: Call,
   osd: CephOsd | undefined,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseCephDaemons, parseCephFileSystems, parseCephOsdDetail, parseCephSettings } from './read-ceph-details.ts';
 
-test('daemons: the quorum flag can be text or a number, and junk rows are dropped', () => {
+test('daemons: the quorum flag can be a string or a number, and junk rows are dropped', () => {
   expect(
     parseCephDaemons('mon', [
       { name: 'b', quorum: '1', state: 'running', addr: '192.0.2.2:6789/0' },

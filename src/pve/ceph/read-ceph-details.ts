@@ -18,7 +18,7 @@ export interface CephDaemon {
   readonly fileSystem: string | undefined;
 }
 
-/** All daemons except OSDs. Source: GET /nodes/{node}/ceph/mon, /mgr, /mds. */
+/** Reads all daemons except OSDs. Source: GET /nodes/{node}/ceph/mon, /mgr, /mds. */
 export function readCephDaemons(call: Call, nodes: readonly string[]): Promise<CephReading<readonly CephDaemon[]>> {
   return firstWithCeph(call, nodes, async (node) => {
     const [mon, mgr, mds] = await Promise.all([
@@ -63,7 +63,7 @@ export function readCephFileSystems(call: Call, nodes: readonly string[]): Promi
   );
 }
 
-/** Up to 8.x the API reports one data pool, later a list. */
+/** Releases up to 8.x report one data pool; later releases report a list. */
 export function parseCephFileSystems(data: unknown): readonly CephFileSystem[] {
   return listOf(data, 'Ceph file systems')
     .flatMap((row) => {
@@ -75,7 +75,7 @@ export function parseCephFileSystems(data: unknown): readonly CephFileSystem[] {
     .sort((a, b) => byText(a.name, b.name));
 }
 
-/** Names of the CRUSH rules. Source: GET /nodes/{node}/ceph/rules. */
+/** Reads the CRUSH rule names. Source: GET /nodes/{node}/ceph/rules. */
 export function readCephRules(call: Call, nodes: readonly string[]): Promise<CephReading<readonly string[]>> {
   return firstWithCeph(call, nodes, async (node) =>
     listOf((await call.get('/nodes/{node}/ceph/rules', { node })).data, 'CRUSH rules')
@@ -84,7 +84,7 @@ export function readCephRules(call: Call, nodes: readonly string[]): Promise<Cep
   );
 }
 
-/** The CRUSH map as text, in the format of `crushtool`. Source: GET /nodes/{node}/ceph/crush. */
+/** Reads the CRUSH map in `crushtool` text format. Source: GET /nodes/{node}/ceph/crush. */
 export function readCephCrush(call: Call, nodes: readonly string[]): Promise<CephReading<string>> {
   return firstWithCeph(call, nodes, async (node) => textOf((await call.get('/nodes/{node}/ceph/crush', { node })).data) ?? '');
 }
@@ -94,12 +94,12 @@ export interface CephSetting {
   readonly section: string;
   readonly name: string;
   readonly value: string | undefined;
-  /** Limits the setting to some daemons: `class:ssd`, `host:a`. */
+  /** Restricts the setting to matching daemons, e.g. `class:ssd` or `host:a`. */
   readonly mask: string | undefined;
 }
 
 export interface CephConfig {
-  /** ceph.conf, secrets hidden. */
+  /** The contents of ceph.conf, with secrets redacted. */
   readonly file: string | undefined;
   readonly settings: readonly CephSetting[] | undefined;
 }
@@ -137,19 +137,19 @@ export interface CephOsdDetail {
   readonly devices: readonly string[];
   readonly store: string | undefined;
   readonly encrypted: boolean | undefined;
-  /** Memory it uses, in bytes; undefined while it is down. */
+  /** Memory usage in bytes; undefined while the OSD is down. */
   readonly memory: number | undefined;
   readonly front: string | undefined;
   readonly back: string | undefined;
   readonly version: string | undefined;
   /** `vg/lv` */
   readonly volume: string | undefined;
-  /** When it was created, in epoch seconds. */
+  /** Creation time, in epoch seconds. */
   readonly created: number | undefined;
 }
 
 /**
- * Devices and daemon of one OSD, from its host.
+ * Reads an OSD's device and daemon details from its host.
  *
  * Source: GET /nodes/{node}/ceph/osd/{osdid}/metadata, /lv-info (Sys.Audit on /).
  */
@@ -183,7 +183,7 @@ export function parseCephOsdDetail(metadata: unknown, volume: unknown): CephOsdD
   };
 }
 
-/** Converts a time as LVM writes it, such as `2025-03-02 10:11:12.000000000 +0100`, to epoch seconds. */
+/** Converts an LVM timestamp, such as `2025-03-02 10:11:12.000000000 +0100`, to epoch seconds. */
 function creationTime(value: unknown): number | undefined {
   const match = /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)\S* ([+-]\d\d):?(\d\d)$/.exec(textOf(value) ?? '');
   const ms = match === null ? Number.NaN : Date.parse(`${match[1]}T${match[2]}${match[3]}:${match[4]}`);

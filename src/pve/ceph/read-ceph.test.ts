@@ -61,7 +61,7 @@ describe('status', () => {
   });
 });
 
-test('OSDs are read from the tree with their host, and down ones have no usage', () => {
+test('reads OSDs and their hosts from the tree, and omits usage for OSDs that are down', () => {
   const { osds, flags } = parseCephOsds({
     flags: 'sortbitwise,noout',
     root: {
@@ -121,7 +121,7 @@ test('reads pools, flags and versions', () => {
 });
 
 describe('finding a node with Ceph', () => {
-  test('if the entry node has no Ceph, the first node that has it answers', async () => {
+  test('falls back to the first node with Ceph if the entry node does not have it', async () => {
     const call = stubCall((path, { node }) =>
       path.startsWith('/cluster') || node === 'a' ? ABSENT : { health: { status: 'HEALTH_OK' } },
     );
@@ -133,7 +133,7 @@ describe('finding a node with Ceph', () => {
     expect(call.stats.requests).toBe(3);
   });
 
-  test('if no node has Ceph, the result lists the nodes asked', async () => {
+  test('lists the queried nodes if none of them has Ceph', async () => {
     expect(
       await readCephOsds(
         stubCall(() => ABSENT),
@@ -142,7 +142,7 @@ describe('finding a node with Ceph', () => {
     ).toMatchObject({ state: 'absent', asked: ['a', 'b'] });
   });
 
-  test('a node that does not answer is noted, and never counts as "no Ceph"', async () => {
+  test('an unresponsive node is reported, and never counts as "no Ceph"', async () => {
     const answers: Record<string, unknown> = { a: SILENT, b: { root: {} } };
     expect(
       await readCephOsds(
@@ -167,14 +167,14 @@ describe('finding a node with Ceph', () => {
     expect(call.stats.requests).toBe(2);
   });
 
-  test('stops at a missing privilege', async () => {
+  test('stops if a privilege is missing', async () => {
     const call = stubCall(() => new ApiError('forbidden', 'no'));
     await expect(readCephStatus(call, ['a', 'b'])).rejects.toMatchObject({ kind: 'forbidden' });
     expect(call.stats.requests).toBe(1);
   });
 });
 
-test('running out of time before every node was asked is a timeout, not "no Ceph"', async () => {
+test('running out of time before querying every node is a timeout, not "no Ceph"', async () => {
   const call = { ...stubCall(() => new ApiError('not-configured', 'no Ceph')), remaining: () => 0 };
   await expect(readCephStatus(call, ['pve1'])).rejects.toMatchObject({ kind: 'timeout' });
 });

@@ -6,7 +6,7 @@ import { oneLine } from '../../redact/plain-text.ts';
 
 /** Maximum number of nodes to try when looking for one with Ceph. */
 const MAX_TRIED = 6;
-/** If this many nodes don't answer, Ceph itself is probably hanging, so no more are asked. */
+/** Give up after this many unresponsive nodes, because Ceph itself is probably hanging. */
 const MAX_SILENT = 2;
 
 /** A problem that Ceph's own health check found. */
@@ -31,7 +31,7 @@ export interface CephStatus {
   readonly managerAvailable: boolean | undefined;
   readonly activeManager: string | undefined;
   readonly standbyManagers: number | undefined;
-  /** File systems: how many MDS are up, and how many are needed. */
+  /** Number of CephFS metadata servers that are up, and the number required. */
   readonly mdsUp: number | undefined;
   readonly mdsMax: number | undefined;
   readonly mdsStandby: number | undefined;
@@ -45,7 +45,7 @@ export interface CephStatus {
   readonly available: number | undefined;
   readonly total: number | undefined;
   readonly objects: number | undefined;
-  /** Fraction of all copies that is missing. */
+  /** Fraction of object replicas that are missing. */
   readonly degraded: number | undefined;
   readonly misplaced: number | undefined;
   readonly readRate: number | undefined;
@@ -59,11 +59,11 @@ export interface CephPool {
   readonly name: string;
   readonly id: number | undefined;
   readonly type: string | undefined;
-  /** Number of copies, and how many must be available for reading and writing. */
+  /** Number of replicas, and the minimum required for I/O. */
   readonly size: number | undefined;
   readonly minSize: number | undefined;
   readonly groups: number | undefined;
-  /** What the autoscaler recommends. */
+  /** The PG count recommended by the autoscaler. */
   readonly wantedGroups: number | undefined;
   readonly autoscale: string | undefined;
   readonly used: number | undefined;
@@ -73,7 +73,7 @@ export interface CephPool {
   readonly applications: readonly string[];
 }
 
-/** A Ceph version with the daemons or nodes that have it. */
+/** A Ceph version and the daemons or nodes running it. */
 export interface CephVersion {
   /** `node`, `mon`, `mgr`, `mds`, `osd` */
   readonly kind: string;
@@ -88,7 +88,7 @@ export interface CephOsd {
   readonly up: boolean | undefined;
   readonly in: boolean | undefined;
   readonly weight: number | undefined;
-  /** Share of its usual data that the OSD takes, from 0 to 1. */
+  /** Override weight from 0 to 1, which scales the OSD's share of the data. */
   readonly reweight: number | undefined;
   readonly groups: number | undefined;
   readonly size: number | undefined;
@@ -105,19 +105,19 @@ export interface CephOsdTree {
   readonly flags: readonly string[];
 }
 
-/** `absent`: Ceph is not set up on any node that was asked. */
+/** `absent` means that Ceph is not set up on any of the queried nodes. */
 export type CephReading<T> = { readonly state: 'present'; readonly data: T; readonly notes: readonly string[] } | CephAbsent;
 
 export interface CephAbsent {
   readonly state: 'absent';
   /** The API's message. */
   readonly why: string;
-  /** Nodes that reported having no Ceph; empty if only the entry node was asked. */
+  /** Nodes that reported not having Ceph; empty if only the entry node was queried. */
   readonly asked: readonly string[];
 }
 
 /**
- * Health and usage of Ceph: from the entry node, or if that has no Ceph, from the first online node that does.
+ * Reads Ceph's health and usage from the entry node, falling back to the first online node that has Ceph.
  *
  * Source: GET /cluster/ceph/status, /nodes/{node}/ceph/status (Sys.Audit or Datastore.Audit on /).
  */
@@ -133,17 +133,17 @@ export async function readCephStatus(call: Call, online: readonly string[]): Pro
   }
 }
 
-/** The whole OSD tree, which any node with Ceph reports. Source: GET /nodes/{node}/ceph/osd. */
+/** Reads the whole OSD tree from any node with Ceph. Source: GET /nodes/{node}/ceph/osd. */
 export function readCephOsds(call: Call, online: readonly string[]): Promise<CephReading<CephOsdTree>> {
   return firstWithCeph(call, online, async (node) => parseCephOsds((await call.get('/nodes/{node}/ceph/osd', { node })).data));
 }
 
-/** Pools with their usage. Source: GET /nodes/{node}/ceph/pool. */
+/** Reads the pools and their usage. Source: GET /nodes/{node}/ceph/pool. */
 export function readCephPools(call: Call, online: readonly string[]): Promise<CephReading<readonly CephPool[]>> {
   return firstWithCeph(call, online, async (node) => parseCephPools((await call.get('/nodes/{node}/ceph/pool', { node })).data));
 }
 
-/** Flags that are set (`noout`, ...). Source: GET /cluster/ceph/flags (Sys.Audit on /). */
+/** Reads the active flags, such as `noout`. Source: GET /cluster/ceph/flags (Sys.Audit on /). */
 export async function readCephFlags(call: Call): Promise<readonly string[]> {
   return parseCephFlags((await call.get('/cluster/ceph/flags', {})).data);
 }
@@ -158,8 +158,8 @@ function isAbsent(error: ApiError): boolean {
 }
 
 /**
- * Asks nodes in turn until one has the data, and notes those that didn't answer. If none has it, this throws the first failure,
- * unless every node reported that it has no Ceph.
+ * Tries each node in turn until one returns the data, noting any that don't respond. If no node succeeds, throws the first error,
+ * unless every node reported that it doesn't have Ceph.
  */
 export async function firstWithCeph<T>(
   call: Call,
@@ -287,14 +287,14 @@ export function parseCephPools(data: unknown): readonly CephPool[] {
     .sort((a, b) => (b.usedShare ?? 0) - (a.usedShare ?? 0) || byText(a.name, b.name));
 }
 
-/** Names of the flags that are set. */
+/** Returns the names of the active flags. */
 export function parseCephFlags(data: unknown): readonly string[] {
   return listOf(data, 'Ceph flags')
     .flatMap((row) => (boolOf(row['value']) === true ? (textOf(row['name']) ?? []) : []))
     .sort(byText);
 }
 
-/** Versions by kind of daemon, each with the daemons that run it. */
+/** Groups daemons by type and version. */
 export function parseCephVersions(data: unknown): readonly CephVersion[] {
   const found = new Map<string, { kind: string; version: string; who: string[] }>();
   const add = (kind: string, version: string | undefined, who: string) => {
@@ -312,7 +312,7 @@ export function parseCephVersions(data: unknown): readonly CephVersion[] {
       add(kind, short, textOf(row['name']) ?? id.split('@')[0] ?? id);
     }
   }
-  // OSDs come as a list; one that is down has no metadata.
+  // OSDs are returned as an array, with no metadata for those that are down.
   for (const row of rowsOf(all['osd'])) {
     const id = intOf(row['id']);
     if (id !== undefined) add('osd', textOf(row['ceph_version_short']), `osd.${id}`);
@@ -322,7 +322,7 @@ export function parseCephVersions(data: unknown): readonly CephVersion[] {
     .sort((a, b) => byText(a.kind, b.kind) || byText(b.version, a.version));
 }
 
-/** The tree of `/nodes/{node}/ceph/osd`, flattened. */
+/** Flattens the tree returned by `/nodes/{node}/ceph/osd`. */
 export function parseCephOsds(data: unknown): CephOsdTree {
   const all = rawOf(data);
   const osds: CephOsd[] = [];

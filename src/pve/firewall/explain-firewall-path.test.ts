@@ -81,7 +81,7 @@ describe('explain_firewall_path', () => {
     expect(text).toContain('Not checked: firewalls inside guests');
   });
 
-  test("a configuration the auditor can't read makes the verdict unknown, with the reason", async () => {
+  test("the verdict is unknown, with a reason, if the auditor can't read a configuration", async () => {
     const { text } = await ask({ source: 'proxy.demo.example', name: 'nextcloud', port: 443 });
     expect(recordOf(text, 'verdict')['verdict']).toBe('unknown');
     expect(text).toMatch(/Hidden: configuration of .*VM\.Config\.Options on \/vms\/200/);
@@ -114,7 +114,7 @@ describe('explain_firewall_path', () => {
     ['a source without an interface', { source: '103', vmid: 100, port: 1 }, 'Guest 103 has no network interface', 'auditor'],
     ['the guest itself as source', { source: '100', vmid: 100, port: 1 }, 'the same guest', 'auditor'],
     ['a guest on the offline node', { source: '10.0.0.1', vmid: 130, port: 1 }, 'pve3 is offline', 'auditor'],
-  ])('%s is refused', async (_what, args, said, role) => {
+  ])('%s is rejected', async (_what, args, said, role) => {
     const { text, isError } = await ask(args, role);
     expect(isError).toBe(true);
     expect(text).toContain(said);
@@ -128,7 +128,7 @@ describe('explain_firewall_path', () => {
     for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
   });
 
-  test('structured form', async () => {
+  test('returns structured output', async () => {
     const { structured } = await h.call(
       'explain_firewall_path',
       { source: '203.0.113.9', vmid: 100, port: 443 },

@@ -121,7 +121,7 @@ function withoutNic({ source, target, nic }: PathQuestion, path: TracedPath): Ap
   return new ApiError('not-configured', `Guest ${vmid} has no network interface, so there is nothing to filter.`);
 }
 
-/** One verdict for all interfaces, if they agree. */
+/** Combines the interfaces' verdicts into one if they agree. */
 function overall(traces: readonly TracedNic[]): {
   readonly verdict: PathVerdict | 'depends on the interface';
   readonly by: string;

@@ -19,7 +19,7 @@ describe('get_firewall_rules', () => {
     expect(recordOf(text, 'state')).toMatchObject({ enabled: 'on', policy_in: 'DROP' });
   });
 
-  test('a guest: its own rules and only the security groups they use', async () => {
+  test('guest: shows its rules and only the security groups they use', async () => {
     const { text, stats } = await h.call('get_firewall_rules', { vmid: 100 });
     expect(new Set(tableOf(text, 'group_rules').map((r) => r['group']))).toEqual(new Set(['webserver']));
     expect(text).toContain('firewall=1');
@@ -32,7 +32,7 @@ describe('get_firewall_rules', () => {
     expect(text).not.toContain('## aliases');
   });
 
-  test('the comment of a security group is not shown as a comment on its rules', async () => {
+  test("a security group's comment is not shown on its rules", async () => {
     const rows = tableOf((await h.call('get_firewall_rules')).text, 'group_rules').filter((r) => r['group'] === 'webserver');
     expect(new Set(rows.map((r) => r['group_comment'])).size).toBe(1);
     expect(rows.map((r) => r['comment'])).not.toContain(rows[0]?.['group_comment']);
@@ -67,7 +67,7 @@ describe('get_firewall_rules', () => {
     [{ node: 'pve4' }, 'Did you mean'],
     [{ vmid: 99_999 }, 'no guest 99999'],
     [{ name: 'web-1' }, 'Did you mean web-01?'],
-  ])('%j is refused with a hint', async (args, said) => {
+  ])('%j is rejected with a hint', async (args, said) => {
     const { isError, text } = await h.call('get_firewall_rules', args);
     expect(isError).toBe(true);
     expect(text).toContain(said);
@@ -84,7 +84,7 @@ describe('get_firewall_rules', () => {
     expect(text).toContain(said);
   });
 
-  test('a release without VNet firewalls says so', async () => {
+  test('reports that the release does not support VNet firewalls', async () => {
     const old = await openHarness({ release: '7.4' });
     const { isError, text } = await old.call('get_firewall_rules', { vnet: 'labnet' });
     expect(isError, text).toBe(true);

@@ -125,7 +125,7 @@ export const getFirewallRules = defineTool({
 /** The API's error message for a VNet that is not in the running configuration. */
 const UNKNOWN_VNET = /invalid vnet/i;
 
-/** The error for a VNet if neither its options nor its rules can be read. */
+/** Builds the error for a VNet whose options and rules are both unreadable. */
 function noVnet(vnet: string, [problem]: readonly Problem[]): ApiError {
   if (problem !== undefined && !UNKNOWN_VNET.test(problem.message)) return errorOf(problem);
   return new ApiError('not-found', `VNet ${JSON.stringify(vnet)} does not exist, or has not been applied yet.`, {
@@ -187,7 +187,7 @@ async function locate(args: FirewallQuery, call: Call): Promise<Located> {
   };
 }
 
-/** A note listing the arguments that this scope ignores, so that the reader doesn't assume they were applied. */
+/** Returns a note listing the arguments that this scope ignores, so that the reader doesn't assume they were applied. */
 function unused(scope: string, args: FirewallQuery, names: readonly (keyof FirewallQuery)[]): readonly string[] {
   const given = names.filter((name) => args[name] !== undefined);
   return given.length === 0 ? [] : [`scope=${scope}: ${given.join(' and ')} ${given.length === 1 ? 'was' : 'were'} not used.`];
@@ -204,7 +204,7 @@ function stateOf(level: FirewallLevel, options: FirewallOptions | undefined, dat
   };
 }
 
-/** What it means if the firewall of a level is off. */
+/** The effect of disabling the firewall at each level. */
 const DISABLED_TEXT: Readonly<Record<FirewallLevel['scope'], string>> = {
   cluster: 'off, so no firewall rule applies anywhere',
   node: "off, so neither its own rules nor the datacenter's protect it",
@@ -230,7 +230,7 @@ function enabledText(
   return levelEnabled('cluster', datacenter) ? on : 'on, but has no effect because the datacenter firewall is off';
 }
 
-/** The protocols and ports of a macro, such as `["tcp/80,443"]`; undefined if it is unknown. */
+/** Returns a macro's protocols and ports, such as `["tcp/80,443"]`, or undefined for an unknown macro. */
 function macroPorts(macro: string): readonly string[] | undefined {
   return macroPatterns(macro, 4)?.map(({ proto, dport, icmpType }) =>
     [proto, dport ?? icmpType].filter((p) => p !== undefined).join('/'),

@@ -1,6 +1,6 @@
 import type { Family } from '../inventory/ip-ranges.ts';
 
-/** One protocol and port of a macro. */
+/** One protocol and port combination in a macro. */
 export interface MacroPattern {
   /** Name or number of the protocol: `tcp`, `47`. */
   readonly proto: string;
@@ -15,7 +15,10 @@ const udp = (dport: string, sport?: string): MacroPattern =>
 const ip = (proto: string): MacroPattern => ({ proto });
 const echo = (family: Family): MacroPattern => ({ proto: family === 4 ? 'icmp' : 'icmpv6', icmpType: 'echo-request' });
 
-/** The ports of the firewall's macros, which the API doesn't report. Rules with a macro that is missing here can't be evaluated. */
+/**
+ * The ports for each firewall macro, hard-coded because the API doesn't report them. Rules that use an unlisted macro can't be
+ * evaluated.
+ */
 const MACROS: Readonly<Record<string, readonly MacroPattern[]>> = {
   Amanda: [udp('10080'), tcp('10080')],
   Auth: [tcp('113')],
@@ -116,7 +119,7 @@ const ICMP_MACROS: Readonly<Record<string, (family: Family) => readonly MacroPat
 
 const BY_NAME = new Map([...Object.keys(MACROS), ...Object.keys(ICMP_MACROS)].map((name) => [name.toLowerCase(), name]));
 
-/** The patterns of a macro; undefined if it is unknown. Names are not case-sensitive. */
+/** Returns a macro's patterns, or undefined for an unknown macro. Names are case-insensitive. */
 export function macroPatterns(macro: string, family: Family): readonly MacroPattern[] | undefined {
   const name = BY_NAME.get(macro.toLowerCase());
   return name === undefined ? undefined : (MACROS[name] ?? ICMP_MACROS[name]?.(family));

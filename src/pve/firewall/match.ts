@@ -29,21 +29,21 @@ export interface Packet {
  * - `no-match`: it doesn't
  * - `off`: it is disabled
  * - `ignored`: the firewall skips it because it has an error
- * - `unknown`: can't be decided
+ * - `unknown`: can't be determined
  */
 export interface RuleMatch {
   readonly result: 'match' | 'no-match' | 'off' | 'ignored' | 'unknown';
   readonly why: string;
 }
 
-/** Ports from which clients connect. */
+/** The range of client source ports. */
 const CLIENT_PORTS: readonly [number, number] = [1_024, 65_535];
 
 /**
- * Whether a rule applies to the packet.
+ * Checks whether a rule applies to the packet.
  *
  * @param direction rules for other directions don't match
- * @param nic interface of the guest; rules for other interfaces don't match
+ * @param nic the guest's interface; rules for other interfaces don't match
  */
 export function matchRule(
   rule: FirewallRule,
@@ -68,7 +68,7 @@ export function matchRule(
   return { result: 'match', why: 'applies' };
 }
 
-/** Why a rule can't apply, whatever the packet's protocol and addresses; undefined if it can. */
+/** Returns the reason why a rule can't apply regardless of the packet's protocol and addresses, or undefined if it might apply. */
 export function unusable(
   rule: FirewallRule,
   direction: 'in' | 'out' | 'forward',
@@ -162,7 +162,7 @@ const PROTOCOL_ALIASES: ReadonlyMap<string, string> = new Map([
   ['ipv6-icmp', 'icmpv6'],
 ]);
 
-/** The name of a protocol that is given by number or by another name: `6` becomes `tcp`. */
+/** Converts a protocol number or alias to its canonical name, e.g. `6` to `tcp`. */
 export function protoName(proto: string): string {
   const text = proto.toLowerCase();
   return PROTOCOL_ALIASES.get(text) ?? text;
@@ -194,7 +194,10 @@ const SERVICES: Readonly<Record<string, number>> = {
   tftp: 69,
 };
 
-/** How a range of ports relates to a rule's ports: `22`, `80,443`, `8000:8100` or `https`. An unknown name may be any port. */
+/**
+ * Compares a port range with a rule's ports, such as `22`, `80,443`, `8000:8100` or `https`. An unknown service name could be any
+ * port.
+ */
 function portsRelation(spec: string, low: number, high: number): Relation {
   let touched = false;
   for (const part of spec.split(',')) {

@@ -11,7 +11,7 @@ test('IP set entries: exclusions are marked, junk rows dropped', () => {
   expect(() => parseSetEntries(null)).toThrow('not a list');
 });
 
-test('finds the IP sets used in rules: in both scopes without a prefix, and without those of SDN', () => {
+test('finds the IP sets used in rules, assigning unprefixed names to both scopes and skipping SDN sets', () => {
   const found = referredSets([
     rule({ source: '+dc/a' }),
     rule({ dest: '+guest/b' }),

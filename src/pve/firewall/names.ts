@@ -15,7 +15,7 @@ import {
 
 export type Scope = 'dc' | 'guest';
 
-/** An entry of an IP set as configured; it may name an alias. */
+/** An IP set entry as configured, which may refer to an alias. */
 export interface RawSetEntry {
   readonly cidr: string;
   readonly nomatch: boolean;
@@ -30,26 +30,26 @@ export interface FirewallNames {
 /** Rules by security group name; `hidden` if the group can't be read. A group that isn't in the map doesn't exist. */
 export type Groups = ReadonlyMap<string, readonly FirewallRule[] | 'hidden'>;
 
-/** The scopes in which to look up an alias or IP set. Without a prefix: the guest first, then the datacenter. */
+/** Returns the scopes to search for an alias or IP set. An unprefixed name is looked up in the guest first, then the datacenter. */
 export function scopesOf(reference: string): { readonly scopes: readonly Scope[]; readonly name: string } {
   const match = /^(dc|guest)\/(.+)$/.exec(reference);
   if (match === null) return { scopes: ['guest', 'dc'], name: reference.toLowerCase() };
   return { scopes: [match[1] === 'dc' ? 'dc' : 'guest'], name: (match[2] ?? '').toLowerCase() };
 }
 
-/** Maximum number of IP sets to read per level (datacenter or guest), and of security groups. */
+/** Maximum number of IP sets to read per level (datacenter or guest). Also limits the number of security groups. */
 const MAX_OPENED = 40;
 
-/** The aliases and the names of the IP sets of one level; `undefined` if they can't be read. */
+/** A level's aliases and IP set names; `undefined` if they can't be read. */
 export interface AliasesAndSets {
   readonly aliases: ReadonlyMap<string, string> | undefined;
   readonly sets: ReadonlySet<string> | undefined;
 }
 
-/** A level without aliases and IP sets. */
+/** A level with no aliases or IP sets. */
 export const NO_NAMES: AliasesAndSets = { aliases: new Map(), sets: new Set() };
 
-/** Source: GET .../firewall/aliases and .../firewall/ipset of the datacenter or a guest. Names are not case-sensitive. */
+/** Source: GET .../firewall/aliases and .../firewall/ipset for the datacenter or a guest. Names are case-insensitive. */
 export async function readAliasesAndSets(call: Call, level: SetLevel): Promise<Reading<AliasesAndSets>> {
   const where = 'node' in level ? { node: level.node, vmid: level.vmid } : {};
   const [aliases, sets] = await Promise.all([
@@ -65,7 +65,7 @@ export async function readAliasesAndSets(call: Call, level: SetLevel): Promise<R
 
 export type SetContents = ReadonlyMap<string, readonly RawSetEntry[]>;
 
-/** The entries of the given IP sets: one request each. Sets that could not be read are left out. */
+/** Reads the entries of the given IP sets, with one request per set. Unreadable sets are omitted. */
 export async function readSets(call: Call, level: SetLevel, names: readonly string[]): Promise<Reading<SetContents>> {
   const opened = await fanOut(
     call,
@@ -87,8 +87,8 @@ export function parseSetEntries(data: unknown): readonly RawSetEntry[] {
 }
 
 /**
- * The rules of the given security groups: one request each. A group that doesn't exist is left out; one that was not read is
- * `hidden`.
+ * Reads the rules of the given security groups, with one request per group. Non-existent groups are omitted, and groups that
+ * weren't read are marked `hidden`.
  *
  * Source: GET /cluster/firewall/groups/{group} (Sys.Audit on /).
  */
@@ -111,7 +111,7 @@ export async function readGroups(call: Call, names: readonly string[]): Promise<
   return { data: groups, ...mergeGaps(...gaps, limitGaps(names.length, MAX_OPENED, 'security groups')) };
 }
 
-/** The IP sets that rules refer to, by scope; both scopes if the rule doesn't say which. */
+/** Collects the IP sets that the rules refer to, by scope. An unprefixed name is added to both scopes. */
 export function referredSets(rules: readonly FirewallRule[]): Readonly<Record<Scope, ReadonlySet<string>>> {
   const found: Record<Scope, Set<string>> = { dc: new Set(), guest: new Set() };
   for (const rule of rules) {
@@ -124,7 +124,7 @@ export function referredSets(rules: readonly FirewallRule[]): Readonly<Record<Sc
   return found;
 }
 
-/** The names of one level, with the contents of the IP sets that were read. */
+/** A level's aliases and IP set names, plus the contents of the sets that were read. */
 export interface LoadedNames extends AliasesAndSets {
   readonly contents: SetContents;
 }

@@ -109,7 +109,7 @@ describe('verdict', () => {
   });
 });
 
-test('the policy is not said to apply if a rule before it may match', () => {
+test('does not claim that the policy applies if an earlier rule might match', () => {
   const last = (rules: FirewallRule[]) => trace(to(rules)).levels.at(-1)?.steps.at(-1)?.why;
   expect(last([rule({ macro: 'Frobnicate' })])).toBe('only if no rule matches');
   expect(last([rule({ macro: 'HTTPS' })])).toBe('no rule matched');
@@ -211,12 +211,12 @@ describe('checks before the rules', () => {
     expect(trace({ packet, names, ...to([]) }).by).not.toContain('but packets from addresses in');
   });
 
-  test("a blacklisted sender is undecided if the interface can't be read", () => {
+  test("the verdict for a blacklisted sender is unknown if the interface can't be read", () => {
     const names = blacklisting(['198.51.100.0/24']);
     expect(trace({ names, ...to([], { options: {}, nicFirewall: undefined }) }).verdict).toBe('unknown');
   });
 
-  test("a guest with its firewall off is undecided if the blacklist can't be read", () => {
+  test("the verdict for a guest with its firewall off is unknown if the blacklist can't be read", () => {
     const hidden = blacklisting('hidden');
     const result = trace({ names: hidden, ...to([], { options: {} }) });
     expect(result).toMatchObject({ verdict: 'unknown', by: expect.stringContaining('blacklist') });
@@ -232,7 +232,7 @@ describe('checks before the rules', () => {
   });
 });
 
-test('evaluated rules are listed in order, with disabled ones but without those for the other direction', () => {
+test('lists evaluated rules in order, including disabled rules but not rules for the other direction', () => {
   const { levels } = trace(
     to([rule({ enabled: false }), rule({ pos: 1, type: 'out' }), group('ssh', { pos: 2 }), rule({ pos: 3 })]),
   );

@@ -4,13 +4,13 @@ import type { FirewallNames, Groups } from './names.ts';
 import type { VnetFirewall } from './read-path-facts.ts';
 import type { FirewallOptions, FirewallRule } from './read-rules.ts';
 
-/** The firewall of one guest at one of its interfaces. Parts that can't be read are `undefined`. */
+/** A guest's firewall as it applies to one interface. Parts that can't be read are `undefined`. */
 export interface GuestSide {
   /** `guest 100` */
   readonly label: string;
   /** `net0` */
   readonly nic: string;
-  /** The interface's own firewall flag. */
+  /** The interface's `firewall` flag. */
   readonly nicFirewall: boolean | undefined;
   readonly linkDown: boolean;
   readonly options: FirewallOptions | undefined;
@@ -31,7 +31,7 @@ export interface PathFacts {
   readonly datacenterOn: boolean | undefined;
   readonly groups: Groups;
   readonly names: FirewallNames;
-  /** Undefined if the source isn't a guest of this cluster. */
+  /** Undefined if the source isn't a guest in this cluster. */
   readonly from: GuestSide | undefined;
   readonly vnets: readonly VnetSide[];
   readonly to: GuestSide;
@@ -39,7 +39,7 @@ export interface PathFacts {
 
 export type Outcome = 'accept' | 'drop' | 'reject' | 'unfiltered' | 'unknown';
 
-/** One step of the check. Steps are in the order in which the packet passes through them. */
+/** One step in the trace. Steps are listed in the order the packet passes through them. */
 export interface PathStep {
   readonly level: string;
   /** Position of the rule; `1.0` is the first rule of the group at position 1. */
@@ -55,7 +55,7 @@ export interface PathStep {
 export interface LevelResult {
   readonly level: string;
   readonly outcome: Outcome;
-  /** What decided the outcome, in words. */
+  /** A description of what decided the outcome. */
   readonly by: string;
   readonly steps: readonly PathStep[];
 }
@@ -91,7 +91,7 @@ export function tracePath(facts: PathFacts): PathResult {
   return { ...verdict, levels };
 }
 
-/** An unplugged interface carries nothing, with or without a firewall. */
+/** An unplugged interface passes no traffic, regardless of the firewall. */
 function unpluggedLevel({ from, to }: PathFacts): LevelResult | undefined {
   if (from?.linkDown === true)
     return single(`${from.label} ${from.nic} out`, 'link_down', 'drop', 'the interface is unplugged (link_down)');
@@ -160,7 +160,7 @@ function undecided(step: PathStep): PathStep {
   return { ...step, decides: false };
 }
 
-/** Senders in the datacenter's IP set `blacklist` are dropped before the guest's own rules are checked. */
+/** Packets from addresses in the datacenter's `blacklist` IP set are dropped before the guest's rules are checked. */
 function implicitInboundRules(level: string, facts: PathFacts): LevelResult | undefined {
   if (isPartlyListed(facts)) return undefined;
   const listed = sourceInSet(facts.packet, 'dc', 'blacklist', facts.names);
@@ -340,7 +340,7 @@ function outcomeOf(action: string): Outcome {
   return name === 'REJECT' ? 'reject' : 'unknown';
 }
 
-/** A rule in one line: `ACCEPT SSH from +dc/management`. */
+/** Formats a rule on one line, e.g. `ACCEPT SSH from +dc/management`. */
 export function ruleText(rule: FirewallRule): string {
   const parts = [rule.action];
   if (rule.macro !== undefined) parts.push(rule.macro);

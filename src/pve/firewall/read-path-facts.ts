@@ -30,16 +30,16 @@ export interface GuestFirewall {
   readonly options: FirewallOptions | undefined;
   readonly rules: readonly FirewallRule[] | undefined;
   readonly aliasesAndSets: AliasesAndSets;
-  /** Why the guest was not asked for its live addresses. */
+  /** Why the guest's live addresses weren't queried. */
   readonly addressGaps: Gaps;
 }
 
 /**
- * Reads every level at which Proxmox VE filters a packet to a guest. About 15 requests for two guests, 3 for each VNet, and one for
- * each security group and IP set in the rules (at most 40 groups, and 40 sets per level).
+ * Reads every level at which Proxmox VE filters a packet bound for a guest. Takes about 15 requests for two guests, plus 3 per VNet
+ * and one per security group or IP set used in the rules (at most 40 groups, and 40 sets per level).
  *
- * Source: firewall options, rules, aliases, IP sets of the datacenter (Sys.Audit on /) and the guests (VM.Audit), the guests'
- * configurations and live addresses, VNets (SDN.Audit) with their rules, nftables in the node's options (Sys.Audit).
+ * Source: firewall options, rules, aliases and IP sets for the datacenter (Sys.Audit on /) and the guests (VM.Audit); the guests'
+ * configurations and live addresses; VNets and their rules (SDN.Audit); the node's nftables option (Sys.Audit).
  */
 export async function readPath(call: Call, target: Guest, source: Guest | undefined): Promise<Reading<PathReading>> {
   const [datacenter, to, from] = await Promise.all([

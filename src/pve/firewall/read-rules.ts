@@ -24,7 +24,7 @@ export interface FirewallRule {
   readonly iface: string | undefined;
   readonly log: string | undefined;
   readonly comment: string | undefined;
-  /** The API's complaint about the rule, such as a missing IP set. */
+  /** Errors that the API reports for the rule, such as a missing IP set. */
   readonly errors: string | undefined;
 }
 
@@ -37,7 +37,7 @@ export interface FirewallAlias {
 export interface IpSet {
   readonly name: string;
   readonly comment: string | undefined;
-  /** CIDRs or aliases; `!` in front means "no match". Undefined if they could not be read. */
+  /** CIDRs or aliases; a leading `!` means "no match". Undefined if they could not be read. */
   readonly entries: readonly string[] | undefined;
 }
 
@@ -47,7 +47,7 @@ export interface SecurityGroup {
   readonly rules: readonly FirewallRule[] | undefined;
 }
 
-/** Options of one level, with the API's keys. A missing option has the level's default. */
+/** A level's options, keyed as in the API. A missing option takes the level's default. */
 export type FirewallOptions = Readonly<Record<string, string | number>>;
 
 export type FirewallLevel =
@@ -56,7 +56,7 @@ export type FirewallLevel =
   | { readonly scope: 'guest'; readonly node: string; readonly vmid: number; readonly type: GuestType }
   | { readonly scope: 'vnet'; readonly vnet: string };
 
-/** Maximum number of IP sets, and of security groups, to read in one call. */
+/** Maximum number of IP sets to read in one call. The same limit applies to security groups. */
 const MAX_OPENED = 30;
 
 export async function readFirewallOptions(call: Call, level: FirewallLevel): Promise<FirewallOptions> {
@@ -81,13 +81,13 @@ export interface LevelRules {
   readonly rules: readonly FirewallRule[];
 }
 
-/** Options and rules of a level; fails if either can't be read. */
+/** Reads a level's options and rules. Throws if either can't be read. */
 export async function readLevelRules(call: Call, level: FirewallLevel): Promise<LevelRules> {
   const [options, rules] = await awaitAll([readFirewallOptions(call, level), readFirewallRules(call, level)]);
   return { options, rules };
 }
 
-/** Aliases of the datacenter or of a guest; other levels have none. */
+/** Reads the aliases of the datacenter or a guest. Other levels don't have aliases. */
 export async function readFirewallAliases(call: Call, level: FirewallLevel): Promise<readonly FirewallAlias[]> {
   if (level.scope === 'cluster') return parseAliases((await call.get('/cluster/firewall/aliases', {})).data);
   if (level.scope !== 'guest') return [];
@@ -95,7 +95,9 @@ export async function readFirewallAliases(call: Call, level: FirewallLevel): Pro
   return parseAliases((await call.get(`/nodes/{node}/${level.type}/{vmid}/firewall/aliases`, { node, vmid })).data);
 }
 
-/** IP sets of the datacenter or a guest. Entries cost one request per set, so they are read for the first 30 sets only. */
+/**
+ * Reads the IP sets of the datacenter or a guest. Entries cost one request per set, so they are read for the first 30 sets only.
+ */
 export async function readIpSets(call: Call, level: FirewallLevel): Promise<Reading<readonly IpSet[]>> {
   if (level.scope !== 'cluster' && level.scope !== 'guest') return { data: [], ...NO_GAPS };
   const names = parseNamed((await getIpSets(call, level)).data, 'name');
@@ -127,7 +129,9 @@ export function getIpSet(call: Call, level: SetLevel, name: string) {
   return call.get(`/nodes/{node}/${level.type}/{vmid}/firewall/ipset/{name}`, { node, vmid, name });
 }
 
-/** The datacenter's security groups, or those in `only`. Rules are read for the first 30 groups (one request each). */
+/**
+ * Reads the datacenter's security groups, optionally filtered by `only`. Rules are read for the first 30 groups (one request each).
+ */
 export async function readSecurityGroups(call: Call, only?: ReadonlySet<string>): Promise<Reading<readonly SecurityGroup[]>> {
   const names = parseNamed((await call.get('/cluster/firewall/groups', {})).data, 'group').filter(
     (g) => only === undefined || only.has(g.name),
@@ -149,13 +153,13 @@ export function limitGaps(count: number, most: number, what: string): Gaps {
   return truncationGaps(count > most, `only the first ${most} of ${count} ${what} were read`);
 }
 
-/** A name that rules can use for the ports of a service: `SSH`. */
+/** A name, such as `SSH`, that rules can use in place of a service's ports. */
 export interface FirewallMacro {
   readonly macro: string;
   readonly description: string | undefined;
 }
 
-/** The macros of this release, without their ports, which the API doesn't report. Source: GET /cluster/firewall/macros. */
+/** Lists this release's macros. The API doesn't report their ports. Source: GET /cluster/firewall/macros. */
 export async function readFirewallMacros(call: Call): Promise<readonly FirewallMacro[]> {
   return parseFirewallMacros((await call.get('/cluster/firewall/macros', {})).data);
 }
@@ -248,12 +252,12 @@ function comment(value: unknown): string | undefined {
   return text === undefined ? undefined : scrubFreeText(cleanText(text)).text;
 }
 
-/** Whether the firewall is enabled at this level. Without the option, it is on only for nodes. */
+/** Whether the firewall is enabled at this level. The default is on for nodes and off elsewhere. */
 export function levelEnabled(scope: FirewallLevel['scope'], options: FirewallOptions): boolean {
   return boolOf(options['enable']) ?? scope === 'node';
 }
 
-/** The policies of a level: from its options, otherwise the defaults. */
+/** Returns a level's policies from its options, falling back to the defaults. */
 export function policies(
   scope: FirewallLevel['scope'],
   options: FirewallOptions,

@@ -10,7 +10,7 @@ import type { GuestFirewall, PathReading, VnetFirewall } from './read-path-facts
 
 /** The connection to trace from a source to a target guest. */
 export interface PathQuestion {
-  /** A guest of this cluster, or addresses. */
+  /** A guest in this cluster, or an address range. */
   readonly source: { readonly guest: Guest } | { readonly range: IpRange };
   readonly target: Guest;
   readonly nic: string | undefined;
@@ -37,14 +37,14 @@ export interface TracedPath {
   readonly targetNics: readonly GuestNic[] | undefined;
   /** Interfaces that were skipped because they are unplugged. */
   readonly unplugged: readonly string[];
-  /** Why a guest was not asked for its live addresses. It matters only if the verdict depends on them. */
+  /** Why a guest's live addresses weren't queried. Only relevant if the verdict depends on them. */
   readonly addressGaps: Gaps;
 }
 
 /** Maximum number of interfaces to check on each side. */
 const MAX_NICS = 8;
 
-/** Traces the packet for each pair of interfaces that it may take, up to `MAX_NICS` on each side. */
+/** Traces the packet through each possible pair of interfaces, up to `MAX_NICS` on each side. */
 export function traceAll(question: PathQuestion, world: PathReading): TracedPath {
   const target = world.to.firewall;
   const family = 'range' in question.source ? question.source.range.family : familyOf(target, world.from?.firewall);
@@ -87,7 +87,7 @@ function plain(address: string): string {
   return address.split('/')[0] ?? address;
 }
 
-/** The interfaces to check; a single undefined entry if the configuration can't be read. */
+/** Returns the interfaces to check, or a single undefined entry if the configuration can't be read. */
 function nicsOf(firewall: GuestFirewall, only: string | undefined): readonly (GuestNic | undefined)[] {
   const { network } = firewall;
   if (!network.nicsKnown) return [undefined];
@@ -96,13 +96,13 @@ function nicsOf(firewall: GuestFirewall, only: string | undefined): readonly (Gu
   return plugged.length > 0 ? plugged : network.nics;
 }
 
-/** Unplugged interfaces that were skipped. If all are unplugged, none is skipped. */
+/** Lists the interfaces that were skipped because they are unplugged. If every interface is unplugged, nothing is skipped. */
 function unpluggedOf({ network }: GuestFirewall): readonly string[] {
   const down = network.nics.filter((nic) => nic.linkDown).map((nic) => nic.key);
   return down.length < network.nics.length ? down : [];
 }
 
-/** The sender's interfaces on the same bridge and VLAN as `nic`; if there are none, all of its interfaces. */
+/** Returns the sender's interfaces on the same bridge and VLAN as `nic`, falling back to all of its interfaces. */
 function sendersFor(nic: GuestNic | undefined, sender: GuestFirewall): readonly (GuestNic | undefined)[] {
   const all = nicsOf(sender, undefined);
   const near = all.filter((s) => s !== undefined && nic !== undefined && s.bridge === nic.bridge && s.vlan === nic.vlan);

@@ -7,7 +7,7 @@ export interface ClaimedDevice {
   readonly key: string;
   /** As in the configuration: `mapping=gpu-a`, `host=10c4:ea60`, `/dev/ttyUSB0`. */
   readonly device: string;
-  /** Name of the cluster-wide mapping, if it is used through one. */
+  /** Name of the device's cluster-wide resource mapping, if any. */
   readonly mapping: string | undefined;
 }
 
@@ -22,7 +22,7 @@ export function claimedDevices(config: GuestConfig): readonly ClaimedDevice[] {
   return claims.sort((a, b) => byText(a.key, b.key));
 }
 
-/** The mapping that a device uses. For virtiofs, the mapping id may come first, without a key: `shares,cache=auto`. */
+/** Returns the mapping that a device uses. For virtiofs, the mapping id may come first without a key, as in `shares,cache=auto`. */
 function mappingOf(device: string, key: string): string | undefined {
   const named = /(?:^|,)(?:mapping|dirid)=([^,]+)/.exec(device)?.[1];
   if (named !== undefined || !key.startsWith('virtiofs')) return named;

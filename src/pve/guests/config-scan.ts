@@ -9,20 +9,20 @@ export interface ConfigScan {
   readonly configs: readonly { readonly guest: Guest; readonly config: GuestConfig }[];
   /** One problem for each unreadable configuration. */
   readonly gaps: Gaps;
-  /** Set if time ran out: every guest up to this vmid was read, none after it. */
+  /** Set if the scan timed out. Only guests up to and including this vmid were read. */
   readonly stoppedAfter: number | undefined;
 }
 
-/** Guests whose configuration can be read now: those on online nodes, sorted by vmid. */
+/** Returns the guests on online nodes, sorted by vmid. Only their configurations can be read. */
 export function readableGuests(inventory: Inventory): readonly Guest[] {
   const online = new Set(onlineNodes(inventory));
   return inventory.guests.filter((g) => online.has(g.node));
 }
 
 /**
- * Reads the configuration of each guest. This needs one request per guest, so use it only if there is no cheaper source.
+ * Reads each guest's configuration. This takes one request per guest, so use it only if there is no cheaper source.
  *
- * @param query `current` for the running configuration instead of the one after the next start
+ * @param query set `current` to get the running configuration, without pending changes
  */
 export async function scanGuestConfigs(call: Call, guests: readonly Guest[], query: ConfigQuery = {}): Promise<ConfigScan> {
   const { results, gaps, stoppedAfter } = await readByGuest(call, guests, (guest) => readGuestConfig(call, guest, query));

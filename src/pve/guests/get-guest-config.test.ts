@@ -10,7 +10,7 @@ describe('get_guest_config', () => {
   });
   afterAll(() => h.close());
 
-  test('a VM: values with pending changes applied, and a list of those changes', async () => {
+  test("shows a VM's values with pending changes applied, and lists those changes", async () => {
     const { text, isError } = await h.call('get_guest_config', { vmid: 100 });
     expect(isError).toBe(false);
     expect(text.split('\n')[0]).toContain('web-01 (VM 100) on pve1: ');
@@ -29,7 +29,7 @@ describe('get_guest_config', () => {
     expect(tableOf(text, 'nics').map((n) => [n['nic'], n['vlan'], n['firewall'], n['ip']])).toEqual([
       ['net0', '20', 'yes', '192.0.2.10/24'],
     ]);
-    // Two pending changes also wait for the next cloud-init image; each is counted only once.
+    // Two of the changes are also pending for the next cloud-init image, but must be counted only once.
     const pending = tableOf(text, 'pending');
     expect(text.split('\n')[0]).toMatch(new RegExp(`; ${pending.length} pending changes \\(shown as if applied\\)$`));
     expect(pending.find((p) => p['key'] === 'searchdomain')).toMatchObject({ applies: 'next start, next cloud-init image' });
@@ -56,7 +56,7 @@ describe('get_guest_config', () => {
     expect(h.demo.requests.some((r) => /\/snapshot\/[^/]+\/config/.test(r.path))).toBe(false);
   });
 
-  test('an unknown snapshot gets a suggestion, and an invalid name is refused without a request', async () => {
+  test('an unknown snapshot gets a suggestion, and an invalid name is rejected without a request', async () => {
     const wrong = await h.call('get_guest_config', { vmid: 101, snapshot: 'pre-pg16' });
     expect(wrong).toMatchObject({ isError: true, errorKind: 'not-found' });
     expect(wrong.text).toContain('Did you mean pre-pg17?');
@@ -79,7 +79,7 @@ describe('get_guest_config', () => {
     expect(text).toMatch(/^not_set: memory, cores$/m);
   });
 
-  test('a container with environment variables: explains the refusal, and shows what is known', async () => {
+  test('explains the API error for a container with environment variables, and shows what is known', async () => {
     const { text, isError } = await h.call('get_guest_config', { vmid: 200 });
     expect(isError).toBe(false);
     expect(text).toContain("configuration can't be read");
@@ -88,14 +88,14 @@ describe('get_guest_config', () => {
     expect(text).toMatch(/^memory: 1 GiB$/m);
   });
 
-  test('a snapshot with environment variables does not show current values instead', async () => {
+  test('does not fall back to current values for a snapshot with environment variables', async () => {
     const { text, isError } = await h.call('get_guest_config', { vmid: 200, snapshot: 'pre' });
     expect(isError).toBe(true);
     expect(text).toContain('environment variables');
     expect(text).not.toContain('memory');
   });
 
-  test('with the privilege: raw lines, mount points, and environment variables without their values', async () => {
+  test('shows a privileged token raw lines, mount points and environment variable names, but not their values', async () => {
     try {
       const { text } = await callAs(h.demo, 'full', 'get_guest_config', { vmid: 200 });
       const other = recordOf(text.replaceAll(/^lxc\./gm, 'lxc-'), 'other');
@@ -121,7 +121,7 @@ describe('get_guest_config', () => {
     for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
   });
 
-  test('for a guest on an offline node, the error names the node', async () => {
+  test('the error for a guest on an offline node mentions the node', async () => {
     const { text, errorKind, stats } = await h.call('get_guest_config', { vmid: 130 });
     expect(errorKind).toBe('node-unreachable');
     expect(text).toContain('pve3');
@@ -140,7 +140,7 @@ describe('get_guest_config', () => {
     expect((await h.call('get_guest_config', {})).text).toContain('Give vmid or name');
   });
 
-  test('without privileges, the error names the one that is needed', async () => {
+  test('reports which privilege is missing', async () => {
     try {
       const { text, errorKind } = await callAs(h.demo, 'noacl', 'get_guest_config', { vmid: 100 });
       expect(errorKind).toBe('forbidden');

@@ -27,14 +27,14 @@ import { readGuestStatus } from './read-guest-status.ts';
 import { type PendingChange, readCloudInitChanges, readPending } from './read-pending.ts';
 import { readSnapshots } from './read-snapshots.ts';
 
-/** Already in the `config` record, or not worth a line (`digest` is useful only for writing). */
+/** Keys that are already in the `config` record or not worth showing (`digest` is only useful for writes). */
 const SUMMARIZED: ReadonlySet<string> = new Set(
   'name hostname ostype memory balloon swap cores sockets vcpus cpulimit agent onboot protection template unprivileged lock machine bios cpu boot startup digest tags snaptime'.split(
     ' ',
   ),
 );
 
-/** Columns of a table of interfaces; `nicRow` creates its rows. */
+/** Columns of the interface table; `nicRow` builds the rows. */
 export const nicColumns = {
   nic: text(),
   model: text(),
@@ -174,7 +174,7 @@ function checkSnapshotName(name: string): void {
 
 type Read = { readonly config: GuestConfig } | { readonly error: ApiError };
 
-/** The configuration, or the error if the API refuses it because of a container's environment variables. */
+/** Returns the configuration, or the error if the API fails because of a container's environment variables. */
 async function readOrExplain(
   call: Call,
   target: Guest,
@@ -272,7 +272,7 @@ function otherEntries(config: GuestConfig): Readonly<Record<string, Cell>> | und
   const rest: Record<string, Cell> = {};
   for (const [key, value] of config.values) {
     if (SUMMARIZED.has(key) || isDiskOrNicKey(key, config.type)) continue;
-    // Addresses from `ipconfigN` are already in the row of their interface.
+    // Addresses from `ipconfigN` already appear in the interface's row.
     if (/^ipconfig\d+$/.test(key) && config.nics.some((nic) => nic.key === key.replace('ipconfig', 'net'))) continue;
     // The summary already shows the creation time.
     const shown = key === 'meta' ? value.replace(/(?:^|,)ctime=\d+/, '').replace(/^,/, '') : value;

@@ -11,14 +11,14 @@ describe('get_guest_network', () => {
   });
   afterAll(() => h.close());
 
-  test('a VM with an agent: addresses are matched to NICs, without loopback and link-local ones', async () => {
+  test("matches a VM's agent-reported addresses to NICs, omitting loopback and link-local addresses", async () => {
     const { text, stats } = await h.call('get_guest_network', { vmid: 100 });
     expect(addresses(text).map((a) => [a['address'], a['nic'], a['interface'], a['source']])).toEqual([
       ['192.0.2.10/24', 'net0', 'eth0', 'agent'],
       ['2001:db8:2::10/64', 'net0', 'eth0', 'agent'],
       ['172.17.0.1/16', '', 'docker0', 'agent'],
     ]);
-    // net1 will be removed at the next start, so it is still listed.
+    // net1 won't be removed until the next start, so it is still listed.
     expect(tableOf(text, 'nics').map((n) => n['nic'])).toEqual(['net0', 'net1']);
     expect(text).toContain('3 loopback and link-local addresses omitted');
     expect(stats.requests).toBeLessThanOrEqual(3);
@@ -45,7 +45,7 @@ describe('get_guest_network', () => {
     expect(text).toContain('the guest agent is not enabled');
   });
 
-  test('without any interface, no address is missing', async () => {
+  test('does not report missing addresses for a guest with no interfaces', async () => {
     const { text } = await h.call('get_guest_network', { vmid: 103 });
     expect(text.split('\n')[0]).toMatch(/: no network interface configured$/);
     expect(text).not.toContain('Coverage:');
@@ -75,7 +75,7 @@ describe('get_guest_network', () => {
     expect(tableOf(text, 'nics').map((n) => n['nic'])).toEqual(['net0']);
   });
 
-  test('an agent is asked only if the guest is running and has one', async () => {
+  test('queries the agent only if the guest is running and has an agent', async () => {
     const before = h.demo.requests.length;
     for (const vmid of [102, 121, 103, 105]) await h.call('get_guest_network', { vmid });
     expect(h.demo.requests.slice(before).some((r) => r.path.includes('/agent/'))).toBe(false);
@@ -88,7 +88,7 @@ describe('get_guest_network', () => {
     expect(text).not.toContain('No matching network device');
   });
 
-  test('an agent that hangs is not asked again', async () => {
+  test('does not query a hanging agent again', async () => {
     const slow = await openHarness({ demo: h.demo, cluster: { timeoutMs: 1_000 } });
     const off = h.demo.faults.add({ kind: 'hang', match: '/nodes/pve1/qemu/104/agent' });
     try {
@@ -104,7 +104,7 @@ describe('get_guest_network', () => {
     }
   });
 
-  test('before 9.0 the agent needs another privilege, and the answer names it', async () => {
+  test('reports the different privilege that the agent needs before 9.0', async () => {
     const old = await openHarness({ release: '8.4' });
     try {
       const { text } = await old.call('get_guest_network', { vmid: 100 });
@@ -133,7 +133,7 @@ describe('get_guest_network', () => {
     }
   });
 
-  test('a guest on an offline node and a hidden guest are errors', async () => {
+  test('returns an error for a guest that is hidden or on an offline node', async () => {
     expect(await h.call('get_guest_network', { vmid: 130 })).toMatchObject({ isError: true, errorKind: 'node-unreachable' });
     try {
       expect(await callAs(h.demo, 'noacl', 'get_guest_network', { vmid: 100 })).toMatchObject({
@@ -144,7 +144,7 @@ describe('get_guest_network', () => {
     }
   });
 
-  test('the structured form includes the addresses', async () => {
+  test('the structured output includes the addresses', async () => {
     const { structured } = await h.call('get_guest_network', { vmid: 100 }, { form: 'structured' });
     expect(JSON.stringify(structured)).toContain('"192.0.2.10/24"');
   });

@@ -40,7 +40,10 @@ export const getGuestNetwork = defineTool({
   },
 });
 
-/** `3 addresses (from the agent), 1 more in its configuration`; never "none" if the guest could not be asked. */
+/**
+ * Summarises the addresses, e.g. `3 addresses (from the agent), 1 more in its configuration`. Never returns "none" if the guest
+ * couldn't be queried.
+ */
 export function describeAddresses(network: GuestNetwork): string {
   const live = network.addresses.filter((a) => a.source !== 'config').length;
   const configured = network.addresses.length - live;

@@ -12,7 +12,7 @@ describe('get_guest_status', () => {
   });
   afterAll(() => h.close());
 
-  test('several guests are compared in one table; get_guest_network and get_guest_config take several, too', async () => {
+  test('compares several guests in one table; get_guest_network and get_guest_config also accept several guests', async () => {
     const { text } = await h.call('get_guest_status', { vmid: '100, 203' });
     expect(text).toMatch(/^web-01 \(VM 100\) on pve1: running/m);
     expect(tableOf(text, 'status_by_guest').map((r) => [r['vmid'], r['disk']])).toEqual([
@@ -27,7 +27,7 @@ describe('get_guest_status', () => {
     expect(new Set(tableOf(config, 'disks').map((r) => r['vmid']))).toEqual(new Set(['100', '203']));
   });
 
-  test('a running VM shows the figures of the cluster', async () => {
+  test('shows the metrics that the cluster reports for a running VM', async () => {
     const { text, structured } = await h.call('get_guest_status', { vmid: 100 }, { form: 'structured' });
     const guest = worldOf(h.demo).guests.get(100);
     const json = JSON.stringify(structured);
@@ -61,7 +61,7 @@ describe('get_guest_status', () => {
     );
   });
 
-  test('a stopped guest has no load figures, not even zeros', async () => {
+  test('a stopped guest has no load metrics, not even zeros', async () => {
     const { text } = await h.call('get_guest_status', { vmid: 103 });
     for (const key of ['cpu', 'mem', 'net_in', 'uptime']) expect(lineOf(text, key)).toBeUndefined();
     expect(lineOf(text, 'memory')).toBe('512 MiB');
@@ -77,7 +77,7 @@ describe('get_guest_status', () => {
     expect(h.demo.requests.slice(before).some((r) => r.path.startsWith('/nodes/pve3'))).toBe(false);
   });
 
-  test('if an online node does not answer, shows what the cluster knows and the problem', async () => {
+  test('falls back to cluster data and reports the problem if an online node does not respond', async () => {
     const off = h.demo.faults.add({ kind: 'status-595', match: '/nodes/pve2/qemu/124' });
     try {
       const { text, isError } = await h.call('get_guest_status', { vmid: 124 });
@@ -89,12 +89,12 @@ describe('get_guest_status', () => {
     }
   });
 
-  test("a container whose pending changes can't be read says so", async () => {
+  test("reports that a container's pending changes can't be read", async () => {
     const { text } = await h.call('get_guest_status', { vmid: 200 });
     expect(text).toContain('Hidden: pending changes: needs VM.Config.Options on /vms/200');
   });
 
-  test('hidden guests and wrong arguments are errors', async () => {
+  test('returns an error for hidden guests and invalid arguments', async () => {
     const blind = await openHarness({ demo: h.demo, role: 'noacl' });
     try {
       expect(await blind.call('get_guest_status', { vmid: 100 })).toMatchObject({ isError: true, errorKind: 'forbidden' });

@@ -120,12 +120,12 @@ function describeState(status: GuestStatus, guest: Guest): string {
   return `${stateOf(status)}${status.template || guest.template ? ', template' : ''}${lock === undefined ? '' : `, locked (${lock})`}`;
 }
 
-/** Prefers the QMP status: it is more specific than running/stopped, and matches what the cluster's guest lists show. */
+/** Prefers the QMP status, which is more specific than running/stopped and matches the cluster's guest lists. */
 function stateOf({ qmpStatus, status }: GuestStatus): string {
   return qmpStatus ?? status;
 }
 
-/** The values that people compare between guests. */
+/** Picks the values that are useful for comparing guests. */
 function shortRow(status: GuestStatus, guest: Guest) {
   const { uptime, cpu, cpus, mem, memory, disk, ha } = statusRow(status, guest);
   return { uptime, cpu, cpus, mem, memory, disk, ha };
@@ -172,7 +172,7 @@ function statusRow(status: GuestStatus, guest: Guest) {
   };
 }
 
-/** What the cluster knows if the node can't be asked. */
+/** Builds a row from the inventory, for when the node can't be queried. */
 function inventoryRow(guest: Guest) {
   return {
     ...guest,

@@ -52,7 +52,7 @@ describe('disks of a VM', () => {
     expect(parse({ scsi0: value })[0]?.cloneOf).toBe(of);
   });
 
-  test('sorted: disks by number, then other drives, unused volumes last', () => {
+  test('sorts disks by number, followed by other drives and then unused volumes', () => {
     const keys = parse({ unused0: 'l:u', scsi10: 'l:b', ide2: 'none,media=cdrom', scsi2: 'l:a', efidisk0: 'l:e' }).map(
       (d) => d.key,
     );
@@ -65,7 +65,7 @@ describe('disks of a VM', () => {
 });
 
 describe('volumes of a container', () => {
-  test('mount points are backed up only when included, bind mounts never, the root always', () => {
+  test('the root file system is always backed up, mount points only if included, and bind mounts never', () => {
     const disks = parse(
       {
         rootfs: 'l:vm-1-disk-0,size=8G',

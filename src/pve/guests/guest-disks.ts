@@ -15,9 +15,9 @@ export interface GuestDisk {
   readonly volume: string;
   /** Bytes. */
   readonly size: number | undefined;
-  /** Where a container mounts it. */
+  /** The mount point inside a container. */
   readonly mount: string | undefined;
-  /** Whether backups of the guest include it; undefined if that doesn't apply (CD-ROM drives, unused volumes). */
+  /** Whether the volume is included in backups; undefined if not applicable (CD-ROM drives, unused volumes). */
   readonly backup: boolean | undefined;
   /** Vmid of the template on which this linked clone is based. */
   readonly cloneOf: number | undefined;
@@ -31,17 +31,17 @@ const LINKED_CLONE = /(?:^|[:/])base(?:vol)?-(\d+)-disk-[^/]*\/(?:\d+\/)?(?:vm|s
 /** Options that have their own columns. */
 const OWN_COLUMNS: ReadonlySet<string> = new Set(['file', 'volume', 'size', 'media', 'mp', 'backup']);
 
-/** Whether a configuration key names a volume. */
+/** Whether a configuration key refers to a volume. */
 export function isDiskKey(key: string, type: GuestType): boolean {
   return (type === 'qemu' ? QEMU_KEY : LXC_KEY).test(key);
 }
 
-/** The storage part of a volume id; undefined for host paths, `none` and `cdrom`. */
+/** Extracts the storage from a volume id. Returns undefined for host paths, `none` and `cdrom`. */
 export function storageOf(volume: string): string | undefined {
   return /^([A-Za-z][\w.-]*):/.exec(volume)?.[1];
 }
 
-/** All volumes of a configuration: root file system and disks first, unused ones last. */
+/** Parses all volumes in a configuration. The root file system and disks come first, unused volumes last. */
 export function parseDisks(config: ReadonlyMap<string, string>, type: GuestType): readonly GuestDisk[] {
   const disks: GuestDisk[] = [];
   for (const [key, value] of config) {
@@ -110,7 +110,7 @@ function rank(disk: GuestDisk): number {
   return RANKS[disk.kind];
 }
 
-/** `scsi2` before `scsi10`. */
+/** Compares keys in natural order, so `scsi2` comes before `scsi10`. */
 export function compareKeys(a: string, b: string): number {
   return byText(a.replace(/\d+$/, ''), b.replace(/\d+$/, '')) || numberAtEnd(a) - numberAtEnd(b) || byText(a, b);
 }

@@ -3,7 +3,7 @@ import { normalMac, parseNics } from './guest-nics.ts';
 
 const parse = (values: Record<string, string>, type: 'qemu' | 'lxc' = 'qemu') => parseNics(new Map(Object.entries(values)), type);
 
-test('a VM: model, MAC address, and addresses from cloud-init', () => {
+test("reads a VM's NIC model, MAC address and cloud-init addresses", () => {
   expect(
     parse({
       net0: 'virtio=bc:24:11:20:01:00,bridge=vmbr0,firewall=1,tag=20,rate=12.5,mtu=1500',
@@ -30,7 +30,7 @@ test('a VM: model, MAC address, and addresses from cloud-init', () => {
   ]);
 });
 
-test('other notations for model and MAC address', () => {
+test('accepts alternative notations for the model and MAC address', () => {
   expect(parse({ net0: 'model=e1000,macaddr=BC:24:11:00:00:01,bridge=b' })).toMatchObject([
     { model: 'e1000', mac: 'BC:24:11:00:00:01' },
   ]);
@@ -46,7 +46,7 @@ test('the firewall is off unless enabled, and a link can be down', () => {
   ]);
 });
 
-test('a container: name and addresses, ignoring unknown options', () => {
+test("reads a container's interface name and addresses, ignoring unknown options", () => {
   expect(
     parse(
       {

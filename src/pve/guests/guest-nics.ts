@@ -56,7 +56,7 @@ export function isNicKey(key: string): boolean {
   return NIC_KEY.test(key);
 }
 
-/** All network interfaces of a configuration, sorted by key. VMs get their addresses from `ipconfigN`. */
+/** Parses all network interfaces in a configuration, sorted by key. VMs get their addresses from `ipconfigN`. */
 export function parseNics(config: ReadonlyMap<string, string>, type: GuestType): readonly GuestNic[] {
   const nics: GuestNic[] = [];
   for (const [key, value] of config) {
@@ -86,7 +86,7 @@ export function parseNics(config: ReadonlyMap<string, string>, type: GuestType):
   return nics.sort((a, b) => compareKeys(a.key, b.key));
 }
 
-/** Addresses from a container's `netN` or a VM's cloud-init `ipconfigN`. */
+/** Parses the addresses in a container's `netN` or a VM's cloud-init `ipconfigN`. */
 function staticAddresses(value: string | undefined): StaticAddresses {
   const properties = propertiesOf(value);
   return {
@@ -97,7 +97,7 @@ function staticAddresses(value: string | undefined): StaticAddresses {
   };
 }
 
-/** A MAC address in upper case; undefined if it isn't one. */
+/** Normalises a MAC address to upper case with colons. Returns undefined if it is invalid. */
 export function normalMac(value: unknown): string | undefined {
   const mac = textOf(value)?.trim().toUpperCase().replaceAll('-', ':');
   return mac !== undefined && /^(?:[0-9A-F]{2}:){5}[0-9A-F]{2}$/.test(mac) ? mac : undefined;

@@ -1,7 +1,7 @@
 import type { Guest } from '../inventory/read-inventory.ts';
 import { type GuestConfig, summarizeConfig } from './read-guest-config.ts';
 
-/** `web-01 (VM 100) on pve1`, for the headline of an answer about one guest. */
+/** Formats a guest for use in a headline, e.g. `web-01 (VM 100) on pve1`. */
 export function guestTitle(guest: Guest): string {
   const id = `${guest.type === 'qemu' ? 'VM' : 'CT'} ${guest.vmid}`;
   // A guest without a name is listed as "VM 105".

@@ -48,7 +48,7 @@ describe('list_guests', () => {
     expect(pools).toEqual(new Set(['prod', 'prod/web']));
   });
 
-  test('figures sort in descending order, and pages continue without gaps, even in another process', async () => {
+  test('sorts metrics in descending order and paginates without gaps, even across processes', async () => {
     const other = await openHarness({ demo: h.demo });
     const seen: string[] = [];
     let cursor: string | undefined;
@@ -78,7 +78,7 @@ describe('list_guests', () => {
       // Nodes report uptimes only every ten seconds.
       uptime: Math.floor((uptime + (Date.now() - began) / 1000) / 10) * 10,
     });
-    // All started within seconds of each other, as after a power cut.
+    // All guests started within seconds of each other, as they would after a power cut.
     const { session } = stubCall((path) =>
       path === '/cluster/resources'
         ? [{ type: 'node', node: 'n1', status: 'online' }, ...Array.from({ length: 12 }, (_, i) => guest(100 + i, 500 - i * 2))]
@@ -99,7 +99,7 @@ describe('list_guests', () => {
     expect(seen).toEqual(Array.from({ length: 12 }, (_, i) => String(100 + i)));
   });
 
-  test('one data request at any size, and the permission requests do not grow with the number of guests', async () => {
+  test('makes one data request and a fixed number of permission requests, however many guests there are', async () => {
     const big = await openHarness({ nodes: 8, guests: 1_000 });
     try {
       const { stats, text } = await big.call('list_guests', {});
@@ -112,7 +112,7 @@ describe('list_guests', () => {
     }
   });
 
-  test('without privileges, guests are reported as hidden, not as none', async () => {
+  test('without privileges, guests are reported as hidden, not absent', async () => {
     const { text } = await callAs(h.demo, 'noacl', 'list_guests');
     expect(text).toMatch(/^0 visible guests/);
     expect(text).toContain('Hidden: guests: needs VM.Audit on /vms');
@@ -123,7 +123,7 @@ describe('list_guests', () => {
     expect(text).toMatch(/Hidden: guests at \/vms\/\d+/);
   });
 
-  test('sort=disk shows how full guests are inside, fullest first, and which could not be checked', async () => {
+  test('sort=disk shows in-guest disk usage, fullest first, and lists the guests that could not be checked', async () => {
     const { text } = await h.call('list_guests', { sort: 'disk' });
     const rows = tableOf(text);
     expect(rows.slice(0, 2).map((r) => [r['vmid'], r['mount'], r['used']])).toEqual([
@@ -140,7 +140,7 @@ describe('list_guests', () => {
     );
   });
 
-  test('before 9.0, sort=disk does not ask agents', async () => {
+  test('before 9.0, sort=disk does not query agents', async () => {
     const old = await openHarness({ release: '8.4' });
     try {
       const { text } = await old.call('list_guests', { sort: 'disk' });
@@ -171,7 +171,7 @@ describe('list_guests', () => {
     expect(h.demo.requests.slice(before).every((r) => !r.path.includes('PVE1'))).toBe(true);
   });
 
-  test("guests on an offline node are mentioned if a filter can't judge them", async () => {
+  test("guests on an offline node are mentioned if a filter can't be evaluated for them", async () => {
     expect((await h.call('list_guests', { status: 'running' })).text).toContain(
       'The state of 3 more guests is currently unknown',
     );
@@ -183,7 +183,7 @@ describe('list_guests', () => {
     );
   });
 
-  test('structured form: typed values, with units in the keys', async () => {
+  test('the structured output has typed values, with units in the keys', async () => {
     const { structured } = await h.call('list_guests', { limit: 1 }, { form: 'structured' });
     expect(structured).toMatchObject({
       guests: [{ vmid: 100, type: 'qemu', memory_bytes: expect.any(Number), uptime_s: expect.any(Number) }],

@@ -131,7 +131,7 @@ interface Filters {
   readonly query?: string | undefined;
 }
 
-/** Rejects filter values that can't match anything: an empty list would read as if there were no such guest. */
+/** Rejects filter values that can't match anything, because an empty list would suggest that no such guest exists. */
 async function requireFilters(call: Call, filters: Filters, inventory: Inventory, coverage: Gaps): Promise<void> {
   const { node, pool, tag } = filters;
   const { guests } = inventory;
@@ -150,7 +150,7 @@ function resolveStatus(status: string, { guests }: Inventory): string {
   return meant;
 }
 
-/** Notes on guests that may also match, but whose name or state is currently unknown. */
+/** Returns notes about guests that might also match, but whose name or state is currently unknown. */
 function leftOutNotes(filters: Filters, listed: readonly Listed[], inventory: Inventory): readonly string[] {
   const { status, query } = filters;
   const nameless = query === undefined ? undefined : namelessNote(inventory);
@@ -178,7 +178,7 @@ function filterOf(filters: Filters): (listed: Listed) => boolean {
     (wanted === undefined || words.includes(wanted));
 }
 
-/** Text such as `17 running, 3 unknown (on pve3), 3 templates`. */
+/** Summarises the guests' states, e.g. `17 running, 3 unknown (on pve3), 3 templates`. */
 function statesText(found: readonly Listed[]): string {
   const guests = found.map(({ guest }) => guest);
   const unknown = guests.filter((g) => g.status === 'unknown' && !g.template);
@@ -243,7 +243,7 @@ const KEYS = {
   uptime: (row) => [row.started ?? Number.MAX_SAFE_INTEGER, row.vmid],
 } satisfies Record<(typeof SORTS)[number], (row: Row) => SortKey>;
 
-/** One function for each order, so that the session can cache the sorted list. */
+/** One function per sort order, so that the session can cache the sorted list. */
 const IN_ORDER = {
   vmid: (all) => inOrder(all, ({ row }) => KEYS.vmid(row)),
   name: (all) => inOrder(all, ({ row }) => KEYS.name(row)),

@@ -32,14 +32,14 @@ describe('list_snapshots', () => {
     for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
   });
 
-  test('without a guest: snapshots of all guests, oldest first, in one request per guest', async () => {
+  test('lists all snapshots, oldest first, with one request per guest, if no guest is given', async () => {
     const { text, stats } = await h.call('list_snapshots');
     expect(text).toMatch(/^\d+ guests: \d+ snapshots, the oldest 610 d old; 2 UNFINISHED/);
     expect(text).toContain('pve3 (node-unreachable)');
     const rows = tableOf(text);
     const made = [...worldOf(h.demo).guests.values()].filter((g) => g.node !== 'pve3').flatMap((g) => g.detail.snapshots);
     expect(rows).toHaveLength(made.length);
-    // The snapshot without a time comes first.
+    // The snapshot without a timestamp comes first.
     expect(rows.slice(0, 3).map((r) => [r['vmid'], r['guest'], r['name']])).toEqual([
       ['109', 'stuck-snapshot', 'no-time'],
       ['101', 'db-primary.demo.example', 'initial'],
@@ -51,7 +51,7 @@ describe('list_snapshots', () => {
     expect(tableOf((await h.call('list_snapshots', { node: 'pve2' })).text).map((r) => r['vmid'])).toEqual(['221', '124']);
   });
 
-  test('in a large cluster not all guests are asked, and the answer says so', async () => {
+  test('queries only some of the guests in a large cluster, and says so', async () => {
     const large = await openHarness({ nodes: 4, guests: 1_000 });
     try {
       const snapshots = await large.call('list_snapshots', { limit: 1 });
@@ -72,7 +72,7 @@ describe('list_snapshots', () => {
     expect(tableOf(text).find((r) => r['name'] === 'no-time')?.['time']).toBe('');
   });
 
-  test('a guest without snapshots says so; containers can have snapshots', async () => {
+  test('reports that a guest has no snapshots, and supports containers', async () => {
     expect((await h.call('list_snapshots', { vmid: 100 })).text.split('\n')[0]).toContain('no snapshots');
     expect(tableOf((await h.call('list_snapshots', { name: 'proxy.demo.example' })).text).map((r) => r['name'])).toEqual(['pre']);
   });

@@ -71,7 +71,7 @@ export const listSnapshots = defineTool({
 /** Maximum number of guests whose snapshots are read in one call, with one request each. */
 const MAX_GUESTS = 500;
 
-/** Snapshots of all guests, oldest first. Those without a timestamp never completed, and are listed at the top. */
+/** Lists the snapshots of all guests, oldest first. Snapshots without a timestamp never completed, and are listed at the top. */
 async function listAllSnapshots(
   call: Call,
   { node, guest_type: type }: { readonly node?: string | undefined; readonly guest_type?: GuestType | undefined },

@@ -13,14 +13,14 @@ import {
   readAgentHostName,
 } from './read-agent.ts';
 
-test('only running VMs with the agent enabled are asked', () => {
+test('queries only running VMs with the agent enabled', () => {
   expect(canQueryAgent(guestOf(), true)).toBe(true);
   expect(canQueryAgent(guestOf(), false)).toBe(false);
   expect(canQueryAgent(guestOf({ status: 'paused' }), true)).toBe(false);
   expect(canQueryAgent(guestOf({ type: 'lxc' }), true)).toBe(false);
 });
 
-test('interfaces: one without addresses has an empty list, and junk is dropped', () => {
+test('returns an empty list for an interface without addresses, and drops junk', () => {
   const found = parseAgentInterfaces({
     result: [
       {
@@ -41,7 +41,7 @@ test('interfaces: one without addresses has an empty list, and junk is dropped',
     expect(() => parseAgentInterfaces(data)).toThrow('not a list');
 });
 
-test('file systems: fullest first, images and unmeasured ones last', () => {
+test('sorts file systems fullest first, with images and those without usage data last', () => {
   const found = parseFileSystems({
     result: [
       { mountpoint: '/snap/x', type: 'squashfs', 'total-bytes': 10, 'used-bytes': 10 },
@@ -60,7 +60,7 @@ test('file systems: fullest first, images and unmeasured ones last', () => {
   expect(found[1]?.device).toBe('/dev/sda1');
 });
 
-test('the OS is shown by its pretty name, or else by what is available', () => {
+test('uses the pretty name of the OS, falling back to whatever is available', () => {
   expect(parseOsInfo({ result: { 'pretty-name': 'Debian 13', name: 'Debian', 'kernel-release': '6.12' } })).toMatchObject({
     name: 'Debian 13',
     kernel: '6.12',

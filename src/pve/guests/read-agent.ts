@@ -10,7 +10,7 @@ import { clockDifference } from '../inventory/clock-difference.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { normalMac } from './guest-nics.ts';
 
-/** Maximum length of an interface name: Linux allows 15 characters, Windows has names like "Ethernet adapter 2". */
+/** Maximum length of an interface name. Linux allows only 15 characters, but Windows uses names like "Ethernet adapter 2". */
 export const INTERFACE_CHARS = 32;
 
 /** The guest controls this text, which could even be a page of instructions to the AI, so only one short line is kept. */
@@ -18,7 +18,7 @@ const agentText = (value: unknown): string | undefined => oneLineOf(value, 100);
 
 /** An interface as reported by the guest OS. */
 export interface GuestInterface {
-  /** Name in the guest. */
+  /** The interface name inside the guest. */
   readonly name: string;
   readonly mac: string | undefined;
   readonly addresses: readonly { readonly ip: string; readonly prefix: number | undefined }[];
@@ -38,7 +38,7 @@ export interface FileSystem {
   /** Bytes; absent if the agent can't measure it. */
   readonly used: number | undefined;
   readonly total: number | undefined;
-  /** Device in the guest. */
+  /** The device name inside the guest. */
   readonly device: string | undefined;
 }
 
@@ -56,14 +56,14 @@ export interface GuestUser {
   readonly since: number | undefined;
 }
 
-/** Whether to ask the agent: it only answers in a running VM, and waiting for a silent agent takes seconds. */
+/** Whether the agent is worth querying. It only responds in a running VM, and a timeout takes several seconds. */
 export function canQueryAgent(guest: Guest, enabled: boolean): boolean {
   return guest.type === 'qemu' && guest.status === 'running' && enabled;
 }
 
 /**
- * Whether the token can query guest agents, checked up front to avoid hundreds of refused requests. `held` is undefined if the
- * token's privileges can't be read; the requests then show whether it has access.
+ * Checks up front whether the token can query guest agents, to avoid hundreds of 403s. `held` is undefined if the token's
+ * privileges can't be read, in which case the only way to find out is to try.
  */
 export async function agentPrivilege(call: Call): Promise<{ readonly privilege: Privilege; readonly held: boolean | undefined }> {
   const isPve9 = atLeast(await call.release(), '9.0');
@@ -73,10 +73,10 @@ export async function agentPrivilege(call: Call): Promise<{ readonly privilege: 
 }
 
 /**
- * Whether the agent answers. Returns `silent` only if the node reports an agent timeout:
- * if our own request times out, the node itself may be at fault.
+ * Checks whether the agent responds. Returns `silent` only if the node reports an agent timeout, because a client-side timeout
+ * could be the node's fault.
  *
- * Source: GET /nodes/{node}/qemu/{vmid}/agent/info (VM.GuestAgent.Audit; up to 8.4 VM.Monitor).
+ * Source: GET /nodes/{node}/qemu/{vmid}/agent/info (VM.GuestAgent.Audit, or VM.Monitor up to 8.4).
  */
 export async function readAgentState(call: Call, guest: Guest): Promise<'answers' | 'silent' | undefined> {
   try {
@@ -94,7 +94,10 @@ export function isAgentSilent(thrown: unknown): boolean {
   return kind === 'timeout' && status === 500;
 }
 
-/** Why an agent gave no answer. `none`: the guest has stopped, or its agent is disabled. Rethrows any other error. */
+/**
+ * Classifies a failed agent request. `none` means that the guest has stopped or its agent is disabled. Rethrows unrecognised
+ * errors.
+ */
 export function whyNoAnswer(thrown: unknown): 'silent' | 'none' {
   const error = toApiError(thrown);
   if (isAgentSilent(error)) return 'silent';
@@ -102,7 +105,7 @@ export function whyNoAnswer(thrown: unknown): 'silent' | 'none' {
   throw error;
 }
 
-/** Source: GET /nodes/{node}/qemu/{vmid}/agent/network-get-interfaces (VM.GuestAgent.Audit; up to 8.4 VM.Monitor). */
+/** Source: GET /nodes/{node}/qemu/{vmid}/agent/network-get-interfaces (VM.GuestAgent.Audit, or VM.Monitor up to 8.4). */
 export async function readAgentInterfaces(call: Call, guest: Guest): Promise<readonly GuestInterface[]> {
   return parseAgentInterfaces((await call.get('/nodes/{node}/qemu/{vmid}/agent/network-get-interfaces', placeOf(guest))).data);
 }
@@ -128,13 +131,13 @@ export async function readAgentUsers(call: Call, guest: Guest): Promise<readonly
   return parseAgentUsers((await call.get('/nodes/{node}/qemu/{vmid}/agent/get-users', placeOf(guest))).data);
 }
 
-/** The guest's time zone, such as `CET (UTC+1)`. Source: GET /nodes/{node}/qemu/{vmid}/agent/get-timezone. */
+/** Reads the guest's time zone, such as `CET (UTC+1)`. Source: GET /nodes/{node}/qemu/{vmid}/agent/get-timezone. */
 export async function readAgentTimezone(call: Call, guest: Guest): Promise<string | undefined> {
   return parseTimezone((await call.get('/nodes/{node}/qemu/{vmid}/agent/get-timezone', placeOf(guest))).data);
 }
 
 /**
- * Seconds that the guest's clock is ahead of the entry node's. Undefined if either reports no time.
+ * Returns how many seconds the guest's clock is ahead of the entry node's, or undefined if either time is unavailable.
  *
  * Source: GET /nodes/{node}/qemu/{vmid}/agent/get-time.
  */
@@ -156,7 +159,7 @@ function placeOf(guest: Guest): { readonly node: string; readonly vmid: number }
   return { node: guest.node, vmid: guest.vmid };
 }
 
-/** Agent answers are in `result`. */
+/** Agent responses are wrapped in `result`. */
 function resultOf(data: unknown): Readonly<Record<string, unknown>> {
   return rawOf(rawOf(data)['result']);
 }
@@ -187,7 +190,7 @@ export function parseOsInfo(data: unknown): OsInfo {
 /** File system types used for read-only images. */
 const IMAGES: ReadonlySet<string> = new Set(['squashfs', 'iso9660', 'udf', 'cdfs', 'erofs', 'cramfs']);
 
-/** Fullest first; read-only images (snaps, CD-ROMs) and those without figures last. */
+/** Returns the file systems fullest first. Read-only images (snaps, CD-ROMs) and file systems without usage data come last. */
 export function parseFileSystems(data: unknown): readonly FileSystem[] {
   const found = listOf(rawOf(data)['result'], "the guest's file systems").flatMap((row): FileSystem[] => {
     const mount = agentText(row['mountpoint']);
@@ -206,7 +209,10 @@ export function parseFileSystems(data: unknown): readonly FileSystem[] {
   return found.sort((a, b) => (fullness(b) ?? -1) - (fullness(a) ?? -1) || byText(a.mount, b.mount));
 }
 
-/** How full a file system is; undefined for read-only images, which are always full, and if the agent can't measure it. */
+/**
+ * Returns the used fraction of a file system, or undefined if the agent can't measure it or it is a read-only image (which is
+ * always full).
+ */
 export function fullness({ type, used, total }: FileSystem): number | undefined {
   return IMAGES.has(type?.toLowerCase() ?? '') ? undefined : shareOf(used, total);
 }

@@ -9,8 +9,8 @@ export function hasCloudInit(guest: Guest, config: GuestConfig): boolean {
 }
 
 /**
- * The cloud-init network data as it would be generated now. The user data isn't read: on older releases it includes the password
- * hash, and everything else in it is also in the guest's configuration.
+ * Reads the cloud-init network data as it would be generated now. The user data isn't read, because older releases include the
+ * password hash in it and the rest duplicates the guest's configuration.
  *
  * Source: GET /nodes/{node}/qemu/{vmid}/cloudinit/dump?type=network (VM.Audit).
  */

@@ -6,7 +6,7 @@ import { agentEnabled, parseGuestConfig, summarizeConfig, withPermissionHint } f
 const MIB = 2 ** 20;
 
 describe('parsing a configuration', () => {
-  test('numbers can come as numbers or text', () => {
+  test('accepts numbers and numeric strings', () => {
     for (const memory of [2048, '2048', 'current=2048']) {
       expect(summarizeConfig(parseGuestConfig({ memory, sockets: '2', cores: 4 }, 'qemu'))).toMatchObject({
         memory: 2048 * MIB,
@@ -57,7 +57,7 @@ describe('parsing a configuration', () => {
     expect(agentEnabled(value)).toBe(enabled);
   });
 
-  test('raw lines of a container keep their order in every format', () => {
+  test("preserves the order of a container's raw lines in every format", () => {
     const config = parseGuestConfig({ lxc: [['lxc.a', 'x'], 'lxc.b = y', ['lxc.c'], null, 7, {}] }, 'lxc');
     expect(config.rawLines).toEqual([
       { key: 'lxc.a', value: 'x' },
@@ -66,7 +66,7 @@ describe('parsing a configuration', () => {
     ]);
   });
 
-  test('SSH keys are summarised; notes and keys are not among the values', () => {
+  test('summarises SSH keys, and excludes notes and keys from the values', () => {
     const config = parseGuestConfig(
       { description: 'a\nb', sshkeys: [{ type: 'ssh-rsa', fingerprint: null, comment: '' }, 3] },
       'qemu',
@@ -81,10 +81,10 @@ describe('parsing a configuration', () => {
   });
 });
 
-describe('when the API refuses a configuration', () => {
+describe('when the API denies access to a configuration', () => {
   const refusal = new ApiError('forbidden', 'no', { needs: 'VM.Config.Options on /vms/100', status: 403 });
 
-  test('the error of a container mentions environment variables', async () => {
+  test('the error for a container mentions environment variables', async () => {
     await expect(withPermissionHint(guestOf({ type: 'lxc' }), () => Promise.reject(refusal))).rejects.toMatchObject({
       kind: 'forbidden',
       needs: 'VM.Config.Options on /vms/100',

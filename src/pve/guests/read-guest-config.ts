@@ -21,21 +21,21 @@ export interface GuestConfig {
   readonly disks: readonly GuestDisk[];
   readonly nics: readonly GuestNic[];
   readonly sshKeys: readonly SshKey[];
-  /** Raw `lxc.*` lines of a container, in order. */
+  /** A container's raw `lxc.*` lines, in order. */
   readonly rawLines: readonly { readonly key: string; readonly value: string }[];
-  /** The notes with their line breaks. */
+  /** The guest's notes, with line breaks preserved. */
   readonly notes: string | undefined;
 }
 
 export interface ConfigQuery {
   /** Read this snapshot's configuration instead. */
   readonly snapshot?: string | undefined;
-  /** True returns the running configuration; otherwise it includes pending changes. */
+  /** If true, read the running configuration; otherwise pending changes are included. */
   readonly current?: boolean | undefined;
 }
 
 /**
- * A guest's configuration. Snapshots are read from the same endpoint, because their own endpoint returns secrets.
+ * Reads a guest's configuration. Snapshots are read from the same endpoint, because the snapshot endpoint returns secrets.
  *
  * Source: GET /nodes/{node}/{qemu|lxc}/{vmid}/config (VM.Audit). Auditors can't read a container with `env`.
  */
@@ -47,8 +47,8 @@ export async function readGuestConfig(call: Call, guest: Guest, query: ConfigQue
 }
 
 /**
- * Reads the configuration and explains the permission error that an auditor gets for a container with environment variables:
- * Proxmox VE checks VM.Config.Options for the whole answer instead of leaving out `env`.
+ * Reads the configuration and explains the permission error that an auditor gets for a container with environment variables.
+ * Proxmox VE requires VM.Config.Options for the whole response instead of just omitting `env`.
  */
 export async function withPermissionHint<T>(guest: Guest, read: () => Promise<T>): Promise<T> {
   try {
@@ -103,7 +103,7 @@ export function configValues(raw: Readonly<Record<string, unknown>>): ReadonlyMa
   return values;
 }
 
-/** The redaction has already replaced the keys with summaries. */
+/** Redaction has already replaced the keys with summaries. */
 function parseSshKeys(value: unknown): readonly SshKey[] {
   return rowsOf(value).map((row) => ({
     type: textOf(row['type']) ?? 'unknown',
@@ -126,9 +126,9 @@ function toLine(match: RegExpExecArray | null): { key: string; value: string }[]
   return match === null ? [] : [{ key: cleanText(match[1] ?? ''), value: cleanText(match[2] ?? '') }];
 }
 
-/** The values that a configuration implies, including defaults. */
+/** A configuration's effective values, including defaults. */
 export interface ConfigSummary {
-  /** Virtual CPUs; undefined for a container without a limit (all of the node's). */
+  /** Virtual CPUs; undefined for an unrestricted container, which can use all of the node's cores. */
   readonly cpus: number | undefined;
   /** `2 sockets x 4 cores`; `all of the node's cores` */
   readonly topology: string | undefined;
@@ -145,13 +145,13 @@ export interface ConfigSummary {
   readonly protection: boolean;
   readonly template: boolean;
   readonly unprivileged: boolean | undefined;
-  /** Which of `memory`, `swap` and `cores` are defaults, because the configuration doesn't set them. */
+  /** Which of `memory`, `swap` and `cores` are unset and therefore use their defaults. */
   readonly defaults: readonly string[];
 }
 
 const MIB = 2 ** 20;
 
-/** Uses the API's defaults: 512 MiB of memory; for VMs 1 socket and 1 core; for containers 512 MiB of swap. */
+/** Applies the API's defaults: 512 MiB of memory, 1 socket and 1 core for VMs, and 512 MiB of swap for containers. */
 export function summarizeConfig(config: GuestConfig): ConfigSummary {
   const { values, type } = config;
   const get = (key: string): string | undefined => values.get(key);
@@ -200,7 +200,7 @@ export function summarizeConfig(config: GuestConfig): ConfigSummary {
   };
 }
 
-/** `2048`, `"2048"` or `current=2048` (8.1 and later), in MiB. */
+/** Parses a memory size in MiB: `2048`, `"2048"` or, since 8.1, `current=2048`. */
 function memoryMib(value: string | undefined): number | undefined {
   return numberOf(propertiesOf(value, 'current').get('current'));
 }
@@ -209,12 +209,12 @@ function positive(value: number | undefined): number | undefined {
   return value !== undefined && value > 0 ? value : undefined;
 }
 
-/** Whether the guest agent is enabled: `1`, `enabled=1`, `1,fstrim_cloned_disks=1`; absent means no. */
+/** Whether the guest agent is enabled, as in `1`, `enabled=1` or `1,fstrim_cloned_disks=1`. Defaults to false. */
 export function agentEnabled(value: string | undefined): boolean {
   return boolOf(propertiesOf(value, 'enabled').get('enabled')) ?? false;
 }
 
-/** Whether a key is already shown in the table of disks or of interfaces. */
+/** Whether a key is already shown in the disk or interface table. */
 export function isDiskOrNicKey(key: string, type: GuestType): boolean {
   return isDiskKey(key, type) || isNicKey(key);
 }

@@ -18,7 +18,7 @@ export type AddressSource = 'agent' | 'container' | 'config';
 export interface GuestAddress {
   /** `192.0.2.10/24`; without a prefix if none is reported. */
   readonly address: string;
-  /** Name in the guest; undefined for a VM's address that is only in the configuration. */
+  /** The interface name inside the guest; undefined for a VM address known only from the configuration. */
   readonly interface: string | undefined;
   /** `net0`, matched by MAC address, name or address; undefined for interfaces created inside the guest (bridges, tunnels). */
   readonly nic: string | undefined;
@@ -30,7 +30,7 @@ export interface GuestNetwork {
   /** Addresses of interfaces in the guest's configuration come first. */
   readonly addresses: readonly GuestAddress[];
   readonly nics: readonly GuestNic[];
-  /** False if the configuration could not be read; then interfaces can't be matched. */
+  /** False if the configuration could not be read, in which case interfaces can't be matched. */
   readonly nicsKnown: boolean;
   /** Source of the live addresses; undefined if only the configuration could be read. */
   readonly liveSource: AddressSource | undefined;
@@ -45,7 +45,7 @@ export interface LiveInterfaces {
 }
 
 /**
- * A guest's addresses with their source: from the agent of a running VM, the namespace of a running container, and the
+ * Reads a guest's addresses and records the source of each: a running VM's agent, a running container's namespace, or the
  * configuration. A failed read is reported as a problem; if the guest can't be queried at all, coverage is `unknown`.
  *
  * Source: GET .../config?current=1, .../agent/network-get-interfaces, .../lxc/{vmid}/interfaces (8.1 and later).
@@ -62,7 +62,7 @@ export async function readGuestNetwork(call: Call, guest: Guest): Promise<Readin
   return withGaps(network, config, live);
 }
 
-/** Addresses of a running container. Needs no agent. */
+/** Reads a running container's addresses. No agent is needed. */
 export async function readContainerAddresses(call: Call, guest: Guest): Promise<Reading<LiveInterfaces | undefined>> {
   if (guest.status !== 'running') return { data: undefined, ...notLive(guest) };
   return attempt({ node: guest.node, vmid: guest.vmid }, async () => ({
@@ -71,7 +71,7 @@ export async function readContainerAddresses(call: Call, guest: Guest): Promise<
   }));
 }
 
-/** Addresses from the agent of a running VM, which is asked only if it is enabled. */
+/** Reads a running VM's addresses from its agent, if the agent is enabled. */
 export async function readVmAddresses(
   call: Call,
   guest: Guest,
@@ -86,12 +86,12 @@ export async function readVmAddresses(
   }));
 }
 
-/** Whether a VM certainly has no address: it has neither an interface nor a host device, which could be a network card. */
+/** True if a VM can't have an address, because it has neither an interface nor a host device (which could be a network card). */
 function isIsolated(config: GuestConfig): boolean {
   return config.nics.length === 0 && claimedDevices(config).length === 0;
 }
 
-/** The coverage gap for a guest that isn't running or has no agent: nothing failed, but its live addresses are unknown. */
+/** Returns the coverage gap for a guest that isn't running or has no agent. Nothing failed, but its live addresses are unknown. */
 function notLive(guest: Guest): Gaps {
   const running = guest.status === 'running';
   const why = running
@@ -107,7 +107,7 @@ async function readLxcInterfaces(call: Call, guest: Guest): Promise<readonly Gue
   return parseLxcInterfaces(data);
 }
 
-/** Up to 8.3 one `inet` and one `inet6` per interface; from 8.4 on, `ip-addresses` has all of them. */
+/** Releases up to 8.3 report one `inet` and one `inet6` per interface; from 8.4, `ip-addresses` lists every address. */
 export function parseLxcInterfaces(data: unknown): readonly GuestInterface[] {
   return listOf(data, "the container's interfaces").flatMap((row) => {
     const name = oneLineOf(row['name'], INTERFACE_CHARS);
@@ -175,23 +175,23 @@ export function assembleNetwork(configured: readonly GuestNic[] | undefined, liv
   return { addresses, nics, nicsKnown: configured !== undefined, liveSource: live?.source, leftOut };
 }
 
-/** An address without its prefix length. */
+/** Strips the prefix length from an address. */
 function ipOf(address: string): string {
   return plain(address.split('/')[0] ?? '');
 }
 
-/** An address without its zone (`%eth0`), in lower case. */
+/** Strips the zone (`%eth0`) from an address and converts it to lower case. */
 function plain(ip: string): string {
   return ip.replace(/%.*$/, '').toLowerCase();
 }
 
-/** Loopback and link-local addresses: every guest has them, and they don't help to reach it. */
+/** True for loopback and link-local addresses, which every guest has and which are no use for reaching it. */
 function isLocal(ip: string): boolean {
   const address = plain(ip);
   return /^127\.|^169\.254\./.test(address) || address === '::1' || /^fe[89ab][0-9a-f]:/.test(address);
 }
 
-/** Notes on differences between live and configured addresses, and on addresses that are unknown or left out. */
+/** Returns notes about differences between live and configured addresses, and about unknown or omitted addresses. */
 export function networkNotes(network: GuestNetwork, guest: Guest): readonly string[] {
   const notes: string[] = [];
   const drift = network.addresses.filter((a) => a.source === 'config');

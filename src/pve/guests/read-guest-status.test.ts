@@ -40,7 +40,7 @@ test('reads a running VM', () => {
   expect(status.netIn).toBeGreaterThan(1e18);
 });
 
-test('without balloon statistics, memory is what the host counts', () => {
+test("uses the host's memory reading if there are no balloon statistics", () => {
   expect(parseGuestStatus({ status: 'running', ballooninfo: { actual: 1, max_mem: 1 } }, 'qemu').memFromGuest).toBe(false);
   expect(parseGuestStatus({ status: 'running' }, 'qemu')).toMatchObject({
     memFromGuest: false,
@@ -49,7 +49,7 @@ test('without balloon statistics, memory is what the host counts', () => {
   });
 });
 
-test('zeros of a stopped guest are undefined', () => {
+test("treats a stopped guest's zeros as undefined", () => {
   const stopped = parseGuestStatus({ status: 'stopped', cpu: 0, mem: 0, maxmem: 5, netin: 0, uptime: 0, maxdisk: 0 }, 'qemu');
   expect(stopped).toMatchObject({
     mem: undefined,
@@ -60,7 +60,7 @@ test('zeros of a stopped guest are undefined', () => {
   });
 });
 
-test('zeros of a running guest stay zeros', () => {
+test("keeps a running guest's zeros", () => {
   expect(parseGuestStatus({ status: 'running', cpu: 0, swap: 0, disk: 0 }, 'lxc')).toMatchObject({
     swap: 0,
     disk: 0,

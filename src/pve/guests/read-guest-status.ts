@@ -11,12 +11,12 @@ export interface GuestStatus {
   readonly status: string;
   /** QEMU's state: `running`, `paused`, `prelaunch`, `postmigrate`, ...; VMs only. */
   readonly qmpStatus: string | undefined;
-  /** CPUs that the guest can use, at most the host's; fractional with a limit. */
+  /** CPUs available to the guest, capped at the host's count. May be fractional if a CPU limit is set. */
   readonly cpus: number | undefined;
   /** Bytes. */
   readonly mem: number | undefined;
   readonly maxMem: number | undefined;
-  /** Bytes of the host's memory used by the guest's process, from 9.0 on. */
+  /** Host memory used by the guest's process, in bytes (9.0 and later). */
   readonly memHost: number | undefined;
   /** True if the guest's own balloon driver reported `mem`; false if it is the host's value (including caches). */
   readonly memFromGuest: boolean | undefined;
@@ -26,9 +26,9 @@ export interface GuestStatus {
   readonly balloonMin: number | undefined;
   readonly swap: number | undefined;
   readonly maxSwap: number | undefined;
-  /** Used bytes of the root file system; containers only, because the host can't see a VM's. */
+  /** Root file system usage in bytes. Containers only, because the host can't see inside a VM. */
   readonly disk: number | undefined;
-  /** Bytes: size of the boot disk or root file system. */
+  /** Size of the boot disk or root file system, in bytes. */
   readonly maxDisk: number | undefined;
   /** Seconds. */
   readonly uptime: number | undefined;
@@ -61,7 +61,7 @@ export interface Pressure {
 }
 
 /**
- * A guest's live status.
+ * Reads a guest's live status.
  *
  * Source: GET /nodes/{node}/{qemu|lxc}/{vmid}/status/current (VM.Audit).
  */
@@ -74,7 +74,7 @@ export async function readGuestStatus(call: Call, guest: Guest): Promise<GuestSt
 export function parseGuestStatus(data: unknown, type: GuestType): GuestStatus {
   const row = rawOf(data);
   const status = textOf(row['status']) ?? 'unknown';
-  // Guests that aren't running report zeros that mean nothing.
+  // Guests that aren't running report meaningless zeros.
   const live = status === 'running';
   const whileLive = (value: unknown): number | undefined => (live ? numberOf(value) : undefined);
   const balloon = rawOf(row['ballooninfo']);

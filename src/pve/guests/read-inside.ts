@@ -15,16 +15,19 @@ export interface GuestFileSystem {
   readonly free: number;
 }
 
-/** Maximum number of VMs to ask in one call. A silent agent costs seconds, and only a few requests per node run at once. */
+/**
+ * Maximum number of VMs to query in one call. An unresponsive agent takes seconds to time out, and each node gets only a few
+ * concurrent requests.
+ */
 const MAX_ASKED = 300;
 /** File systems at least this full are listed even if the same guest has a fuller one. */
 const NOTEWORTHY = 0.8;
 
 /**
- * How full the file systems inside guests are. For containers, the inventory has the root file system; for VMs, the guest agent is
- * asked, with one request each. The gaps name guests that could not be read.
+ * Reads file system usage inside guests. A container's root file system comes from the inventory; each VM takes one request to its
+ * guest agent. Guests that could not be read are listed in the gaps.
  *
- * Source: GET /nodes/{node}/qemu/{vmid}/agent/get-fsinfo (VM.GuestAgent.Audit; up to 8.4 VM.Monitor).
+ * Source: GET /nodes/{node}/qemu/{vmid}/agent/get-fsinfo (VM.GuestAgent.Audit, or VM.Monitor up to 8.4).
  */
 export async function readGuestFileSystems(
   call: Call,
@@ -78,7 +81,7 @@ function systemOf(
     : [{ guest, mount, used: share, free: total - used }];
 }
 
-/** Maximum number of guests to name for each reason. */
+/** Maximum number of guests to list for each reason. */
 const MAX_NAMED = 20;
 
 function unseenGaps(why: string, vmids: readonly number[]): Gaps {

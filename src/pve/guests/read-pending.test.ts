@@ -20,7 +20,7 @@ test('lists values that change, sorted by key', () => {
   expect(running).toEqual({ cores: 4, memory: '4096', net2: 'virtio', net10: 'virtio' });
 });
 
-test('equal values are not a change, but two redacted ones can be', () => {
+test('equal values do not count as a change unless they are redacted', () => {
   const { changes } = parsePending([
     { key: 'nameserver', value: '192.0.2.1', pending: '192.0.2.1' },
     { key: 'cores', value: '2', pending: 2 },
@@ -40,7 +40,7 @@ test('notes and SSH keys are listed without their content', () => {
   ]);
 });
 
-test('reads cloud-init rows of 7.4', () => {
+test('reads cloud-init rows in the 7.4 format', () => {
   expect(parsePending([{ key: 'ciuser', old: 'a', new: 'b' }]).changes).toEqual([
     { key: 'ciuser', now: 'a', after: 'b', deleted: false },
   ]);

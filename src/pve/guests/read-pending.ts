@@ -23,7 +23,8 @@ export interface PendingConfig {
 }
 
 /**
- * What changes with the guest's next start. The same request returns the running configuration (without raw `lxc.*` lines).
+ * Reads the changes that take effect at the guest's next start. The same request returns the running configuration (without raw
+ * `lxc.*` lines).
  *
  * Source: GET /nodes/{node}/{qemu|lxc}/{vmid}/pending (VM.Audit).
  */
@@ -33,7 +34,7 @@ export async function readPending(call: Call, guest: Guest): Promise<PendingConf
   return parsePending(data);
 }
 
-/** Rows `{key, value, pending, delete}`; before 8.0, those about cloud-init have `old` and `new` instead. */
+/** Parses `{key, value, pending, delete}` rows. Before 8.0, cloud-init rows have `old` and `new` instead. */
 export function parsePending(data: unknown): PendingConfig {
   const running: Record<string, unknown> = {};
   const changes: PendingChange[] = [];
@@ -52,7 +53,7 @@ export function parsePending(data: unknown): PendingConfig {
 }
 
 /**
- * Changes that the cloud-init image doesn't have yet: the guest gets them when the image is regenerated.
+ * Reads the changes that won't reach the guest until its cloud-init image is regenerated.
  *
  * Source: GET /nodes/{node}/qemu/{vmid}/cloudinit (VM.Audit).
  */

@@ -21,7 +21,7 @@ test('snapshots are in tree order, without the pseudo snapshot', () => {
   expect(tree.snapshots[2]).toMatchObject({ time: 30, vmState: true });
 });
 
-test('a missing parent, a missing time or a cycle does not drop snapshots', () => {
+test('keeps snapshots despite a missing parent, a missing timestamp or a cycle', () => {
   const tree = parseSnapshots([
     null,
     'x',

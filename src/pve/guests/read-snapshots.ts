@@ -11,7 +11,7 @@ export interface Snapshot {
   readonly depth: number;
   /** Seconds since the epoch; undefined when unknown. */
   readonly time: number | undefined;
-  /** Whether the memory was saved too; undefined for containers. */
+  /** Whether the snapshot includes RAM; undefined for containers. */
   readonly vmState: boolean | undefined;
   readonly description: string | undefined;
   /** `prepare` or `delete`: a creation or removal that has not finished, and may have failed. */
@@ -26,7 +26,7 @@ export interface SnapshotTree {
 }
 
 /**
- * A guest's snapshots, without the API's pseudo snapshot `current`.
+ * Reads a guest's snapshots, excluding the API's `current` pseudo-snapshot.
  *
  * Source: GET /nodes/{node}/{qemu|lxc}/{vmid}/snapshot (VM.Audit).
  */

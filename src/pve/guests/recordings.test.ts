@@ -6,7 +6,7 @@ import { recordOf, tableOf } from '../../../test/support/read-answer.ts';
 const TOOLS = ['get_guest_config', 'get_guest_status', 'list_snapshots', 'get_guest_network'];
 const VMIDS = [100, 101, 102, 103, 104, 105, 110, 111, 112, 200, 201, 202, 203, 999];
 
-describe('guest tools with recorded answers of a real API', () => {
+describe('guest tools with responses recorded from a real API', () => {
   let sessions: ReplaySessions;
   beforeAll(async () => {
     sessions = await openReplaySessions();
@@ -21,7 +21,7 @@ describe('guest tools with recorded answers of a real API', () => {
         expect(['node-unreachable', 'not-found', 'forbidden', undefined], `${tool} ${vmid}: ${text}`).toContain(errorKind);
       }
     }
-    // Only one answer was never recorded: the running configuration of container 200, as the token `full`.
+    // The only unrecorded response is container 200's running configuration for the `full` token.
     expect(sessions.server.missing.filter((what) => what !== 'GET /nodes/pve1/lxc/200/config?current=1 as full')).toEqual([]);
   });
 
@@ -51,7 +51,7 @@ describe('guest tools with recorded answers of a real API', () => {
     expect(tableOf(network.text).map((a) => a['address'])).toEqual(['192.0.2.2/24', 'fd00::2/64']);
   });
 
-  test('reports a node that is listed as online but does not answer, and one that is offline', async () => {
+  test('reports both an offline node and an unresponsive node that is listed as online', async () => {
     const online = await ask('readonly', 'get_guest_status', { vmid: 104 });
     expect(online.text).toContain('running according to the cluster');
     expect((await ask('readonly', 'get_guest_status', { vmid: 105 })).text).toContain('Problem: pve3 (node-unreachable)');

@@ -2,7 +2,7 @@ import { isFencedWithoutQuorum } from '../inventory/guest-state.ts';
 import type { Inventory } from '../inventory/read-inventory.ts';
 import { type HaStatus, isArmed, silentFor } from './read-ha.ts';
 
-/** The other nodes that HA fences if the cluster loses quorum when `failed` goes down. */
+/** Returns the other nodes that HA would fence if the cluster lost quorum when `failed` went down. */
 export function fencedWith(
   failed: string,
   { nodes, guests }: Pick<Inventory, 'nodes' | 'guests'>,

@@ -38,7 +38,7 @@ describe('get_ha_status', () => {
     expect(text).toContain('8 managed resources, 3 need attention');
   });
 
-  test('a manager silent for over two minutes is flagged, one silent for seconds is not', () => {
+  test('flags a manager that has been silent for over two minutes, but not for a few seconds', () => {
     const managers = tableOf(text, 'managers');
     const flagged = managers.filter((m) => m['problem'] !== '').map((m) => `${m['role']} ${m['node']}`);
     expect(flagged).toEqual(['lrm pve2', 'lrm pve3']);
@@ -56,7 +56,7 @@ describe('get_ha_status', () => {
     expect(tableOf(text, 'resources').find((r) => r['sid'] === 'vm:100')?.['placement']).toBe('three-apart, web-on-pve1');
   });
 
-  test('the offline node is reported, secrets are not, and the structured form is typed', async () => {
+  test('reports the offline node, reveals no secrets, and returns typed structured output', async () => {
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
     const { structured } = await h.call('get_ha_status', {}, { form: 'structured' });
@@ -67,7 +67,7 @@ describe('get_ha_status', () => {
     expect(JSON.stringify(structured)).not.toContain('"rank"');
   });
 
-  test('without privileges, the error names the one that is needed', async () => {
+  test('reports which privilege is missing', async () => {
     const outcome = await callAs(h.demo, 'noacl', 'get_ha_status');
     expect(outcome.isError).toBe(true);
     expect(outcome.text).toContain('Sys.Audit on /');
@@ -90,7 +90,7 @@ describe('get_ha_status', () => {
   });
 });
 
-test.each(['8.4', '7.4'] as const)('T28 release %s has groups, and is not asked for rules', async (release) => {
+test.each(['8.4', '7.4'] as const)('T28 reads groups and does not request rules on release %s', async (release) => {
   const h = await openHarness({ release });
   const { text, isError } = await h.call('get_ha_status');
   expect(isError).toBe(false);
@@ -101,7 +101,7 @@ test.each(['8.4', '7.4'] as const)('T28 release %s has groups, and is not asked 
   await h.close();
 });
 
-test('unused HA is not an error', async () => {
+test('a cluster without HA is not an error', async () => {
   const h = await openHarness({ standalone: true });
   const { text, isError } = await h.call('get_ha_status');
   expect(isError).toBe(false);

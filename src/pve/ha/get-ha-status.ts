@@ -16,7 +16,7 @@ import {
   silentFor,
 } from './read-ha.ts';
 
-/** States of a resource that are always a problem. */
+/** Resource states that always indicate a problem. */
 const BAD_STATES: ReadonlySet<string> = new Set(['error', 'fence', 'recovery', 'freeze']);
 /** Requested states in which a stopped guest is expected. */
 const REQUESTED_DOWN: ReadonlySet<string> = new Set(['stopped', 'disabled', 'ignored']);
@@ -142,7 +142,7 @@ function resourceRow(resource: HaResource, { rules, groups }: HaOverview, invent
   };
 }
 
-/** What is wrong with a resource; undefined if it is fine. */
+/** Describes what is wrong with a resource, or returns undefined if it is fine. */
 function resourceProblem(resource: HaResource, inventory: Inventory | undefined): string | undefined {
   const { state, requested, node } = resource;
   if (state === 'error') return 'in error: HA ignores it until you set it to disabled, then to started';
@@ -184,7 +184,7 @@ function ruleRow(rule: HaRule) {
   };
 }
 
-/** Sorts rules: those that HA can't follow first, disabled ones last. */
+/** Sorts rules with errors first and disabled rules last. */
 function errorsFirst(a: HaRule, b: HaRule): number {
   const rank = (rule: HaRule) => (rule.errors.length > 0 ? 0 : rule.enabled ? 1 : 2);
   return rank(a) - rank(b) || byText(a.rule, b.rule);

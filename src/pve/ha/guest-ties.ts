@@ -1,4 +1,4 @@
-/** What ties a guest to its node. */
+/** Finds the disks and devices that tie a guest to its node. */
 
 import { byText } from '../../api/lenient.ts';
 import { type ClaimedDevice, claimedDevices } from '../guests/claimed-devices.ts';
@@ -29,7 +29,7 @@ export function isNeeded(disk: GuestDisk): boolean {
   return NEEDED.has(disk.kind);
 }
 
-/** Required disks and bind mounts, grouped by what ties them to the node: a local storage, a path, or a hidden storage. */
+/** Groups required disks and bind mounts by what ties them to the node: a local storage, a path or a hidden storage. */
 export function diskDependencies(
   config: GuestConfig,
   definitions: readonly StorageDefinition[] | undefined,
@@ -76,7 +76,7 @@ export function isReplicated(
   return storage !== undefined && !disk.options.includes('replicate=0') && targets.some((node) => has(storage, node));
 }
 
-/** Devices and directories of the host that a guest uses, by key. */
+/** Returns the host devices and directories that a guest uses, sorted by key. */
 export function deviceDependencies(config: GuestConfig): readonly ClaimedDevice[] {
   const claims = claimedDevices(config);
   const ivshmem = config.values.get('ivshmem');
@@ -84,7 +84,7 @@ export function deviceDependencies(config: GuestConfig): readonly ClaimedDevice[
   return [...all].sort((a, b) => byText(a.key, b.key));
 }
 
-/** `scsi0 on tank, virtio0 (/dev/disk/by-id/..)`: at most four disks, then a count of the rest. */
+/** Lists up to four disks and counts the rest, e.g. `scsi0 on tank, virtio0 (/dev/disk/by-id/..)`. */
 export function diskNames(disks: readonly GuestDisk[]): string {
   const names = disks.map((d) => (d.storage === undefined ? `${d.key} (${short(d.volume)})` : `${d.key} on ${d.storage}`));
   return names.length <= 4 ? names.join(', ') : `${names.slice(0, 4).join(', ')} and ${names.length - 4} more`;
@@ -94,7 +94,7 @@ function short(text: string): string {
   return text.length <= 40 ? text : `${text.slice(0, 39)}…`;
 }
 
-/** Mounted ISO images that are on a local storage. */
+/** Returns the mounted ISO images that are on local storage. */
 export function localIsos(
   config: GuestConfig,
   definitions: readonly StorageDefinition[] | undefined,

@@ -15,7 +15,7 @@ describe('list_replication', () => {
 
   const job = (id: string) => rows.find((r) => r['job'] === id);
 
-  test('lists every job of the cluster, even those of an offline source', () => {
+  test('lists every job in the cluster, even if its source is offline', () => {
     expect(rows.map((r) => r['job']).sort()).toEqual(h.demo.world.areas.replication.jobs.map((j) => j.id).sort());
   });
 
@@ -40,12 +40,12 @@ describe('list_replication', () => {
     expect(job('121-0')).toMatchObject({ schedule: '*/15' });
   });
 
-  test('jobs of an offline source are unknown, and the node is reported as a problem', () => {
+  test('jobs with an offline source are unknown, and the node is reported as a problem', () => {
     expect(job('131-0')).toMatchObject({ source: 'pve3', state: 'unknown', last_sync: '' });
     expect(text).toContain('Problem: pve3 (node-unreachable)');
   });
 
-  test('a single job comes with its log, newest line first', async () => {
+  test('includes the log for a single job, newest line first', async () => {
     const { text: one } = await h.call('list_replication', { job: '112-0' });
     expect(tableOf(one).map((r) => r['job'])).toEqual(['112-0']);
     const { log = [] } = h.demo.world.areas.replication.jobs.find((j) => j.id === '112-0') ?? {};
@@ -59,7 +59,7 @@ describe('list_replication', () => {
     expect(unknown.text).not.toContain('has no log');
   });
 
-  test('an unknown job gets a list of jobs, and an invalid one is refused', async () => {
+  test('lists the existing jobs for an unknown id, and rejects an invalid id', async () => {
     expect((await h.call('list_replication', { job: '112-9' })).text).toContain('Jobs: 101-0');
     expect(await h.call('list_replication', { job: '../x' })).toMatchObject({ isError: true, errorKind: 'bad-argument' });
     const hidden = await callAs(h.demo, 'noacl', 'list_replication', { job: '112-0' });
@@ -79,7 +79,7 @@ describe('list_replication', () => {
     await fresh.close();
   });
 
-  test('node= shows only the jobs of that source', async () => {
+  test('node= filters jobs by source node', async () => {
     const answer = await h.call('list_replication', { node: 'pve2' });
     expect(tableOf(answer.text).map((r) => r['job'])).toEqual(['121-0']);
     expect(answer.text).not.toContain('pve3');
@@ -117,7 +117,7 @@ describe('list_replication', () => {
     expect(answer.text).toContain('Did you mean pve1?');
   });
 
-  test('shows no secrets, and the structured form has units in its keys', async () => {
+  test('shows no secrets, and the structured output has units in its keys', async () => {
     const { structured } = await h.call('list_replication', {}, { form: 'structured' });
     for (const canary of h.demo.canaries) expect(JSON.stringify(structured)).not.toContain(canary);
     expect(structured).toMatchObject({
@@ -141,7 +141,7 @@ test('says "No replication jobs" if that is certain', async () => {
 test.each([
   [3, 'late'],
   [200, 'ok'],
-])('with a threshold of %i intervals, all tools call a job %s that synced a day ago', async (intervals, state) => {
+])('with a threshold of %i intervals, all tools report a job that synced a day ago as %s', async (intervals, state) => {
   const h = await openHarness({ settings: { health: { ignore: [], thresholds: { 'replication-intervals': intervals } } } });
   const says = new RegExp(`^203-0\\t.*\\t${state}\\b`, 'm');
   expect((await h.call('list_replication')).text).toMatch(says);

@@ -86,10 +86,10 @@ export const listReplication = defineTool({
 });
 
 const LOG_LINES = 50;
-/** Maximum number of logs to read: those of failing jobs, or of the requested job. */
+/** Maximum number of logs to read. Logs are read only for failing jobs or the requested job. */
 const MAX_LOGS = 5;
 
-/** The newest log line that describes a failure, without its timestamp and job id. `lines` are newest first. */
+/** Returns the newest log line that describes a failure, without its timestamp and job id. Expects `lines` newest first. */
 function causeIn(lines: readonly string[]): string | undefined {
   return lines
     .map((line) => line.replace(/^[\d-]+ [\d:]+ \d+-\d+: /, ''))

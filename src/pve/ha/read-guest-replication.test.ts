@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseGuestReplication } from './read-guest-replication.ts';
 
-test('reads only the jobs of the guest, sorted, with ids as numbers or text', () => {
+test("returns only the guest's jobs, sorted, and accepts numeric or string ids", () => {
   const jobs = parseGuestReplication(
     [
       { id: '100-1', guest: '100', target: 'n3', last_sync: 0, fail_count: '2', error: 'zfs failed, password=hunter2', pid: 7 },

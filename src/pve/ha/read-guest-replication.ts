@@ -10,7 +10,7 @@ export interface GuestReplication {
 }
 
 /**
- * Replication jobs of a guest with their state, as reported by its node.
+ * Reads a guest's replication jobs and their state from its node.
  *
  * Source: GET /nodes/{node}/replication?guest=N (VM.Audit on the guest).
  */
@@ -19,7 +19,7 @@ export async function readGuestReplication(call: Call, guest: Guest): Promise<re
   return parseGuestReplication(data, guest.vmid);
 }
 
-/** Removes rows of other guests, in case a release ignores the filter. */
+/** Filters out other guests' rows, in case a release ignores the `guest` parameter. */
 export function parseGuestReplication(data: unknown, vmid: number): readonly GuestReplication[] {
   return listOf(data, 'replication jobs')
     .flatMap((row) => parseReplicationRow(row))

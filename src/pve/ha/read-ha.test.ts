@@ -6,7 +6,7 @@ import { heartbeatAge, parseHaGroups, parseHaRules, parseHaStatus, readHa, silen
 const MIGRATED = new ApiError('not-configured', 'HA groups were migrated to rules (cannot index groups: ...).');
 
 describe('status rows', () => {
-  test('accepts numbers and flags as text, missing keys and junk rows', () => {
+  test('tolerates numbers and flags sent as strings, missing keys and junk rows', () => {
     const status = parseHaStatus([
       { id: 'quorum', type: 'quorum', quorate: '1', status: 'OK' },
       null,
@@ -35,7 +35,7 @@ describe('status rows', () => {
     ]);
   });
 
-  test('comments that arrive encoded twice are decoded', () => {
+  test('decodes double-encoded comments', () => {
     const [resource] = parseHaStatus([{ type: 'service', sid: 'vm:100', comment: 'BÃ¼ro' }]).resources;
     expect(resource?.comment).toBe('Büro');
   });
@@ -116,7 +116,7 @@ describe('T28 groups or rules are read on every release', () => {
     expect(reading.data.placement).toBe('groups');
   });
 
-  test('8.4 is not asked for rules', async () => {
+  test('does not request rules on 8.4', async () => {
     const asked: string[] = [];
     const reading = await readHa(
       stubCall((path) => {
@@ -129,7 +129,7 @@ describe('T28 groups or rules are read on every release', () => {
   });
 });
 
-test('a failed request drops only its own part; if all fail, the call fails', async () => {
+test('a failed request affects only one part; the call fails only if every request does', async () => {
   const broken = new ApiError('timeout', 'no answer');
   const partly = await readHa(stubCall((path) => (path.endsWith('/current') ? broken : [])));
   expect(partly.data.status).toBeUndefined();

@@ -28,11 +28,11 @@ export interface HaResource {
   readonly comment: string | undefined;
 }
 
-/** The cluster resource manager (`master`) or the local one of a node (`lrm`). */
+/** The cluster resource manager (`master`) or a node's local resource manager (`lrm`). */
 export interface HaManager {
   readonly role: 'master' | 'lrm';
   readonly node: string;
-  /** The manager's own status text, without the node's name and the time. */
+  /** The manager's status text, without the node name and timestamp. */
   readonly status: string;
   /** Time of its last heartbeat, in seconds since the epoch. */
   readonly heartbeat: number | undefined;
@@ -51,7 +51,7 @@ export interface HaStatus {
   readonly clockOffset: number;
 }
 
-/** Whether HA fences nodes that lose quorum; from 9.2 on, that can be switched off. */
+/** Whether HA fences nodes that lose quorum. Since 9.2, fencing can be disarmed. */
 export function isArmed(status: HaStatus | undefined): boolean {
   return (status?.armed ?? 'armed') === 'armed';
 }
@@ -65,11 +65,11 @@ export interface HaRule {
   readonly nodes: readonly string[];
   /** `together` or `apart`, for rules between resources. */
   readonly affinity: string | undefined;
-  /** For node rules: true if the resources may only run on these nodes. */
+  /** For node rules: true if the resources are restricted to these nodes. */
   readonly strict: boolean | undefined;
   readonly enabled: boolean;
   readonly comment: string | undefined;
-  /** Why the manager doesn't follow the rule, in the API's words. */
+  /** The API's error messages explaining why the manager ignores the rule. */
   readonly errors: readonly string[];
 }
 
@@ -77,7 +77,7 @@ export interface HaRule {
 export interface HaGroup {
   readonly group: string;
   readonly nodes: readonly string[];
-  /** True if the group's resources may only run on its nodes. */
+  /** True if the group's resources are restricted to its nodes. */
   readonly restricted: boolean;
   readonly noFailback: boolean;
   readonly comment: string | undefined;
@@ -88,15 +88,15 @@ export type HaPlacement = 'rules' | 'groups' | 'migrated' | 'unknown';
 
 export interface HaOverview {
   readonly status: HaStatus | undefined;
-  /** Undefined if they could not be read or the release has none. */
+  /** Undefined if the rules could not be read or the release doesn't support them. */
   readonly rules: readonly HaRule[] | undefined;
   readonly groups: readonly HaGroup[] | undefined;
   readonly placement: HaPlacement;
 }
 
 /**
- * HA status, rules and groups. Errors that only mean "migrated to rules" or "this release has no rules" are expected and not
- * reported as problems. Throws if nothing at all could be read.
+ * Reads the HA status, rules and groups. Errors that only mean "migrated to rules" or "this release has no rules" are expected and
+ * not reported as problems. Throws if nothing at all could be read.
  *
  * Source: GET /cluster/ha/status/current, /cluster/ha/rules (9.0+), /cluster/ha/groups (Sys.Audit on /).
  */
@@ -154,7 +154,7 @@ function placementOf(isPve9: boolean, rules: readonly HaRule[] | undefined, grou
   return groups.data.length > 0 ? 'groups' : 'rules';
 }
 
-/** Rows of `/cluster/ha/status/current`; unknown kinds are left out. */
+/** Parses `/cluster/ha/status/current`, skipping rows of unknown type. */
 export function parseHaStatus(data: unknown, clockOffset = 0): HaStatus {
   const resources: HaResource[] = [];
   const managers: HaManager[] = [];
@@ -212,7 +212,7 @@ function managerStatusText(status: string, node: string): string {
   return match === null ? inner : `${match[1] ?? ''}${match[2] ?? ''}`.trim();
 }
 
-/** Rows of `/cluster/ha/rules`. */
+/** Parses the response from `/cluster/ha/rules`. */
 export function parseHaRules(data: unknown): readonly HaRule[] {
   const rules = listOf(data, 'HA rules').flatMap((row): HaRule[] => {
     const rule = textOf(row['rule']);
@@ -235,7 +235,7 @@ export function parseHaRules(data: unknown): readonly HaRule[] {
   return rules.sort((a, b) => byText(a.rule, b.rule));
 }
 
-/** The error messages in `{resources: ["message", ...]}`; a value may also be a single string. */
+/** Extracts the error messages from `{resources: ["message", ...]}`. A value may also be a single string. */
 function errorTexts(errors: unknown): readonly string[] {
   const found = Object.values(rawOf(errors)).flatMap((texts) =>
     Array.isArray(texts) ? texts.flatMap((text) => cleaned(text) ?? []) : (cleaned(texts) ?? []),
@@ -243,7 +243,7 @@ function errorTexts(errors: unknown): readonly string[] {
   return [...new Set(found)].sort(byText);
 }
 
-/** Rows of `/cluster/ha/groups`. */
+/** Parses the response from `/cluster/ha/groups`. */
 export function parseHaGroups(data: unknown): readonly HaGroup[] {
   const groups = listOf(data, 'HA groups').flatMap((row): HaGroup[] => {
     const group = textOf(row['group']);
@@ -261,19 +261,19 @@ export function parseHaGroups(data: unknown): readonly HaGroup[] {
   return groups.sort((a, b) => byText(a.group, b.group));
 }
 
-/** HA comments arrive encoded as UTF-8 twice, which `lineOf` repairs. */
+/** HA comments arrive as double-encoded UTF-8, which `lineOf` repairs. */
 function cleaned(value: unknown): string | undefined {
   const text = textOf(value);
   return text === undefined ? undefined : lineOf(text);
 }
 
-/** Seconds since a manager's last heartbeat, by the cluster's own clock; undefined if it never sent one. */
+/** Returns the age of a manager's last heartbeat in seconds, using the cluster's clock, or undefined if there is no heartbeat. */
 export function heartbeatAge(manager: HaManager, status: HaStatus, nowMs: number): number | undefined {
   if (manager.heartbeat === undefined) return undefined;
   return Math.max(0, (nowMs + status.clockOffset) / 1000 - manager.heartbeat);
 }
 
-/** Seconds since the last heartbeat of a dead manager; undefined if the manager is alive or never sent one. */
+/** Returns how many seconds a dead manager has been silent, or undefined if it is alive or never sent a heartbeat. */
 export function silentFor(manager: HaManager, status: HaStatus, nowMs: number): number | undefined {
   const age = heartbeatAge(manager, status, nowMs);
   if (age === undefined) return undefined;

@@ -14,7 +14,7 @@ const inventory = parseInventory([
 ]);
 
 describe('rows', () => {
-  test('accepts numbers as text, missing keys and junk rows', () => {
+  test('tolerates numeric strings, missing keys and junk rows', () => {
     expect(parseReplicationJobs([{ id: '100-0', guest: '100', disable: '1' }, { guest: 5 }, null])).toEqual([
       {
         id: '100-0',
@@ -49,7 +49,7 @@ describe('reading', () => {
     { id: '200-0', guest: 200, source: 'c', target: 'a', schedule: 'sat 02:00' },
   ];
 
-  test('only online source nodes are asked', async () => {
+  test('queries only online source nodes', async () => {
     const asked: string[] = [];
     const reading = await readReplication(
       stubCall((path, { node }) => {
@@ -68,7 +68,7 @@ describe('reading', () => {
     expect(reading).toMatchObject({ coverage: 'partial', problems: [{ where: { node: 'c' }, kind: 'node-unreachable' }] });
   });
 
-  test("if the job configuration can't be read, every online node is asked", async () => {
+  test("queries every online node if the job configuration can't be read", async () => {
     const asked: unknown[] = [];
     const reading = await readReplication(
       stubCall((path, { node }) => {

@@ -32,21 +32,21 @@ export interface ReplicationState {
   readonly lastSync: number | undefined;
   readonly lastTry: number | undefined;
   readonly nextSync: number | undefined;
-  /** Seconds that the last run took. */
+  /** Duration of the last run, in seconds. */
   readonly duration: number | undefined;
   readonly failCount: number;
   readonly error: string | undefined;
   readonly running: boolean;
 }
 
-/** True only if the job is known never to have synced; false if its state is unknown (the source node didn't answer). */
+/** True only if the job is known never to have synced; false if its state is unknown (the source node didn't respond). */
 export function neverSynced(state: ReplicationState | undefined): boolean {
   return state !== undefined && state.lastSync === undefined;
 }
 
 export interface Replication {
   readonly job: ReplicationJob;
-  /** Undefined if the source is offline or didn't answer. */
+  /** Undefined if the source is offline or didn't respond. */
   readonly state: ReplicationState | undefined;
   /** Longest interval between two runs in seconds, if the schedule can be parsed. */
   readonly interval: number | undefined;
@@ -59,8 +59,8 @@ export interface ReplicationReading {
 }
 
 /**
- * Replication jobs, including those whose source is offline: one request for the configuration, and one for each online source
- * node. With `onlyNode`, only the jobs with this source.
+ * Reads the replication jobs, including those whose source is offline. Takes one request for the configuration and one per online
+ * source node. `onlyNode` filters the jobs by source.
  *
  * Source: GET /cluster/replication, /nodes/{node}/replication (rows filtered by VM.Audit on the guest).
  */
@@ -76,7 +76,7 @@ export async function readReplication(
     const response = await call.get('/nodes/{node}/replication', { node });
     return { rows: listOf(response.data, 'replication jobs'), clockOffset: response.clockOffset };
   });
-  // The nodes' own answers take precedence: after a guest has moved, the configuration names the old source for a while.
+  // The nodes' responses take precedence, because the configuration still lists the old source for a while after a guest has moved.
   const states = asked.results.flatMap(({ item, data }) =>
     data.rows.flatMap((row) => parseReplicationRow(row).map((r) => ({ ...r, job: { ...r.job, source: item } }))),
   );
@@ -97,7 +97,7 @@ export async function readReplication(
 }
 
 /**
- * The newest lines from the last run of a job, newest first; empty if it never ran.
+ * Reads the tail of a job's latest log, newest line first. The result is empty if the job has never run.
  *
  * Source: GET /nodes/{node}/replication/{id}/log (VM.Audit on the guest or Sys.Audit on the node; at most two requests).
  */
@@ -116,13 +116,13 @@ function withSource(job: ReplicationJob, inventory: Inventory): ReplicationJob {
   return { ...job, source: home ?? job.source };
 }
 
-/** Online source nodes; all online nodes if the configuration could not be read. */
+/** Returns the online source nodes, or all online nodes if the configuration could not be read. */
 function sourceNodes(jobs: readonly ReplicationJob[] | undefined, inventory: Inventory): readonly string[] {
   const online = onlineNodes(inventory);
   return jobs === undefined ? online : online.filter((node) => jobs.some((job) => job.source === node));
 }
 
-/** One problem for each offline source node: the state of its jobs is unknown. */
+/** Reports a problem for each offline source node, because the state of its jobs is unknown. */
 function sourceGaps(jobs: readonly JobAndState[], inventory: Inventory): Gaps {
   const down = inventory.nodes.filter((n) => n.status !== 'online' && jobs.some(({ job }) => job.source === n.node));
   if (down.length === 0) return NO_GAPS;
@@ -141,12 +141,12 @@ function sourceGaps(jobs: readonly JobAndState[], inventory: Inventory): Gaps {
   );
 }
 
-/** Rows of `/cluster/replication`. */
+/** Parses the response from `/cluster/replication`. */
 export function parseReplicationJobs(data: unknown): readonly ReplicationJob[] {
   return listOf(data, 'replication jobs').flatMap((row) => jobOf(row) ?? []);
 }
 
-/** A row of `/nodes/{node}/replication`: configuration and state together. */
+/** Parses a row from `/nodes/{node}/replication`, which holds both configuration and state. */
 export function parseReplicationRow(row: Raw): readonly { readonly job: ReplicationJob; readonly state: ReplicationState }[] {
   const job = jobOf(row);
   if (job === undefined) return [];
@@ -183,13 +183,13 @@ function jobOf(row: Raw): ReplicationJob | undefined {
   };
 }
 
-/** Nodes return the comment as it is in the file: percent-encoded if it isn't ASCII. */
+/** Nodes return the comment as stored in the file, where non-ASCII characters are percent-encoded. */
 function decoded(comment: string): string {
   if (!/%[0-9A-F]{2}/.test(comment)) return comment;
   try {
     return decodeURIComponent(comment);
   } catch {
-    // A lone percent sign: the text wasn't encoded.
+    // A stray percent sign means that the text wasn't encoded.
     return comment;
   }
 }

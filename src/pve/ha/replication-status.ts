@@ -10,7 +10,7 @@ export function isFailing({ job, state }: Omit<Replication, 'interval'>): boolea
 
 /**
  * @param now seconds since the epoch, by the cluster's clock
- * @param intervals the threshold `replication-intervals`
+ * @param intervals the `replication-intervals` threshold
  */
 export function replicationStatus({ job, state, interval }: Replication, now: number, intervals: number): ReplicationStatus {
   if (job.disabled) return 'disabled';

@@ -2,7 +2,7 @@ import type { ClaimedDevice } from '../guests/claimed-devices.ts';
 import type { MappingEntry } from '../nodes/read-mappings.ts';
 import { type PciDevice, pciDevicesAt, type UsbDevice } from './read-hardware.ts';
 
-/** What is known about the devices of a guest's node. */
+/** The known devices on a guest's node. */
 export interface KnownDevices {
   readonly pci: readonly PciDevice[];
   readonly usb: readonly UsbDevice[];
@@ -10,8 +10,8 @@ export interface KnownDevices {
 }
 
 /**
- * The product name of a passed-through device, looked up by address, ids or mapping: `NVIDIA Corporation AD102 [GeForce RTX 4090]`.
- * Falls back to `not found on pve1`, the mapping's comment, or undefined.
+ * Looks up a passed-through device by address, ids or mapping and returns its product name, e.g. `NVIDIA Corporation AD102 [GeForce
+ * RTX 4090]`. Falls back to `not found on pve1`, the mapping's comment, or undefined.
  */
 export function deviceName({ key, device, mapping }: ClaimedDevice, node: string, known: KnownDevices): string | undefined {
   const entries = known.mappings.filter((m) => m.id === mapping && m.node === node);

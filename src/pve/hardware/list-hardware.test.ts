@@ -48,7 +48,7 @@ describe('list_hardware', () => {
     const { text } = await h.call('list_hardware', { node: 'pve1', sections: ['guests'] });
     const card = 'NVIDIA Corporation AD102 [GeForce RTX 4090]';
     expect(tableOf(text).map((r) => [r['vmid'], r['key'], r['device']])).toEqual([
-      // The guest names the same card twice: by its address and by its mapping.
+      // The guest refers to the same card twice, by address and by mapping.
       ['101', 'hostpci0, hostpci1', card],
       ['101', 'usb0', ''],
       ['101', 'usb1', 'coordinator'],
@@ -59,7 +59,7 @@ describe('list_hardware', () => {
     expect(text.split('\n')[0]).toBe('5 devices used by guests (1 configuration not read)');
   });
 
-  test('with many guests, configurations are read only on request, which the answer suggests', async () => {
+  test('with many guests, reads configurations only on request and suggests that option', async () => {
     const large = await openHarness({ nodes: 4, guests: 400 });
     const { text, stats } = await large.call('list_hardware', { node: 'pve1' });
     await large.close();
@@ -87,7 +87,7 @@ describe('list_hardware', () => {
     expect(text.split('\n')[0]).toBe('4 PCI devices on 2 nodes');
   });
 
-  test('mappings that could not be read are not counted as none', async () => {
+  test('unreadable mappings are not reported as absent', async () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: '/cluster/mapping' });
     const { text } = await h.call('list_hardware', { sections: ['mappings'] });
     off();

@@ -36,7 +36,7 @@ type Section = (typeof SECTIONS)[number];
 /** Sections read by default. `guests` costs one request per guest and `mdev` one per card with mediated devices. */
 const DEFAULT_SECTIONS: readonly Section[] = ['pci', 'usb', 'mappings'];
 const MAX_MACHINES = 5;
-/** If there are at most this many guests to read, the section `guests` is also read by default. */
+/** The `guests` section is also read by default if there are no more than this many guests. */
 const FEW_GUESTS = 100;
 
 export const listHardware = defineTool({
@@ -150,7 +150,7 @@ export const listHardware = defineTool({
   },
 });
 
-/** Reads the USB devices of these nodes, for which the token needs Sys.Modify on /. */
+/** Reads the USB devices on these nodes. Requires Sys.Modify on /. */
 async function readUsb(call: Call, nodes: readonly string[]) {
   const allowed = await attempt({}, () => call.rights.has('Sys.Modify', '/'));
   if (allowed.data !== true) {
@@ -245,7 +245,7 @@ function claimRow(
   return { vmid, name, node: home, device: deviceName(tie, home, known), key: tie.key, setting: tie.device.split(',')[0] };
 }
 
-/** Combines the rows of a device that a guest's configuration names twice: by its address and by its mapping. */
+/** Merges the rows for a device that a guest's configuration refers to both by address and by mapping. */
 function oncePerDevice(rows: readonly ReturnType<typeof claimRow>[]) {
   const by = new Map<string, ReturnType<typeof claimRow>>();
   for (const row of rows) {

@@ -12,7 +12,7 @@ import {
 } from './read-hardware.ts';
 
 describe('parsePciDevices', () => {
-  test('reads kind and ids, and has no IOMMU group if the IOMMU is off', () => {
+  test('reads the device type and ids, and omits the IOMMU group if the IOMMU is off', () => {
     const devices = parsePciDevices([
       {
         id: '0000:02:00.0',
@@ -38,7 +38,7 @@ describe('parsePciDevices', () => {
   });
 });
 
-test('USB: hubs are dropped, and ports are bus and path', () => {
+test('USB: drops hubs, and builds the port from the bus and path', () => {
   const devices = parseUsbDevices([
     { class: 9, vendid: '1d6b', prodid: '0002', busnum: 1 },
     { class: '255', vendid: '10c4', prodid: 'ea60', busnum: '1', usbpath: '2.1', speed: '12' },
@@ -51,7 +51,7 @@ test('USB: hubs are dropped, and ports are bus and path', () => {
 });
 
 describe('mappings', () => {
-  test('has one entry per node, and decodes a description that was encoded twice', () => {
+  test('returns one entry per node, and decodes a double-encoded description', () => {
     const entries = parseMappings(
       [
         {
@@ -97,12 +97,12 @@ describe('mappings', () => {
     expect(checkPciMapping(entry(part), devices)).toBe(verdict);
   });
 
-  test('a mapping on a node that was not read is undecided', () => {
+  test("a mapping's presence is unknown if its node was not read", () => {
     expect(checkPciMapping(entry({}), undefined)).toBeUndefined();
   });
 });
 
-test('finds the devices a guest claims, but not emulated ones', () => {
+test("finds a guest's host devices, ignoring emulated ones", () => {
   const config = parseGuestConfig(
     {
       hostpci0: 'mapping=gpu-a',

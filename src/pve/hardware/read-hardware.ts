@@ -13,13 +13,13 @@ export interface PciDevice {
   readonly device: string | undefined;
   /** `10de:2684`, as in resource mappings. */
   readonly ids: string | undefined;
-  /** All devices of a group must go to the same guest; undefined if the IOMMU is off. */
+  /** All devices in a group must be passed through to the same guest. Undefined if the IOMMU is off. */
   readonly iommuGroup: number | undefined;
   /** Can be split into virtual devices. */
   readonly mediated: boolean;
 }
 
-/** Kinds of devices by the first byte of their class code. */
+/** Device types, keyed by the first byte of the class code. */
 const KINDS: Readonly<Record<string, string>> = {
   '00': 'other',
   '01': 'storage',
@@ -41,7 +41,7 @@ const KINDS: Readonly<Record<string, string>> = {
 };
 
 /**
- * PCI devices of a node, except memory controllers, bridges and processors (the API leaves them out).
+ * Reads a node's PCI devices. The API omits memory controllers, bridges and processors.
  *
  * Source: GET /nodes/{node}/hardware/pci (Sys.Audit on /).
  */
@@ -71,11 +71,11 @@ function idsOf(vendor: unknown, device: unknown): string | undefined {
   return v === undefined || d === undefined ? undefined : `${v}:${d}`;
 }
 
-/** A kind of virtual device that a card can be split into. */
+/** A type of virtual device that a card can be split into. */
 export interface MediatedType {
   readonly type: string;
   readonly name: string | undefined;
-  /** How many more can be created now. */
+  /** Number of instances that can still be created. */
   readonly available: number | undefined;
   readonly description: string | undefined;
 }
@@ -110,7 +110,7 @@ export interface UsbDevice {
   readonly speed: number | undefined;
 }
 
-/** USB device class of hubs, which can't be passed to a guest. */
+/** The USB device class for hubs, which can't be passed through to a guest. */
 const HUB_CLASS = 9;
 
 /** Source: GET /nodes/{node}/hardware/usb (Sys.Modify on /, which PVEAuditor lacks). */
@@ -148,7 +148,7 @@ export function checkPciMapping(
   return ids !== undefined && found.some((list) => !list.some((d) => d.ids === ids)) ? 'differs' : 'yes';
 }
 
-/** The devices at each semicolon-separated address in `path`. An address like `01:00` matches all of its PCI functions. */
+/** Returns the devices at each semicolon-separated address in `path`. An address like `01:00` matches all of its PCI functions. */
 export function pciDevicesAt(path: string, devices: readonly PciDevice[]): readonly (readonly PciDevice[])[] {
   return path
     .split(';')
@@ -161,7 +161,7 @@ function withDomain(address: string): string {
   return /^[0-9a-f]{4}:[0-9a-f]{2}:/.test(bare) ? bare : `0000:${bare}`;
 }
 
-/** CPU models and machine types that guests on a node can have. */
+/** CPU models and machine types available to guests on a node. */
 export interface EmulatedHardware {
   readonly cpuModels: readonly { readonly name: string; readonly vendor: string | undefined; readonly custom: boolean }[];
   /** Newest first within a type: `pc-q35-10.1`. */

@@ -16,20 +16,20 @@ export interface CheckSelection {
   readonly vmid?: number | undefined;
 }
 
-/** Areas whose findings can be about a single guest. */
+/** Areas that can have findings for individual guests. */
 const GUEST_AREAS: ReadonlySet<Area> = new Set<Area>(['guests', 'backups', 'ha', 'replication', 'firewall', 'tasks']);
 
-/** Areas whose checks are all about the whole cluster, never about one node or guest. */
+/** Areas whose checks are all cluster-wide. */
 const CLUSTER_WIDE_AREAS: ReadonlySet<Area> = new Set<Area>(['access', 'notifications', 'ceph']);
 /** Cluster-wide checks outside WHOLE_AREAS. */
 const CLUSTER_WIDE_CHECKS = new Set(
   'Q01 Q03 Q04 Q05 Q08 Q09 V04 C03 S04 H06 H07 H08 H09 H12 B02 B06 F01 F07 F11 W02'.split(' ').map((id) => `PVE-${id}`),
 );
 
-/** Checks in GUEST_AREAS that are never about a single guest, but about a node, a storage, a job, a rule or the like. */
+/** Checks in GUEST_AREAS that apply to nodes, storages, jobs, rules and so on rather than individual guests. */
 const NON_GUEST_CHECKS = new Set('B03 B05 B08 B12 H04 H05 H11 T01 T02 F02 F05 F08 F09 F10'.split(' ').map((id) => `PVE-${id}`));
 
-/** Whether a check can find something about a single guest. */
+/** Whether a check can produce findings for an individual guest. */
 export function canConcernGuest(check: Pick<Check, 'id' | 'area'>): boolean {
   return GUEST_AREAS.has(check.area) && !isClusterWide(check) && !NON_GUEST_CHECKS.has(check.id);
 }
@@ -39,7 +39,7 @@ export function isClusterWide({ id, area }: Pick<Check, 'id' | 'area'>): boolean
   return CLUSTER_WIDE_AREAS.has(area) || CLUSTER_WIDE_CHECKS.has(id);
 }
 
-/** The requested checks. Throws if a check doesn't exist or the arguments conflict. */
+/** Returns the requested checks. Throws if a check doesn't exist or the arguments conflict. */
 export function selectChecks(args: CheckSelection): readonly Check[] {
   const { node, vmid } = args;
   const chosen = chosenChecks(args);
@@ -62,7 +62,7 @@ function chosenChecks({ area = [], check = [], vmid }: CheckSelection): readonly
   return vmid === undefined ? healthChecks : healthChecks.filter(canConcernGuest);
 }
 
-/** Finds a check by its id, with or without the prefix `PVE-`. */
+/** Finds a check by id, with or without the `PVE-` prefix. */
 function checkOf(given: string): Check {
   const id = `PVE-${given.toUpperCase().replace(/^PVE-/, '')}`;
   const found = healthChecks.find((c) => c.id === id);
@@ -101,12 +101,12 @@ export function guestFacts(checks: readonly Check[]): readonly FactName[] {
   return [...factsOf(checks)].filter(isReadByGuest);
 }
 
-/** The ids of checks that compare all guests, formatted for the `check` parameter: `S07,G20`. */
+/** Formats the ids of the checks that compare all guests as a `check` argument, e.g. `S07,G20`. */
 export function comparingIds(checks: readonly Check[]): string {
   return idList(checks.filter(compares));
 }
 
-/** Suggested calls, grouped by cost: `check=S07,G20 (1 request per guest) or check=F01,F10 (2 requests per guest)`. */
+/** Suggests calls, grouped by cost, e.g. `check=S07,G20 (1 request per guest) or check=F01,F10 (2 requests per guest)`. */
 export function howToCompare(checks: readonly Check[]): string {
   return [BY_CONFIG, BY_RULES]
     .map((group) => group.filter((c) => checks.includes(c)))
@@ -115,7 +115,7 @@ export function howToCompare(checks: readonly Check[]): string {
     .join(' or ');
 }
 
-/** Advice for checks that ran out of time: run them separately or, if the caller already did, what to try instead. */
+/** Advises running timed-out checks separately, or suggests an alternative if the caller has already done so. */
 export function compareAdvice(checks: readonly Check[], node: string | undefined): Scope['advice'] {
   const alone = (group: readonly Check[]): string | undefined =>
     checks.every((c) => group.includes(c)) ? undefined : `ask for ${howToCompare(group.filter((c) => checks.includes(c)))}`;

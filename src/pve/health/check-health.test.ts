@@ -117,8 +117,8 @@ const AUDITOR: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * What the role `full` finds. It can also read the list of updates, a container with environment variables, and the backups on
- * the backup server.
+ * Expected findings for the `full` role, which can also read the update list, a container with environment variables, and the
+ * backups on the backup server.
  */
 const { 'PVE-U03 info': _whole, ...SHARED } = AUDITOR;
 const FULL: Readonly<Record<string, readonly string[]>> = {
@@ -169,7 +169,7 @@ function found(answer: Answer): Record<string, readonly string[]> {
   return Object.fromEntries(answer.findings.map((f) => [`${f.id} ${f.severity}`, f.on.map(bareName)]));
 }
 
-/** Removes the evidence and the names of guests: `110 mail (backup)` becomes `110`. */
+/** Strips the evidence and the guest name, so `110 mail (backup)` becomes `110`. */
 function bareName(on: string): string {
   const name = on.replace(/ \(.*\)$/, '');
   return /^(?:(?:vm|ct):)?\d+(?:-\d+)?(?= )/.exec(name)?.[0] ?? name;
@@ -195,7 +195,7 @@ afterAll(async () => {
   await auditor.close();
 });
 
-/** The row that says why a check was skipped or only partly run. */
+/** Finds the row that explains why a check was skipped or only partly run. */
 function left(answer: Answer, id: string): Answer['incomplete_checks'][number] | undefined {
   return answer.incomplete_checks.find((row) => row.checks.split(', ').includes(id));
 }
@@ -213,7 +213,7 @@ async function ask(harness: Harness, args: Readonly<Record<string, unknown>> = {
   return parsed(await harness.call('check_health', args, WHOLE));
 }
 
-/** All findings of a deep check, read page by page. */
+/** Collects the findings from every page of a deep check. */
 async function everything(harness: Harness): Promise<Record<string, readonly string[]>> {
   const all: Record<string, readonly string[]> = {};
   for (let cursor: string | undefined, page = 0; page < 6; page += 1) {
@@ -234,7 +234,7 @@ describe('the embedded cluster', () => {
     expect(await everything(full)).toEqual(FULL);
   });
 
-  test('without deep=true, finds nothing that deep=true does not, in at most 40 requests', async () => {
+  test('a default run finds a subset of the deep=true findings, in at most 40 requests', async () => {
     auditor.session.forget();
     const outcome = await auditor.call('check_health', {}, WHOLE);
     expect(outcome.stats.requests).toBeLessThanOrEqual(40);
@@ -270,7 +270,7 @@ describe('the embedded cluster', () => {
 });
 
 describe('what could not be checked', () => {
-  test('each check that was not run, or only in part, is listed with the reason', async () => {
+  test('lists each skipped or partly run check with the reason', async () => {
     const answer = await ask(auditor, { deep: true });
     const why = (words: RegExp) => answer.incomplete_checks.find((row) => words.test(row.why));
     expect(why(/^needs Sys\.Modify on/)).toMatchObject({ checks: 'U01, U02', nodes: ['pve1', 'pve2'], run: 'no' });
@@ -286,7 +286,7 @@ describe('what could not be checked', () => {
     const harness = await open('noacl');
     const answer = await ask(harness, { deep: true });
     await harness.close();
-    // Any valid token sees membership, certificates and physical networks; the rest is not known.
+    // Any valid token can see cluster membership, certificates and physical networks; everything else is unknown.
     expect(answer.findings.map((f) => f.id).sort()).toEqual(['PVE-C01', 'PVE-Q02', 'PVE-U04', 'PVE-W01', 'PVE-W05']);
     expect(answer.summary).toMatch(/; \d+ of \d+ checks run/);
     const whole = answer.incomplete_checks
@@ -308,7 +308,7 @@ describe('what could not be checked', () => {
     );
   });
 
-  test('a scoped token finds only what it can see, and the answer names the missing privileges', async () => {
+  test('a scoped token finds only what it can see, and the answer lists the missing privileges', async () => {
     const harness = await open('scoped');
     const answer = await ask(harness, { deep: true });
     await harness.close();
@@ -352,7 +352,7 @@ describe('what could not be checked', () => {
 });
 
 describe('filters', () => {
-  test('area= runs all checks of these areas, and no others', async () => {
+  test('area= runs all checks in the given areas, and no others', async () => {
     const answer = await ask(auditor, { area: ['access', 'updates'] });
     expect(new Set(answer.findings.map((f) => f.id.charAt(4)))).toEqual(new Set(['A', 'U']));
     expect(answer.incomplete_checks.every((row) => !row.why.startsWith('left out'))).toBe(true);
@@ -366,7 +366,7 @@ describe('filters', () => {
     expect(none.summary).toMatch(/^Nothing critical or worse found; 17 of 17 checks run/);
   });
 
-  test('node= shows only what is on that node, and asks no other node', async () => {
+  test('node= shows only the findings for that node, and queries no other node', async () => {
     auditor.session.forget();
     const from = auditor.demo.requests.length;
     const answer = await ask(auditor, { node: 'pve2' });
@@ -389,14 +389,14 @@ describe('filters', () => {
     [{ node: 'PVE2' }, /Did you mean pve2/],
     [{ area: ['nonsense'] }, /area/],
     [{ severity: 'bad' }, /severity/],
-  ])('%j is refused with a hint', async (args, words) => {
+  ])('%j is rejected with a hint', async (args, words) => {
     const { isError, text } = await auditor.call('check_health', args);
     expect(isError).toBe(true);
     expect(text).toMatch(words);
   });
 });
 
-describe("the administrator's own settings", () => {
+describe('custom settings', () => {
   async function withHealth(health: HealthSettings, args: Readonly<Record<string, unknown>>): Promise<ToolOutcome> {
     const harness = await openHarness({ demo: auditor.demo, settings: { health } });
     const outcome = await harness.call('check_health', args, WHOLE);
@@ -432,8 +432,8 @@ describe("the administrator's own settings", () => {
   });
 });
 
-describe('faults', () => {
-  test('a node that hangs is named, and only its own findings are missing', async () => {
+describe('failures', () => {
+  test('reports a hanging node, and loses only the findings for that node', async () => {
     const off = auditor.demo.faults.add({ kind: 'hang', match: '/nodes/pve2/' });
     const harness = await open('auditor', { timeoutMs: 700 });
     try {
@@ -514,7 +514,7 @@ describe('5 nodes and 500 guests', () => {
     expect(text).toMatch(/deep=true makes up to 6 requests per guest \(2376 in total\)/);
   });
 
-  test('a deep check that runs out of time returns a cursor, and its pages together are complete', async () => {
+  test('a deep check that times out returns a cursor, and the combined pages are complete', async () => {
     const args = { deep: true, area: ['guests'], severity: 'info' };
     const guests = new Map<string, Set<string>>();
     let cursor: string | undefined;
@@ -570,7 +570,7 @@ describe('5 nodes and 500 guests', () => {
     );
   });
 
-  test('if a single check is too much for one call, the answer says so and has no cursor', async () => {
+  test('if a single check cannot finish in one call, the answer says so and has no cursor', async () => {
     large.session.forget();
     const outcome = await large.call('check_health', { check: ['S07', 'G20'] }, until(24));
     expect(outcome.structured).not.toHaveProperty('cursor');
@@ -587,7 +587,7 @@ describe('5 nodes and 500 guests', () => {
     expect(off.incomplete_checks.some((row) => row.run === 'partly' && /^only \d+ of 396 guests/.test(row.why))).toBe(true);
   });
 
-  test('node= compares only the guests of that node, and says so', async () => {
+  test('node= compares only the guests on that node, and says so', async () => {
     const node = [...worldOf(large.demo).guests.values()].find((g) => g.vmid === 101)?.node ?? '';
     const answer = parsed(await large.call('check_health', { check: ['S07', 'G20', 'F10'], node }, WHOLE));
     expect(answer.summary).toContain('2 of 3 checks run');
@@ -597,14 +597,14 @@ describe('5 nodes and 500 guests', () => {
         { checks: 'F10', run: 'no', why: 'needs the rules of all guests; leave out node= and vmid=' },
       ]),
     );
-    // S07 compares thin pools with guests on the same node, so only guest 200 is missing: this token can't read it.
+    // S07 compares thin pools with guests on the same node, so the only gap is guest 200, which this token can't read.
     const omissions = answer.incomplete_checks.filter((row) => row.checks.includes('S07')).map((row) => row.why);
     expect(omissions.filter((why) => !why.startsWith('guest 200: needs'))).toEqual([]);
   });
 });
 
-describe('single checks', () => {
-  test('each check finds the same on its own as in a full run', async () => {
+describe('individual checks', () => {
+  test('each check gives the same findings alone as in a full run', async () => {
     const whole = await ask(auditor, { deep: true });
     const alone = { findings: [] as Answer['findings'], left: [] as string[] };
     for (const { id } of healthChecks) {
@@ -626,14 +626,14 @@ describe('single checks', () => {
   test.each([
     [{ check: ['G99'] }, /"G99" is not a check.*For example PVE-G/s],
     [{ check: ['G20'], area: ['guests'] }, /Use only one of them/],
-  ])('%j is refused with a hint', async (args, words) => {
+  ])('%j is rejected with a hint', async (args, words) => {
     const { isError, text } = await auditor.call('check_health', args);
     expect(isError).toBe(true);
     expect(text).toMatch(words);
   });
 });
 
-test('counts as many failed tasks as list_recent_tasks', async () => {
+test('counts the same number of failed tasks as list_recent_tasks', async () => {
   const { findings } = await ask(auditor, { check: ['T01'] });
   const counts = [...(findings[0]?.on.join() ?? '').matchAll(/(\d+) tasks?: /g)].map((m) => Number(m[1]));
   const { text } = await auditor.call('list_recent_tasks', { state: 'failed', since: '24h' });
@@ -647,7 +647,7 @@ test('checks that compare nodes are not run for a single node, nor counted as ru
     run: 'no',
     why: 'these checks compare nodes: leave out node= and vmid=',
   });
-  // V04 and C03 are about the whole cluster, so they are not among the 22 checks.
+  // V04 and C03 are cluster-wide, so they are not among the 22 checks.
   expect(answer.summary).toContain('17 of 22 checks run');
   const all = await ask(auditor, { area: ['nodes', 'versions', 'certificates'] });
   expect(all.summary).toContain('24 of 24 checks run');
@@ -667,7 +667,7 @@ test.each([
   expect(answer.findings.map((f) => f.id)).toContain('node' in args ? 'PVE-Q02' : 'PVE-R04');
 });
 
-test('one guest is also looked up on servers that must be asked guest by guest', async () => {
+test('checking one guest includes backup servers that must be queried per guest', async () => {
   const answer = await ask(auditor, { vmid: 122 });
   expect(found(answer)['PVE-B09 warning']).toEqual(['122']);
   // The age and the limit may round to the same value, and the wording must still be correct.
@@ -675,13 +675,13 @@ test('one guest is also looked up on servers that must be asked guest by guest',
   expect(answer.incomplete_checks.filter((row) => row.why.includes('pbs-main'))).toEqual([]);
 });
 
-test('a check of the whole cluster is refused for a single node', async () => {
+test('rejects a cluster-wide check for a single node', async () => {
   const { text, isError } = await auditor.call('check_health', { check: ['Q08', 'H12'], node: 'pve1' });
   expect(isError).toBe(true);
   expect(text).toContain('Q08,H12: only available for the whole cluster');
 });
 
-test('a standalone node is not missing other nodes to compare with', async () => {
+test('does not report a gap because a standalone node has no peers to compare with', async () => {
   const alone = await openHarness({ nodes: 1, guests: 5 });
   try {
     const [node] = worldOf(alone.demo).nodes;
@@ -692,14 +692,14 @@ test('a standalone node is not missing other nodes to compare with', async () =>
   }
 });
 
-test('an answer about one node or guest says that it covers only that', async () => {
+test('an answer for one node or guest states its limited scope', async () => {
   const but = /^Note: Showing only findings for (\S+(?: \d+)?)\. Without node= and vmid=/m;
   expect(but.exec((await auditor.call('check_health', { node: 'pve2' })).text)?.[1]).toBe('pve2');
   expect(but.exec((await auditor.call('check_health', { vmid: 100 })).text)?.[1]).toBe('guest 100');
   expect((await auditor.call('check_health', {})).text).not.toMatch(but);
 });
 
-test('no findings are lost if the first page runs out of time and its rows are cut', async () => {
+test('no findings are lost if the first page times out and is also truncated', async () => {
   let late = 0;
   const harness: Harness = await openHarness({ nodes: 2, guests: 60, clock: () => harness.demo.now() + late });
   // This session hasn't cached the first answer, so it reads the same guests again.
@@ -763,7 +763,7 @@ test('there are more than 100 checks', () => {
   expect(healthChecks.length).toBeGreaterThan(100);
 });
 
-test("IO delay is judged by a node's history, not by the worker that answers", async () => {
+test("IO delay comes from the node's history, not from the API worker that responds", async () => {
   const h = await openHarness();
   const data = [{ time: Math.floor(h.demo.now() / 1000), iowait: 0.6 }];
   h.demo.faults.add({ kind: 'changed', match: '/nodes/pve1/rrddata', change: () => ({ body: JSON.stringify({ data }) }) });

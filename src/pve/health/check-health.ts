@@ -54,10 +54,10 @@ const output = {
   ignored: table({ id: text(), on: list(), what: text(), reason: text() }, 'accepted in the configuration'),
 };
 
-/** Checks asked for by name are shown in full; a list of dozens is easier to read without details. */
+/** Explicitly requested checks are shown in full. Otherwise details are omitted to keep a long list readable. */
 const detailed = { ...output, findings: table({ ...findingColumns, why: text(), command: text() }) };
 
-/** The last answer of each session, without the parts that are shown only on a first page. */
+/** Each session's last answer, without the parts that appear only on the first page. */
 const read = new WeakMap<Session, { readonly id: string; readonly rest: Answer<typeof output> }>();
 /** How long the cached answer in `read` can be reused for later pages, in seconds. */
 const CACHE_TTL_S = 600;
@@ -113,7 +113,7 @@ export const checkHealth = defineTool({
     const { health } = call.session;
     const scope = { minimum: args.severity ?? 'info', node: args.node, vmid: args.vmid, inventory: base.inventory };
     const verdict = judgeHealth(checks, facts, checkContext(call.now(), health.thresholds), scope, health.ignore);
-    // Only per-guest checks continue on the next page. Without any, there is no next page.
+    // Only per-guest checks are paginated, so there is no next page unless one was requested.
     const unfinished = asked.some(isPerGuestCheck) ? (scan?.stoppedAfter ?? upTo) : undefined;
     // When continuing a truncated page, keep its guest range, even if this call managed to read fewer guests.
     const mark = segment.end ?? unfinished ?? OPEN_END;
@@ -203,7 +203,9 @@ interface Segment {
   readonly end: number | undefined;
 }
 
-/** The segment for a cursor. A cursor with an `end` continues the previous page's segment; one without starts a new segment. */
+/**
+ * Returns the segment for a cursor. A cursor with an `end` continues the previous page's segment; any other starts a new segment.
+ */
 function segmentAt(after: SortKey | undefined): Segment {
   const [from, end] = after ?? [];
   return { from: typeof from === 'number' ? from : 0, end: typeof end === 'number' ? end : undefined };
@@ -240,8 +242,8 @@ function headlineOf(verdict: Verdict, minimum: Severity, soFar: boolean): string
 }
 
 /**
- * Text such as ` (90 because pve3 can't be read)`: why checks were run only in part. The table leaves these checks out, so the
- * headline names the nodes.
+ * Explains why checks were only partly run, e.g. ` (90 because pve3 can't be read)`. The table omits these checks, so the headline
+ * lists the nodes.
  */
 function missingNodes({ unchecked }: Verdict, partly: ReadonlySet<Check>): string {
   const unreachable = unchecked.filter((u) => !u.whole && u.nodes.length > 0 && (u.isDown || u.kind === 'node-unreachable'));
@@ -251,7 +253,7 @@ function missingNodes({ unchecked }: Verdict, partly: ReadonlySet<Check>): strin
   return ` (${checks.size === partly.size ? '' : `${checks.size} `}because ${shortList(nodes)} can't be read)`;
 }
 
-/** If more checks than this were skipped, the note doesn't name them. */
+/** The note lists skipped checks only if there are no more than this many. */
 const MAX_NAMED_SKIPPED = 6;
 
 interface NoteFacts {

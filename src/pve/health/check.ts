@@ -29,9 +29,9 @@ export const AREAS = [
 ] as const;
 export type Area = (typeof AREAS)[number];
 
-/** What a finding is about. */
+/** The object that a finding applies to. */
 export interface Target {
-  /** As shown: `pve2`, `110`, `pve2/local`, `pve1 /dev/sdb`, `matcher backup-failures`. */
+  /** Display name, e.g. `pve2`, `110`, `pve2/local`, `pve1 /dev/sdb` or `matcher backup-failures`. */
   readonly name: string;
   /** The bare name for commands, if different: `/dev/sdb`. */
   readonly object?: string | undefined;
@@ -59,7 +59,7 @@ export function onStorage(storage: string, node?: string): Target {
   return { name: node === undefined ? storage : `${node}/${storage}`, storage, node };
 }
 
-/** Anything but a node, guest or storage, by its name. */
+/** Builds a target for any named object other than a node, guest or storage. */
 export function onObject(
   name: string,
   place: { readonly node?: string | undefined; readonly vmid?: number | undefined } = {},
@@ -67,21 +67,21 @@ export function onObject(
   return { name, ...place };
 }
 
-/** A part of a node: a disk, a pool, a bond. */
+/** Builds a target for a node component, such as a disk, pool or bond. */
 export function onPart(node: string, object: string): Target {
   return { name: `${node} ${object}`, object, node };
 }
 
 export interface Finding {
   readonly on: Target;
-  /** Short figures or words that support the finding: `92% of 64 GiB`. */
+  /** Brief evidence for the finding, e.g. `92% of 64 GiB`. */
   readonly evidence: string;
-  /** Overrides the check's own severity. */
+  /** Overrides the check's default severity. */
   readonly severity?: Severity | undefined;
   readonly command?: string | undefined;
 }
 
-/** What a check gets besides the facts. */
+/** The context passed to a check along with the facts. */
 export interface CheckContext {
   /** Seconds since the epoch. */
   readonly now: number;
@@ -97,22 +97,22 @@ type RequiredFacts<N extends FactName> = { readonly [K in N]: FactData[K] };
 type OptionalFacts<U extends FactName> = { readonly [K in U]: FactData[K] | undefined };
 
 interface CheckDefinition<N extends FactName, A extends FactName, U extends FactName> {
-  /** `PVE-Q01`: never reused, never changed. */
+  /** A stable id, such as `PVE-Q01`, that is never reused. */
   readonly id: string;
   readonly area: Area;
-  /** The highest severity it can report. */
+  /** The highest severity that the check can report. */
   readonly severity: Severity;
-  /** What is wrong, as a noun phrase that fits one or many: `Node offline`. */
+  /** The problem, as a noun phrase that works for any number of objects, e.g. `Node offline`. */
   readonly what: string;
-  /** Why it matters, one clause. */
+  /** Why the problem matters, in one clause. */
   readonly why: string;
   /**
-   * Commands that a person could run, separated by `; `, with remarks in brackets. `<node>`, `<vmid>`, `<storage>` and `<name>`
-   * stand for the object of the finding, `<type>` for `qemu` or `lxc`, `<qm>` for `qm` or `pct`. Upper-case words are placeholders
-   * for the user to fill in.
+   * Suggested commands, separated by `; `, with comments in brackets. `<node>`, `<vmid>`, `<storage>` and `<name>` are filled in
+   * from the finding's target; `<type>` becomes `qemu` or `lxc`, and `<qm>` becomes `qm` or `pct`. Upper-case words are
+   * placeholders for the user to fill in.
    */
   readonly command?: string;
-  /** Facts without which the check can't be run. */
+  /** Facts that the check requires. */
   readonly needs: readonly N[];
   /** Optional facts that are also checked. If one is missing, the check is reported as partly run. */
   readonly also?: readonly A[];
@@ -133,7 +133,7 @@ export interface Check {
   readonly also: readonly FactName[];
   readonly uses: readonly FactName[];
   readonly thresholds: readonly ThresholdName[];
-  /** Undefined if a fact it needs is missing. */
+  /** Returns undefined if a required fact is missing. */
   judge(facts: HealthFacts, by: CheckContext): readonly Finding[] | undefined;
 }
 
@@ -157,14 +157,14 @@ export function defineCheck<const N extends FactName, const A extends FactName =
   };
 }
 
-/** How much of something is used. */
+/** A resource's usage. */
 export interface Usage {
   readonly on: Target;
   /** Fraction 0..1; undefined if unknown. */
   readonly share: number | undefined;
-  /** The total, for the evidence: `64 GiB`. */
+  /** The total, as shown in the evidence, e.g. `64 GiB`. */
   readonly of?: string | undefined;
-  /** Overrides the check's own severity. Ignored if the check has a critical threshold. */
+  /** Overrides the check's default severity. Ignored if the check has a critical threshold. */
   readonly severity?: Severity | undefined;
 }
 
@@ -205,7 +205,7 @@ function percentText(share: number): string {
   return `${Math.round(share * 100)}%`;
 }
 
-/** The command for a finding, with its placeholders filled in. */
+/** Returns the command for a finding, with its placeholders filled in. */
 export function commandFor(check: Pick<Check, 'command'>, { on, command = check.command }: Finding): string | undefined {
   const values: Readonly<Record<string, string | number | undefined>> = {
     node: on.node ?? on.nodes?.[0],
@@ -215,7 +215,7 @@ export function commandFor(check: Pick<Check, 'command'>, { on, command = check.
     type: on.type,
     qm: on.type === 'lxc' ? 'pct' : 'qm',
   };
-  // Quoted words are skipped: they hold names from the cluster, which may look like placeholders.
+  // Skip quoted strings, because they contain names from the cluster that could look like placeholders.
   return command?.replace(/(?<!\w)(?:'[^']*'|\\')+|<(\w+)>/g, (match, key = '') =>
     values[key] === undefined ? match : shellWord(String(values[key])),
   );

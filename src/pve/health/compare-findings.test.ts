@@ -9,10 +9,10 @@ test('detects new and resolved findings', () => {
   expect(compareFindings([full, disk], [disk, vm], [], NODES)).toEqual({ fresh: [vm], over: [full], unsure: [] });
 });
 
-test('a finding that could not be checked again is unsure, not resolved', () => {
+test('treats a finding that could not be rechecked as uncertain, not resolved', () => {
   const [here, there, vm] = [found('D01', 'pve1 /dev/sda'), found('D01', 'pve2 /dev/sda'), found('G01', '100')];
   const down = (check: string) => ({ check, nodes: ['pve1'] });
-  // The finding about guest 100 doesn't name its node, which may be the one that is down.
+  // The finding for guest 100 has no node, so the guest could be on the node that is down.
   expect(compareFindings([here, there, vm], [], [down('D01'), down('G01')], NODES)).toEqual({
     fresh: [],
     over: [there],

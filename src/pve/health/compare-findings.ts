@@ -7,7 +7,7 @@ export interface KnownFinding {
   readonly on: string;
 }
 
-/** A check that could not be run this time, at least not on some nodes. */
+/** A check that could not be run this time on some or all nodes. */
 export interface IncompleteCheck {
   readonly check: string;
   /** Nodes where the check could not be run; empty means everywhere. */
@@ -17,11 +17,13 @@ export interface IncompleteCheck {
 export interface Comparison {
   readonly fresh: readonly KnownFinding[];
   readonly over: readonly KnownFinding[];
-  /** Found before but can't be checked now, so it may still be there. */
+  /** Earlier findings that could not be rechecked and may still apply. */
   readonly unsure: readonly KnownFinding[];
 }
 
-/** What is new since an earlier check, and what is resolved. Findings that can't be checked any more don't count as resolved. */
+/**
+ * Works out which findings are new or resolved since an earlier check. Findings that can't be rechecked don't count as resolved.
+ */
 export function compareFindings(
   before: readonly KnownFinding[],
   now: readonly KnownFinding[],

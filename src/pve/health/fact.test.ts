@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { omissionsOf } from './fact.ts';
 
 describe('lacksOf', () => {
-  test('names missing privileges, failed nodes and unavailable storages', () => {
+  test('reports missing privileges, failed nodes and unavailable storages', () => {
     const omissions = omissionsOf({
       problems: [
         { where: { node: 'n1' }, kind: 'forbidden', message: 'Not allowed.', needs: 'Sys.Audit on /nodes/n1' },

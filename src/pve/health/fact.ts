@@ -22,7 +22,7 @@ export interface Omission {
   readonly kind?: ErrorKind | undefined;
   readonly broken?: Broken | undefined;
   /**
-   * Set if the fact was skipped on purpose: it is read only by a deep check (`deep`) or a check of its area (`area`), or it doesn't
+   * Set if the fact was deliberately skipped, because it needs a deep check (`deep`) or an area-specific check (`area`), or doesn't
    * apply to this call, release or cluster (`asked`).
    */
   readonly skipped?: 'deep' | 'area' | 'asked' | undefined;
@@ -40,9 +40,9 @@ export type PerNode<T> = ReadonlyMap<string, T>;
 /** Data that is read first, because everything else depends on it. */
 export interface HealthBase {
   readonly inventory: Inventory;
-  /** What may be missing from the list of guests. */
+  /** Gaps in the guest list. */
   readonly guests: Gaps;
-  /** What may be missing from the list of storages. */
+  /** Gaps in the storage list. */
   readonly storages: Gaps;
   /** Whether the token has Sys.Audit on /, which most cluster-wide reads need. Assumed true if it can't be determined. */
   readonly seesCluster: boolean;
@@ -51,13 +51,13 @@ export interface HealthBase {
 /** What the call covers, and how much data to read for it. */
 export interface Scope {
   readonly base: HealthBase;
-  /** Set if the call is only about this node. */
+  /** Set if the call is limited to this node. */
   readonly node: string | undefined;
   /** Whether to read everything in scope, ignoring the request budget. */
   readonly thorough: boolean;
   /** Whether to also read details of each guest and storage. */
   readonly deep: boolean;
-  /** Set if the call is only about this guest, which is on `node`. */
+  /** Set if the call is limited to this guest, which is on `node`. */
   readonly vmid?: number | undefined;
   /** Only guests with a vmid above this one. */
   readonly after?: number | undefined;
@@ -77,7 +77,7 @@ export interface ReadContext extends Scope {
 }
 
 export interface FactEntry<T> {
-  /** What is read, in words: `SMART and wear of disks`. */
+  /** Human-readable description: `SMART and wear of disks`. */
   readonly what?: string | undefined;
   /** Maximum number of requests: `cluster` for the whole cluster, `node` for each node, `guest` for each guest. */
   readonly cluster?: number | undefined;
@@ -88,19 +88,19 @@ export interface FactEntry<T> {
   readonly audited?: boolean | undefined;
   /** The facts that this one is derived from. They are read along with it, and count towards its request cost. */
   readonly from?: readonly FactEntry<unknown>[] | undefined;
-  /** The nodes to ask, if not every online one. */
+  /** The nodes to query. Defaults to all online nodes. */
   readonly nodes?: ((scope: Scope) => readonly string[]) | undefined;
   read(context: ReadContext): Promise<Fact<T>>;
 }
 
-/** A fact and, recursively, the facts it is derived from. */
+/** Returns a fact and all its transitive dependencies. */
 export function withSources(entry: FactEntry<unknown>): readonly FactEntry<unknown>[] {
   return [...(entry.from ?? []).flatMap(withSources), entry];
 }
 
 type FactOptions = Pick<FactEntry<unknown>, 'node' | 'deep' | 'from'>;
 
-/** A fact about the whole cluster. */
+/** Defines a cluster-wide fact. */
 export function clusterFact<T>(
   what: string,
   requests: number,
@@ -126,7 +126,7 @@ export function audited<T>(...definition: Parameters<typeof clusterFact<T>>): Fa
   return { ...entry, audited: true, read: async (context) => (context.base.seesCluster ? entry.read(context) : refused) };
 }
 
-/** A fact about each online node. */
+/** Defines a fact that is read from each online node. */
 export function nodeFact<T>(what: string, read: (call: Call, node: string) => Promise<T>, requests = 1): FactEntry<PerNode<T>> {
   return { what, node: requests, read: (context) => askNodes(context, askedNodes(context), (node) => read(context.call, node)) };
 }
@@ -152,7 +152,7 @@ export async function askNodes<T>(
   });
 }
 
-/** One gap for each node that is not online. */
+/** Returns a gap for each node that is not online. */
 export function offlineOmissions({ base, node }: Scope, among?: ReadonlySet<string>): readonly Omission[] {
   return base.inventory.nodes
     .filter((n) => n.status !== 'online' && (node === undefined || n.node === node) && among?.has(n.node) !== false)

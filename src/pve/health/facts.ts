@@ -58,7 +58,7 @@ import {
 } from './read-combined.ts';
 import { guestFact, readEveryFirewall, readFullScan, statesOf } from './read-guests.ts';
 
-/** Maximum number of storages whose growth is read. */
+/** Maximum number of storages to fetch growth data for. */
 export const MAX_OUTLOOKS = 2;
 
 const guests = known(({ inventory, guests: gaps }) => ({ data: inventory.guests, omissions: omissionsOf(gaps) }));
@@ -92,7 +92,7 @@ export const FACTS = {
     what: "nodes, guests, storages, pools; the token's privileges",
     cluster: 6,
   },
-  /** Nodes that report their CPU, memory and root file system. */
+  /** Nodes that report CPU, memory and root file system usage. */
   figures: known(({ inventory }, scope) => {
     const asked = inventory.nodes.filter((n) => askedNodes(scope).includes(n.node));
     const withoutMetrics = asked
@@ -105,7 +105,7 @@ export const FACTS = {
   }),
   guests,
   guestStates: known((_, scope) => statesOf(scope)),
-  /** Only set if the token is known to see every guest: then a guest that isn't listed doesn't exist. */
+  /** Only set if the token is known to see every guest, so that checks can assume an unlisted guest doesn't exist. */
   allGuests: completeOnly(guests),
   zones: {
     read: async ({ call, base }: ReadContext) => {
@@ -115,7 +115,7 @@ export const FACTS = {
     },
   },
   release: { read: async ({ call }: ReadContext) => ({ data: await call.release(), omissions: [] }) },
-  /** Only set if all nodes are asked, not just one. */
+  /** Only set if the call covers all nodes. */
   everyNode: known<true>(({ inventory }, { node }) =>
     node === undefined || inventory.nodes.length === 1
       ? { data: true, omissions: [] }
@@ -138,7 +138,7 @@ export const FACTS = {
     { from: [membership] },
   ),
   running: derivedFact(tasks, (day) => day.running),
-  /** Tasks of the last day that ended badly. */
+  /** Tasks from the last day that didn't finish cleanly. */
   ended: derivedFact(tasks, (day) => day.trouble),
   /** The inventory's storages plus the disabled ones, which appear only in the storage definitions. */
   storages: onlineOnly({
@@ -200,7 +200,7 @@ export const FACTS = {
     return { data: zones === undefined || vnets === undefined ? undefined : { zones, vnets }, ...gaps };
   }),
   nodeStatus: nodeFact('node swap and load', readNodeStatus),
-  /** Averaged over the last hour, because the value in a node's status depends on which API worker answers. */
+  /** Averaged over the last hour, because the value in a node's status depends on which API worker handles the request. */
   ioWait: nodeFact('node I/O wait', async (call, node) => {
     const waits = (await readMetrics(call, { kind: 'node', node }, 'hour')).flatMap((p) => p.values.get('iowait') ?? []);
     return waits.length === 0 ? undefined : waits.reduce((sum, wait) => sum + wait, 0) / waits.length;
@@ -267,19 +267,19 @@ export const FACTS = {
 
 export type FactName = keyof typeof FACTS;
 type DataOf<E> = E extends { read(context: ReadContext): Promise<Fact<infer T>> } ? T : never;
-/** The data of every fact, by name, as its reader returns it. */
+/** Maps each fact name to the type of data its reader returns. */
 export type FactData = { readonly [K in FactName]: DataOf<(typeof FACTS)[K]> };
 export type HealthFacts = { readonly [K in FactName]: Fact<FactData[K]> };
 
 /** In order of importance. */
 export const FACT_NAMES: readonly FactName[] = Object.keys(FACTS).filter((name): name is FactName => Object.hasOwn(FACTS, name));
 
-/** The entry of a fact, whatever the type of its data. */
+/** Looks up a fact's entry, with its data type erased. */
 export function entryOf(name: FactName): FactEntry<unknown> {
   return FACTS[name];
 }
 
-/** A fact derived from `HealthBase`, which is always read first. */
+/** Defines a fact derived from `HealthBase`, which is always read first. */
 function known<T>(tell: (base: Scope['base'], scope: Scope) => Fact<T>): FactEntry<T> {
   return { read: async (context) => seen(tell(context.base, context)) };
 }

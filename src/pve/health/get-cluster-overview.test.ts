@@ -25,13 +25,13 @@ describe('get_cluster_overview', () => {
     const says = (words: RegExp) => expect(findings.filter((finding) => words.test(finding))).toHaveLength(1);
     // Only the findings omitted from this table are counted: check_health finds more.
     expect(text).toMatch(/^Note: check_health lists \d+ findings omitted here, and also covers /m);
-    // What is broken, and since when.
+    // Failures, and when they started.
     says(/^Node offline: pve3 .*HA last heard from it .*1\.1 d ago/);
     says(/^Disk failing: pve1 \/dev\/sdb/);
-    // Which guests are not backed up, and why.
+    // Guests that are not backed up, and why.
     says(/^Backup job failing: backup-nightly 12 failures in a row .*122 dc01: not running after guest-agent freeze/);
     says(/^Guest not in any backup job: 102 WIN11-desktop, 106 broken, .*205 samba/);
-    // What is full, and what soon will be.
+    // Storages that are full or filling up.
     says(
       /^Storage full or nearly full: nas-backup \(95% .*nothing can be written\)[,;] pve2\/local-lvm \(96% .*full in [\d.]+ d\)/,
     );
@@ -43,7 +43,7 @@ describe('get_cluster_overview', () => {
     expect(guests['suspended']).toMatch(/^125 sleepy[,;] 107 hibernated \(to disk, locked\)$/);
     expect(guests['locked']).toMatch(/^109 .*, 110 .*, 116 mail-gw \(backup\), 202 /);
     expect(guests['busy']).toContain('vzdump 116 mail-gw for');
-    // What the next failure takes down.
+    // The impact of another node failing.
     const nodes = tableOf(text, 'nodes');
     expect(nodes.map((n) => [n['node'], n['if_node_fails']])).toEqual([
       ['pve3', ''],
@@ -53,7 +53,7 @@ describe('get_cluster_overview', () => {
     ]);
   });
 
-  test('ranks findings as check_health does, and finds nothing else', async () => {
+  test('ranks findings in the same order as check_health, with no extra findings', async () => {
     const rows = async (tool: string, args: Record<string, unknown> = {}) =>
       tableOf((await h.call(tool, args, { maxChars: 40_000 })).text, 'findings').map((r) => `${r['severity']} ${r['what']}`);
     const overview = await rows('get_cluster_overview');
@@ -62,13 +62,13 @@ describe('get_cluster_overview', () => {
     expect(health.filter((finding) => overview.includes(finding))).toEqual(overview);
   });
 
-  test('counts as many failed tasks as list_recent_tasks', async () => {
+  test('reports the same number of failed tasks as list_recent_tasks', async () => {
     const [first = ''] = (await h.call('get_cluster_overview')).text.split('\n');
     const { text } = await h.call('list_recent_tasks', { state: 'failed', since: '24h' });
     expect(/(\d+) failed tasks/.exec(first)?.[1]).toBe(/^(\d+) failed tasks/m.exec(text)?.[1]);
   });
 
-  test('T7 a standalone node needs no quorum, and that is not a problem', async () => {
+  test('T7 reports no quorum problem on a standalone node', async () => {
     const alone = await openHarness({ standalone: true });
     const { text } = await alone.call('get_cluster_overview');
     expect(text).toMatch(/^Standalone node pve1( \(Proxmox VE 9\.2\.11\))?, no cluster;/);
@@ -87,7 +87,7 @@ describe('get_cluster_overview', () => {
     expect(stats.requests).toBeLessThanOrEqual(20);
   });
 
-  test('a scoped token gets its own guests, but not what happens if a node fails', async () => {
+  test('shows a scoped token its guests, but not the impact of a node failure', async () => {
     const { text, isError } = await callAs(h.demo, 'scoped', 'get_cluster_overview');
     expect(isError).toBe(false);
     expect(text).toMatch(/\d+ visible guests/);
@@ -143,7 +143,7 @@ const node = {
 const guest = { type: 'qemu', status: 'running', cpu: 0.1, maxcpu: 4, mem: 2e9, maxmem: 4e9, maxdisk: 32e9, uptime: 9e6 };
 const storage = { type: 'storage', plugintype: 'dir', status: 'available', content: 'backup,images', disk: 2e11, maxdisk: 1e12 };
 const disk = { devpath: '/dev/sda', type: 'ssd', health: 'PASSED', wearout: 98, model: 'SSD', size: 1e12, used: 'LVM' };
-/** Answers of a healthy cluster: three nodes with a few guests, all of which run and are backed up. */
+/** API responses for a healthy cluster: three nodes and a few guests, all running and backed up. */
 const HEALTHY: Readonly<Record<string, unknown>> = {
   '/access/permissions': Object.fromEntries(
     ['/', '/access', '/nodes', '/vms', '/storage', '/pool'].map((path) => [path, rights]),
@@ -174,7 +174,7 @@ const HEALTHY: Readonly<Record<string, unknown>> = {
   '/nodes/{node}/apt/versions': [],
 };
 
-/** Answers every request from `HEALTHY`. */
+/** Serves every request from `HEALTHY`. */
 const healthy: Sender = {
   async get(url) {
     const path = new URL(url).pathname.replace('/api2/json', '').replace(/^\/nodes\/pve\d/, '/nodes/{node}');

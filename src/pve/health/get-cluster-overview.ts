@@ -30,7 +30,7 @@ const FEW_NAMES = 4;
 const MAX_UNREAD = 4;
 /** Characters available for findings and nodes. If they don't all fit, the least severe findings are left out. */
 const MAX_CHARS = 2_215;
-/** Each node in the answer takes about this many of them. */
+/** Approximate number of characters per node row. */
 const NODE_CHARS = 60;
 
 export const getClusterOverview = defineTool({
@@ -116,7 +116,7 @@ export const getClusterOverview = defineTool({
   },
 });
 
-/** As many findings as there is room for. */
+/** Returns as many findings as fit in `room`. */
 function findingsThatFit(groups: readonly FindingGroup[], room: number) {
   const rows = groups.map(({ check, severity, targets, on, evidence, command }) => {
     return { ...check, severity, names: targets.map((t) => t.name), on: firstOf(on) ?? [], evidence, command };
@@ -206,7 +206,7 @@ function qdeviceText(device: QDevice, quorum: Quorum): string {
     .join(', ');
 }
 
-/** CPU and memory: how much the online nodes have, use, and assign to guests. Empty if no figures are visible. */
+/** Sums the total, used and allocated CPU and memory of the online nodes. Empty if no metrics are visible. */
 function capacity(online: readonly Node[], guests: readonly Guest[]) {
   const seen = online.filter((n) => n.hasMetrics);
   if (seen.length === 0) return {};
@@ -236,7 +236,7 @@ function sum(values: readonly (number | undefined)[]): number {
   return values.reduce<number>((total, v) => total + (v ?? 0), 0);
 }
 
-/** Offline nodes first, then those with the highest share of memory in use. */
+/** Builds the node rows: offline nodes first, then by descending memory utilisation. */
 function nodeRows({ inventory, facts }: Briefing, guests: Gaps, now: number) {
   const counts = guestCounts(inventory, guests);
   const losses = lossByNode(

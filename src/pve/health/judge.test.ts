@@ -27,14 +27,14 @@ const locked = given({
 });
 
 describe('judgeHealth', () => {
-  test('the same finding on many objects is one group, sorted by number', () => {
+  test('groups the same finding across many objects, sorted numerically', () => {
     const [group] = judge(['PVE-G01'], locked).groups;
     expect(group?.targets.map((t) => t.name)).toEqual(['20', '100', '1000']);
     expect(group).toMatchObject({ on: ['20 (snapshot)', '100 mail (backup)', '1000 (backup)'], evidence: undefined });
     expect(group?.command).toBe('ssh n1 qm unlock 20 (check its last task first); and 2 more like it');
   });
 
-  test('evidence gets a cell of its own if it does not fit beside the names', () => {
+  test('moves the evidence to a separate cell if it does not fit beside the names', () => {
     const vmids = Array.from({ length: 12 }, (_, i) => 100 + i);
     const many = given({ guestStates: vmids.map((vmid) => guest(vmid, { lock: `snapshot-${vmid}` })), running: [] });
     const [group] = judge(['PVE-G01'], many).groups;
@@ -48,7 +48,7 @@ describe('judgeHealth', () => {
     expect(group?.command).toContain('qm unlock 100');
   });
 
-  test('grouping thousands of findings does not compare each with every other', () => {
+  test('groups thousands of findings without pairwise comparison', () => {
     let looks = 0;
     const count = 1_000;
     const findings = Array.from({ length: count }, (_, i) => ({
@@ -63,7 +63,7 @@ describe('judgeHealth', () => {
     expect(looks).toBeLessThan(5 * count);
   });
 
-  test('each severity of a check is a group of its own, most severe first', () => {
+  test("groups a check's findings by severity, most severe first", () => {
     const facts = given({
       storages: [storage('a', { used: 90 * 2 ** 30 }), storage('b', { used: 98 * 2 ** 30 })],
       nodes: [node('n1')],
@@ -75,7 +75,7 @@ describe('judgeHealth', () => {
     expect(judge(['PVE-S03'], facts, { minimum: 'critical' }).groups).toHaveLength(1);
   });
 
-  test('node and vmid select findings by the object they are on', () => {
+  test('node and vmid filter findings by the affected object', () => {
     expect(judge(['PVE-G01'], locked, { node: 'n2' }).groups[0]?.targets.map((t) => t.name)).toEqual(['1000']);
     expect(judge(['PVE-G01'], locked, { vmid: 7 }).groups).toEqual([]);
   });
@@ -118,7 +118,7 @@ describe('judgeHealth', () => {
 describe('evidence', () => {
   const evidence = (id: string, facts: Parameters<typeof given>[0]) => judge([id], given(facts)).groups.map((g) => g.evidence);
 
-  test('clocks are compared with a node by name, never with the node itself', () => {
+  test("compares a node's clock with another, named node, never with itself", () => {
     const member = { online: true, ip: undefined, nodeId: undefined };
     const members = ['n1', 'n2'].map((name) => ({ ...member, node: name, local: name === 'n1' }));
     const membership = { clustered: true, name: 'c', quorate: true, members };
@@ -127,7 +127,7 @@ describe('evidence', () => {
     expect(evidence('PVE-N11', { clocks: late('n1'), membership })).toEqual(['1 d behind the node this server is connected to']);
   });
 
-  test('a node without rules of its own is not said to have any', () => {
+  test('does not mention node-level rules if the node has none', () => {
     const facts = {
       nodeFirewalls: new Map([['n1', { options: { enable: 0 }, rules: [] }]]),
       clusterFirewall: { options: { enable: 1 }, rules: [] },
@@ -144,7 +144,7 @@ describe('evidence', () => {
 });
 
 describe('checks that were not run', () => {
-  test('checks that lack data for the same reason are listed together', () => {
+  test('groups checks that are missing data for the same reason', () => {
     const { unchecked, made, total } = judge(['PVE-Q01', 'PVE-H01', 'PVE-H02'], {
       ...given({}),
       membership: { data: undefined, omissions: [{ why: 'needs Sys.Audit on /', needs: 'Sys.Audit on /' }] },
@@ -156,7 +156,7 @@ describe('checks that were not run', () => {
     expect(unchecked[0]?.checks.map((c) => c.id)).toEqual(['PVE-Q01', 'PVE-H01', 'PVE-H02']);
   });
 
-  test('a check that lacks some nodes runs in part, and the same reason is listed once for all of them', () => {
+  test('partly runs a check if some nodes are missing, and lists their shared reason once', () => {
     const clocks = new Map([['n1', { timezone: 'UTC', time: NOW, ahead: 0, aheadOfEntry: 0 }]]);
     const { unchecked, made } = judge(['PVE-N11'], {
       ...given({ nodes: [node('n1'), node('n4', { status: 'offline' })] }),
@@ -177,7 +177,7 @@ describe('checks that were not run', () => {
     expect(unchecked[0]?.needs).toEqual(['Sys.Audit on /nodes/n2', 'Sys.Audit on /nodes/n3']);
   });
 
-  test('data left out on purpose is marked as such, and listed once', () => {
+  test('marks deliberately skipped data as skipped, and lists it once', () => {
     const left = { data: undefined, omissions: [{ why: '', skipped: 'deep' as const }] };
     const facts = { ...given({}), guestFirewalls: left, securityGroups: left, everyFirewall: left };
     const { unchecked } = judge(['PVE-F10'], facts);

@@ -7,12 +7,12 @@ import type { Omission } from './fact.ts';
 import type { FactName, HealthFacts } from './facts.ts';
 import { priorityOf } from './priority.ts';
 
-/** What the caller wants to see. */
+/** Filters to apply to the findings. */
 export interface Scope {
   readonly minimum: Severity;
   readonly node: string | undefined;
   readonly vmid: number | undefined;
-  /** Supplies the names of guests and the states of nodes. */
+  /** Provides guest names and node states. */
   readonly inventory: Pick<Inventory, 'guests' | 'nodes'>;
 }
 
@@ -63,7 +63,7 @@ export interface Verdict {
   readonly total: number;
 }
 
-/** Facts that the checks need or can use. */
+/** Returns the checks' required and optional facts. */
 export function factsOf(checks: readonly Check[]): ReadonlySet<FactName> {
   return new Set(checks.flatMap((c) => [...c.needs, ...c.also, ...c.uses]));
 }
@@ -199,7 +199,7 @@ function compareNames(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** Why checks were skipped or only partly run. Checks and nodes with the same reason are combined. */
+/** Collects the reasons why checks were skipped or only partly run, grouping checks and nodes that share a reason. */
 function uncheckedOf(checks: readonly Check[], facts: HealthFacts, nodes: readonly Node[]): readonly Unchecked[] {
   const groups = new Map<
     string,
@@ -237,10 +237,10 @@ function uncheckedOf(checks: readonly Check[], facts: HealthFacts, nodes: readon
   };
   for (const check of checks) {
     const missing = check.needs.filter((name) => facts[name].data === undefined);
-    // A check that wasn't run at all is not also listed as run in part.
+    // A check that wasn't run at all must not also be listed as partly run.
     for (const name of missing.length > 0 ? missing : [...check.needs, ...check.also]) {
       const { data, omissions } = facts[name];
-      // A fact can be missing without a known reason. The check is listed even then.
+      // List the check even if there is no known reason why the fact is missing.
       for (const omission of data === undefined && omissions.length === 0 ? [{ why: 'not reported' }] : omissions)
         add(check, omission, missing.length > 0);
     }
@@ -261,7 +261,7 @@ function uncheckedOf(checks: readonly Check[], facts: HealthFacts, nodes: readon
   });
 }
 
-/** `Q01-Q05, N02`: ids in catalogue order, with ranges. */
+/** Formats check ids as ranges, in catalogue order: `Q01-Q05, N02`. */
 export function idRanges(checks: readonly Check[], all: readonly Check[]): string {
   const wanted = new Set(checks.map((c) => c.id));
   const runs: { first: string; last: string; size: number }[] = [];

@@ -18,10 +18,10 @@ interface Cluster {
 }
 
 /**
- * What stops if an online node fails or is rebooted, judged by votes, HA and memory. Disks and devices that tie a guest to its
- * node are ignored.
+ * Predicts the impact of each online node failing or rebooting, based on votes, HA and memory. Ignores disks and devices that tie a
+ * guest to its node.
  *
- * @param allGuests whether the list of guests is known to be complete
+ * @param allGuests whether the guest list is known to be complete
  */
 export function lossByNode(cluster: Cluster, allGuests: boolean): ReadonlyMap<string, string> {
   const { nodes, guests, quorum, running } = cluster;
@@ -63,7 +63,7 @@ function unknown(count: number): readonly string[] {
   return count === 0 ? [] : [`${counted(count, 'guest')} in an unknown state`];
 }
 
-/** What HA restarts elsewhere, as far as memory allows, and what stays down. */
+/** Describes which guests HA would restart elsewhere, memory permitting, and which would stay down. */
 function moved(active: readonly Guest[], leftOut: readonly Guest[]): readonly string[] {
   const managed = active.filter((guest) => isManaged(guest.haState));
   if (managed.length === 0) return down(active.length);

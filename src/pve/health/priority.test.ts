@@ -8,7 +8,7 @@ function found(id: string, what: string, on: readonly string[], severity: Severi
 const DISK = found('PVE-D01', 'Disk failing', ['pve1 $& /dev/sdb']);
 const LAST_VOTE = found('PVE-Q03', 'One vote away from losing quorum', ['cluster'], 'warning');
 
-test('the verdict names an outage, or else what to fix first, and the risk of losing quorum', () => {
+test('the verdict reports an outage or the top priority, and warns if quorum is at risk', () => {
   expect(verdictOf([DISK, LAST_VOTE], ['pve3 is offline'])).toBe(
     'pve3 is offline. If one more node fails, the cluster loses quorum.',
   );
@@ -19,11 +19,11 @@ test('the verdict names an outage, or else what to fix first, and the risk of lo
   expect(verdictOf([LAST_VOTE])).toBe('If one more node fails, the cluster loses quorum.');
 });
 
-test('the verdict on a guest is what is wrong with it', () => {
+test("a guest's verdict describes its problem", () => {
   expect(guestVerdictOf([found('PVE-G24', 'Disk missing', ['100'])])).toBe('Disk missing: for a reason.');
 });
 
-test('info findings do not count as wrong, and the verdict covers only the data that was read', () => {
+test('info findings are not problems, and the verdict covers only the data that was read', () => {
   const notes = [found('PVE-Q06', 'Node with an unusual number of votes', ['pve1'], 'info')];
   for (const verdict of [verdictOf(notes), verdictOf([]), guestVerdictOf([])])
     expect(verdict).toBe('No problems found in the available data.');

@@ -29,10 +29,10 @@ interface Found {
 }
 
 /**
- * A short overall verdict: what is broken or, if nothing is, what to fix first. Also warns if one more node failure would cost the
- * cluster its quorum.
+ * Builds a short overall verdict that lists any outages, or otherwise what to fix first. Also warns if one more node failure would
+ * cost the cluster its quorum.
  *
- * @param broken what doesn't work at all, each as a clause
+ * @param broken the outages, one clause each
  */
 export function verdictOf(found: readonly Found[], broken: readonly string[] = []): string {
   const [first] = found;

@@ -18,7 +18,7 @@ import { factCost, readHealthBase, readHealthFacts } from './read-facts.ts';
 /** Maximum number of requests, whatever the size of the cluster. */
 const MAX_REQUESTS = 20;
 
-/** Facts that need no further requests. */
+/** Facts that need no extra requests. */
 const KNOWN: readonly FactName[] = ['nodes', 'figures', 'guests', 'guestStates', 'allGuests', 'zones', 'everyNode'];
 /** Per-node facts, in order of importance. Each is read only if the request budget covers all nodes. */
 const NODE_FACTS: readonly FactName[] = ['replication', 'thinPools', 'services', 'versions', 'certificates'];
@@ -42,7 +42,7 @@ export async function readBriefing(call: Call): Promise<Briefing> {
   const isResponsive = () => facts.membership.data?.quorate !== false && call.remaining() > started / 2;
   const left = () => Math.max(0, MAX_REQUESTS - call.stats.requests);
   const unread = await readWithinBudget(optionalReads(call, base, facts, day), () => (isResponsive() ? left() : 0));
-  // The remaining requests go to the nodes themselves, because their figures in the inventory may be old.
+  // Spend the remaining requests on querying the nodes directly, because their metrics in the inventory may be stale.
   const looked = left() > 0 ? await askNodes(call, base.inventory, left()) : withGaps(base.inventory);
   return {
     base,
@@ -56,7 +56,7 @@ export async function readBriefing(call: Call): Promise<Briefing> {
 
 type MutableFacts = { -readonly [K in FactName]: HealthFacts[K] };
 
-/** The cluster-wide data that is always read: at most 16 requests, usually ten. */
+/** Reads the essential cluster-wide data. Usually takes 10 requests, and at most 16. */
 async function readCoreFacts(call: Call) {
   const [base, day, membership, jobs, ha] = await Promise.all([
     readHealthBase(call),
@@ -100,9 +100,9 @@ function factOf<T>(gaps: Gaps, data: T | undefined): Fact<T> {
   return { data, omissions: omissionsOf(gaps) };
 }
 
-/** Something to read if there are requests left for it. */
+/** A read that runs only if the request budget allows. */
 interface OptionalRead {
-  /** Named in the notes if it isn't read; undefined if that isn't worth mentioning. */
+  /** The label used in the notes if the read is skipped; undefined to skip it silently. */
   readonly what: string | undefined;
   readonly cost: number;
   read(): Promise<unknown>;
@@ -156,7 +156,7 @@ function optionalReads(
 /**
  * Runs the reads that fit in the remaining request budget, most important first, then repeats with any budget left over.
  *
- * @returns what was not read
+ * @returns the skipped reads
  */
 async function readWithinBudget(reads: readonly OptionalRead[], room: () => number): Promise<readonly OptionalRead[]> {
   let left = room();

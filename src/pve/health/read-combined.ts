@@ -1,4 +1,4 @@
-/** Facts that need more than one reader, or a check before anything is read. */
+/** Facts that combine several readers or have a precondition. */
 import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
@@ -38,13 +38,13 @@ import type { GuestDetail } from './read-guests.ts';
 
 /** In larger clusters, backup runs are read from at most this many nodes with failed backups, unless the check is thorough. */
 const MAX_FAILING = 2;
-/** In clusters with at most this many nodes, all are asked about their backup jobs. */
+/** Up to this cluster size, every node is queried for backup runs. */
 export const FEW_NODES = 3;
 /** Number of logs read per node in a thorough check; otherwise one. */
 const MAX_LOGS = 3;
 /** Maximum number of VNets whose firewall is read. */
 const MAX_VNETS = 24;
-/** Maximum number of nodes to ask about Ceph if the entry node has none. */
+/** Maximum number of nodes to query if the entry node doesn't run Ceph. */
 const MAX_CEPH_NODES = 2;
 
 export interface CephFacts {
@@ -53,12 +53,12 @@ export interface CephFacts {
   readonly versions: readonly CephVersion[] | undefined;
 }
 
-/** Whether Ceph is in use and, if it is, its state, flags and versions. */
+/** Detects whether Ceph is in use and, if so, reads its state, flags and versions. */
 export async function readCeph(context: ReadContext): Promise<Reading<CephFacts | 'absent' | undefined>> {
   const { call } = context;
   const { inventory, storages } = context.base;
   const nodes = askedNodes(context);
-  // If there is no Ceph storage, ask only the entry node, unless some storages may be hidden from the token.
+  // If there is no Ceph storage, query only the entry node, unless some storages may be hidden from the token.
   const hidden = storages.coverage !== 'complete';
   const used = hidden || inventory.storages.some((s) => s.plugin === 'rbd' || s.plugin === 'cephfs');
   const status = await attempt({}, () => readCephStatus(call, used ? nodes.slice(0, MAX_CEPH_NODES) : []));
@@ -74,7 +74,7 @@ export async function readCeph(context: ReadContext): Promise<Reading<CephFacts 
   };
 }
 
-/** VNets have a firewall from 8.3 on. Those that are not created yet, or about to be deleted, are skipped. */
+/** Reads VNet firewalls (8.3 and later). Skips VNets that are pending creation or deletion. */
 export async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<PerNode<LevelRules> | undefined>> {
   if (!atLeast(await call.release(), '8.3')) return complete(new Map());
   const { data, ...gaps } = await readSdn(call, new Set(['vnets']));
@@ -91,8 +91,8 @@ export async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<
 }
 
 /**
- * Maximum number of guests to look up on backup servers. Those without a backup elsewhere are chosen, because a missing backup
- * matters most.
+ * Maximum number of guests to look up on backup servers. The lookup targets guests with no backup elsewhere, because a missing
+ * backup matters most.
  */
 export const MAX_MISSING = 24;
 
@@ -139,7 +139,7 @@ export async function readNetworks(context: ReadContext): Promise<Fact<PerNode<N
   return { data, omissions: [...omissions, ...omissionsOf(mergeGaps(...hidden))] };
 }
 
-/** Reading updates needs a privilege that auditors lack, so nodes are asked only if the token has it. */
+/** Reading updates needs a privilege that auditors don't have, so a node is queried only if the token has it. */
 export async function readUpdateLists(context: ReadContext): Promise<Fact<PerNode<readonly Update[]>>> {
   const { call } = context;
   const nodes = askedNodes(context);
@@ -152,7 +152,7 @@ export async function readUpdateLists(context: ReadContext): Promise<Fact<PerNod
     nodes: [n],
     needs: `Sys.Modify on /nodes/${n}`,
   }));
-  // If no node can be asked, the missing privilege is the reason.
+  // If no node can be queried, report the missing privilege as the reason.
   return asked.length === 0 && rights.length > 0
     ? { data: undefined, omissions: rights }
     : { data, omissions: [...omissions, ...rights] };
@@ -160,15 +160,15 @@ export async function readUpdateLists(context: ReadContext): Promise<Fact<PerNod
 
 /** Only the guest agent knows how full the file systems inside a running VM are. */
 export async function readVmFileSystems(call: Call, { guest, config, agent }: GuestDetail): Promise<Partial<GuestDetail>> {
-  // A configuration that couldn't be read is already reported, and says nothing about the agent.
+  // An unreadable configuration has already been reported, and leaves the agent's state unknown.
   if (guest.type !== 'qemu' || guest.status !== 'running' || config === undefined) return {};
   if (agent !== 'answers') throw new ApiError('not-configured', 'No response from a guest agent');
   return { fileSystems: await readFileSystems(call, guest) };
 }
 
 /**
- * Nodes whose backup runs are read: all if there are few or the check is thorough, otherwise the first {@link MAX_FAILING} where a
- * run failed within the last day.
+ * Selects the nodes to read backup runs from: every node in a small cluster or a thorough check, otherwise the first {@link
+ * MAX_FAILING} nodes with a failed run in the last day.
  */
 export function nodesWithRuns(scope: Scope, day: LastDayTasks | undefined): readonly string[] {
   const asked = askedNodes(scope);
@@ -177,7 +177,7 @@ export function nodesWithRuns(scope: Scope, day: LastDayTasks | undefined): read
   return [...new Set(failing)].slice(0, MAX_FAILING);
 }
 
-/** Backup jobs whose last run failed. */
+/** Finds the backup jobs whose last run failed. */
 export async function readRuns(
   context: Scope & Pick<ReadContext, 'call'>,
   day: Fact<LastDayTasks>,

@@ -19,7 +19,7 @@ describe('planFacts', () => {
       0,
     );
 
-  test.each([1, 2, 3, 4, 5])('%i nodes: at most 40 requests, and facts about the whole cluster are always read', (nodes) => {
+  test.each([1, 2, 3, 4, 5])('%i nodes: at most 40 requests, and cluster-wide facts are always read', (nodes) => {
     const read = planFacts(ALL, scopeOf(many(nodes)));
     expect(costOf(read, nodes)).toBeLessThanOrEqual(40);
     expect(read).toEqual(
@@ -34,7 +34,7 @@ describe('planFacts', () => {
     expect(planFacts(ALL, scopeOf(many(20)))).toContain('disks');
   });
 
-  test('a thorough check reads every fact except those that need requests per guest', () => {
+  test('a thorough check reads all but the per-guest facts', () => {
     const read = planFacts(ALL, scopeOf(many(20), { thorough: true }));
     expect(read).toEqual(FACT_NAMES.filter((name) => ALL.has(name) && !isDeep(name)));
     expect(read).not.toContain('details');
@@ -76,10 +76,10 @@ describe('if the entry node has no Ceph', () => {
     return { asked, data: ceph.data, omissions: ceph.omissions.map((l) => l.why).join() };
   };
 
-  test('there is none if every storage is visible and none uses it', async () => {
+  test('Ceph is considered absent if all storages are visible and none uses it', async () => {
     expect(await read(NO_GAPS)).toEqual({ asked: [], data: 'absent', omissions: '' });
   });
-  test('other nodes are asked if storages may be hidden, and those left out are reported', async () => {
+  test('queries other nodes if storages may be hidden, and reports the nodes it skipped', async () => {
     const { asked, omissions } = await read({ ...NO_GAPS, coverage: 'unknown' });
     expect(asked).toEqual(['a', 'b']);
     expect(omissions).toContain('only 2 of 3 nodes were checked for Ceph');

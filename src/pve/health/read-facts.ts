@@ -7,7 +7,7 @@ import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from './facts.ts
 import { type GuestScan, scanGuests } from './read-guests.ts';
 
 /**
- * The inventory, and how much of it the token can see. Throws if the inventory can't be read, because then there is nothing to
+ * Reads the inventory and how much of it the token can see. Throws if the inventory is unavailable, as there is then nothing to
  * check.
  */
 export async function readHealthBase(call: Call): Promise<HealthBase> {
@@ -47,8 +47,7 @@ export function requestsPerGuest(names: Iterable<FactName>): number {
 }
 
 /**
- * Chooses what to read: the most important facts that fit into the budget or, in a thorough check, all that are needed. The choice
- * is always the same for the same cluster.
+ * Selects the most important facts that fit the budget or, in a thorough check, all required facts. The selection is deterministic.
  */
 export function planFacts(needed: ReadonlySet<FactName>, scope: Scope): readonly FactName[] {
   const budget = BUDGET + BUDGET_PER_NODE * Math.max(0, askedNodes(scope).length - BUDGET_NODES);
@@ -63,7 +62,7 @@ export function planFacts(needed: ReadonlySet<FactName>, scope: Scope): readonly
   });
 }
 
-/** Reads the facts that `planFacts` chooses. A failed read only makes its own fact incomplete. */
+/** Reads the facts selected by `planFacts`. One failed read doesn't abort the others. */
 export async function readHealthFacts(
   call: Call,
   needed: ReadonlySet<FactName>,
@@ -78,7 +77,7 @@ export async function readHealthFacts(
     once<T>(read: (context: ReadContext) => Promise<T>): Promise<T> {
       const found = started.get(read) ?? read(context);
       started.set(read, found);
-      // Each key maps to its own result.
+      // The cast is safe because results are keyed by the reader that produced them.
       return found as Promise<T>;
     },
   };
@@ -97,7 +96,7 @@ export async function readHealthFacts(
   };
 }
 
-/** Works out how stale the inventory's figures are, using the live node uptimes that the checks have already read. */
+/** Works out how stale the inventory's metrics are, using the live node uptimes that the checks have already read. */
 export function withLiveAges({ session }: Call, { inventory }: HealthBase, { nodeStatus }: HealthFacts): Inventory {
   const live = [...(nodeStatus.data ?? [])].flatMap(([node, { uptime }]) =>
     uptime === undefined ? [] : [[node, uptime] as const],

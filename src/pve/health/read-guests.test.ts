@@ -67,7 +67,7 @@ describe('comparing guests', () => {
       expect(fact).toMatchObject({ data: undefined, omissions: [{ skipped: 'asked' }] });
   });
 
-  test('only the facts asked for are read', async () => {
+  test('reads only the requested facts', async () => {
     await look({}, 'details');
     expect(reads).toHaveLength(3);
     await look({}, 'guestFirewalls');
@@ -77,7 +77,7 @@ describe('comparing guests', () => {
   });
 });
 
-test('disk use inside VMs is read if their agent responds, and reported as missing if not', async () => {
+test('disk usage inside a VM is read if its agent responds, and reported as missing otherwise', async () => {
   const { facts } = await read(
     (vmid, path) => {
       if (path.endsWith('/pending')) return [{ key: 'agent', value: vmid === 102 ? '0' : '1' }];

@@ -1,4 +1,4 @@
-/** Facts that need requests for each guest. Guests are read in the order of their vmids until time runs out. */
+/** Facts that need per-guest requests. Guests are read in vmid order until time runs out. */
 import type { Call } from '../../api/call.ts';
 import { gapFrom, isNotApplicable, type Problem } from '../../api/reading.ts';
 import { readByGuest } from '../../tool/guest-by-guest.ts';
@@ -21,14 +21,14 @@ import {
   withSources,
 } from './fact.ts';
 
-/** What is known about one guest; an absent part was not wanted or could not be read. */
+/** The data collected for one guest. A field is absent if it wasn't requested or couldn't be read. */
 export interface GuestDetail {
   readonly guest: Guest;
   readonly config?: GuestConfig | undefined;
   readonly changes?: readonly PendingChange[] | undefined;
   readonly snapshots?: SnapshotTree | undefined;
   readonly firewall?: LevelRules | undefined;
-  /** Undefined if the guest isn't running, or its agent isn't enabled or wasn't asked. */
+  /** Undefined if the guest isn't running, or its agent is disabled or wasn't queried. */
   readonly agent?: 'answers' | 'silent' | undefined;
   readonly fileSystems?: readonly FileSystem[] | undefined;
 }
@@ -39,7 +39,7 @@ type Details = ReadonlyMap<number, GuestDetail>;
 /** One kind of per-guest data, such as snapshots. */
 interface GuestFact extends FactEntry<Details> {
   readonly from: readonly GuestFact[];
-  /** The privilege that this part needs. Without it, no guest is asked. */
+  /** The privilege required for this part. Without it, no guests are queried. */
   readonly right: typeof agentPrivilege | undefined;
   /** @param known the guest with the parts listed in `from` */
   readPart(call: Call, known: GuestDetail): Promise<Partial<GuestDetail>>;
@@ -80,7 +80,7 @@ function isGuestFact(fact: FactEntry<unknown>): fact is GuestFact {
 
 export interface GuestScan {
   readonly details: Details;
-  /** Set if time ran out: guests up to this vmid were read, none after it. */
+  /** The last vmid that was read, if time ran out. */
   readonly stoppedAfter: number | undefined;
   /** Set if the scan covers only some of the guests: `only 24 of 400 guests could be read in one call`. */
   readonly cut: string | undefined;
@@ -92,7 +92,7 @@ export interface GuestScan {
 /** Number of guests to read before checking the remaining time again. */
 const CHUNK = 24;
 
-/** Guests that a deep check reads: those on online nodes, except templates, sorted by vmid. */
+/** Returns the guests to read in a deep check: all non-template guests on online nodes, sorted by vmid. */
 export function guestsToScan(scope: Pick<Scope, 'base' | 'node' | 'vmid'>): readonly Guest[] {
   return readableGuests(scope.base.inventory).filter((g) => !g.template && isAbout(g, scope));
 }
@@ -101,7 +101,7 @@ function isAbout(guest: Guest, { node, vmid }: Pick<Scope, 'node' | 'vmid'>): bo
   return (node === undefined || guest.node === node) && (vmid === undefined || guest.vmid === vmid);
 }
 
-/** Reads the wanted parts of guests, several guests at a time. A part that can't be read is missing for that guest only. */
+/** Reads the requested data for each guest, several guests at a time. A failed read affects only that guest. */
 export async function scanGuests(context: ReadContext): Promise<GuestScan> {
   const { call, after = 0, upTo = Number.POSITIVE_INFINITY } = context;
   const denied = new Map<GuestFact, Omission>();
@@ -135,7 +135,7 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
   };
 }
 
-/** Reads the wanted parts of one guest. */
+/** Reads the requested data for one guest. */
 async function readDetail(call: Call, guest: Guest, parts: ReadonlyMap<GuestFact, Problem[]>): Promise<GuestDetail> {
   const partReads = new Map<GuestFact, Promise<Partial<GuestDetail>>>();
   const together = async (facts: Iterable<GuestFact>): Promise<GuestDetail> => {
@@ -200,13 +200,13 @@ function lacking(...omissions: readonly Omission[]): Fact<never> {
   return { data: undefined, omissions };
 }
 
-/** One gap for each offline node that has guests within the call's scope. */
+/** Returns a gap for each offline node that has guests in scope. */
 function offlineGuestOmissions(scope: Scope): readonly Omission[] {
   const homes = new Set(scope.base.inventory.guests.filter((g) => isAbout(g, scope)).map((g) => g.node));
   return offlineOmissions(scope, homes);
 }
 
-/** Guests whose state is known; for others, the cluster only repeats what it last heard. */
+/** Returns the guests whose current state is known. For the rest, the cluster only has the last reported state. */
 export function statesOf(scope: Scope): Fact<readonly Guest[]> {
   const { inventory, guests } = scope.base;
   return {

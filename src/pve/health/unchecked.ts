@@ -4,7 +4,7 @@ import { healthChecks } from './catalog.ts';
 import type { Check } from './check.ts';
 import { idRanges, type Unchecked } from './judge.ts';
 
-/** Reports missing privileges as `hidden` and failed reads as `problems`. Data skipped on purpose is neither. */
+/** Reports missing privileges as `hidden` and failed reads as `problems`. Ignores deliberately skipped data. */
 export function gapsOf(unchecked: readonly Unchecked[]): Gaps {
   const hidden: Hidden[] = [];
   const problems: Problem[] = [];

@@ -1,6 +1,6 @@
 /**
- * Difference between two clocks in whole seconds; 0 if it is within the measurement error: timestamps are truncated to whole
- * seconds, and the other clock was read at an unknown point during the request.
+ * Rounds a clock difference to whole seconds, or returns 0 if it is within the measurement error. The error arises because
+ * timestamps are truncated to seconds and the remote clock is read at an unknown point during the request.
  *
  * @param tookMs duration of the request
  */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { metricsAge, type UptimeSample } from './figures-age.ts';
 
-/** The ages computed from successive samples of one node. Each pair is our clock time and the node's reported uptime. */
+/** Computes the age for each successive sample of one node. A sample is the local time and the node's reported uptime. */
 function looks(...pairs: readonly (readonly [at: number, uptime: number])[]): (number | undefined)[] {
   let seen: UptimeSample | undefined;
   return pairs.map(([at, uptime]) => {

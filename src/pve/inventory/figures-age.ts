@@ -1,19 +1,19 @@
-/** One sample of a node's uptime. All values are in seconds, and times are by our own clock. */
+/** One sample of a node's uptime. All values are in seconds, and timestamps use the local clock. */
 export interface UptimeSample {
-  /** When the node must have started, according to recent figures. */
+  /** The node's boot time, inferred from fresh metrics. */
   readonly started: number;
   readonly uptime: number;
   readonly at: number;
 }
 
-/** Figures up to this age are normal: nodes send them every 10 s, and they take a few seconds to reach the other nodes. */
+/** Metrics are normally up to this old, because nodes send them every 10 s and they take a few seconds to propagate. */
 const NORMAL_AGE_S = 30;
-/** The API never returns figures older than this. */
+/** The API never returns metrics older than this. */
 const OLDEST_S = 300 + NORMAL_AGE_S;
 
 /**
- * The age of a node's figures, if they are stale. When a node stops reporting, the API keeps returning the same uptime, which can
- * only be detected by comparing it with an earlier sample.
+ * Works out the age of a node's metrics if they are stale. When a node stops reporting, the API keeps returning the same uptime,
+ * which can only be detected by comparing it with an earlier sample.
  *
  * @returns the age in seconds, and the sample to pass as `before` next time
  */
@@ -26,11 +26,11 @@ export function metricsAge(
   const fresh = { age: undefined, seen: { started, uptime, at } };
   const passed = at - (before?.at ?? at);
   // A drop in uptime means a reboot only if the new uptime is short enough for the node to have booted since the previous sample.
-  // Otherwise, a different entry node returned older figures.
+  // Otherwise, a different entry node returned older metrics.
   if (before === undefined || (uptime < before.uptime && uptime <= passed + NORMAL_AGE_S)) return fresh;
   const age = started - before.started;
   if (age <= NORMAL_AGE_S) return { age: undefined, seen: { started: Math.min(started, before.started), uptime, at } };
-  // The API never returns figures this old, so the node has restarted since the previous sample.
+  // The API never returns metrics this old, so the node must have restarted since the previous sample.
   if (age > OLDEST_S) return fresh;
   if (passed <= NORMAL_AGE_S) return { age, seen: before };
   // The uptime is increasing, so the node is still reporting: a clock was changed, or the node restarted twice within minutes.

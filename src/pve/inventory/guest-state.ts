@@ -11,17 +11,17 @@ export const HALTED: ReadonlySet<string> = new Set([
   'guest-panicked',
 ]);
 
-/** Whether a guest is running, starting, paused or suspended: it then occupies host memory, and stops if its node does. */
+/** Whether a guest is running, starting, paused or suspended. An active guest uses host memory and goes down with its node. */
 export function isActive(guest: Pick<Guest, 'status' | 'template'>): boolean {
   return !guest.template && (guest.status === 'running' || HALTED.has(guest.status));
 }
 
-/** The state that lists show: a template is a `template`, not a stopped guest. */
+/** Returns the status to show in lists, where a template appears as `template` rather than `stopped`. */
 export function statusOf({ status, template }: Pick<Guest, 'status' | 'template'>): string {
   return template ? 'template' : status;
 }
 
-/** Whether HA manages a guest, by its HA state. `ignored` means that HA is switched off for the guest. */
+/** Whether HA manages a guest with this HA state. `ignored` means that HA is switched off for the guest. */
 export function isManaged(haState: string | undefined): haState is string {
   return haState !== undefined && haState !== 'ignored';
 }
@@ -38,16 +38,17 @@ export function runningText(guests: readonly { readonly status?: string | undefi
 }
 
 export interface GuestCount {
-  /** Undefined if the token sees none on the node but some may be hidden. */
+  /** Undefined if no guests are visible on the node but the token might not see them all. */
   readonly guests: number | undefined;
   /** Also undefined if the node is offline or doesn't report its guests' states. */
   readonly running: number | undefined;
 }
 
 /**
- * Total (including templates) and running guests per node. If the token can't see all guests, 0 is returned as undefined.
+ * Counts the total (including templates) and running guests per node. If the token can't see all guests, a count of 0 becomes
+ * undefined.
  *
- * @param seen whether the list of guests is complete
+ * @param seen whether the guest list is complete
  */
 export function guestCounts({ guests, nodes }: Inventory, seen: Gaps): ReadonlyMap<string, GuestCount> {
   const counts = new Map(nodes.map(({ node }) => [node, { guests: 0, running: 0 }]));

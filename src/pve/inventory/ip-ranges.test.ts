@@ -36,7 +36,7 @@ test.each([
   expect(parseIpRange(text)).toBeUndefined();
 });
 
-test('different notations are the same address', () => {
+test('treats different notations of an address as equal', () => {
   expect(range('2001:db8:0:0:0:0:0:1')).toEqual(range('2001:DB8::1'));
   expect(range('::ffff:192.0.2.1')).toEqual(range('::ffff:c000:201'));
 });

@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 
 export type Family = 4 | 6;
 
-/** Addresses from `low` to `high`, including both. */
+/** Addresses from `low` to `high`, inclusive. */
 export interface IpRange {
   readonly family: Family;
   readonly low: bigint;
@@ -60,7 +60,7 @@ export function relationOf(addresses: IpRange, target: IpRange): Relation {
   return addresses.low >= target.low && addresses.high <= target.high ? 'inside' : 'partly';
 }
 
-/** How a range relates to several targets together: inside one of them counts as inside. */
+/** Compares a range with several targets. The result is `inside` if any one target contains the range. */
 export function relationToAny(addresses: IpRange, targets: readonly IpRange[]): Relation {
   const relations = targets.map((target) => relationOf(addresses, target));
   if (relations.includes('inside')) return 'inside';
@@ -73,7 +73,7 @@ export interface SetEntry {
   readonly nomatch: boolean;
 }
 
-/** How a range relates to an IP set: for each address, the smallest entry that contains it decides. */
+/** Compares a range with an IP set. For each address, the most specific matching entry wins. */
 export function relationToSet(addresses: IpRange, entries: readonly SetEntry[]): Relation {
   const size = (entry: SetEntry): bigint => entry.range.high - entry.range.low;
   const smallestFirst = [...entries].sort((a, b) =>

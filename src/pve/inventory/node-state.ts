@@ -1,27 +1,27 @@
 /** What the cluster knows about a node. */
 export interface NodeState {
-  /** Whether the answering node is in contact with it. */
+  /** Whether the entry node is in contact with this node. */
   readonly status: 'online' | 'offline';
-  /** Whether it sends figures. If an online node has sent none for five minutes, ask the node itself. */
+  /** Whether the node is sending metrics. An online node that has been silent for five minutes must be queried directly. */
   readonly reports: boolean;
 }
 
 /**
- * Meaning of a node's status in the list of resources:
+ * Interprets a node's status in the resource list:
  *
- * | status | the answering node is | figures and states of its guests and storages |
+ * | status | in contact with the entry node | guest and storage metrics and states |
  * | --- | --- | --- |
- * | `online` | in contact with it | up to 5 minutes old |
- * | `offline` | not in contact with it | the last ones it sent, kept for 5 minutes but useless |
- * | `unknown` | in contact with it | none for 5 minutes (pvestatd hangs there) or not yet (pve-cluster just started) |
+ * | `online` | yes | up to 5 minutes old |
+ * | `offline` | no | last reported values, kept for 5 minutes but unreliable |
+ * | `unknown` | yes | none for 5 minutes (pvestatd is hung) or none yet (pve-cluster just started) |
  */
 export function nodeState(status: string | undefined): NodeState {
   return status === 'offline' ? { status, reports: false } : { status: 'online', reports: status === 'online' };
 }
 
 /**
- * A storage's status in the list of resources. If the node sends figures, any status but `available` means that the node can't
- * reach the storage.
+ * Interprets a storage's status in the resource list. If the node is reporting, any status other than `available` means that it
+ * can't reach the storage.
  */
 export function storageStatus(status: string | undefined, { reports }: NodeState): 'available' | 'inactive' | 'unknown' {
   if (!reports) return 'unknown';

@@ -13,7 +13,7 @@ const inventory = parseInventory([
 ]);
 const said = (...of: Parameters<typeof outageOf>): string[] => outageOf(...of).map(({ what }) => what);
 
-test('lists outages with the guests they affect, and those the cluster has not noticed first', () => {
+test('lists outages and the affected guests, starting with outages the cluster has not detected', () => {
   expect(said(inventory, false, [NO_QUORUM, silentNode('a'), daemonDown('a')])).toEqual([
     'No quorum, so nothing can be changed or started',
     "a is not responding, so its 1 guest can't be checked",
@@ -26,7 +26,7 @@ test('reports nothing if nothing is wrong', () => {
   expect(said({ ...inventory, nodes: inventory.nodes.slice(0, 1) }, undefined, [])).toEqual([]);
 });
 
-test('without quorum, names the nodes that HA may reset', () => {
+test('without quorum, lists the nodes that HA may reset', () => {
   const next = (node: string, hastate: string) => {
     const guest = { type: 'qemu', vmid: 100, node, status: 'running', hastate };
     return outageOf(parseInventory([{ type: 'node', node: 'a', status: 'online' }, guest]), false, [])[0]?.next;

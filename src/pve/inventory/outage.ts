@@ -8,15 +8,15 @@ import { isFencedWithoutQuorum } from './guest-state.ts';
 import { type Inventory, withAges } from './read-inventory.ts';
 
 /**
- * Checks the inventory by asking the nodes themselves, because the cluster lists a node as online even if its API hangs, and
- * returns figures that are minutes old as if they were new.
+ * Verifies the inventory by querying the nodes directly, because the cluster lists a node as online even if its API hangs, and
+ * presents minutes-old metrics as current.
  *
  * Source: GET /nodes/{node}/status (Sys.Audit on /nodes/{node}), if the token has that privilege.
  *
- * @param most maximum number of nodes to ask
+ * @param most maximum number of nodes to query
  */
 export async function askNodes(call: Call, inventory: Inventory, most: number): Promise<Reading<Inventory>> {
-  // If a node is reporting but its figures are missing, the token lacks Sys.Audit there, and the request would be refused.
+  // If a node is reporting but has no metrics, the token lacks Sys.Audit on it and the request would be denied.
   const asked = inventory.nodes.filter((n) => n.status === 'online' && (n.hasMetrics || !n.reports)).map(({ node }) => node);
   const { results, gaps } = await eachNode(call, asked.slice(0, most), async (_, node) =>
     timeOf(rawOf((await call.get('/nodes/{node}/status', { node })).data)['uptime']),

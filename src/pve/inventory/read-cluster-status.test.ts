@@ -22,7 +22,7 @@ describe('T7 parseClusterStatus', () => {
     expect(status.members[0]).toMatchObject({ node: 'a', online: true, local: true, nodeId: 0, ip: '192.0.2.1' });
   });
 
-  test('a lost quorum is recognised as text or by a missing value', () => {
+  test('detects quorum loss when the flag is a string or missing', () => {
     expect(parseClusterStatus([{ ...cluster, quorate: '0' }]).quorate).toBe(false);
     const { quorate: _absent, ...silent } = cluster;
     expect(parseClusterStatus([silent]).quorate).toBe(false);
@@ -66,12 +66,12 @@ describe('T8 votes', () => {
     expect(countVotes(nodes, online('a'), device)).toEqual({ expected: 3, present: 2, needed: 2, qdevice: 1 });
   });
 
-  test('a disconnected QDevice has no vote present, but one expected', () => {
+  test("a disconnected QDevice's vote is expected but not present", () => {
     const device = parseQDevice({ State: 'Connect failed', Algorithm: 'Fifty-Fifty split' });
     expect(countVotes(nodes, online('a'), device)).toMatchObject({ expected: 3, present: 1, needed: 2 });
   });
 
-  test('an LMS QDevice has a vote for each node but one; with an unknown algorithm the votes are unknown', () => {
+  test('an LMS QDevice has N-1 votes; with an unknown algorithm the votes are unknown', () => {
     expect(
       countVotes([...nodes, ...nodes], online('a', 'b'), parseQDevice({ State: 'Connected', Algorithm: 'LMS' })),
     ).toMatchObject({
@@ -80,7 +80,7 @@ describe('T8 votes', () => {
     expect(countVotes(nodes, online('a'), parseQDevice({ State: 'Connected', Algorithm: 'Something new' }))).toBeUndefined();
   });
 
-  test('an empty answer means that there is no QDevice', () => {
+  test('an empty response means that there is no QDevice', () => {
     expect(parseQDevice({})).toBeUndefined();
     expect(parseQDevice(null)).toBeUndefined();
   });

@@ -5,30 +5,30 @@ import { quorateIn } from '../../api/session.ts';
 import { cleaned } from '../../api/shown-text.ts';
 import { awaitAll } from '../../api/together.ts';
 
-/** A member of the cluster, or a single node without a cluster. */
+/** A cluster member or a standalone node. */
 export interface Member {
   readonly node: string;
   readonly online: boolean;
-  /** True for the node that answered. */
+  /** True for the node that handled the request. */
   readonly local: boolean;
   readonly ip: string | undefined;
   readonly nodeId: number | undefined;
 }
 
 export interface ClusterStatus {
-  /** False for a single node without a cluster, which is not a problem. */
+  /** False for a standalone node, which is a valid setup. */
   readonly clustered: boolean;
   readonly name: string | undefined;
-  /** Whether the answering node's part of the cluster has the majority; undefined for a single node, which needs none. */
+  /** Whether the entry node's partition has quorum; undefined for a standalone node. */
   readonly quorate: boolean | undefined;
   readonly members: readonly Member[];
 }
 
 /**
- * Membership and quorum as the answering node sees them.
+ * Reads membership and quorum as seen by the entry node.
  *
- * Source: GET /cluster/status, /cluster/ha/status/current (Sys.Audit on /). If corosync is down on the answering node, the first
- * still reports the old quorum; only the second shows that it is lost.
+ * Source: GET /cluster/status, /cluster/ha/status/current (Sys.Audit on /). If corosync is down on the entry node, the first
+ * endpoint still reports quorum, and only the second shows that it has been lost.
  */
 export async function readClusterStatus(call: Call): Promise<ClusterStatus> {
   const [status, ha] = await awaitAll([
@@ -39,7 +39,7 @@ export async function readClusterStatus(call: Call): Promise<ClusterStatus> {
   return known.clustered && quorateIn(ha.data?.data) === false ? { ...known, quorate: false } : known;
 }
 
-/** Rows come in any order; without a row of type `cluster` there is no cluster. */
+/** Rows can come in any order. If there is no `cluster` row, the node is standalone. */
 export function parseClusterStatus(data: unknown): ClusterStatus {
   const rows = listOf(data, 'the cluster status');
   const cluster = rows.find((row) => textOf(row['type']) === 'cluster');
@@ -50,7 +50,7 @@ export function parseClusterStatus(data: unknown): ClusterStatus {
       return [
         {
           node,
-          // A single node that answers is online.
+          // A standalone node must be online, since it responded.
           online: boolOf(row['online']) ?? cluster === undefined,
           local: boolOf(row['local']) ?? false,
           ip: cleaned(row['ip']),
@@ -91,7 +91,7 @@ export interface Votes {
   readonly present: number;
   /** Votes needed for a majority. */
   readonly needed: number;
-  /** Votes of the QDevice, if there is one. */
+  /** The QDevice's votes, if there is a QDevice. */
   readonly qdevice: number | undefined;
 }
 
@@ -103,7 +103,7 @@ export interface Quorum {
 }
 
 /**
- * Votes of the members and of the QDevice; only for a cluster, because a single node has no such configuration.
+ * Reads the member and QDevice votes. Only call this for a cluster, as a standalone node has no corosync configuration.
  *
  * Source: GET /cluster/config/nodes and GET /cluster/config/qdevice (Sys.Audit on /).
  */
@@ -135,7 +135,7 @@ export function parseCorosyncNodes(data: unknown): readonly CorosyncNode[] {
     .sort((a, b) => byText(a.node, b.node));
 }
 
-/** An empty answer means that there is no QDevice. */
+/** An empty response means that there is no QDevice. */
 export function parseQDevice(data: unknown): QDevice | undefined {
   const row = rawOf(data);
   const state = cleaned(row['State']);
@@ -147,8 +147,9 @@ export function parseQDevice(data: unknown): QDevice | undefined {
 }
 
 /**
- * Adds up the votes. Undefined if the QDevice's votes are unknown, or if the cluster has quorum although too few nodes are online:
- * a node whose pve-cluster service is down still votes, or somebody has lowered the number of votes needed.
+ * Adds up the votes. Returns undefined if the QDevice's votes are unknown, or if the cluster is quorate with too few nodes online.
+ * The latter happens when a node still votes although its pve-cluster service is down, or when someone has lowered the expected
+ * votes.
  */
 export function countVotes(
   nodes: readonly CorosyncNode[],
@@ -175,13 +176,13 @@ function qdeviceVotes(qdevice: QDevice, nodes: number): number | undefined {
   return undefined;
 }
 
-/** A part is undefined if it could not be read; `quorum` is also undefined without a cluster. */
+/** Each field is undefined if it could not be read. `quorum` is also undefined on a standalone node. */
 export interface Membership {
   readonly status: ClusterStatus | undefined;
   readonly quorum: Quorum | undefined;
 }
 
-/** Membership, and for a cluster also the votes. */
+/** Reads the membership and, for a cluster, the votes. */
 export async function readMembership(call: Call): Promise<Reading<Membership>> {
   const status = await attempt({}, () => readClusterStatus(call));
   const gaps = deniedAsHidden(status, "the cluster's name and quorum");

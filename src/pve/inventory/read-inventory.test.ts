@@ -9,7 +9,7 @@ const NODES = [
 
 describe('the inventory', () => {
   test.each([[null], [{}], [[]], ['busy'], [[{ type: 'qemu', vmid: 100, node: 'pve1' }]]])(
-    'an answer without a node (%j) is an error, not an empty cluster',
+    'a response with no nodes (%j) is an error, not an empty cluster',
     async (data) => {
       await expect(readInventory(stubCall(() => data))).rejects.toMatchObject({ kind: 'malformed-answer' });
     },

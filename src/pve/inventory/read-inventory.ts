@@ -25,14 +25,14 @@ import { type NodeState, nodeState, storageStatus } from './node-state.ts';
 
 export type GuestType = 'qemu' | 'lxc';
 
-/** A guest in the cluster's list of resources (each node refreshes its own about every 10 s). */
+/** A guest in the cluster's resource list. Each node refreshes its entries about every 10 s. */
 export interface Guest {
   readonly vmid: number;
   readonly type: GuestType;
-  /** Absent if its node has reported nothing for minutes. */
+  /** Absent if the guest's node hasn't reported for several minutes. */
   readonly name: string | undefined;
   readonly node: string;
-  /** `running`, `stopped`, `paused`, `prelaunch`, `suspended`, ...; `unknown` while its node is offline or reports nothing. */
+  /** `running`, `stopped`, `paused`, `prelaunch`, `suspended`, ...; `unknown` while its node is offline or not reporting. */
   readonly status: string;
   readonly template: boolean;
   readonly lock: string | undefined;
@@ -54,9 +54,9 @@ export interface Guest {
 
 export interface Node extends NodeState {
   readonly node: string;
-  /** Seconds since the node's last report; set only if overdue. Its figures and guest states are this old. */
+  /** Seconds since the node's last report, and so the age of its metrics and guest states. Only set if a report is overdue. */
   readonly reportedAgo?: number;
-  /** False if the node reports no figures, or if the token can't see them. */
+  /** False if the node reports no metrics or the token can't see them. */
   readonly hasMetrics: boolean;
   readonly cpu: number | undefined;
   readonly maxCpu: number | undefined;
@@ -75,7 +75,7 @@ export interface StorageRow {
   readonly storage: string;
   readonly node: string;
   readonly plugin: string | undefined;
-  /** `inactive`: the node can't reach it. `unknown`: the node is offline or reports nothing. */
+  /** `inactive`: the node can't reach the storage. `unknown`: the node is offline or not reporting. */
   readonly status: ReturnType<typeof storageStatus>;
   readonly shared: boolean;
   readonly content: readonly string[];
@@ -84,7 +84,7 @@ export interface StorageRow {
   readonly total: number | undefined;
 }
 
-/** Everything from one read of the cluster's list of resources, sorted. */
+/** The sorted contents of the cluster's resource list, from a single read. */
 export interface Inventory {
   readonly guests: readonly Guest[];
   readonly nodes: readonly Node[];
@@ -92,15 +92,15 @@ export interface Inventory {
   readonly pools: readonly string[];
   /** SDN zones and fabrics, with a row for each node. */
   readonly networks: readonly { readonly id: string; readonly node: string; readonly type: string; readonly status: string }[];
-  /** When it was read, by the clock of the answering node, in seconds since the epoch. Start times are calculated from it. */
+  /** Time of the read on the entry node's clock, in seconds since the epoch. Used to calculate start times. */
   readonly readAt: number;
-  /** Seconds that the answering node's clock is ahead of ours; 0 if it doesn't report the time. */
+  /** How many seconds the entry node's clock is ahead of ours; 0 if the node doesn't report the time. */
   readonly clockAhead: number;
 }
 
 /**
- * The cluster's inventory in one request, whatever its size. What may be missing differs by kind of row: see `guestCoverage`,
- * `storageCoverage`, `nodeCoverage`.
+ * Reads the inventory in one request, regardless of cluster size. Coverage varies by resource type: see `guestCoverage`,
+ * `storageCoverage` and `nodeCoverage`.
  *
  * Source: GET /cluster/resources.
  */
@@ -108,7 +108,7 @@ export async function readInventory(call: Call): Promise<Inventory> {
   // With thousands of guests, parsing is most of a call's work, so calls that get the same response share the parsed inventory.
   const response = await call.get('/cluster/resources', {});
   const inventory = withAges(call.session, call.session.derive(response, inventoryIn));
-  // Every token sees the nodes, so a list without any is incomplete.
+  // Every token can see the nodes, so a list with no nodes must be incomplete.
   if (inventory.nodes.length === 0) {
     throw new ApiError('malformed-answer', "The cluster's resource list contains no nodes, so it is incomplete.", {
       hint: 'Try again in a minute; the node may still be starting.',
@@ -121,7 +121,7 @@ export async function readInventory(call: Call): Promise<Inventory> {
 const uptimeSamples = new WeakMap<Session, Map<string, UptimeSample>>();
 
 /**
- * The inventory, with `reportedAgo` set on nodes whose data is stale.
+ * Returns the inventory with `reportedAgo` set on nodes whose data is stale.
  *
  * @param live uptimes read directly from the nodes; without them, stale data is detected by comparing with an earlier read
  */
@@ -149,7 +149,7 @@ function inventoryIn({ data, at, clockOffset = 0 }: ApiResponse): Inventory {
   return parseInventory(data, { at: at / 1000, ahead: clockOffset / 1000 });
 }
 
-/** @param clock time of the read by our clock, and how far the answering node's clock is ahead of ours, in seconds */
+/** @param clock the local time of the read and the entry node's clock offset, in seconds */
 export function parseInventory(data: unknown, clock = { at: 0, ahead: 0 }): Inventory {
   const guests: Guest[] = [];
   const nodes: Node[] = [];
@@ -217,7 +217,7 @@ function parseGuest(row: Raw, type: GuestType, node: string | undefined): Guest 
     maxCpu: numberOf(row['maxcpu']),
     mem: running ? numberOf(row['mem']) : undefined,
     maxMem: numberOf(row['maxmem']),
-    // The host doesn't know how full a virtual machine's disk is, so the 0 there means nothing.
+    // The host doesn't know a VM's disk usage, so the API's 0 is meaningless.
     disk: type === 'lxc' && running ? numberOf(row['disk']) : undefined,
     maxDisk: numberOf(row['maxdisk']),
     uptime: running ? numberOf(row['uptime']) : undefined,
@@ -225,7 +225,7 @@ function parseGuest(row: Raw, type: GuestType, node: string | undefined): Guest 
 }
 
 /**
- * Reads a guest from its own node. This is needed if the node reports nothing to the cluster.
+ * Reads a guest directly from its node, for when the node has stopped reporting to the cluster.
  *
  * Source: GET /nodes/{node}/{qemu|lxc}/{vmid}/status/current (VM.Audit).
  */
@@ -238,7 +238,7 @@ export async function readGuestFromNode(call: Call, known: Guest): Promise<Guest
   return guest === undefined ? known : { ...guest, pool: known.pool, haState: known.haState };
 }
 
-/** Drops a guest's state and figures: for some minutes, the cluster repeats what a lost node last reported. */
+/** Clears a guest's state and metrics, because the cluster keeps serving a lost node's last report for several minutes. */
 function withoutState(guest: Guest): Guest {
   return { ...guest, status: 'unknown', cpu: undefined, mem: undefined, disk: undefined, uptime: undefined };
 }
@@ -294,7 +294,7 @@ export function storageCoverage(call: Call): Promise<Gaps> {
   return call.rights.over({ privilege: 'Datastore.Audit', under: '/storage', what: 'storages' });
 }
 
-/** Whether the inventory has the figures of all nodes; the nodes themselves are always listed. */
+/** Whether the inventory has metrics for all nodes. The nodes themselves are always listed. */
 export async function nodeCoverage(call: Call, inventory: Inventory): Promise<Gaps> {
   const unreported = reportGaps(inventory);
   if (inventory.nodes.every((n) => n.hasMetrics || !n.reports)) return unreported;
@@ -306,7 +306,7 @@ export function isOnline(nodes: readonly Pick<Node, 'node' | 'status'>[], name: 
   return nodes.some((n) => n.node === name && n.status === 'online');
 }
 
-/** Names of the nodes that can be asked now, sorted. */
+/** Returns the sorted names of the online nodes. */
 export function onlineNodes(inventory: Inventory): readonly string[] {
   return inventory.nodes.flatMap(({ node, status }) => (status === 'online' ? [node] : []));
 }
@@ -321,7 +321,7 @@ export function queryableStorages(inventory: Inventory): readonly StorageRow[] {
   );
 }
 
-/** One problem per node that isn't online. Figures and names of its guests are missing or old. */
+/** Reports a problem for each node that isn't online, because its guests' names and metrics are missing or stale. */
 export function offlineGaps(inventory: Inventory, only?: ReadonlySet<string>): Gaps {
   const down = inventory.nodes.filter((n) => n.status !== 'online' && (only === undefined || only.has(n.node)));
   return {
@@ -335,7 +335,7 @@ export function offlineGaps(inventory: Inventory, only?: ReadonlySet<string>): G
   };
 }
 
-/** A node that works but doesn't report its state; `since` is the age of its last report. */
+/** Describes a node that is up but not reporting. `since` is the age of its last report. */
 function notReporting(node: string, since?: string): Broken {
   return {
     what: since === undefined ? `${node} reports no status or usage data` : `status and usage data from ${node} are ${since} old`,

@@ -6,14 +6,14 @@ import { resolveGuest } from './resolve.ts';
 const RESOURCES = [{ type: 'node', node: 'pve1', status: 'online' }];
 const taken = new ApiError('bad-parameter', 'vmid: VM 100 already exists', { status: 400 });
 
-/** Looks for guest 100 with a token that sees no guests. `nextid` is the API's answer when asked whether 100 is free. */
+/** Looks up guest 100 with a token that can't see any guests. `nextid` is the API's response to the vmid availability check. */
 const asking = (nextid: unknown) =>
   resolveGuest(
     stubCall((path) => (path === '/cluster/nextid' ? nextid : RESOURCES)),
     { vmid: 100 },
   );
 
-test('a vmid that is free belongs to no guest', async () => {
+test('a free vmid means that the guest does not exist', async () => {
   await expect(asking('100')).rejects.toMatchObject({ kind: 'not-found', message: 'There is no guest 100 in this cluster.' });
 });
 

@@ -14,7 +14,7 @@ import {
   readInventory,
 } from './read-inventory.ts';
 
-/** How a caller names a guest. */
+/** The arguments that identify a guest. */
 export interface GuestQuery {
   readonly vmid?: number | undefined;
   readonly name?: string | undefined;
@@ -30,11 +30,10 @@ export interface ResolvedGuest {
 }
 
 /**
- * Finds a single guest by vmid or name. Node and type come from the inventory; a note says if the caller's values differ.
- * Throws if neither vmid nor name is given, or if there isn't exactly one visible match.
+ * Finds a guest by vmid or name. Node and type come from the inventory, and a note is added if the caller's values differ. Throws
+ * if neither vmid nor name is given, or if there isn't exactly one visible match.
  *
- * Source: GET /cluster/resources; the guest's node, if it reports nothing to the cluster; GET /cluster/nextid only for a vmid
- * that isn't listed.
+ * Source: GET /cluster/resources; the guest's node, if it has stopped reporting; GET /cluster/nextid, only for an unlisted vmid.
  */
 export async function resolveGuest(call: Call, query: GuestQuery): Promise<ResolvedGuest> {
   if (query.node !== undefined) checkSegment('node', query.node);
@@ -104,7 +103,7 @@ async function notFound(call: Call, inventory: Inventory, query: GuestQuery): Pr
   return new ApiError('not-found', message, { hint: error.hint });
 }
 
-/** While a node reports nothing to the cluster, the API lists its guests without their names. */
+/** While a node isn't reporting to the cluster, the API lists its guests without names. */
 function isNameless({ nodes }: Inventory, { name, node }: Guest): boolean {
   return name === undefined && !nodes.some((n) => n.node === node && n.reports);
 }
@@ -119,7 +118,7 @@ export function namelessNote(inventory: Inventory): string | undefined {
 }
 
 /**
- * Whether a vmid belongs to a guest that the token can't see; undefined if that can't be found out.
+ * Whether a vmid belongs to a guest that the token can't see; undefined if this can't be determined.
  *
  * Source: GET /cluster/nextid?vmid=N (any user).
  */
@@ -135,13 +134,13 @@ async function existsButHidden(call: Call, vmid: number): Promise<boolean | unde
   }
 }
 
-/** Maximum number of vmids that are looked up, with one request each. */
+/** Maximum number of vmids to look up. Each takes one request. */
 const MAX_LOOKED_UP = 10;
 
-/** Why a guest that an answer mentions is not in the inventory. */
+/** Why a referenced guest is missing from the inventory. */
 export type Absence = '(no such guest)' | '(hidden from this token)' | '(deleted or hidden)';
 
-/** Tells hidden guests from deleted ones by checking whether their vmids are in use (the first MAX_LOOKED_UP only). */
+/** Distinguishes hidden guests from deleted ones by checking whether their vmids are in use (the first MAX_LOOKED_UP only). */
 export async function absenceOf(call: Call, vmids: readonly number[], seen: Gaps): Promise<(vmid?: number) => Absence> {
   if (seen.coverage === 'complete') return () => '(no such guest)';
   const looked = [...new Set(vmids)].slice(0, MAX_LOOKED_UP);
@@ -153,7 +152,7 @@ export async function absenceOf(call: Call, vmids: readonly number[], seen: Gaps
   };
 }
 
-/** Checks a node's name against the inventory; the error suggests a similar one. */
+/** Validates a node name against the inventory. The error suggests a similar name. */
 export function requireNode(inventory: Inventory, node: string): string {
   checkSegment('node', node);
   if (inventory.nodes.some((n) => n.node === node)) return node;
@@ -164,7 +163,7 @@ export function requireNode(inventory: Inventory, node: string): string {
   );
 }
 
-/** Like `requireNode`, but the node must also be online: nothing is sent to one that is known to be down. */
+/** Like `requireNode`, but also requires the node to be online, to avoid querying a node that is known to be down. */
 export function requireOnlineNode(inventory: Inventory, node: string): string {
   requireNode(inventory, node);
   const status = inventory.nodes.find((n) => n.node === node)?.status ?? 'unknown';

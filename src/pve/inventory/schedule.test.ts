@@ -6,7 +6,7 @@ const H = 60 * M;
 const D = 24 * H;
 
 test.each<[string, number | undefined]>([
-  // Minutes of every hour.
+  // Minutes only.
   ['*', M],
   ['*/15', 15 * M],
   ['0/5', 5 * M],
@@ -46,7 +46,7 @@ test.each<[string, number | undefined]>([
   ['*-*-01,15 04:00', 17 * D],
   ['*-12-31 23:50', 366 * D],
   ['sat *-1..7 15:00', 35 * D],
-  // Words.
+  // Keywords.
   ['minutely', M],
   ['hourly', H],
   ['Daily', D],
@@ -76,7 +76,7 @@ test.each(
     '02:00 mon',
     'constructor',
   ]),
-)('%j is not understood', (schedule) => {
+)('rejects %j', (schedule) => {
   expect(longestPause(schedule)).toBeUndefined();
 });
 

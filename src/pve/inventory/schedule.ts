@@ -1,6 +1,6 @@
 /**
- * Calendar events, the format for schedules in Proxmox VE: `[weekdays] [[years-]months-days] [[hours:]minutes[:seconds]]`, where
- * each field is `*` or a list of `5`, `8..17` and `0/15` (from 0 on, every 15).
+ * Parses calendar events, Proxmox VE's schedule format: `[weekdays] [[years-]months-days] [[hours:]minutes[:seconds]]`. Each field
+ * is `*` or a list of values (`5`), ranges (`8..17`) and steps (`0/15`: every 15, starting at 0).
  */
 
 import { LRUCache } from 'lru-cache';
@@ -32,7 +32,9 @@ const SAMPLE = Array.from({ length: 3 * 366 }, (_, index) => {
 /** Results are cached, because thousands of guests share a few schedules. */
 const known = new LRUCache<string, { readonly pause: number | undefined }>({ max: 500 });
 
-/** The longest interval between two runs, in seconds. Undefined if the schedule isn't understood or doesn't run every year. */
+/**
+ * Returns the longest interval between two runs in seconds, or undefined if the schedule can't be parsed or doesn't run every year.
+ */
 export function longestPause(schedule: string): number | undefined {
   const found = known.get(schedule) ?? { pause: pauseOf(schedule) };
   known.set(schedule, found);
@@ -47,7 +49,7 @@ interface Pattern {
   readonly times: readonly number[];
 }
 
-/** Undefined if the schedule is not understood, or is limited to certain years. */
+/** Returns undefined if the schedule can't be parsed or is limited to specific years. */
 function patternOf(schedule: string): Pattern | undefined {
   const given = schedule.trim().toLowerCase();
   const fields = /^(?:([a-z]\S*)(?:\s+|$))?(?:(\S+-\S+)(?:\s+|$))?(\S+)?$/.exec(WORDS.get(given) ?? given);
@@ -91,7 +93,7 @@ function gaps(sorted: readonly number[]): readonly number[] {
   return sorted.slice(1).map((value, index) => value - (sorted[index] ?? value));
 }
 
-/** Seconds after midnight, in order. A value without a colon means minutes of every hour. */
+/** Parses the time field into sorted seconds after midnight. A value without a colon means minutes past every hour. */
 function timesOf(clock: string): readonly number[] | undefined {
   const parts = clock.split(':');
   const [hourText = '', minuteText = '', secondText = '0', ...more] = parts.length === 1 ? ['*', ...parts] : parts;
@@ -103,7 +105,7 @@ function timesOf(clock: string): readonly number[] | undefined {
   return times.sort((a, b) => a - b);
 }
 
-/** Weekdays (0 is Sunday) in a string such as `mon,thu`, `mon..fri` or `fri..mon`; full names work, too. */
+/** Parses weekdays such as `mon,thu`, `mon..fri` or `fri..mon` into numbers (0 is Sunday). Also accepts full names. */
 function weekdaysOf(text: string): ReadonlySet<number> | undefined {
   const found = new Set<number>();
   for (const part of text.split(',')) {
@@ -115,7 +117,7 @@ function weekdaysOf(text: string): ReadonlySet<number> | undefined {
   return found;
 }
 
-/** The numbers from `low` to `high` that a field matches. */
+/** Expands a field into the matching numbers between `low` and `high`. */
 function numbersOf(text: string, low: number, high: number): ReadonlySet<number> | undefined {
   const found = new Set<number>();
   for (const part of text.split(',')) {

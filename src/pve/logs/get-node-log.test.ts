@@ -28,11 +28,11 @@ describe('get_node_log with Sys.Syslog', () => {
     ]);
   });
 
-  test('says so if all lines are shown', async () => {
+  test('indicates when all lines are shown', async () => {
     expect((await h.call('get_node_log', { node: 'pve1', lines: 500 })).text).toMatch(/^Journal of pve1: all \d+ lines/);
   });
 
-  test('since= limits the time span, and the answer says how many lines it has', async () => {
+  test('since= limits the time range, and the answer reports the number of lines in that range', async () => {
     const now = h.demo.now() / 1000;
     const inside = journal('pve2').filter((line) => line.time >= now - 3 * 3600).length;
     const { text } = await h.call('get_node_log', { node: 'pve2', since: '3h', lines: 4 });
@@ -75,7 +75,7 @@ describe('get_node_log with Sys.Syslog', () => {
     for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
   });
 
-  test('firewall log of a guest: found by vmid, and needs VM.Console', async () => {
+  test('guest firewall log: is looked up by vmid and needs VM.Console', async () => {
     const full = await openHarness({ demo: h.demo, role: 'full' });
     const { text } = await full.call('get_node_log', { vmid: 100, lines: 2 });
     expect(text).toMatch(/^Firewall log of guest 100: newest 2/);
@@ -87,7 +87,7 @@ describe('get_node_log with Sys.Syslog', () => {
     expect(refused).toContain('VM.Console on /vms/100');
   });
 
-  test('cluster log: entries of all users, filtered by node, with broken characters repaired', async () => {
+  test("cluster log: shows all users' entries, filtered by node, with garbled characters repaired", async () => {
     const all = await h.call('get_node_log', { source: 'cluster' });
     expect(fenced(all.text)).toHaveLength(h.demo.world.areas.config.log.length);
     expect(all.text).not.toContain('Hidden');
@@ -97,7 +97,7 @@ describe('get_node_log with Sys.Syslog', () => {
     expect((await h.call('get_node_log', { source: 'cluster', node: 'pve22' })).text).toContain('Did you mean');
   });
 
-  test('T13 logs show no secrets, neither as text nor structured', async () => {
+  test('T13 logs leak no secrets in text or structured output', async () => {
     for (const args of [{ node: 'pve1' }, { node: 'pve2' }, { node: 'pve1', source: 'syslog' }, { source: 'cluster' }]) {
       for (const form of ['text', 'structured'] as const) {
         const { text, structured } = await h.call('get_node_log', { ...args, lines: 500 }, { form, maxChars: 40_000 });
@@ -106,7 +106,7 @@ describe('get_node_log with Sys.Syslog', () => {
     }
   });
 
-  test('an offline node is not asked', async () => {
+  test('does not query an offline node', async () => {
     const before = h.demo.requests.length;
     const { text, isError } = await h.call('get_node_log', { node: 'pve3' });
     expect(isError).toBe(true);
@@ -114,7 +114,7 @@ describe('get_node_log with Sys.Syslog', () => {
     expect(h.demo.requests.slice(before).some((r) => r.path.startsWith('/nodes/pve3'))).toBe(false);
   });
 
-  test('wrong arguments get a hint', async () => {
+  test('gives a hint for invalid arguments', async () => {
     expect((await h.call('get_node_log')).text).toContain("Which node's journal?");
     expect((await h.call('get_node_log', { node: 'PVE1' })).text).toContain('Did you mean pve1?');
     expect((await h.call('get_node_log', { node: 'pve1', since: '1h', until: '2h' })).text).toContain(
@@ -146,15 +146,18 @@ describe('without Sys.Syslog', () => {
   });
   afterAll(() => h.close());
 
-  test.each(['journal', 'syslog', 'firewall'])('T29 %s: names privilege and path, and does not ask the node', async (source) => {
-    const before = h.demo.requests.length;
-    const { text, isError } = await h.call('get_node_log', { node: 'pve1', source });
-    expect(isError).toBe(true);
-    expect(text).toContain('Sys.Syslog on /nodes/pve1');
-    expect(h.demo.requests.slice(before).some((r) => r.path.startsWith('/nodes/'))).toBe(false);
-  });
+  test.each(['journal', 'syslog', 'firewall'])(
+    'T29 %s: reports the privilege and path without querying the node',
+    async (source) => {
+      const before = h.demo.requests.length;
+      const { text, isError } = await h.call('get_node_log', { node: 'pve1', source });
+      expect(isError).toBe(true);
+      expect(text).toContain('Sys.Syslog on /nodes/pve1');
+      expect(h.demo.requests.slice(before).some((r) => r.path.startsWith('/nodes/'))).toBe(false);
+    },
+  );
 
-  test('cluster log: entries of other users are reported as hidden', async () => {
+  test("cluster log: other users' entries are reported as hidden", async () => {
     const { text, isError } = await h.call('get_node_log', { source: 'cluster' });
     expect(isError).toBe(false);
     expect(text).toContain("Hidden: other users' cluster log entries: needs Sys.Syslog on /");

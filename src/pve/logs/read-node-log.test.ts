@@ -18,7 +18,7 @@ test('log pages: sorted by line number, without the placeholder line of an empty
   expect(parseLogPage([{ n: 1, t: 'unable to open file - No such file' }])).toEqual([]);
 });
 
-test('cluster log: newest first, characters repaired, secrets redacted, levels in words', () => {
+test('cluster log: newest first, characters repaired, secrets redacted, levels shown by name', () => {
   const lines = parseClusterLog([
     { time: '1000', node: 'a', user: 'x@pve', tag: 't', pri: '3', msg: 'one password=hunter2', uid: '1' },
     { time: 2000, msg: 'naÃ¯ve' },
@@ -44,7 +44,7 @@ describe('journal', () => {
     expect(seen).toEqual([{ lastentries: 2 }]);
   });
 
-  test('with a time span, every line in it is read; without a start, it is one day long', async () => {
+  test('reads every line in a time range, which defaults to one day if no start is given', async () => {
     const seen: unknown[] = [];
     const call = stubCall((_path, _params, query) => {
       seen.push(query);

@@ -32,7 +32,7 @@ export interface LogPart {
 }
 
 /**
- * The newest lines of a node's journal. The API can't combine a time range with a line limit, so the whole range is read.
+ * Reads the tail of a node's journal. The API can't combine a time range with a line limit, so the whole range is read.
  *
  * Source: GET /nodes/{node}/journal (Sys.Syslog on the node).
  */
@@ -48,22 +48,22 @@ export async function readJournal(call: Call, query: LogQuery): Promise<LogPart>
   const all = parseJournal(response.data);
   return {
     lines: all.slice(-query.lines).reverse().map(cleanLine),
-    // Fewer lines than requested means that there are no others.
+    // If fewer lines came back than were requested, this is the whole log.
     total: span || all.length < query.lines ? all.length : undefined,
     since: span ? from : undefined,
     notes: [],
   };
 }
 
-/** Lines of a journal answer, oldest first, without the cursors before and after them. */
+/** Parses a journal response into lines, oldest first, dropping the leading and trailing cursors. */
 export function parseJournal(data: unknown): readonly string[] {
   if (!Array.isArray(data)) throw new ApiError('malformed-answer', 'The API response for the journal is not a list.');
   return data.flatMap((line) => textOf(line) ?? []).filter((line) => !/^s=[0-9a-f]+;i=[0-9a-f]+/.test(line));
 }
 
 /**
- * The newest lines of a node's syslog within a time range, by default a day. The API pages from the oldest line, so the first
- * request finds the total and the second reads the end. It expects times in the node's time zone.
+ * Reads the tail of a node's syslog within a time range (one day by default). The API pages from the oldest line, so the first
+ * request gets the total and the second reads the end. The API expects times in the node's time zone.
  *
  * Source: GET /nodes/{node}/syslog (Sys.Syslog on the node; at most two requests), /nodes/{node}/time.
  */
@@ -90,7 +90,7 @@ export async function readSyslog(call: Call, query: LogQuery): Promise<LogPart> 
 }
 
 /**
- * The newest lines of Ceph's own log, from a node with a monitor.
+ * Reads the tail of the Ceph log from a monitor node.
  *
  * Source: GET /nodes/{node}/ceph/log (Sys.Syslog on the node; at most two requests).
  */
@@ -100,7 +100,7 @@ export async function readCephLog(call: Call, { node, lines }: LogQuery): Promis
 }
 
 /**
- * The newest lines that the firewall wrote about one guest.
+ * Reads the tail of a guest's firewall log.
  *
  * Source: GET /nodes/{node}/{qemu|lxc}/{vmid}/firewall/log (VM.Console on the guest; at most two requests).
  */
@@ -118,7 +118,7 @@ export async function readGuestFirewallLog(
 }
 
 /**
- * The newest lines of a node's firewall log.
+ * Reads the tail of a node's firewall log.
  *
  * Source: GET /nodes/{node}/firewall/log (Sys.Syslog on the node; at most two requests).
  */
@@ -133,7 +133,7 @@ export async function readFirewallLog(call: Call, query: LogQuery): Promise<LogP
 
 export type Page = (start: number, limit: number) => Promise<{ readonly data: unknown; readonly total: number | undefined }>;
 
-/** The tail of a log, newest line first. The API pages from the oldest line, so a long log takes a second request. */
+/** Reads the tail of a log, newest line first. The API pages from the oldest line, so a long log takes a second request. */
 export async function readTail(page: Page, lines: number): Promise<Pick<LogPart, 'lines' | 'total'>> {
   const first = await page(0, lines);
   const total = first.total ?? 0;
@@ -142,7 +142,7 @@ export async function readTail(page: Page, lines: number): Promise<Pick<LogPart,
   return { lines: [...parsed].reverse().map(cleanLine), total: parsed.length === 0 ? 0 : Math.max(total, parsed.length) };
 }
 
-/** The lines in `{n, t}` rows, oldest first. For an empty log, the API returns a placeholder line, which is dropped. */
+/** Parses `{n, t}` rows into lines, oldest first. Drops the placeholder line that the API returns for an empty log. */
 export function parseLogPage(data: unknown): readonly string[] {
   const lines = [...listOf(data, 'log lines')]
     .sort((a, b) => (intOf(a['n']) ?? 0) - (intOf(b['n']) ?? 0))
@@ -163,14 +163,14 @@ function localText(shiftedSeconds: number): string {
 const PRIORITIES = ['emerg', 'alert', 'crit', 'err', 'warning', 'notice', 'info', 'debug'] as const;
 
 export interface ClusterLogQuery extends Omit<LogQuery, 'node'> {
-  /** Entries of this node only. */
+  /** Filters the entries by node. */
   readonly node: string | undefined;
 }
 
 /**
- * The newest entries of the cluster's own log (logins, tasks, changes).
+ * Reads the latest cluster log entries (logins, tasks, changes).
  *
- * Source: GET /cluster/log (one's own entries; all with Sys.Syslog on /).
+ * Source: GET /cluster/log (the caller's entries, or all entries with Sys.Syslog on /).
  */
 export async function readClusterLog(
   call: Call,
@@ -198,7 +198,7 @@ export async function readClusterLog(
   };
 }
 
-/** Without Sys.Syslog on /, the API returns only the token's own entries, and doesn't say that there are others. */
+/** Without Sys.Syslog on /, the API silently returns only the token's own entries. */
 export async function clusterLogCoverage(call: Call): Promise<Gaps> {
   const all = await attempt({}, () => call.rights.has('Sys.Syslog', '/'));
   if (all.data !== false) return mergeGaps(all);
@@ -211,16 +211,16 @@ export interface ClusterLogEntry {
   readonly time: number | undefined;
   readonly node: string | undefined;
   readonly user: string | undefined;
-  /** The program that wrote it. */
+  /** The program that logged the entry. */
   readonly tag: string | undefined;
   /** Syslog priority: 3 is an error, 4 a warning, 6 information. */
   readonly priority: number | undefined;
   readonly message: string;
-  /** The whole entry in one line. */
+  /** The entry formatted as a single line. */
   readonly line: string;
 }
 
-/** Rows of `/cluster/log`, newest first. */
+/** Parses a `/cluster/log` response, newest entry first. */
 export function parseClusterLog(data: unknown): readonly ClusterLogEntry[] {
   return listOf(data, 'the cluster log')
     .flatMap((row) => {

@@ -29,7 +29,7 @@ describe('get_cluster_config', () => {
     expect(text).not.toContain('## notes');
     // Some of these requests only read the token's privileges.
     expect(stats.requests).toBeLessThanOrEqual(22);
-    // Every request is one that the token is allowed to make.
+    // No request was denied.
     expect(h.demo.requests.filter((r) => r.status === 403)).toEqual([]);
   });
 
@@ -60,7 +60,7 @@ describe('get_cluster_config', () => {
     for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
   });
 
-  test('without privileges, each hidden part is named', async () => {
+  test('without privileges, lists each hidden section', async () => {
     const { text, isError } = await callAs(h.demo, 'noacl', 'get_cluster_config');
     expect(isError).toBe(false);
     for (const what of [
@@ -94,7 +94,7 @@ describe('get_cluster_config', () => {
     await old.close();
   });
 
-  test('a failed request drops only its own section', async () => {
+  test('a failed request affects only one section', async () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: '/cluster/metrics/server' });
     const { text } = await h.call('get_cluster_config');
     off();

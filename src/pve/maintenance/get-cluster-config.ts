@@ -154,7 +154,7 @@ export const getClusterConfig = defineTool({
 
 const NOTHING = { data: undefined, ...NO_GAPS };
 
-/** Without Sys.Audit on /, the API silently leaves out all options but those that the web interface needs. */
+/** Without Sys.Audit on /, the API silently returns only the options that the web interface needs. */
 async function readOptions(call: Call) {
   const [options, may] = await Promise.all([
     attempt({}, () => readDatacenterOptions(call)),
@@ -188,7 +188,7 @@ interface Corosync {
   }[];
 }
 
-/** A node without a cluster has no corosync configuration, which is not a problem. */
+/** A standalone node has no corosync configuration, so don't report that as a problem. */
 async function readCorosync(call: Call): Promise<Reading<Corosync | 'standalone' | undefined>> {
   let alone = false;
   const reading = await attempt({}, async () => {
@@ -246,7 +246,7 @@ async function readMetrics(call: Call, details: boolean): Promise<Reading<readon
 
 interface Acme {
   readonly accounts: readonly string[] | undefined;
-  /** Read only if the section `acme` was requested by name. */
+  /** Only fetched if the `acme` section was explicitly requested. */
   readonly authorities: readonly string[] | undefined;
   readonly plugins: readonly AcmePlugin[] | undefined;
 }

@@ -42,7 +42,7 @@ describe('list_certificates', () => {
     expect(text).not.toContain('Hidden');
   });
 
-  test('structured form: days_left is a number', async () => {
+  test('days_left is a number in structured output', async () => {
     const { structured } = await h.call('list_certificates', { node: 'pve2' }, { form: 'structured' });
     expect(JSON.stringify(structured)).toContain('"days_left":9');
   });

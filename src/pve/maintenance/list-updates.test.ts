@@ -10,7 +10,7 @@ describe('list_updates', () => {
   });
   afterAll(() => h.close());
 
-  test('the auditor sees updates of core packages, and that the full list is hidden', async () => {
+  test('an auditor sees core package updates and a note that the full list is hidden', async () => {
     const { text } = await h.call('list_updates');
     expect(tableOf(text, 'updates').map((u) => [u['package'], u['nodes']])).toEqual([
       ['pve-manager', 'pve2'],
@@ -23,7 +23,7 @@ describe('list_updates', () => {
     expect(text).toContain('there may be more updates');
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(tableOf(text, 'nodes')[0]).not.toHaveProperty('updates');
-    // Nothing is requested that the token's privileges don't allow.
+    // No requests are sent that the token lacks privileges for.
     expect(h.demo.requests.filter((r) => r.path.endsWith('/apt/update'))).toEqual([]);
     expect(
       h.demo.requests
@@ -33,7 +33,7 @@ describe('list_updates', () => {
     ).toEqual(['/nodes/pve1/apt/versions', '/nodes/pve2/apt/versions']);
   });
 
-  test('with the privilege: each update once with its nodes, Debian fixes first', async () => {
+  test('with the privilege, lists each update once with its nodes, Debian fixes first', async () => {
     const { text } = await callAs(h.demo, 'full', 'list_updates');
     const { maintenance } = worldOf(h.demo).areas;
     const names = new Set(['pve1', 'pve2'].flatMap((n) => maintenance.node(n).updates.map((u) => String(u['Package']))));
@@ -70,7 +70,7 @@ describe('list_updates', () => {
     expect(text).toContain('Hidden: package versions: needs Sys.Audit on /nodes/pve1, /nodes/pve2');
   });
 
-  test('a node that reports no installed packages counts as unread', async () => {
+  test('a node that reports no installed packages is treated as unreadable', async () => {
     const odd = await openHarness();
     const others = JSON.stringify({ data: [{ Package: 'lvm2', Version: '2.03', CurrentState: 'Installed' }] });
     odd.demo.faults.add({ kind: 'changed', match: /\/apt\/versions$/, change: () => ({ body: others }) });
@@ -79,7 +79,7 @@ describe('list_updates', () => {
     await odd.close();
   });
 
-  test('an offline or unknown node is refused before it is asked', async () => {
+  test('rejects an offline or unknown node without querying it', async () => {
     expect((await h.call('list_updates', { node: 'pve3' })).errorKind).toBe('node-unreachable');
     expect((await h.call('list_updates', { node: 'pve' })).text).toContain('Did you mean');
   });

@@ -66,7 +66,7 @@ export const listUpdates = defineTool({
     const known = versions.results
       .filter((r) => r.data.packages.some((p) => p.name.startsWith('pve-') && p.installed !== undefined))
       .map((r) => ({ node: r.item, versions: r.data }));
-    // If a node's list of updates is hidden, the state of Proxmox's own packages is still known.
+    // If a node's update list is hidden, fall back to the core Proxmox packages, whose versions are still visible.
     const perNode = nodes.map((n) => ({
       node: n,
       updates: whole.get(n) ?? coreUpdates(known.find((k) => k.node === n)?.versions ?? NOTHING_KNOWN),
@@ -124,7 +124,7 @@ const NOTHING_KNOWN: NodeVersions = {
   newestKernel: undefined,
 };
 
-/** The nodes whose updates the token can read; other nodes would only refuse the request. */
+/** Returns the nodes whose updates the token can read, to avoid requests that would be denied. */
 async function allowedNodes(call: Call, nodes: readonly string[]): Promise<{ nodes: readonly string[]; gaps: Gaps }> {
   const held = await Promise.all(nodes.map((n) => call.rights.has('Sys.Modify', `/nodes/${n}`)));
   const hidden = nodes.flatMap((n, i) =>
@@ -177,7 +177,7 @@ function headline(
 ): string {
   const fixes = rows.filter(isDebianFix).length;
   const waiting = known.filter((k) => kernelPending(k.versions.runningKernel, k.versions.newestKernel) === true).length;
-  // If a list of updates is hidden, "no update visible" doesn't mean that there is none.
+  // If a node's update list is hidden, it may have updates even though none are visible.
   const parts = [
     hiddenOn === 0
       ? `${counted(rows.length, 'package')} to update on ${counted(nodes, 'node')}${fixes === 0 ? '' : `, ${fixes === rows.length ? 'all' : `${fixes} of them`} from Debian (security or important bug fixes)`}`

@@ -17,8 +17,8 @@ export interface Certificate {
   readonly key: string | undefined;
   /**
    * - `web`: used by the API and the web interface
-   * - `node`: issued by the cluster, but the web interface uses a custom one instead
-   * - `ca`: the cluster's own authority, the same on every node
+   * - `node`: issued by the cluster, but overridden by a custom certificate
+   * - `ca`: the cluster CA, identical on every node
    */
   readonly use: 'web' | 'node' | 'ca' | 'other';
 }
@@ -54,7 +54,7 @@ function useOf(file: string, ownShown: boolean): Certificate['use'] {
   return file === 'pve-root-ca.pem' ? 'ca' : 'other';
 }
 
-/** The common name in `/OU=PVE Cluster Node/CN=pve1.example`. */
+/** Extracts the common name from a DN such as `/OU=PVE Cluster Node/CN=pve1.example`. */
 function nameOf(distinguished: string | undefined): string | undefined {
   if (distinguished === undefined) return undefined;
   return /(?:^|[/,]\s*)CN\s*=\s*([^/,]+)/.exec(distinguished)?.[1]?.trim() ?? distinguished;

@@ -10,7 +10,7 @@ import {
   parseTotem,
 } from './read-cluster-config.ts';
 
-test('each datacenter option is one line, whatever its type, and notes are kept apart', () => {
+test('formats each datacenter option as one line, whatever its type, and returns the notes separately', () => {
   const { values, notes } = parseDatacenterOptions({
     migration: { type: 'secure', network: '10.0.0.0/24' },
     'registered-tags': ['b', 'a'],
@@ -33,7 +33,7 @@ test('each datacenter option is one line, whatever its type, and notes are kept 
   expect(parseDatacenterOptions(null).values.size).toBe(0);
 });
 
-test('totem: numbers can come as text', () => {
+test('totem: accepts numbers as strings', () => {
   expect(parseTotem({ cluster_name: 'h', config_version: '7', secauth: 'on' })).toMatchObject({
     clusterName: 'h',
     configVersion: 7,
@@ -43,7 +43,7 @@ test('totem: numbers can come as text', () => {
   expect(parseTotem(undefined)).toMatchObject({ encrypted: undefined });
 });
 
-test('reads metric servers, and only those details that the list does not have', () => {
+test('parses metric servers, omitting details that are already in the list', () => {
   expect(parseMetricServers([{ id: 'b', type: 'graphite', port: '2003', disable: '1' }, { id: 'a' }, {}])).toMatchObject([
     { id: 'a', type: 'unknown', enabled: true },
     { id: 'b', port: 2003, enabled: false },

@@ -8,7 +8,7 @@ import { scrubFreeText } from '../../redact/scrub-text.ts';
 export interface DatacenterOptions {
   /** Each setting's value on one line, such as `network=10.0.0.0/24,type=secure` for `migration`; secrets hidden. */
   readonly values: ReadonlyMap<string, string>;
-  /** Notes with their line breaks. */
+  /** The datacenter notes, with line breaks preserved. */
   readonly notes: string | undefined;
 }
 
@@ -21,7 +21,7 @@ export function parseDatacenterOptions(data: unknown): DatacenterOptions {
   return { values: flatSettings(data), notes: textOf(rawOf(data)['description']) };
 }
 
-/** How the nodes of a cluster communicate. */
+/** Corosync's cluster communication settings. */
 export interface Totem {
   readonly clusterName: string | undefined;
   readonly configVersion: number | undefined;
@@ -109,7 +109,7 @@ export interface Realm {
   readonly comment: string | undefined;
 }
 
-/** Source: GET /access/domains (anybody). */
+/** Source: GET /access/domains (no authentication needed). */
 export async function readRealms(call: Call): Promise<readonly Realm[]> {
   return parseRealms((await call.get('/access/domains', {})).data);
 }
@@ -124,7 +124,7 @@ export function parseRealms(data: unknown): readonly Realm[] {
   }));
 }
 
-/** A regular sync of users and groups from a directory. */
+/** A scheduled job that syncs users and groups from a directory. */
 export interface RealmSync {
   readonly id: string;
   readonly realm: string | undefined;
@@ -153,7 +153,7 @@ export function parseRealmSyncs(data: unknown): readonly RealmSync[] {
   }));
 }
 
-/** A way to prove control of a domain name to a certificate authority. */
+/** An ACME challenge plugin, used for domain validation. */
 export interface AcmePlugin {
   readonly id: string;
   readonly type: string | undefined;
@@ -161,7 +161,7 @@ export interface AcmePlugin {
   readonly api: string | undefined;
 }
 
-/** Accounts with certificate authorities: names only. Source: GET /cluster/acme/account (any user). */
+/** Reads the ACME account names. Source: GET /cluster/acme/account (any user). */
 export async function readAcmeAccounts(call: Call): Promise<readonly string[]> {
   return listOf((await call.get('/cluster/acme/account', {})).data, 'ACME accounts')
     .flatMap((row) => cleaned(row['name']) ?? [])
@@ -189,7 +189,7 @@ export function parseAcmePlugins(data: unknown): readonly AcmePlugin[] {
   }));
 }
 
-/** A CPU model defined by administrators of the cluster. */
+/** A custom CPU model. */
 export interface CpuModel {
   readonly name: string;
   readonly basedOn: string | undefined;

@@ -27,7 +27,7 @@ test('updates are sorted by name, and a new package has no installed version', (
   expect(() => parseUpdates({})).toThrow('not a list');
 });
 
-test('finds updates of core packages in the list of versions', () => {
+test('finds core package updates in the version list', () => {
   const found = coreUpdates(
     versions([
       ['pve-manager', '9.2.4', '9.2.11'],
@@ -64,7 +64,7 @@ describe('findDrift', () => {
     ]),
   };
 
-  test('shows which nodes have which version; a missing package is a difference, a single kernel is not', () => {
+  test('shows which nodes have which version, counting missing packages but ignoring individual kernels', () => {
     const drift = findDrift([a, b, c]);
     expect(drift.map((d) => [d.name, [...d.versions]])).toEqual([
       [
@@ -117,7 +117,7 @@ describe('parseRepositories', () => {
     expect(remarks).toEqual(['line 3: unknown key (/etc/apt/broken)', 'old suite!']);
   });
 
-  test('an empty answer has no sources', () => {
+  test('an empty response has no sources', () => {
     expect(parseRepositories(null)).toEqual({ repositories: [], remarks: [] });
   });
 });

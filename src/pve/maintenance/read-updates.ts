@@ -16,7 +16,7 @@ export interface Update {
 }
 
 /**
- * The updates in the node's package lists, which may be old: reading them doesn't refresh them.
+ * Reads the available updates from the node's package lists. This doesn't refresh the lists, so they may be stale.
  *
  * Source: GET /nodes/{node}/apt/update (Sys.Modify on /nodes/{node}, which PVEAuditor lacks).
  */
@@ -42,7 +42,7 @@ export function isDebianFix({ origin }: { readonly origin?: string | null | unde
   return origin === 'Debian';
 }
 
-/** Updates of Proxmox VE's own packages: all that is known without the privilege to see updates. */
+/** Returns the updates to core Proxmox VE packages, which are the only updates visible without Sys.Modify. */
 export function coreUpdates(versions: NodeVersions): readonly Update[] {
   return versions.packages
     .filter((p: Package) => p.installed !== undefined && p.candidate !== undefined && p.installed !== p.candidate)
@@ -56,7 +56,7 @@ export interface Drift {
   readonly versions: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Several kernels are installed on purpose, so differences between them aren't worth a row. */
+/** Nodes deliberately keep several kernels installed, so differences in these packages aren't reported. */
 const KERNEL = /^(?:pve|proxmox)-kernel-\d+\.\d+\.\d+/;
 
 export function findDrift(nodes: readonly { readonly node: string; readonly versions: NodeVersions }[]): readonly Drift[] {
@@ -86,7 +86,7 @@ export interface Repository {
 
 export interface Repositories {
   readonly repositories: readonly Repository[];
-  /** Warnings and errors in the node's own words. */
+  /** Warnings and errors as reported by the node. */
   readonly remarks: readonly string[];
 }
 

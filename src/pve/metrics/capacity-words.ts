@@ -5,12 +5,12 @@ import type { Failover, NodeCapacity } from './capacity.ts';
 import { type Forecast, type StorageForecast, soonest } from './forecast.ts';
 import type { ThinPoolUse } from './read-capacity.ts';
 
-/** A node, and what its loss would mean. */
+/** A node and the impact of losing it. */
 export interface NodeOutlook extends NodeCapacity {
   readonly down: Failover | undefined;
-  /** Whether the other nodes keep quorum without this one; undefined if unknown, or without a cluster. */
+  /** Whether the other nodes keep quorum without this one; undefined if unknown or on a standalone node. */
   readonly keeps: boolean | undefined;
-  /** The token sees no guests there, but some may be hidden. */
+  /** True if no guests are visible on the node but the token might not see them all. */
   readonly blind: boolean;
 }
 
@@ -25,7 +25,9 @@ function placeName(s: Storage): string {
   return s.shared ? s.storage : `${s.storage} on ${s.nodes[0]}`;
 }
 
-/** Judges a node's failure by memory and votes only. Disks and devices that tie a guest to its node are not checked. */
+/**
+ * Builds the headline. Node failure is assessed on memory and votes only, ignoring disks and devices that tie a guest to its node.
+ */
 export function headlineOf(
   nodes: readonly NodeOutlook[],
   onNode: string | undefined,
@@ -60,7 +62,7 @@ function describeNodeLoss(online: readonly NodeOutlook[], onNode: string | undef
     if (of('unknown').length > 0)
       words.push(`can't tell whether the other nodes have enough memory if ${onNode ?? 'a node'} fails`);
     else if (of('no-other-node').length > 0) words.push('there is no other node to take over');
-    // Without quorum, free memory is of no use.
+    // Free memory is irrelevant if quorum is lost.
     else if (fatal.length < online.length) words.push(`the rest of the cluster has enough memory for ${subject}`);
   }
   if (fatal.length > 0)
@@ -70,10 +72,10 @@ function describeNodeLoss(online: readonly NodeOutlook[], onNode: string | undef
   return words;
 }
 
-/** Above this share of used metadata, a thin pool is close to stopping all writes. */
+/** Above this metadata utilisation, a thin pool is close to blocking all writes. */
 const TIGHT_SHARE = 0.9;
 
-/** Thin pools whose metadata is nearly full. Neither forecasts nor storage usage show that. */
+/** Lists thin pools whose metadata is nearly full, which doesn't show up in forecasts or storage usage. */
 export function tightPools(pools: readonly ThinPoolUse[]): readonly string[] {
   return pools.flatMap((p) => {
     const share = shareOf(p.metadataUsed, p.metadataSize);

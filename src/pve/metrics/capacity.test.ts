@@ -95,7 +95,7 @@ describe('losing a node', () => {
   });
 });
 
-test('allocation counts only active guests, on their own node', () => {
+test('allocation counts only the active guests on each node', () => {
   const rows = nodeCapacities(
     [node('a', 32, 8), node('b', 32, 0, { status: 'offline', mem: 5 })],
     [

@@ -8,7 +8,7 @@ export interface NodeCapacity {
   readonly cores: number | undefined;
   /** Fraction of all cores in use. */
   readonly cpu: number | undefined;
-  /** CPUs of all active guests. */
+  /** Total vCPUs assigned to active guests. */
   readonly vcpus: number;
   /** Bytes. */
   readonly memory: number | undefined;
@@ -37,11 +37,11 @@ export function nodeCapacities(nodes: readonly Node[], guests: readonly Guest[])
 
 /**
  * - `fits`: the other nodes have room for all the memory assigned to the lost node's guests
- * - `fits-by-use`: the guests fit only if they use no more than now; memory is then overcommitted
+ * - `fits-by-use`: the guests fit only at their current usage, by overcommitting memory
  * - `does-not-fit`
- * - `nothing-runs`: no guest runs on the lost node
+ * - `nothing-runs`: the lost node has no running guests
  * - `no-other-node`
- * - `unknown`: some figures or guests aren't visible
+ * - `unknown`: some metrics or guests aren't visible
  */
 export type FailoverVerdict = 'fits' | 'fits-by-use' | 'does-not-fit' | 'nothing-runs' | 'no-other-node' | 'unknown';
 
@@ -49,7 +49,7 @@ export type FailoverVerdict = 'fits' | 'fits-by-use' | 'does-not-fit' | 'nothing
 export interface Failover {
   readonly node: string;
   readonly verdict: FailoverVerdict;
-  /** Guests that fit on no other node: by the memory they use now for `does-not-fit`, otherwise by their assigned memory. */
+  /** Guests that don't fit on any other node, based on current memory usage for `does-not-fit` and on assigned memory otherwise. */
   readonly leftOut: readonly Guest[];
 }
 
@@ -57,8 +57,9 @@ export interface Failover {
 const MIN_OVERHEAD = 2 ** 30;
 
 /**
- * Whether the running guests of each online node fit into the memory of the other online nodes: placement is first-fit,
- * HA guests first, then largest first. Ignores CPU type, local disks, passed-through devices, affinity rules and ballooning.
+ * Simulates the failure of each online node to see whether the other online nodes have enough memory for its running guests.
+ * Placement is first-fit: HA guests first, then largest first. Ignores CPU type, local disks, passed-through devices, affinity
+ * rules and ballooning.
  *
  * @param allGuests whether `guests` is known to be complete
  */
@@ -78,7 +79,7 @@ export function failovers(nodes: readonly Node[], guests: readonly Guest[], allG
       (g) => g.maxMem ?? 0,
       others.map((n) => free.get(n) ?? 0),
     );
-    // Hidden guests need room, too: if there may be some, "fits" is uncertain, but "does not fit" is certain.
+    // Any hidden guests would need room too, so with an incomplete list only "does not fit" is certain.
     if (byAllocation.length === 0) return verdict(allGuests ? 'fits' : 'unknown');
     const byUse = place(
       moving,
@@ -90,14 +91,14 @@ export function failovers(nodes: readonly Node[], guests: readonly Guest[], allG
   });
 }
 
-/** Memory left for further guests if the active ones use all the memory assigned to them. */
+/** Returns the memory that would remain free if all active guests used their full allocation. */
 function freeByAllocation(node: Node, guests: readonly Guest[]): number {
   const here = guests.filter((g) => g.node === node.node && isActive(g));
   const overhead = Math.max(MIN_OVERHEAD, (node.mem ?? 0) - sum(here.map((g) => g.mem)));
   return (node.maxMem ?? 0) - overhead - sum(here.map((g) => g.maxMem));
 }
 
-/** Puts each guest, in the given order, on the first node with room. Returns the guests that fit nowhere. */
+/** Puts each guest, in the given order, on the first node with room. Returns the guests that couldn't be placed. */
 function place(guests: readonly Guest[], need: (guest: Guest) => number, free: readonly number[]): readonly Guest[] {
   const room = [...free];
   return guests.filter((guest) => {

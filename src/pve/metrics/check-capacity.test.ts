@@ -43,7 +43,7 @@ describe('check_capacity', () => {
     expect(text.split('\n')[0]).toContain('if one more node fails, quorum is lost and no guest can start');
   });
 
-  test('only growing storages get a date when they are full, and the soonest comes first', async () => {
+  test('forecasts a fill date only for growing storages, soonest first', async () => {
     const { text } = await as('auditor');
     const rows = tableOf(text, 'storages');
     const world = worldOf(h.demo);
@@ -108,7 +108,7 @@ describe('check_capacity', () => {
     expect(text).toContain('Problem: pve3 (node-unreachable)');
   });
 
-  test("scoped and noacl tokens get no claims about what they can't see", async () => {
+  test("makes no claims about data that scoped and noacl tokens can't see", async () => {
     for (const role of ['scoped', 'noacl'] as const) {
       const { text } = await as(role);
       expect(text.split('\n')[0]).toContain("can't tell whether");
@@ -121,7 +121,7 @@ describe('check_capacity', () => {
     expect(rows[0]).not.toHaveProperty('active_guests');
   });
 
-  test('deep=true finds guests of the wrong size, and its cost is announced beforehand', async () => {
+  test('deep=true finds wrongly sized guests, and its cost is stated up front', async () => {
     const before = (await as('auditor')).text;
     const cost = Number(/deep=true .* \((\d+) requests\)/.exec(before)?.[1]);
     const from = h.demo.requests.length;
@@ -183,7 +183,7 @@ describe('check_capacity', () => {
     expect((await as('auditor', { node: 'PVE2' })).text).toContain('Did you mean pve2?');
   });
 
-  test('without history, a storage has no forecast, and guests are not judged', async () => {
+  test('without history, gives no storage forecasts or guest sizing advice', async () => {
     const other = await openHarness();
     try {
       other.demo.faults.add({ kind: 'status-500', match: '/nodes/pve1/storage/tank/rrddata' });
@@ -198,14 +198,14 @@ describe('check_capacity', () => {
     }
   });
 
-  test('structured form', async () => {
+  test('returns structured output', async () => {
     const { structured } = await h.call('check_capacity', { storage: 'tank' }, { form: 'structured' });
     expect(structured).toMatchObject({
       storages: [{ storage: 'tank', node: 'pve1', trend: 'growing', full_in_s: expect.any(Number) }],
     });
   });
 
-  test.each(['7.4', '8.4', '9.0'] as const)('release %s, which stores measurements at other intervals', async (release) => {
+  test.each(['7.4', '8.4', '9.0'] as const)('works on release %s, which uses different sampling intervals', async (release) => {
     const old = await openHarness({ release });
     try {
       const rows = tableOf((await old.call('check_capacity')).text, 'storages');
@@ -216,7 +216,7 @@ describe('check_capacity', () => {
   });
 });
 
-test('a storage that reports its size but not its usage is not called empty', async () => {
+test('a storage that reports its size but not its usage is not shown as empty', async () => {
   const rows = [
     { type: 'node', node: 'n1', status: 'online', maxmem: 8, mem: 4, maxcpu: 2 },
     { type: 'storage', storage: 'odd', node: 'n1', status: 'available', plugintype: 'dir', maxdisk: 100 },

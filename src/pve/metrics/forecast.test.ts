@@ -15,7 +15,7 @@ function series(days: number, used: (day: number, hour: number) => number): Fill
 const noise = (x: number): number => ((Math.sin(x * 12.9898) * 43_758.5453) % 1) * 2 - 1;
 
 describe('forecast', () => {
-  test('steady growth for a month gives the day it is full, with high confidence', () => {
+  test('forecasts the fill date with high confidence after a month of steady growth', () => {
     const f = forecast(
       series(30, (day) => 500 * GB + day * 10 * GB),
       1_000 * GB,
@@ -28,7 +28,7 @@ describe('forecast', () => {
     expect(f.fit).toBeGreaterThan(0.99);
   });
 
-  test('single outliers do not change the growth rate', () => {
+  test('isolated outliers do not change the growth rate', () => {
     const f = forecast(
       series(30, (day) => 500 * GB + day * 10 * GB + (Math.floor(day) === 12 ? 400 * GB : 0)),
       2_000 * GB,
@@ -89,7 +89,7 @@ test('quantiles are interpolated between values', () => {
   expect(median([3, 1, 2])).toBe(2);
 });
 
-test('storages on one file system fill up at the same time; others keep their own forecast', () => {
+test('storages on the same file system share a fill date; others are forecast separately', () => {
   const dir = (name: string, size: number) =>
     storage(name, { plugin: 'dir', shared: false, nodes: ['a'], used: 60 * GIB, total: size * GIB });
   const [local, fast, other] = [dir('local', 100), dir('fast', 100), dir('other', 200)];

@@ -3,7 +3,7 @@ import type { Storage } from '../storage/read-storage.ts';
 import type { StorageHistory } from './read-capacity.ts';
 import type { Point } from './read-metrics.ts';
 
-/** One measurement of how full something is. */
+/** One sample of used space. */
 export interface FillPoint {
   /** Seconds since the epoch. */
   readonly time: number;
@@ -14,18 +14,18 @@ export interface FillPoint {
 export type Confidence = 'high' | 'medium' | 'low';
 
 /**
- * - `growing`: steadily enough to forecast when it is full
+ * - `growing`: growth is steady enough to forecast a fill date
  * - `flat`, `shrinking`
- * - `noisy`: varies too much for a forecast
- * - `short-history`: too few measurements
+ * - `noisy`: usage varies too much for a forecast
+ * - `short-history`: too few samples
  */
 export type Trend = 'growing' | 'flat' | 'shrinking' | 'noisy' | 'short-history';
 
 export interface Forecast {
   readonly trend: Trend;
-  /** Growth in bytes per day, negative if it shrinks; undefined without a clear trend. */
+  /** Growth in bytes per day, negative if usage is shrinking; undefined without a clear trend. */
   readonly perDay: number | undefined;
-  /** Seconds until it is full. */
+  /** Seconds until the storage is full. */
   readonly fullIn: number | undefined;
   readonly confidence: Confidence | undefined;
   /** How well a straight line fits, 0..1. */
@@ -88,7 +88,7 @@ export function forecast(points: readonly FillPoint[], total: number, free: numb
   };
 }
 
-/** How full a storage was at each measurement. */
+/** Extracts the used space from each data point. */
 function fillPoints(points: readonly Point[]): readonly FillPoint[] {
   return points.flatMap(({ time, values }) => {
     const used = values.get('used');
@@ -100,11 +100,11 @@ export interface StorageForecast {
   readonly storage: Storage;
   /** Free bytes; undefined if no node reported them. */
   readonly free: number | undefined;
-  /** Undefined if its history, size or free space is unknown. */
+  /** Undefined if the storage's history, size or free space is unknown. */
   readonly forecast: Forecast | undefined;
 }
 
-/** Forecasts for storages. Those on one file system fill up together, so they all get the earliest forecast. */
+/** Forecasts each storage. Storages on the same file system fill up together, so they all get the earliest forecast. */
 export function forecastStorages(
   histories: readonly StorageHistory[],
   free: ReadonlyMap<Storage, number>,

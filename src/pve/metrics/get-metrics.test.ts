@@ -30,7 +30,7 @@ describe('get_metrics', () => {
     expect(tableOf(text, 'load').map((r) => r['series'])).toEqual(['loadavg']);
   });
 
-  test('the CPU load of a guest is a share of its own cores', async () => {
+  test("a guest's CPU usage is relative to its assigned cores", async () => {
     const { structured } = await h.call('get_metrics', { vmid: 100, timeframe: 'hour', series: 'cpu' }, { form: 'structured' });
     expect(structured).toMatchObject({ percentages: [{ series: 'cpu', min_pct: expect.any(Number) }] });
     const rows = structured?.['percentages'];
@@ -59,7 +59,7 @@ describe('get_metrics', () => {
     expect(empty.text).toContain('Try a longer timeframe');
   });
 
-  test('a VM has no disk usage, but a container has', async () => {
+  test('shows disk usage for containers but not for VMs', async () => {
     expect((await h.call('get_metrics', { vmid: 100 })).text).not.toContain('\ndisk\t');
     expect(tableOf((await h.call('get_metrics', { vmid: 200 })).text, 'sizes').map((r) => r['series'])).toEqual(['mem', 'disk']);
     const refused = await h.call('get_metrics', { vmid: 100, series: ['disk'] });
@@ -74,7 +74,7 @@ describe('get_metrics', () => {
     expect(text).toContain('While a guest is stopped, nothing is recorded');
   });
 
-  test('a storage: shows its growth per day, and says if each node has a separate one', async () => {
+  test('a storage: shows daily growth, and notes if it is local to each node', async () => {
     const shared = await h.call('get_metrics', { storage: 'pbs-main', timeframe: 'month' });
     expect(shared.text).toMatch(/^Metrics for storage pbs-main as seen by pve[12]/);
     const grows = h.demo.world.storages.find((s) => s.storage === 'pbs-main')?.growthPerDay ?? 0;
@@ -88,14 +88,14 @@ describe('get_metrics', () => {
     expect((await h.call('get_metrics', { storage: 'pbs-mian' })).text).toContain('Did you mean pbs-main?');
   });
 
-  test('points=true lists at most 60 rows, and says how much time each one averages', async () => {
+  test('points=true lists at most 60 rows and reports the averaging interval', async () => {
     const { text } = await h.call('get_metrics', { node: 'pve1', points: true, series: 'cpu,memused' });
     expect(tableOf(text, 'points')).toHaveLength(60);
     expect(Object.keys(tableOf(text, 'points')[0] ?? {})).toEqual(['time', 'cpu', 'memused']);
     expect(text).toContain('Each row is an average over 24 min.');
   });
 
-  test('wrong arguments get a hint', async () => {
+  test('gives a hint for invalid arguments', async () => {
     expect((await h.call('get_metrics')).text).toContain('Give node, vmid, name or storage');
     expect((await h.call('get_metrics', { vmid: 100, storage: 'local' })).text).toContain('Give only one guest, storage or node');
     expect((await h.call('get_metrics', { node: 'PVE1' })).text).toContain('Did you mean pve1?');
@@ -107,7 +107,7 @@ describe('get_metrics', () => {
     expect(h.demo.requests.slice(before).every((r) => !r.path.includes('rrddata'))).toBe(true);
   });
 
-  test('without privileges, the error names the one that is needed', async () => {
+  test('without privileges, the error states which privilege is needed', async () => {
     const blind = await openHarness({ demo: h.demo, role: 'noacl' });
     expect((await blind.call('get_metrics', { node: 'pve1' })).text).toContain('Sys.Audit on /nodes/pve1');
     expect((await blind.call('get_metrics', { vmid: 100 })).text).toContain('VM.Audit on /vms/100');
@@ -115,7 +115,7 @@ describe('get_metrics', () => {
     await blind.close();
   });
 
-  test('a storage that hangs times out and says so', async () => {
+  test('reports a timeout if a storage hangs', async () => {
     const slow = await openHarness({ demo: h.demo, cluster: { timeoutMs: 700 } });
     const off = h.demo.faults.add({ kind: 'hang', match: '/nodes/pve1/storage' });
     const { text, isError } = await slow.call('get_metrics', { storage: 'local', node: 'pve1' });
@@ -126,7 +126,7 @@ describe('get_metrics', () => {
   });
 });
 
-test.each(['8.4', '7.4'] as const)('release %s: reads the old format, with its own intervals', async (release) => {
+test.each(['8.4', '7.4'] as const)('release %s: reads the old format and its sampling intervals', async (release) => {
   const h = await openHarness({ release });
   const { text } = await h.call('get_metrics', { node: 'pve1', series: ['cpu', 'pressureiosome'] });
   expect(text).toContain('69 points 30 min apart');

@@ -14,7 +14,7 @@ import { type MetricsTarget, type Point, readMetrics, SERIES, type SeriesSpec, T
 
 const MAX_POINTS = 60;
 
-/** Columns that every summary has, whatever the unit of its figures. */
+/** Summary columns that don't depend on the unit. */
 const WORDS = {
   missing: percent('share of the period with no data'),
   spark: text('trend over the period, scaled from zero'),
@@ -150,7 +150,7 @@ function statColumns<C>(unit: (about?: string) => C) {
   };
 }
 
-/** The requested series in the answer's order; by default the important ones for this kind of object. */
+/** Returns the requested series in display order, or the default series for this type of object. */
 function chosen(names: readonly string[] | undefined, target: MetricsTarget): readonly SeriesSpec[] {
   const known = SERIES[target.kind].filter((s) => s.name !== 'disk' || target.kind !== 'guest' || target.type === 'lxc');
   if (names === undefined || names.length === 0) return known.filter((s) => s.byDefault === true);

@@ -16,14 +16,14 @@ describe('a series whose interval changes', () => {
     point(DAY / 2 + 2 * HALF, { cpu: 0 }),
   ];
 
-  test('each value counts for as long as it lasts', () => {
+  test('weights each value by its duration', () => {
     const grid = gridOf(mixed);
     expect(grid.step).toBe(HALF);
     expect(grid.slots).toHaveLength(24 + 3);
     expect(digestSeries(grid, CPU)?.avg).toBeCloseTo(24 / 27);
   });
 
-  test('each interval is reported, and the step between them is not counted as one', () => {
+  test('reports each interval, ignoring the transition between them', () => {
     const points = [
       ...Array.from({ length: 3 }, (_u, i) => point(i * DAY, { cpu: 1 })),
       ...Array.from({ length: 4 }, (_u, i) => point(2.5 * DAY + i * HALF, { cpu: 1 })),
@@ -66,7 +66,7 @@ describe('digest', () => {
   });
 });
 
-test('gaps are runs without any value, or without one of the requested series', () => {
+test('a gap is a run of points with no values at all, or none for the requested series', () => {
   const points = [point(0), point(60, { cpu: 1 }), point(120), point(180), point(240, { mem: 1 }), point(300)];
   expect(holesOf(points)).toEqual([
     { from: 0, to: 60 },
@@ -83,7 +83,7 @@ test('an absurd time span does not create a huge grid', () => {
   );
 });
 
-test('thinning averages the values, and keeps gaps empty', () => {
+test('downsampling averages the values and leaves gaps empty', () => {
   const points = Array.from({ length: 120 }, (_u, i) => (i < 60 ? point(i * 60, { cpu: i % 2 }) : point(i * 60)));
   const rows = thinned(gridOf(points), [CPU], 60);
   expect(rows).toHaveLength(60);

@@ -75,7 +75,7 @@ export function holesOf(points: readonly Point[], series?: readonly SeriesSpec[]
 /** The summary of a series, in the unit of its values. */
 export interface SeriesDigest extends Digest {
   readonly series: SeriesSpec;
-  /** Latest value of the series that holds its limit, such as `maxmem`. */
+  /** The latest value of the corresponding limit series, such as `maxmem`. */
   readonly limit: number | undefined;
   /** Linear trend per day; undefined if the span is too short. */
   readonly perDay: number | undefined;
@@ -87,7 +87,7 @@ export interface SeriesDigest extends Digest {
 const SPARK_WIDTH = 32;
 const DAY = 86_400;
 
-/** Summary of one series; undefined if it has no value. */
+/** Summarises a series. Returns undefined if it has no values. */
 export function digestSeries(grid: Grid, series: SeriesSpec): SeriesDigest | undefined {
   const values = grid.slots.map((point) => seriesValue(point, series));
   const numbers = digest(values);
@@ -97,7 +97,7 @@ export function digestSeries(grid: Grid, series: SeriesSpec): SeriesDigest | und
     ...numbers,
     series,
     limit: series.limit === undefined ? undefined : latest(grid.slots, series.limit),
-    // Load follows the time of day: over less than two days, the trend means nothing.
+    // Load varies with the time of day, so a trend over less than two days is meaningless.
     perDay: numbers.trend === undefined || known < 2 * DAY ? undefined : (numbers.trend * DAY) / grid.step,
     missing: numbers.gaps / values.length,
     spark: sparkline(values, SPARK_WIDTH),

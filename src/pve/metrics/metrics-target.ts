@@ -13,7 +13,7 @@ export interface MetricsQuery extends GuestQuery {
 
 export interface ResolvedTarget {
   readonly target: MetricsTarget;
-  /** Its name in answers, such as `guest 100 web-01 on pve1`. */
+  /** Display name, such as `guest 100 web-01 on pve1`. */
   readonly words: string;
   /** Whether the node is online. The history of nodes and guests is available even if it isn't. */
   readonly nodeOnline: boolean;
@@ -21,7 +21,7 @@ export interface ResolvedTarget {
 }
 
 /**
- * Finds what to measure: a guest (by vmid or name), a storage (with its node, if it is a local one), or a node.
+ * Resolves the target: a guest (by vmid or name), a storage (plus its node, for local storage) or a node.
  *
  * Source: GET /cluster/resources.
  */

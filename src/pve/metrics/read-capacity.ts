@@ -13,12 +13,12 @@ const MAX_HISTORIES = 60;
 
 export interface StorageHistory {
   readonly storage: Storage;
-  /** Its usage over a month; undefined if not read. */
+  /** The storage's usage over the last month; undefined if not read. */
   readonly points: readonly Point[] | undefined;
 }
 
 /**
- * The usage of storages over the last month: one request per storage, even if it is shared.
+ * Reads storage usage over the last month. Sends one request per storage, even if it is shared.
  *
  * Source: GET /nodes/{node}/storage/{storage}/rrddata?timeframe=month.
  */
@@ -54,12 +54,12 @@ export async function readStorageHistories(
 export interface ThinPoolUse extends ThinPool {
   readonly node: string;
   readonly storages: readonly string[];
-  /** Total size in bytes to which its volumes could grow; undefined if not all of them could be read. */
+  /** Total provisioned size of the pool's volumes, in bytes; undefined unless all volumes could be read. */
   readonly provisioned: number | undefined;
 }
 
 /**
- * Thin pools of the online nodes. If the token can see all guest disks, also the size to which their volumes could grow.
+ * Reads the thin pools on the online nodes, including their provisioned size if the token can see all guest disks.
  *
  * Source: GET /nodes/{node}/disks/lvmthin (Sys.Audit on /), /nodes/{node}/storage/{storage}/content (rows need VM.Config.Disk).
  */
@@ -104,7 +104,7 @@ export async function readThinPoolUse(
   const data = items.map(({ node, pool, on }): ThinPoolUse => {
     const sizes = on.map((s) => promised?.results.find((r) => r.item.node === node && r.item.storage === s)?.data);
     const known = sizes.length > 0 && sizes.every((s) => s !== undefined);
-    // Each storage in a pool lists all of the pool's volumes, so every volume must count once.
+    // Every storage on a pool lists all of the pool's volumes, so deduplicate them.
     const volumes = new Map(sizes.flatMap((s) => [...(s ?? [])]));
     return {
       ...pool,
@@ -125,7 +125,7 @@ function storagesOn(pool: ThinPool, node: string, thin: readonly StorageDefiniti
 }
 
 /**
- * A week of measurements of each guest: one request per guest.
+ * Reads a week of metrics for each guest, with one request per guest.
  *
  * Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/rrddata?timeframe=week.
  */

@@ -11,7 +11,7 @@ export interface SpaceOutlook {
   readonly storage: Storage;
   /** Bytes that can still be written. */
   readonly free: number;
-  /** Seconds until it is full; undefined without a reliable forecast. */
+  /** Seconds until the storage is full; undefined without a reliable forecast. */
   readonly fullIn: number | undefined;
 }
 
@@ -36,7 +36,7 @@ export function outlookCost(storages: readonly Storage[]): number {
   return storages.length === 0 ? 0 : Math.max(1, homes.size) + storages.length;
 }
 
-/** The free space on storages, and when it will run out. */
+/** Reads each storage's free space and forecasts when it will run out. */
 export async function readSpaceOutlooks(
   call: Call,
   storages: readonly Storage[],

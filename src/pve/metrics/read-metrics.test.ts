@@ -4,7 +4,7 @@ import { ApiError } from '../../api/errors.ts';
 import { parsePoints, readMetrics } from './read-metrics.ts';
 
 describe('points', () => {
-  test('accepts numbers as text, sorts by time, and drops duplicates and junk', () => {
+  test('accepts numeric strings, sorts by time, and drops duplicates and junk', () => {
     const points = parsePoints([
       { time: '120', pressurecpusome: '0.50', cpu: 0.2, note: 'x', mem: null },
       { time: 60 },
@@ -20,7 +20,7 @@ describe('points', () => {
     ]);
   });
 
-  test('only the newest point is dropped while it is empty', () => {
+  test('drops an empty point only if it is the newest', () => {
     expect(parsePoints([{ time: 60, cpu: 1 }, { time: 120 }, { time: 180 }]).map((p) => p.time)).toEqual([60, 120]);
     expect(parsePoints([{ time: 60 }])).toEqual([]);
     expect(() => parsePoints(null)).toThrow('not a list');
@@ -48,7 +48,7 @@ test('sends one request to the right endpoint', async () => {
   ]);
 });
 
-test('a storage that was never reached has no history, which is not an API failure', async () => {
+test('a storage that has never been reachable has no history, which is not an API failure', async () => {
   const call = stubCall(() => {
     throw new ApiError('not-found', "RRD error: opening '/var/lib/x/pve1/usbdisk': No such file or directory");
   });

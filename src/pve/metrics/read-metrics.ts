@@ -7,7 +7,7 @@ import type { GuestType } from '../inventory/read-inventory.ts';
 export const TIMEFRAMES = ['hour', 'day', 'week', 'month', 'year', 'decade'] as const;
 export type Timeframe = (typeof TIMEFRAMES)[number];
 
-/** What was measured. */
+/** The node, guest or storage that the metrics belong to. */
 export type MetricsTarget =
   | { readonly kind: 'node'; readonly node: string }
   | { readonly kind: 'guest'; readonly node: string; readonly vmid: number; readonly type: GuestType }
@@ -17,13 +17,13 @@ export type MetricsTarget =
 export type Unit = 'share' | 'bytes' | 'rate' | 'number';
 
 export interface SeriesSpec {
-  /** The API's name for it. */
+  /** The series name in the API. */
   readonly name: string;
   readonly unit: Unit;
   /** Name of the series that holds its upper limit. */
   readonly limit?: string;
   readonly byDefault?: true;
-  /** A percentage in the API's answer, a fraction in ours. */
+  /** Set if the API returns a percentage, which we convert to a fraction. */
   readonly percent?: true;
   /** The threshold at which check_health warns, as a fraction of the limit. */
   readonly warns?: ThresholdName;
@@ -38,7 +38,7 @@ const PRESSURE: readonly SeriesSpec[] = [
   'pressurememoryfull',
 ].map((name) => ({ name, unit: 'share', percent: true }));
 
-/** All series by kind, in the order of the answer. CPU is a fraction of all cores of the node or guest. */
+/** All series for each target type, in display order. CPU usage is a fraction of the node's or guest's total cores. */
 export const SERIES: Readonly<Record<MetricsTarget['kind'], readonly SeriesSpec[]>> = {
   node: [
     { name: 'cpu', unit: 'share', byDefault: true, warns: 'cpu-warning' },
@@ -59,7 +59,7 @@ export const SERIES: Readonly<Record<MetricsTarget['kind'], readonly SeriesSpec[
     ...PRESSURE,
     { name: 'mem', unit: 'bytes', limit: 'maxmem', byDefault: true, warns: 'guest-memory' },
     { name: 'memhost', unit: 'bytes' },
-    // The host doesn't know how full a virtual machine's disk is: only containers have this.
+    // Containers only, because the host doesn't know a VM's disk usage.
     { name: 'disk', unit: 'bytes', limit: 'maxdisk', byDefault: true },
     { name: 'netin', unit: 'rate', byDefault: true },
     { name: 'netout', unit: 'rate', byDefault: true },
@@ -77,8 +77,8 @@ export interface Point {
 }
 
 /**
- * Measurements in one request, oldest first. The entry node has the history of all nodes and guests, even of offline ones. The
- * history of a storage comes from the node in the path.
+ * Reads metrics in one request, oldest first. The entry node holds the history of all nodes and guests, even offline ones. Storage
+ * history comes from the node in the path.
  *
  * Source: GET /nodes/{node}/rrddata, /nodes/{node}/{qemu,lxc}/{vmid}/rrddata, /nodes/{node}/storage/{storage}/rrddata.
  */
@@ -110,8 +110,8 @@ function withoutZeroDiskUsage(point: Point): Point {
 }
 
 /**
- * Points with numeric values (container pressure arrives as strings), sorted, one per timestamp. The newest point is dropped if it
- * is empty: its interval hasn't ended yet, so it isn't a gap.
+ * Parses, sorts and deduplicates points, converting values to numbers (container pressure arrives as strings). An empty final point
+ * is dropped rather than treated as a gap, because its interval hasn't ended yet.
  */
 export function parsePoints(data: unknown): readonly Point[] {
   const points = new Map<number, Point>();

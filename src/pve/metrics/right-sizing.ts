@@ -1,7 +1,7 @@
 import { quantile } from './forecast.ts';
 import type { Point } from './read-metrics.ts';
 
-/** How much of its CPUs and memory a guest used (fractions 0..1), and advice on its size. */
+/** A guest's CPU and memory utilisation (0..1), with sizing advice. */
 export interface Sizing {
   readonly cpuTypical: number | undefined;
   readonly cpuMost: number | undefined;
@@ -21,16 +21,16 @@ export interface SizedGuest {
 
 const DAY = 86_400;
 const GIB = 2 ** 30;
-/** With fewer days of measurements, there is no advice. */
+/** Minimum days of data needed to give advice. */
 const MIN_DAYS = 3;
-/** A guest with fewer cores never counts as having too many. */
+/** Guests with fewer cores than this are never advised to reduce them. */
 const MIN_CORES = 4;
-/** The recommended size, as a multiple of the highest use. */
+/** The recommended size, as a multiple of peak usage. */
 const HEADROOM = 1.5;
 
 /**
- * Whether a guest is oversized or undersized, by its own measurements: the 95th percentile counts as typical use, the 99th as
- * maximum (to ignore brief spikes). A guest is too large if half of what it has would be enough, including headroom.
+ * Works out from a guest's metrics whether it is oversized or undersized. The 95th percentile is taken as typical usage and the
+ * 99th as the peak, to ignore brief spikes. A guest is oversized if half its allocation would be enough, including headroom.
  */
 export function sizingOf(guest: SizedGuest, points: readonly Point[]): Sizing {
   const cpu = points.flatMap((p) => p.values.get('cpu') ?? []);
@@ -62,7 +62,7 @@ function cpuAdvice(guest: SizedGuest, { cpuTypical, cpuMost }: Pick<Sizing, 'cpu
 function memoryAdvice(guest: SizedGuest, most: number | undefined): readonly string[] {
   const { memory, type } = guest;
   if (memory === undefined || most === undefined) return [];
-  // A virtual machine that doesn't report its caches always looks full, so that proves nothing.
+  // A VM that doesn't report its cache usage always appears to be out of memory, so this advice is for containers only.
   if (most >= 0.95) return type === 'lxc' ? ['needs more memory'] : [];
   const enough = Math.ceil((most * memory * HEADROOM) / (GIB / 2)) * (GIB / 2);
   return memory >= 2 * GIB && most > 0 && enough <= memory / 2

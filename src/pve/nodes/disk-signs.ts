@@ -10,8 +10,8 @@ const COUNTERS: readonly { readonly named: RegExp; readonly what: string }[] = [
 ];
 
 /**
- * Signs of failure such as `2216 reallocated sectors`. A disk with such errors may still pass its SMART health check. ATA disks
- * report a table; NVMe and SAS disks report plain text.
+ * Lists signs of failure such as `2216 reallocated sectors`. A disk with such errors may still pass its SMART health check. ATA
+ * disks report a table; NVMe and SAS disks report plain text.
  */
 export function smartWarnings({ attributes, text }: Pick<Smart, 'attributes' | 'text'>): readonly string[] {
   const reported = [...attributes.map(({ name, raw }) => ({ name, raw: raw ?? '' })), ...linesOf(text)];
@@ -35,7 +35,7 @@ interface Line {
   readonly raw: string;
 }
 
-/** Lines of the form `Temperature:   41 Celsius`. */
+/** Parses lines such as `Temperature: 41 Celsius`. */
 function linesOf(text: string | undefined): readonly Line[] {
   return [...(text ?? '').matchAll(/^([^:\n]+):[ \t]+(\S.*)$/gm)].map(([, name = '', raw = '']) => ({ name: name.trim(), raw }));
 }

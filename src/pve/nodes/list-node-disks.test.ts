@@ -81,26 +81,26 @@ describe('list_node_disks', () => {
     [{ node: 'pve1', smart: '../../etc/shadow' }, /is not a disk/],
     [{ smart: '/dev/sda' }, /Which node has \/dev\/sda\? Give node=\.\nNext: pve1, pve2/],
     [{ node: 'pve9' }, /There is no node "pve9"/],
-  ])('%j is refused with a hint', async (args, words) => {
+  ])('rejects %j with a hint', async (args, words) => {
     const { text, isError } = await h.call('list_node_disks', args);
     expect(isError).toBe(true);
     expect(text).toMatch(words);
   });
 
-  test('without privileges, disks are reported as hidden, not as none', async () => {
+  test('without privileges, disks are reported as hidden, not absent', async () => {
     const { text } = await callAs(h.demo, 'noacl', 'list_node_disks', { node: 'pve1' });
     expect(text.split('\n')[0]).toBe("Node pve1: this token can't see its disks");
     expect(text).toContain('needs Sys.Audit on /');
     expect(text).not.toContain('## disks');
   });
 
-  test('without the disks section, the first line counts what was read', async () => {
+  test('without the disks section, the first line summarises the other sections', async () => {
     const { text } = await h.call('list_node_disks', { node: 'pve1', sections: ['lvm', 'directories'] });
     expect(text.split('\n')[0]).toMatch(/^Node pve1: \d+ volume groups?, \d+ mounted director(?:y|ies)$/);
   });
 
-  test('a failed list drops only its own section', async () => {
-    // Answers are cached for a minute, so this needs another session.
+  test('a failed request affects only one section', async () => {
+    // Responses are cached for a minute, so use a new session.
     const fresh = await openHarness({ demo: h.demo });
     const off = h.demo.faults.add({ kind: 'status-500', match: '/nodes/pve1/disks/zfs' });
     const { text } = await fresh.call('list_node_disks', { node: 'pve1' });

@@ -116,7 +116,7 @@ export const listNodeDisks = defineTool({
     const out = await eachNode(call, nodes, (c, name) => readNodeDisks(c, name, wanted, health));
     const parts = out.results.map(({ data }) => data.data);
     const smart = path === undefined || only === undefined ? NOTHING : await readSmartOf(call, only, path, parts[0]?.disks);
-    /** Rows of all nodes; undefined if none could be read. */
+    /** Collects the rows from all nodes. Returns undefined if no node could be read. */
     const rows = <T>(pick: (part: NodeDisks) => readonly T[] | undefined) => {
       const found = parts.flatMap(
         (part) => pick(part)?.map((row) => ({ ...row, node: args.node === undefined ? part.node : undefined })) ?? [],

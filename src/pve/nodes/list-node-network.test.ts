@@ -29,7 +29,7 @@ describe('list_node_network', () => {
     });
     expect(byName.get('bond0')).toMatchObject({ ports: 'enp5s0, enp6s0', bond: '802.3ad, layer3+4' });
     expect(byName.get('eno1.50')).toMatchObject({ vlan: '50 on eno1', mtu: '9000', active: 'no' });
-    // Inventory, interfaces, and the token's rights.
+    // Inventory, interfaces and the token's privileges.
     expect(stats.requests).toBeLessThanOrEqual(7);
   });
 
@@ -85,7 +85,7 @@ describe('list_node_network', () => {
     expect(second.text).toContain('enp5s0\nenp6s0\nvmbr0\nvmbr1\nwlp7s0');
   });
 
-  test('an offline node is not asked', async () => {
+  test('does not query an offline node', async () => {
     const before = h.demo.requests.length;
     const { text, isError } = await h.call('list_node_network', { node: 'pve3' });
     expect(isError).toBe(true);

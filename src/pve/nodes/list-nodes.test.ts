@@ -40,7 +40,7 @@ describe('list_nodes', () => {
     expect(text).toContain('Hidden: guests: needs VM.Audit on /vms');
   });
 
-  test('a standalone node is listed without a problem', async () => {
+  test('lists a standalone node and reports no problems', async () => {
     const alone = await openHarness({ standalone: true });
     const { text } = await alone.call('list_nodes');
     expect(text).toMatch(/^1 nodes?, 1 online/);

@@ -17,7 +17,7 @@ test.each([
   ['/dev/sdb1', '/dev/sdb'],
   ['scsi-SATA_MODEL_S5Y1', '/dev/sdb'],
   ['ata-MODEL_C3', undefined],
-])('finds the disk that ZFS calls %s', (name, path) => {
+])('finds the disk for ZFS device %s', (name, path) => {
   const disks = parseDisks(
     [
       { devpath: '/dev/sda', by_id_link: '/dev/disk/by-id/ata-MODEL_A1' },
@@ -74,7 +74,7 @@ test.each(['sda', '/dev/sda', '/dev/nvme0n1', '/dev/mapper/x1'])('%s is a device
   expect(devicePath(name)).toMatch(/^\/dev\/[A-Za-z0-9/]+$/);
 });
 
-test.each(['../etc/passwd', '/dev/../sda', '/dev/sda;x', '/dev/sda?x=1', '', '/dev/', '/dev/sd a'])('%j is refused', (name) => {
+test.each(['../etc/passwd', '/dev/../sda', '/dev/sda;x', '/dev/sda?x=1', '', '/dev/', '/dev/sd a'])('rejects %j', (name) => {
   expect(() => devicePath(name)).toThrow(/is not a disk/);
 });
 
@@ -152,7 +152,7 @@ test('reads ZFS pools, and lists only devices with faults', () => {
   expect(parseZfsDetail(null).faults).toEqual([]);
 });
 
-test('an extremely deep tree is cut off', () => {
+test('truncates an extremely deep tree', () => {
   let tree: Record<string, unknown> = { name: 'leaf', state: 'FAULTED', leaf: 1 };
   for (let i = 0; i < 5_000; i += 1) tree = { name: `n${i}`, children: [tree] };
   expect(parseZfsDetail(tree).faults).toEqual([]);

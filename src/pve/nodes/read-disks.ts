@@ -15,16 +15,16 @@ export interface Disk {
   readonly size: number | undefined;
   /** `ssd`, `hdd`, `nvme`, `usb`, `unknown`. */
   readonly type: string | undefined;
-  /** Its use: `LVM`, `ZFS`, `ext4`, `BIOS boot`, `Ceph OSD 3`, ...; undefined if it is free. */
+  /** What the disk is used for: `LVM`, `ZFS`, `ext4`, `BIOS boot`, `Ceph OSD 3`, ...; undefined if unused. */
   readonly use: string | undefined;
   /** `PASSED`, `OK`, `FAILED!`, ...; undefined if not read or not reported. */
   readonly health: string | undefined;
-  /** Remaining fraction 0..1 of its lifetime; undefined if not read or not reported. */
+  /** Remaining lifetime, 0..1; undefined if not read or not reported. */
   readonly lifeLeft: number | undefined;
 }
 
 /**
- * Disks of a node. Without `health`, the node doesn't query the disks themselves, because that can wake sleeping ones.
+ * Lists a node's disks. SMART is only queried if `health` is set, because it can wake sleeping disks.
  *
  * Source: GET /nodes/{node}/disks/list (Sys.Audit on /).
  */
@@ -105,7 +105,7 @@ export interface SmartAttribute {
   readonly worst: string | undefined;
   readonly threshold: string | undefined;
   readonly raw: string | undefined;
-  /** The disk's own verdict, or ours if a value is at or below its threshold; undefined while it is fine. */
+  /** The failure status, either reported by the disk or inferred from a value at or below the threshold; undefined if healthy. */
   readonly failed: string | undefined;
 }
 
@@ -118,7 +118,7 @@ export interface Smart {
   readonly text: string | undefined;
 }
 
-/** `sda` and `/dev/sda` both name a disk. Anything else is refused before it is sent. */
+/** Normalises `sda` or `/dev/sda` to a device path. Rejects any other format before a request is sent. */
 export function devicePath(disk: string): string {
   const path = disk.startsWith('/dev/') ? disk : `/dev/${disk}`;
   if (/^\/dev\/[A-Za-z0-9][A-Za-z0-9/]{0,60}$/.test(path)) return path;
@@ -128,7 +128,7 @@ export function devicePath(disk: string): string {
 }
 
 /**
- * SMART values of one disk, which must be one that the node lists.
+ * Reads a disk's SMART values. The disk must be in the node's disk list.
  *
  * Source: GET /nodes/{node}/disks/smart (Sys.Audit on /).
  */
@@ -186,7 +186,7 @@ export async function readVolumeGroups(call: Call, node: string): Promise<readon
   return parseVolumeGroups((await call.get('/nodes/{node}/disks/lvm', { node })).data);
 }
 
-/** The answer is a tree: groups below the root, devices below a group. */
+/** The response is a tree, with volume groups under the root and devices under each group. */
 export function parseVolumeGroups(data: unknown): readonly VolumeGroup[] {
   return namedRows(listOf(rawOf(data)['children'], 'volume groups'), 'name', (name, row) => ({
     name,
@@ -238,7 +238,7 @@ export function parseThinPools(data: unknown): readonly ThinPool[] {
 
 export interface ZfsPool {
   readonly name: string;
-  /** Only `ONLINE` is good; others are `DEGRADED`, `FAULTED`, `SUSPENDED`, ... */
+  /** `ONLINE` if healthy, otherwise `DEGRADED`, `FAULTED`, `SUSPENDED`, ... */
   readonly health: string | undefined;
   /** Bytes. */
   readonly size: number | undefined;
@@ -290,7 +290,7 @@ export interface ZfsDetail {
   readonly faults: readonly ZfsFault[];
 }
 
-/** Names that ZFS allows but that aren't safe in an API path (`my pool`) are not sent. */
+/** Pool names that are safe in an API path. ZFS also allows names such as `my pool`, which are never sent. */
 const PLAIN_NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;
 
 /** Source: GET /nodes/{node}/disks/zfs/{name} (Sys.Audit on /). */
@@ -336,7 +336,7 @@ function leaves(row: Raw, depth: number): readonly ZfsFault[] {
   ];
 }
 
-/** A directory that the node mounts with its own systemd unit. */
+/** A directory mounted by a dedicated systemd unit. */
 export interface MountedDirectory {
   readonly path: string;
   readonly device: string | undefined;

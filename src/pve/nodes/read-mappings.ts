@@ -19,7 +19,7 @@ export interface MappingEntry {
 const MAPPINGS = ['pci', 'usb', 'dir'] as const;
 
 /**
- * Device mappings of the cluster.
+ * Reads the cluster's resource mappings.
  *
  * Source: GET /cluster/mapping/{pci|usb|dir} (8.0+, directories 8.4+; rows need Mapping.Audit).
  */
@@ -48,7 +48,7 @@ export function parseMappings(data: unknown, kind: MappingEntry['kind']): readon
     .flatMap((row) => {
       const id = cleaned(row['id']);
       if (id === undefined) return [];
-      // The API encodes these descriptions in UTF-8 twice, which `oneLineOf` repairs.
+      // The API double-encodes these descriptions as UTF-8, which `oneLineOf` repairs.
       const comment = oneLineOf(row['description'], 120);
       const entries: readonly unknown[] = Array.isArray(row['map']) ? row['map'] : [];
       return entries.map((entry) => {

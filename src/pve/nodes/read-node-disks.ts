@@ -39,7 +39,7 @@ export interface CheckedDisk extends Disk {
   readonly errors: readonly string[] | undefined;
 }
 
-/** The disks of a node and everything built on them; a part is undefined if it was not requested or is unreadable. */
+/** A node's disks and the storage built on them. A field is undefined if it wasn't requested or couldn't be read. */
 export interface NodeDisks {
   readonly node: string;
   readonly disks: readonly CheckedDisk[] | undefined;
@@ -50,7 +50,7 @@ export interface NodeDisks {
   readonly directories: readonly MountedDirectory[] | undefined;
 }
 
-/** @param health whether to ask the disks themselves for their health, which can wake sleeping ones */
+/** @param health whether to query SMART health, which can wake sleeping disks */
 export async function readNodeDisks(
   call: Call,
   node: string,
@@ -93,7 +93,7 @@ async function readDetails(
   node: string,
   pools: readonly ZfsPool[],
 ): Promise<Reading<ReadonlyMap<string, ZfsDetail>>> {
-  // Pools with a problem first.
+  // Unhealthy pools first.
   const ordered = [...pools].sort((a, b) => Number(a.health === 'ONLINE') - Number(b.health === 'ONLINE'));
   const out = await fanOut(
     call,
@@ -108,13 +108,13 @@ async function readDetails(
   return { data: new Map(out.results.map((r) => [r.item.name, r.data])), ...mergeGaps(out.gaps, cut) };
 }
 
-/** A disk can pass its health check and still lose sectors, which only its SMART values show. */
+/** Reads the SMART error counters, because a disk can pass its health check and still have bad sectors. */
 async function readCounters(
   call: Call,
   node: string,
   disks: readonly Disk[],
 ): Promise<Reading<ReadonlyMap<string, readonly string[]>>> {
-  // Disks that report no health have no counters either.
+  // Disks with no health status have no counters either.
   const withHealth = disks.filter((disk) => disk.health !== undefined);
   const out = await fanOut(
     call,

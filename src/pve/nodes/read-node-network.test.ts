@@ -43,7 +43,7 @@ describe('parseInterfaces', () => {
     expect(eth?.addresses).toEqual(['10.0.0.5/24']);
   });
 
-  test('a bridge can have no ports, and missing flags mean no', () => {
+  test('a bridge may have no ports, and missing flags default to false', () => {
     const [bridge] = parseInterfaces([{ iface: 'vmbr1', type: 'bridge', bridge_ports: 'none', exists: null }]);
     expect(bridge).toMatchObject({ ports: [], active: false, autostart: false, vlanAware: false, exists: undefined });
   });
@@ -66,7 +66,7 @@ describe('parseInterfaces', () => {
   });
 });
 
-test('counts the changed lines of a diff without its header', () => {
+test('counts the changed lines in a diff, ignoring the header', () => {
   const diff =
     '--- /etc/network/interfaces\n+++ /etc/network/interfaces.new\n@@ -1 +1,2 @@\n-\tmtu 9000\n+\tmtu 1500\n+\n auto lo\n';
   expect(parsePendingNetwork(diff)).toEqual({ added: 2, removed: 1, diff });

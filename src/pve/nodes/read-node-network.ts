@@ -6,7 +6,7 @@ import { cleaned, namedRows } from '../../api/shown-text.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
 
-/** A network interface from the node's configuration, or found on the node (an unconfigured card). */
+/** A configured network interface, or an unconfigured NIC detected on the node. */
 export interface NodeInterface {
   readonly name: string;
   /** `eth`, `bridge`, `bond`, `vlan`, `alias`, `OVSBridge`, `OVSBond`, `OVSPort`, `OVSIntPort`, `vnet`, `fabric`, ... */
@@ -23,7 +23,7 @@ export interface NodeInterface {
   readonly gateways: readonly string[];
   /** Ports of a bridge or members of a bond. */
   readonly ports: readonly string[];
-  /** Its Open vSwitch bridge. */
+  /** The Open vSwitch bridge that the interface belongs to. */
   readonly bridge: string | undefined;
   readonly bond: string | undefined;
   readonly vlanId: number | undefined;
@@ -52,8 +52,8 @@ export interface NodeNetwork {
 }
 
 /**
- * A node's network configuration. Tokens without SDN.Audit (or SDN.Use) on the zone of local bridges silently get no bridges, so
- * these are reported as hidden.
+ * Reads a node's network configuration. Without SDN.Audit (or SDN.Use) on the local network zone, the API silently omits bridges,
+ * so they are reported as hidden.
  *
  * Source: GET /nodes/{node}/network (any user).
  */
@@ -111,7 +111,7 @@ function address(row: Raw, family: '' | '6'): string | undefined {
   return bare === undefined || mask === undefined || bare.includes('/') ? bare : `${bare}/${mask}`;
 }
 
-/** The VLAN of an Open vSwitch port: from its own field, otherwise from the options (`tag=77`). */
+/** Returns an Open vSwitch port's VLAN tag from `ovs_tag`, falling back to the options (`tag=77`). */
 function ovsTag(row: Raw): string | undefined {
   return textOf(row['ovs_tag']) ?? /(?:^|[\s,])tag=(\d{1,4})\b/.exec(lines(row['ovs_options']).join(' '))?.[1];
 }

@@ -13,7 +13,7 @@ import {
 import { compareVersions, kernelPending, parseNodeVersions } from './read-node-versions.ts';
 
 describe('parseNodeStatus', () => {
-  test('numbers can come as text, and the number of sockets can be missing', () => {
+  test('accepts numeric strings and a missing socket count', () => {
     const status = parseNodeStatus({
       cpu: '0.25',
       wait: 0,
@@ -46,12 +46,12 @@ describe('parseNodeStatus', () => {
     });
   });
 
-  test('7.4 reports the kernel only as part of a text, and no boot mode', () => {
+  test('7.4 reports the kernel only within a version string, and has no boot mode', () => {
     const status = parseNodeStatus({ kversion: 'Linux 5.15.158-2-pve #1 SMP', pveversion: 'pve-manager/7.4-19/abc' });
     expect(status).toMatchObject({ kernel: '5.15.158-2-pve', manager: '7.4-19', boot: undefined, secureBoot: undefined });
   });
 
-  test.each([undefined, null, [], 'text', 7])('%s is read as a status without values', (data) => {
+  test.each([undefined, null, [], 'text', 7])('parses %s as an empty status', (data) => {
     expect(parseNodeStatus(data)).toMatchObject({ load: [], memory: { used: undefined, total: undefined } });
   });
 });
@@ -96,7 +96,7 @@ describe('parseNodeClock', () => {
     expect(clock.aheadOfEntry).toBe(48);
   });
 
-  test('without a date in the response, only our own clock can be compared', () => {
+  test('compares only with the local clock if the response has no date', () => {
     expect(parseNodeClock({ time: 1_800_000_005 }, now + 500, 0, undefined)).toMatchObject({ ahead: 5, aheadOfEntry: undefined });
     expect(parseNodeClock({}, now, 0, 0)).toMatchObject({ ahead: undefined, aheadOfEntry: undefined, time: undefined });
   });
@@ -126,7 +126,7 @@ describe('versions', () => {
     expect(versions.manager).toBe('9.2.4');
   });
 
-  test('the newest kernel is the highest installed version, compared by number', () => {
+  test('the newest kernel is the highest installed version, compared numerically', () => {
     const versions = parseNodeVersions(rows);
     expect(versions.newestKernel).toBe('6.17.4-2-pve');
     expect(kernelPending(versions.runningKernel, versions.newestKernel)).toBe(true);
@@ -144,7 +144,7 @@ describe('versions', () => {
   });
 });
 
-test('reads a missing subscription, and one with numbers as text', () => {
+test('handles a missing subscription and numeric strings', () => {
   expect(parseSubscription({ status: 'NotFound', message: 'There is no subscription key' })).toMatchObject({
     status: 'notfound',
     key: undefined,
@@ -181,7 +181,7 @@ test('pressure is a fraction from the newest sample, and missing on older releas
   expect(parsePressure([{ time: 1_796_025_120, cpu: 0.2 }])).toBeUndefined();
 });
 
-test('notes are kept apart from the settings', () => {
+test('returns the notes separately from the settings', () => {
   const config = parseNodeConfig({ wakeonlan: 'mac=AA', description: 'two\nlines\n', digest: 'abc', 'startall-onboot-delay': 5 });
   expect([...config.values]).toEqual([
     ['startall-onboot-delay', '5'],
@@ -190,7 +190,7 @@ test('notes are kept apart from the settings', () => {
   expect(config.notes).toBe('two\nlines\n');
 });
 
-test('traffic counters can come as text', () => {
+test('accepts traffic counters as strings', () => {
   expect(parseNetstat([{ vmid: '101', dev: 'net0', in: '7', out: '0' }, { vmid: 100, dev: 'net0' }, 3])).toEqual([
     { vmid: 100, device: 'net0', received: undefined, sent: undefined },
     { vmid: 101, device: 'net0', received: 7, sent: 0 },

@@ -10,15 +10,15 @@ export interface Usage {
   readonly total: number | undefined;
 }
 
-/** What a node reports about itself. */
+/** A node's self-reported status. */
 export interface NodeStatus {
   readonly cpuModel: string | undefined;
   readonly sockets: number | undefined;
-  /** Physical cores of all sockets. */
+  /** Total physical cores across all sockets. */
   readonly cores: number | undefined;
-  /** Logical CPUs, on which guests run. */
+  /** Logical CPUs available to guests. */
   readonly cpus: number | undefined;
-  /** Load averages of 1, 5 and 15 minutes. */
+  /** The 1, 5 and 15 minute load averages. */
   readonly load: readonly number[];
   readonly memory: Usage;
   readonly swap: Usage;
@@ -37,8 +37,8 @@ export interface NodeStatus {
 }
 
 /**
- * A node's live state, without its CPU usage: the API measures it since the last request to the same worker process, so it
- * starts at 0. The inventory has a steady value.
+ * Reads a node's live status. CPU usage is omitted because the API measures it since the previous request to the same worker
+ * process, so it starts at 0. Use the inventory's value instead.
  *
  * Source: GET /nodes/{node}/status (Sys.Audit on /nodes/{node}).
  */
@@ -73,7 +73,7 @@ function usageOf(value: unknown): Usage {
   return { used: numberOf(row['used']), total: numberOf(row['total']) };
 }
 
-/** `pve-manager/9.2.11/14a22df35955d97d` has the version in the middle. */
+/** Extracts the version from a string such as `pve-manager/9.2.11/14a22df35955d97d`. */
 function managerVersion(text: string | undefined): string | undefined {
   const parts = text?.split('/') ?? [];
   const version = parts.length > 1 ? parts[1] : parts[0];
@@ -95,13 +95,13 @@ export interface Service {
 /**
  * - `running`: running, or a one-shot service that has finished
  * - `failed`
- * - `stopped`: not running, enabled or not
- * - `absent`: not installed, which is normal (for example, there is only one time service)
+ * - `stopped`: not running, whether or not it is enabled
+ * - `absent`: not installed, which is normal (for example, a node has only one of the time sync services)
  */
 export type ServiceVerdict = 'running' | 'failed' | 'stopped' | 'absent';
 
 /**
- * The node's services, failed ones first.
+ * Lists the node's services, failed ones first.
  *
  * Source: GET /nodes/{node}/services (Sys.Audit on /nodes/{node}).
  */
@@ -166,7 +166,7 @@ export function parseSubscription(data: unknown): Subscription {
     product: cleaned(row['productname']),
     key: cleaned(row['key']),
     sockets: intOf(row['sockets']),
-    // Only the date: the time of day comes without a time zone.
+    // Keep only the date, because the time has no time zone.
     registered: cleaned(row['regdate'])?.split(' ')[0],
     due: cleaned(row['nextduedate']),
     checked: timeOf(row['checktime']),
@@ -192,18 +192,18 @@ export function parseDns(data: unknown): Dns {
   };
 }
 
-/** A node's clock compared with others. The API returns whole seconds, so a difference below two seconds means nothing. */
+/** A node's clock and its offsets. The API returns whole seconds, so offsets under two seconds are not significant. */
 export interface NodeClock {
   readonly timezone: string | undefined;
   /** The node's time, epoch seconds. */
   readonly time: number | undefined;
-  /** Seconds that the node is ahead of the machine this program runs on. */
+  /** How far the node's clock is ahead of the local clock, in seconds. */
   readonly ahead: number | undefined;
-  /** Seconds that the node is ahead of the entry node. */
+  /** How far the node's clock is ahead of the entry node's, in seconds. */
   readonly aheadOfEntry: number | undefined;
 }
 
-/** Source: GET /nodes/{node}/time (Sys.Audit on /nodes/{node}); the answering node's clock is in the Date header. */
+/** Source: GET /nodes/{node}/time (Sys.Audit on /nodes/{node}); the entry node's time comes from the Date header. */
 export async function readNodeClock(call: Call, node: string): Promise<NodeClock> {
   const asked = call.now();
   const response = await call.get('/nodes/{node}/time', { node });
@@ -211,9 +211,9 @@ export async function readNodeClock(call: Call, node: string): Promise<NodeClock
 }
 
 /**
- * @param askedMs when the node was asked, in epoch milliseconds by our clock
- * @param tookMs duration of the request; the node read its clock at some moment during it
- * @param entryOffsetMs milliseconds that the answering node is ahead of us
+ * @param askedMs when the request was sent, in epoch milliseconds on the local clock
+ * @param tookMs duration of the request; the node read its clock at some point during it
+ * @param entryOffsetMs how far the entry node's clock is ahead of ours, in milliseconds
  */
 export function parseNodeClock(data: unknown, askedMs: number, tookMs: number, entryOffsetMs: number | undefined): NodeClock {
   const row = rawOf(data);
@@ -231,7 +231,7 @@ export function parseNodeClock(data: unknown, askedMs: number, tookMs: number, e
   };
 }
 
-/** Pressure stall information: fractions 0..1 of the last minute in which tasks waited for the resource. */
+/** Pressure stall information: the fraction (0..1) of the last minute that tasks spent waiting for each resource. */
 export interface Pressure {
   /** Epoch seconds of the sample. */
   readonly time: number | undefined;
@@ -243,7 +243,7 @@ export interface Pressure {
 }
 
 /**
- * The newest pressure values of a node; undefined if the release doesn't record them (before 9.0).
+ * Reads a node's latest pressure values. Returns undefined on releases before 9.0, which don't record them.
  *
  * Source: GET /nodes/{node}/rrddata?timeframe=hour (Sys.Audit on /nodes/{node}).
  */
@@ -257,7 +257,7 @@ export function parsePressure(data: unknown): Pressure | undefined {
     .sort((a, b) => (timeOf(a['time']) ?? 0) - (timeOf(b['time']) ?? 0));
   const last = samples.at(-1);
   if (last === undefined) return undefined;
-  // Recorded in percent.
+  // The API reports percentages.
   const share = (key: string): number | undefined => {
     const value = numberOf(last[key]);
     return value === undefined ? undefined : value / 100;
@@ -273,7 +273,7 @@ export function parsePressure(data: unknown): Pressure | undefined {
 }
 
 export interface NodeConfig {
-  /** Notes with their line breaks; secrets hidden. */
+  /** The node's notes, with line breaks preserved and secrets redacted. */
   readonly notes: string | undefined;
   /** All other settings, each value on one line. */
   readonly values: ReadonlyMap<string, string>;
@@ -289,7 +289,7 @@ export function parseNodeConfig(data: unknown): NodeConfig {
   const values = new Map<string, string>();
   for (const key of Object.keys(row).sort(byText)) {
     const value = cleaned(row[key]);
-    // The digest is useful only for writing.
+    // The digest is only needed for updates.
     if (value !== undefined && key !== 'description' && key !== 'digest') values.set(cleanText(key), value);
   }
   return { notes: textOf(row['description']), values };
@@ -326,7 +326,7 @@ export function parseNetstat(data: unknown): readonly Traffic[] {
 }
 
 /**
- * A node's default backup settings, as single-line values.
+ * Reads a node's default backup settings as single-line values.
  *
  * Source: GET /nodes/{node}/vzdump/defaults (Datastore.Audit on the default storage).
  */

@@ -10,7 +10,7 @@ export interface Package {
   readonly candidate: string | undefined;
 }
 
-/** Proxmox VE's own packages on a node. */
+/** The core Proxmox VE packages on a node. */
 export interface NodeVersions {
   readonly packages: readonly Package[];
   readonly manager: string | undefined;
@@ -19,7 +19,7 @@ export interface NodeVersions {
 }
 
 /**
- * Versions of Proxmox VE's own packages.
+ * Reads the versions of the core Proxmox VE packages.
  *
  * Source: GET /nodes/{node}/apt/versions (Sys.Audit on /nodes/{node}).
  */
@@ -48,12 +48,14 @@ function packageOf(row: Raw): readonly Package[] {
   return [{ name, installed: isInstalled ? (cleaned(row['OldVersion']) ?? candidate) : undefined, candidate }];
 }
 
-/** `6.17.4-2-pve` from `proxmox-kernel-6.17.4-2-pve-signed`; undefined for a meta package and anything else. */
+/**
+ * Extracts `6.17.4-2-pve` from `proxmox-kernel-6.17.4-2-pve-signed`. Returns undefined for meta packages and non-kernel packages.
+ */
 function kernelOf(name: string): string | undefined {
   return /^(?:pve|proxmox)-kernel-(\d+\.\d+\.\d+-\d+-pve)(?:-signed)?$/.exec(name)?.[1];
 }
 
-/** Compares versions by their groups of digits: `6.17.4-2` is newer than `6.8.12-15`. */
+/** Compares versions numerically, segment by segment: `6.17.4-2` is newer than `6.8.12-15`. */
 export function compareVersions(a: string, b: string): number {
   const left = a.match(/\d+/g) ?? [];
   const right = b.match(/\d+/g) ?? [];

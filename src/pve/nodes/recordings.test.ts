@@ -3,7 +3,7 @@ import { RECORDED_ROLES } from '../../../test/recordings/recording-set.ts';
 import { openReplaySessions, type ReplaySessions } from '../../../test/recordings/replay-session.ts';
 import { recordOf, tableOf } from '../../../test/support/read-answer.ts';
 
-/** Tools for nodes and for the cluster as a whole, with arguments for which the API's answers were recorded. */
+/** Node and cluster tool calls for which API responses were recorded. */
 const CALLS: readonly (readonly [tool: string, args: Record<string, unknown>])[] = [
   ['get_cluster_overview', {}],
   ['search_inventory', { query: 'web' }],
@@ -22,7 +22,7 @@ const CALLS: readonly (readonly [tool: string, args: Record<string, unknown>])[]
   ['list_hardware', {}],
 ];
 
-describe('node and cluster tools with recorded answers of a real API', () => {
+describe('node and cluster tools against responses recorded from a real API', () => {
   let sessions: ReplaySessions;
   beforeAll(async () => {
     sessions = await openReplaySessions();
@@ -30,7 +30,7 @@ describe('node and cluster tools with recorded answers of a real API', () => {
   afterAll(() => sessions.close());
   const ask: ReplaySessions['ask'] = (...what) => sessions.ask(...what);
 
-  test.each(RECORDED_ROLES)('as %s, every call gets an answer or a known kind of error, and no secret is shown', async (role) => {
+  test.each(RECORDED_ROLES)('as %s, every call returns an answer or a known error type, and leaks no secrets', async (role) => {
     for (const [tool, args] of CALLS) {
       const { text, errorKind } = await ask(role, tool, args);
       expect(['forbidden', 'not-found', undefined], `${tool} ${JSON.stringify(args)}: ${text}`).toContain(errorKind);
@@ -45,7 +45,7 @@ describe('node and cluster tools with recorded answers of a real API', () => {
     expect(text).toContain('Problem: pve3 (node-unreachable)');
   });
 
-  test('reads numbers as text, and reports a failed service and a node that only looks online', async () => {
+  test('parses numeric strings, and reports a failed service and a node that only appears to be online', async () => {
     const { text } = await ask('readonly', 'get_node_status', { node: 'pve1' });
     expect(recordOf(text, 'status')).toMatchObject({ cpus: '2', boot: 'legacy-bios', pve_manager: '9.2.11' });
     expect(tableOf(text, 'services_not_running').map((s) => [s['service'], s['state']])).toContainEqual(['pve-ha-lrm', 'failed']);
@@ -70,13 +70,13 @@ describe('node and cluster tools with recorded answers of a real API', () => {
     expect(tableOf(text, 'lvmthin')[0]?.['pool']).toBe('pve/data');
   });
 
-  test('a pool lists its own members, and names nested pools', async () => {
+  test('a pool lists its direct members and nested pools', async () => {
     const { text } = await ask('readonly', 'list_pools', { pool: 'prod' });
     expect(tableOf(text, 'guests').map((g) => g['vmid'])).toEqual(['100', '101', '200']);
     expect(recordOf(text, 'pool')['nested']).toBe('prod/web');
   });
 
-  test('mapping descriptions that arrive encoded twice are decoded', async () => {
+  test('decodes double-encoded mapping descriptions', async () => {
     const { text } = await ask('readonly', 'list_hardware', {});
     expect(tableOf(text, 'mappings').find((m) => m['mapping'] === 'gpu-a')).toMatchObject({ comment: 'RTX – A', present: 'no' });
   });

@@ -20,7 +20,7 @@ describe('get_guest, section migration', () => {
     return { text, targets, obstacles, verdict: recordOf(text, 'migration'), requests: by.demo.requests.slice(from) };
   };
 
-  test('a VM on shared storage can move live', async () => {
+  test('a VM on shared storage can be live-migrated', async () => {
     const { text, targets, verdict } = await ask(124);
     expect(text).toContain('can migrate live to pve1');
     expect(verdict).toEqual({ live_migration: 'yes', offline_migration: 'yes', ha_recovery: 'yes' });
@@ -53,7 +53,7 @@ describe('get_guest, section migration', () => {
     expect(obstacles.filter((o) => o.startsWith('blocks'))).toEqual(blocking);
   });
 
-  test('names the obstacles on the target: storage, bridge, free space and HA rules', async () => {
+  test('lists the blockers on the target node: storage, bridge, free space and HA rules', async () => {
     const remarks = (await ask(100)).targets.get('pve2')?.['remarks'] ?? '';
     for (const words of [
       'storage nas-media is not available',
@@ -67,7 +67,7 @@ describe('get_guest, section migration', () => {
     expect((await ask(122)).verdict).toMatchObject({ live_migration: 'yes', ha_recovery: 'no', data_to_copy: '100 GiB' });
   });
 
-  test("if the configuration can't be read, migration is unknown, never possible", async () => {
+  test("if the configuration can't be read, migration is reported as unknown rather than possible", async () => {
     const refused = await ask(200);
     expect(refused.text).toContain("can't tell whether it can migrate");
     expect(refused.text).toContain('needs VM.Config.Options on /vms/200');
@@ -117,7 +117,7 @@ describe('get_guest, section migration', () => {
     expect(both.text).toContain('## migration');
   });
 
-  test('the structured form is typed, and no secrets are shown', async () => {
+  test('structured output is typed and contains no secrets', async () => {
     const { structured, text } = await h.call('get_guest', { vmid: 101, sections: ['migration'] }, { form: 'structured' });
     expect(structured).toMatchObject({ migration: { live_migration: 'no', data_to_copy_bytes: expect.any(Number) } });
     for (const canary of h.demo.canaries) expect(text).not.toContain(canary);

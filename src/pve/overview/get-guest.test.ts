@@ -53,7 +53,7 @@ describe('get_guest', () => {
     ]);
   });
 
-  test("a guest that can't start says why in the first line", async () => {
+  test("explains in the first line why a guest can't start", async () => {
     const first = async (harness: Harness, vmid: number) => (await harness.call('get_guest', { vmid })).text.split('\n')[0];
     expect(await first(h, 106)).toContain("stopped; CAN'T START: scsi0 is on nosuchstore, which is not defined;");
     expect(await first(h, 110)).toContain("stopped; CAN'T START: locked (backup);");
@@ -125,7 +125,7 @@ describe('get_guest', () => {
     expect(text).toContain('## users');
     expect(recordOf(text, 'guest')).toMatchObject({ host_name: 'web-01.demo.example', timezone: expect.stringContaining('UTC') });
     for (const title of ['## disks', '## tasks', '## nics', '## snapshots']) expect(text).not.toContain(title);
-    // Local storages of other nodes are searched as well.
+    // Other nodes' local storages are searched too.
     expect(h.demo.requests.some((r) => r.path === '/nodes/pve2/storage/local/prunebackups' && r.query['vmid'] === '100')).toBe(
       true,
     );
@@ -205,7 +205,7 @@ describe('get_guest', () => {
     );
   });
 
-  test("an agent that the token can't query is shown as enabled, not as silent", async () => {
+  test("an agent that the token can't query is shown as enabled, not as unresponsive", async () => {
     // An auditor lacks VM.Monitor, without which 8.4 refuses queries to the agent.
     const old = await openHarness({ release: '8.4' });
     const { text } = await old.call('get_guest', { vmid: 100 });
@@ -258,7 +258,7 @@ describe('get_guest', () => {
     expect(text).not.toContain('## disks');
   });
 
-  test('an agent that does not respond is asked once, and the rest is still shown', async () => {
+  test('an unresponsive agent is queried only once, and the other sections are still shown', async () => {
     const before = h.demo.requests.length;
     const { text } = await h.call('get_guest', { vmid: 122 });
     expect(h.demo.requests.slice(before).filter((r) => r.path.includes('/agent/')).length).toBe(1);
@@ -266,7 +266,7 @@ describe('get_guest', () => {
     expect(tableOf(text, 'disks').length).toBe(3);
   });
 
-  test('an old agent that lacks a command still provides the rest', async () => {
+  test('an old agent that does not support one command still provides the other data', async () => {
     const { text } = await h.call('get_guest', { vmid: 111 });
     expect(recordOf(text, 'guest')['os']).toContain('Windows');
     expect(text).toMatch(/^Problem: guest 111 .*guest-network-get-interfaces/m);
@@ -280,7 +280,7 @@ describe('get_guest', () => {
     ['/nodes/pve1/storage/pbs-main', 'nas-backup'],
     ['/nodes/pve1/qemu/100/agent', '## nics'],
     ['/nodes/pve1/qemu/100/pending', '## notable_tasks'],
-  ])('if %s fails, only its own part is missing', async (match, kept) => {
+  ])('if %s fails, only that part is missing', async (match, kept) => {
     const off = h.demo.faults.add({ kind: 'status-500', match });
     try {
       const { text, isError } = await h.call('get_guest', { vmid: 100 });
@@ -293,7 +293,7 @@ describe('get_guest', () => {
     }
   });
 
-  test('if the node hangs, shows what the cluster knows, within a few seconds', async () => {
+  test('if the node hangs, falls back to cluster-level data within a few seconds', async () => {
     const fresh = await openHarness({ demo: h.demo, cluster: { timeoutMs: 1_000 } });
     const off = h.demo.faults.add({ kind: 'hang', match: '/nodes/pve1/' });
     try {
@@ -311,7 +311,7 @@ describe('get_guest', () => {
     }
   });
 
-  test('a token without Sys.Audit on the node is told that tasks are hidden', async () => {
+  test('reports tasks as hidden if the token lacks Sys.Audit on the node', async () => {
     try {
       const { text } = await callAs(h.demo, 'scoped', 'get_guest', { vmid: 100 });
       expect(text).toMatch(/^Hidden: other users' tasks: needs Sys\.Audit on \/nodes\/pve1/m);
@@ -327,13 +327,13 @@ describe('get_guest', () => {
     expect((await h.call('get_guest', { name: 'WEB-01' })).text).toContain('Did you mean web-01?');
   });
 
-  test('the structured form includes the operating system', async () => {
+  test('structured output includes the operating system', async () => {
     const { structured } = await h.call('get_guest', { vmid: 100 }, { form: 'structured' });
     expect(JSON.stringify(structured)).toContain('Debian GNU/Linux 13');
   });
 });
 
-test('a failed task is listed until a later one of its type succeeds', () => {
+test('a failed task is listed until a later task of the same type succeeds', () => {
   const open = (...tasks: [type: string, status: string | undefined][]) =>
     // Newest first.
     openTasks(

@@ -59,7 +59,7 @@ const MAX_ROWS = {
 
 const taskColumns = { start: time(), type: text(), state: text(), status: text(), user: text(), upid: text() };
 
-/** `migration` is not part of the default answer, because it reads other nodes. */
+/** `migration` is not part of the default answer, because it queries other nodes. */
 const SECTIONS = [...DOSSIER_SECTIONS, 'migration'] as const;
 
 export const getGuest = defineTool({
@@ -233,7 +233,10 @@ export const getGuest = defineTool({
   },
 });
 
-/** Reads what decides whether a stopped guest can start; undefined if it isn't stopped or its configuration wasn't read. */
+/**
+ * Reads the data needed to check whether a stopped guest can start. Returns undefined if the guest isn't stopped or its
+ * configuration wasn't read.
+ */
 async function readStart(call: Call, target: Guest, inventory: Inventory, { config, tasks }: Dossier) {
   if (config === undefined || target.status !== 'stopped') return undefined;
   return readStartFacts(call, target, inventory, config, tasks ?? []);
@@ -328,7 +331,7 @@ function headlineText(
   return parts.join('; ');
 }
 
-/** A guest's first three addresses, for its summary line: by default, an answer about several guests has no address table. */
+/** Returns a guest's first three addresses for its summary line, because multi-guest answers have no address table by default. */
 function plainAddresses(network: Dossier['network']): readonly string[] {
   const addresses = network?.addresses.map((a) => a.address) ?? [];
   return addresses.length === 0 ? [] : [addresses.slice(0, 3).join(', ') + (addresses.length > 3 ? ', ...' : '')];

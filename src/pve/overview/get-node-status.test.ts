@@ -13,7 +13,7 @@ describe('get_node_status', () => {
   });
   afterAll(() => h.close());
 
-  test('the default sections take four requests, plus those for privileges', async () => {
+  test('the default sections take four requests, plus privilege lookups', async () => {
     const { text, stats } = await h.call('get_node_status', { node: 'pve1' });
     const node = worldOf(h.demo).nodes.find((n) => n.node === 'pve1');
     const status = recordOf(text, 'status');
@@ -37,7 +37,7 @@ describe('get_node_status', () => {
     expect(text).not.toContain('## status');
   });
 
-  test('reports failed and stopped services, and a clock that is wrong', async () => {
+  test('reports failed and stopped services, and clock skew', async () => {
     const { text } = await h.call('get_node_status', { node: 'pve2' });
     expect(tableOf(text, 'services_not_running').map((s) => [s['service'], s['state']])).toEqual([
       ['pve-ha-lrm', 'failed'],
@@ -50,7 +50,7 @@ describe('get_node_status', () => {
     expect((await h.call('get_node_status', { node: 'pve1' })).text).not.toContain('clock is');
   });
 
-  test('reports a kernel that waits for a reboot, and packages with updates', async () => {
+  test('reports a new kernel awaiting a reboot, and package updates', async () => {
     const { text, stats } = await h.call('get_node_status', { node: 'pve2', sections: ['versions'] });
     expect(recordOf(text, 'versions')['reboot_pending']).toBe('yes');
     expect(tableOf(text, 'packages').find((p) => p['package'] === 'pve-manager')).toMatchObject({
@@ -115,13 +115,13 @@ describe('get_node_status', () => {
     expect(h.demo.requests.slice(before).filter((r) => r.path.startsWith('/nodes/pve3'))).toEqual([]);
   });
 
-  test('a node that has been down for more than a day: the suggested call finds something', async () => {
+  test('the suggested call returns results for a node that has been down for over a day', async () => {
     const { text } = await h.call('get_node_status', { node: 'pve3' });
     expect(text).toContain('Next: get_metrics node=pve3 timeframe=week shows');
     expect((await h.call('get_metrics', { node: 'pve3', timeframe: 'week' })).text).not.toContain('nothing was recorded');
   });
 
-  test('with many guests, those not checked on backup servers are not reported as lost', async () => {
+  test('in a large cluster, guests that were not looked up on backup servers are not reported as lost', async () => {
     const large = await openHarness({ nodes: 4, guests: 400 });
     const { text, stats } = await large.call('get_node_status', { node: 'pve3' });
     await large.close();
@@ -130,7 +130,7 @@ describe('get_node_status', () => {
     expect(tableOf(text, 'guests_on_node').at(-1)?.['backup_on']).toBe('not checked');
   });
 
-  test('without privileges, the answer names the one that is needed', async () => {
+  test('without privileges, the answer states which privilege is needed', async () => {
     const blind = await openHarness({ demo: h.demo, role: 'noacl' });
     const { text } = await blind.call('get_node_status', { node: 'pve1' });
     expect(text.split('\n')[0]).toBe("Node pve1 is online, but this token can't read its status");
@@ -156,7 +156,7 @@ describe('get_node_status', () => {
     expect(text).toMatch(/^Hidden: guests.*: needs VM\.Audit on/m);
   });
 
-  test('a failed request drops only its own section', async () => {
+  test('a failed request affects only one section', async () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: '/nodes/pve1/services' });
     const { text } = await h.call('get_node_status', { node: 'pve1' });
     off();
@@ -170,7 +170,7 @@ describe('get_node_status', () => {
     [{ node: 'pve1/qemu/100' }, /is not a node name/],
     [{ node: 'pve1', sections: ['moods'] }, /sections/],
     [{}, /node/],
-  ])('%j is refused with a hint', async (args, words) => {
+  ])('rejects %j with a hint', async (args, words) => {
     const { text, isError } = await h.call('get_node_status', args);
     expect(isError).toBe(true);
     expect(text).toMatch(words);

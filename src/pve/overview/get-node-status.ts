@@ -48,7 +48,7 @@ const SECTIONS = [
 ] as const;
 type Section = (typeof SECTIONS)[number];
 
-/** Default sections: cheap to read, and what an administrator looks at first. */
+/** The default sections, which are cheap to read and the first ones an administrator checks. */
 const DEFAULT_SECTIONS: readonly Section[] = ['status', 'services', 'time'];
 
 export const getNodeStatus = defineTool({
@@ -323,7 +323,7 @@ function clockRecord(clock: NodeClock) {
   };
 }
 
-/** The API returns whole seconds, and a request takes time, so a difference below two seconds means nothing. */
+/** The API returns whole seconds and requests take time, so offsets under two seconds are not significant. */
 const CLOCK_TOLERANCE = 2;
 
 function clockNotes(clock: NodeClock): readonly string[] {

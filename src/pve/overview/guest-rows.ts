@@ -13,7 +13,7 @@ import { longestPause } from '../inventory/schedule.ts';
 import type { Task } from '../tasks/read-tasks.ts';
 import type { Dossier } from './read-dossier.ts';
 
-/** The values that people compare between guests, except those already in the guest's headline. */
+/** Builds a row of values for comparing guests, omitting any that are already in the guest's headline. */
 export function shortRow(target: Guest, dossier: Dossier) {
   const { cpu, cpus, mem, memory, root_disk, agent, os, start_on_boot, pool, tags } = guestRow(target, dossier);
   return { cpu, cpus, mem, memory, root_disk, agent, os, start_on_boot, pool, tags };
@@ -139,7 +139,7 @@ function isOpen({ state }: Task): boolean {
   return state !== 'ok' && state !== 'closed';
 }
 
-/** Running tasks, plus tasks that had a problem and weren't followed by a successful task of the same type. */
+/** Returns running tasks, and problem tasks with no later successful task of the same type. */
 export function openTasks(tasks: readonly Task[]): readonly Task[] {
   const worked = ({ type, start = 0 }: Task): boolean =>
     tasks.some((t) => t.type === type && (t.state === 'ok' || t.state === 'warning') && (t.start ?? 0) > start);

@@ -159,7 +159,7 @@ function isLocalFile({ storages, inventory }: MigrationFacts, value: string | un
   return named.some((storage) => localityOf(storage, storages, inventory) === 'local');
 }
 
-/** Known to be stopped: there is nothing to migrate live. */
+/** Whether the guest is known to be stopped, in which case live migration doesn't apply. */
 export function isStopped(guest: Guest): boolean {
   return !isActive(guest) && guest.status !== 'unknown';
 }

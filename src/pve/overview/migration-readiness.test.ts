@@ -293,7 +293,7 @@ describe('the target', () => {
     expect(one(given)).toBe(expected);
   });
 
-  test('snapshots of local disks can move live only to the node with the replica', () => {
+  test('local disks with snapshots can be live-migrated only to the node with the replica', () => {
     const given = (target: string) =>
       facts(vm({ scsi1: 'zfs:b' }), {
         snapshots: parseSnapshots([{ name: 'a' }]).snapshots,
@@ -318,7 +318,7 @@ describe('the target', () => {
     ]);
   });
 
-  test('if some nodes were not checked, a missing target makes it unknown', () => {
+  test('the verdict is unknown if no target was found but some nodes were not checked', () => {
     const far = facts(vm({ net0: 'virtio=A,bridge=vmbr9' }), { targetsLeft: 3 });
     expect(verdicts(judged(far))).toBe('unknown unknown unknown');
     expect(verdicts(judged(facts(vm({ hostpci0: '0000:01:00.0' }), { targetsLeft: 3 })))).toBe('no no no');
@@ -359,7 +359,7 @@ describe('HA', () => {
   test('HA rules do not apply to a guest that HA does not manage', () => {
     for (const haState of [undefined, 'ignored']) expect(ruled([strict], { haState })).toBe('yes yes yes: ');
   });
-  test('a restricted HA group of older releases allows only its nodes', () => {
+  test('on older releases, a restricted HA group allows only its member nodes', () => {
     expect(ruled([], undefined, [{ group: 'g', nodes: 'n1', restricted: 1 }])).toBe('no no no: HA group g allows only n1');
     expect(ruled([], undefined, [{ group: 'g', nodes: 'n1', restricted: 0 }])).toBe('yes yes yes: ');
   });
@@ -390,6 +390,6 @@ test.each<[MigrationFacts, string]>([
   [facts(vm({ net0: 'virtio=A,bridge=vmbr9' })), "can't migrate: no other node can run it"],
   [facts(vm({}), { targets: [] }), "can't migrate: there is no other node"],
   [facts(undefined), "can't tell whether it can migrate"],
-])('summary in words, case %#', (given, words) => {
+])('summary text, case %#', (given, words) => {
   expect(describeMigration(judged(given), given.guest)).toBe(words);
 });

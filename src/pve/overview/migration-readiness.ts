@@ -5,7 +5,7 @@ import { judgeTarget, type TargetVerdict, type Verdict, WORSE } from './migratio
 import type { MigrationFacts } from './read-migration-facts.ts';
 
 export interface MigrationReadiness {
-  /** Blocking ones first. */
+  /** Blockers first. */
   readonly findings: readonly MigrationFinding[];
   /** Best first. */
   readonly targets: readonly TargetVerdict[];
@@ -13,25 +13,23 @@ export interface MigrationReadiness {
   readonly copies: number;
   /** Best verdict for a live migration to any checked node. */
   readonly live: Verdict;
-  /** Best verdict for a migration while the guest is off. */
+  /** Best verdict for an offline migration. */
   readonly off: Verdict;
-  /** Best verdict for a recovery by HA on another node. */
+  /** Best verdict for HA recovery on another node. */
   readonly recovery: Verdict;
   /** Number of other online nodes that were not checked. */
   readonly left: number;
 }
 
-/**
- * The best verdict of all checked nodes. If some nodes were not checked, `unknown` replaces `no`.
- */
+/** Returns the best verdict across the checked nodes. If some nodes were not checked, `no` becomes `unknown`. */
 function best(verdicts: readonly Verdict[], complete: boolean): Verdict {
   const found = verdicts.reduce<Verdict>((a, b) => (WORSE[a] <= WORSE[b] ? a : b), 'no');
   return found === 'no' && !complete ? 'unknown' : found;
 }
 
 /**
- * Decides from the configuration alone whether a guest can migrate. Nothing is tried, so `yes` means that no obstacle is known.
- * If something could not be read and no obstacle is known, the verdict is `unknown`.
+ * Works out from the configuration alone whether a guest can migrate. No migration is attempted, so `yes` only means that no
+ * blocker was found. If data is missing and no blocker was found, the verdict is `unknown`.
  */
 export function judgeMigration(facts: MigrationFacts): MigrationReadiness {
   const findings = findingsOf(facts);
@@ -107,7 +105,7 @@ export function describeMigration({ findings, targets, live, off }: MigrationRea
   if (blockers.length > 0) return `can't migrate (${blockers.join(', ')})`;
   const stopped = isStopped(guest);
   if (!stopped && live === 'yes') return `can migrate live to ${to('live', 'yes')}`;
-  // A stopped guest can only move offline, so the headline doesn't say how.
+  // A stopped guest can only migrate offline, so the headline omits the mode.
   const how = stopped ? '' : guest.type === 'lxc' ? ' in restart mode' : ' offline';
   const risky = !stopped && live === 'risky' ? `; live migration to ${to('live', 'risky')} is risky` : '';
   if (off === 'yes') return `can migrate${how} to ${to('off', 'yes')}${risky}`;

@@ -8,7 +8,7 @@ import { zoneNodes } from '../sdn/read-sdn.ts';
 import { copiedDisks, total } from './migration-obstacles.ts';
 import { type MigrationFacts, type TargetFacts, usesHostCpu } from './read-migration-facts.ts';
 
-/** `risky`: Proxmox VE would try it, but it may fail or break the guest. */
+/** `risky`: Proxmox VE would attempt the migration, but it may fail or break the guest. */
 export type Verdict = 'yes' | 'risky' | 'unknown' | 'no';
 
 /** Whether one node can run the guest. */
@@ -16,7 +16,7 @@ export interface TargetVerdict {
   readonly node: string;
   /** Migration while the guest is running; never possible for containers. */
   readonly live: Verdict;
-  /** Migration of a stopped guest, or of a container with a restart. */
+  /** Offline migration, or restart-mode migration for a container. */
   readonly off: Verdict;
   /** Whether HA could start the guest on this node if its current node failed. */
   readonly recovery: Verdict;
@@ -172,7 +172,7 @@ function judgeProcessor({ ownCpu }: MigrationFacts, config: GuestConfig, { cpuMo
   else if (ownCpu !== cpuModel) rule(judged, 'risky', `different CPU (${plainCpu(cpuModel)})`, 'live');
 }
 
-/** A CPU model without trademarks and clock speed, such as `Intel Xeon E-2288G`. */
+/** Strips trademarks and clock speed from a CPU model, giving for example `Intel Xeon E-2288G`. */
 function plainCpu(model: string): string {
   return model
     .replace(/\((?:R|TM)\)|\bCPU\b|@.*$|\b\d+-Core Processor\b/gi, '')

@@ -4,7 +4,7 @@ import { isManaged } from '../inventory/guest-state.ts';
 import { type Inventory, type Node, offlineGaps } from '../inventory/read-inventory.ts';
 import type { LostGuest } from './read-lost-guests.ts';
 
-/** The answer about an offline node: only its status, its guests and their copies elsewhere are known. */
+/** Builds the answer for an offline node, which is limited to its status, its guests and any copies of them elsewhere. */
 export function offlineAnswer(
   inventory: Inventory,
   name: string,

@@ -41,7 +41,7 @@ export const DOSSIER_SECTIONS = [
 ] as const;
 export type DossierSection = (typeof DOSSIER_SECTIONS)[number];
 
-/** What the guest agent reports; any value may be missing. */
+/** Data from the guest agent. Any value may be missing. */
 export interface AgentReport {
   /** `enabled`: the agent could not be queried, for example because the guest is stopped or the token lacks the privilege. */
   readonly state: 'responding' | 'not responding' | 'enabled' | 'disabled';
@@ -50,12 +50,12 @@ export interface AgentReport {
   readonly hostName: string | undefined;
   readonly users: readonly GuestUser[] | undefined;
   readonly timezone: string | undefined;
-  /** Seconds by which the guest's clock is ahead of the answering node's clock. */
+  /** How far the guest's clock is ahead of the entry node's, in seconds. */
   readonly clockAhead: number | undefined;
   readonly cpus: GuestCpus | undefined;
 }
 
-/** Everything that was read about a guest; a part is undefined if it was not requested or could not be read. */
+/** All the data collected for a guest. A field is undefined if it wasn't requested or couldn't be read. */
 export interface Dossier {
   readonly config: GuestConfig | undefined;
   readonly pending: PendingConfig | undefined;
@@ -64,7 +64,7 @@ export interface Dossier {
   readonly snapshots: SnapshotTree | undefined;
   /** Set only if the snapshots section was explicitly requested. */
   readonly features: GuestFeatures | undefined;
-  /** Network part of the cloud-init data, as text; only if it was explicitly requested. */
+  /** The cloud-init network configuration, as text. Only set if explicitly requested. */
   readonly cloudInit: string | undefined;
   readonly backups: GuestBackups | undefined;
   readonly replication: readonly GuestReplication[] | undefined;
@@ -82,10 +82,10 @@ const TASKS = 8;
 const NEED_CONFIG: readonly DossierSection[] = ['disks', 'network', 'agent', 'firewall', 'pending', 'cloudinit'];
 
 /**
- * Reads a dossier, as much as possible in parallel. If one part fails, the others are still read.
+ * Reads a dossier, in parallel where possible. If one part fails, the others are still read.
  *
- * By default, this takes at most 12 requests: expensive parts are read in a short form (backups only on the likeliest storages;
- * no users, time zone, clock or CPUs from the agent). Explicitly requested parts are read in full.
+ * By default this takes at most 12 requests, because expensive parts are abridged (backups only from the likeliest storages; no
+ * users, time zone, clock or CPUs from the agent). Explicitly requested parts are read in full.
  *
  * @param asked the requested parts; undefined for all
  */
@@ -101,7 +101,7 @@ export async function readDossier(
   if (!online) return readOfflineDossier(call, guest, inventory, wants('backups'), named('backups'));
 
   const where = { node: guest.node, vmid: guest.vmid };
-  // One request is for the inventory.
+  // Start at 1 to count the inventory request.
   let planned = 1;
   const plan = <T>(wanted: boolean, requests: number, read: () => Promise<Reading<T>>): Promise<Reading<T | undefined>> => {
     if (!wanted) return Promise.resolve({ data: undefined, ...NO_GAPS });
@@ -204,8 +204,8 @@ interface AgentOptions {
 }
 
 /**
- * Sends the agent a single command first: if it doesn't respond, that costs one timeout instead of one per command. Addresses from
- * the configuration are still shown.
+ * Probes the agent with one command first, so that an unresponsive agent costs one timeout rather than one per command. Addresses
+ * from the configuration are still shown.
  */
 async function queryAgent(call: Call, guest: Guest, config: GuestConfig | undefined, query: AgentOptions) {
   const where = { node: guest.node, vmid: guest.vmid };
@@ -266,13 +266,13 @@ function report(state: AgentReport['state'], facts: Partial<Omit<AgentReport, 's
   };
 }
 
-/** Newest tasks of the guest on its current node; tasks of other users need Sys.Audit. */
+/** Reads the guest's latest tasks on its current node. Seeing other users' tasks needs Sys.Audit. */
 async function readGuestTasks(call: Call, guest: Guest, inventory: Inventory): Promise<Reading<readonly Task[] | undefined>> {
   const { node, vmid } = guest;
   const read = await attempt({ node, vmid }, async () =>
     parseTasks((await call.get('/nodes/{node}/tasks', { node }, { vmid, limit: TASKS, source: 'all' })).data),
   );
-  // The inventory has a node's usage figures only if the token has Sys.Audit there, which saves a privilege lookup.
+  // The inventory includes a node's metrics only if the token has Sys.Audit on it, which saves a privilege lookup.
   const home = inventory.nodes.find((n) => n.node === node);
   const seesAll = home?.reports === false ? await call.rights.has('Sys.Audit', `/nodes/${node}`) : home?.hasMetrics === true;
   const hidden: Hidden[] = seesAll ? [] : [{ what: "other users' tasks", privilege: 'Sys.Audit', path: `/nodes/${node}` }];

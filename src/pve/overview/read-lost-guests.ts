@@ -8,16 +8,16 @@ import { flawOf } from '../storage/backup-flaws.ts';
 import { type Backup, hiddenDetails, newestFirst } from '../storage/read-backups.ts';
 import { type GuestVolumes, readGuestVolumes } from '../storage/read-guest-volumes.ts';
 
-/** What remains of a guest while its node is down. */
+/** Recovery options for a guest whose node is down. */
 export interface LostGuest {
   readonly guest: Guest;
-  /** The newest good backup that can be reached now. */
+  /** The newest good backup that is currently reachable. */
   readonly backup: Backup | undefined;
   /** True if a backup server was not queried for this guest, so it may hold a backup, possibly newer than `backup`. */
   readonly unasked: boolean;
-  /** Where its disks or copies of them are; undefined if that is hidden. */
+  /** Locations of the guest's disks or their copies; undefined if hidden from the token. */
   readonly disks: ReturnType<GuestVolumes['of']> | undefined;
-  /** Replication jobs to other nodes; undefined if unread. Only the guest's own node knows whether they ever ran. */
+  /** Replication jobs to other nodes; undefined if they couldn't be read. Only the guest's node knows whether they ever ran. */
   readonly replication: readonly Replication['job'][] | undefined;
 }
 
@@ -25,7 +25,7 @@ export interface LostGuest {
 const MAX_SERVER_READS = 50;
 
 /**
- * The guests of a node that is down, and what is left of them elsewhere. Takes up to four requests per storage, one for the
+ * Finds the backups and disk copies of the guests on an offline node. Takes up to four requests per storage, one for the
  * replication jobs, and one per backup server for each of up to `MAX_SERVER_READS` guests.
  */
 export async function readLostGuests(call: Call, inventory: Inventory, node: string): Promise<Reading<readonly LostGuest[]>> {

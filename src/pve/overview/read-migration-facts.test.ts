@@ -22,13 +22,13 @@ describe('a guest on a VNet', () => {
   };
   const localnetwork = { '/sdn/zones/localnetwork': { 'SDN.Audit': 1 } };
 
-  test('if VNets are hidden, a missing bridge is uncertain, and the answer says so', async () => {
+  test('if VNets are hidden, reports that a bridge may or may not be missing', async () => {
     const { data, hidden, coverage } = await read({ ...localnetwork, '/sdn/zones': {} });
     expect(data.targets).toMatchObject([{ node: 'other', allBridgesVisible: false }]);
     expect(hidden).toMatchObject([{ privilege: 'SDN.Audit', path: '/sdn/zones' }]);
     expect(coverage).toBe('partial');
   });
-  test('if all VNets are visible, a missing bridge is certain', async () => {
+  test('if all VNets are visible, reports a bridge as definitely missing', async () => {
     const { data, coverage } = await read({ ...localnetwork, '/sdn/zones': { 'SDN.Audit': 1 } });
     expect(data.targets).toMatchObject([{ node: 'other', allBridgesVisible: true }]);
     expect(coverage).toBe('complete');

@@ -21,7 +21,10 @@ export const MAX_TARGETS = 8;
 /** Maximum number of snapshots whose configuration is read, to see their volumes and where their memory is saved. */
 export const MAX_SNAPSHOT_READS = 5;
 
-/** What matters for migrating one guest. A field is undefined if it could not be read (see gaps) or isn't relevant to the guest. */
+/**
+ * The data needed to assess a guest's migration. A field is undefined if it could not be read (see gaps) or isn't relevant to the
+ * guest.
+ */
 export interface MigrationFacts {
   readonly guest: Guest;
   readonly inventory: Inventory;
@@ -30,7 +33,7 @@ export interface MigrationFacts {
   readonly snapshots: readonly Snapshot[] | undefined;
   /** Volumes of the snapshots that were checked. */
   readonly snapshotVolumes: ReadonlySet<string>;
-  /** Storages with the saved memory of these snapshots. */
+  /** Storages holding the checked snapshots' RAM state. */
   readonly stateStorages: readonly string[];
   /** Number of snapshots that were not checked. */
   readonly snapshotsLeft: number;
@@ -47,14 +50,14 @@ export interface MigrationFacts {
   readonly targets: readonly TargetFacts[];
   /** Number of other online nodes that were not checked. */
   readonly targetsLeft: number;
-  /** CPU model of the guest's own node, if the guest uses CPU type "host" or "max". */
+  /** The source node's CPU model, if the guest uses CPU type "host" or "max". */
   readonly ownCpu: string | undefined;
 }
 
 export interface TargetFacts {
   readonly node: string;
   readonly interfaces: readonly NodeInterface[] | undefined;
-  /** False if bridges may be hidden: one that isn't listed may still exist. */
+  /** False if bridges may be hidden, in which case an unlisted bridge may still exist. */
   readonly allBridgesVisible: boolean;
   readonly cpuModel: string | undefined;
   /** Free bytes by storage; read only if disks have to be copied. */
@@ -166,7 +169,7 @@ const NOTHING: Omit<MigrationFacts, 'guest' | 'inventory'> = {
   ownCpu: undefined,
 };
 
-/** Nodes with the most free memory first, as an administrator would choose. */
+/** Sorts nodes by free memory, most first, as an administrator would when picking a target. */
 function targetsFirst(inventory: Inventory, nodes: readonly string[]): readonly string[] {
   const free = new Map(inventory.nodes.map((n) => [n.node, (n.maxMem ?? 0) - (n.mem ?? 0)]));
   return [...nodes].sort((a, b) => (free.get(b) ?? 0) - (free.get(a) ?? 0) || (a < b ? -1 : 1));
@@ -174,7 +177,7 @@ function targetsFirst(inventory: Inventory, nodes: readonly string[]): readonly 
 
 type SnapshotContents = Pick<MigrationFacts, 'snapshotVolumes' | 'stateStorages' | 'snapshotsLeft'>;
 
-/** Only a snapshot's own configuration shows its volumes; snapshots with saved memory are read first. */
+/** Reads the snapshots' configurations, the only place their volumes are listed. Snapshots with RAM state are read first. */
 async function readSnapshotContents(
   call: Call,
   guest: Guest,

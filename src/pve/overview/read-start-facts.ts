@@ -17,14 +17,14 @@ import { readCauses } from '../tasks/read-causes.ts';
 import type { Task } from '../tasks/read-tasks.ts';
 import type { StartFacts } from './start-obstacles.ts';
 
-/** Maximum number of running VMs whose configurations are searched for a PCI device that this guest needs. */
+/** Maximum number of running VMs to check for a PCI device conflict with this guest. */
 const MAX_OTHER_VMS = 40;
 const STARTS: ReadonlySet<string> = new Set(['qmstart', 'vzstart', 'qmresume', 'hastart']);
 
 /**
- * Reads what can keep a stopped guest from starting: the storages, its disks and images on them, and the log of its last start
- * if that failed. If the guest needs PCI devices, also reads the node's devices, the mappings, and the configurations of the
- * VMs running on that node.
+ * Reads the data that could explain why a stopped guest can't start: the storages, the guest's disks and images, and the log of its
+ * last start if that failed. If the guest needs PCI devices, also reads the node's devices, the mappings, and the configurations of
+ * the VMs running on that node.
  *
  * Source: GET /storage, .../storage/{storage}/content (disks need VM.Config.Disk), .../tasks/{upid}/log, .../config.
  */
@@ -61,7 +61,7 @@ export async function readStartFacts(
   );
 }
 
-/** Disks and images missing from their storages. If a storage can't be read, nothing on it counts as missing. */
+/** Finds disks and images that are missing from their storages. Unreadable storages are skipped. */
 async function readMissingVolumes(
   call: Call,
   guest: Guest,
@@ -93,7 +93,7 @@ async function readMissingVolumes(
 }
 
 /**
- * PCI devices that this guest needs and a running guest is using. Mediated devices don't count, because guests can share their
+ * Finds PCI devices that this guest needs but a running guest is using. Ignores mediated devices, because guests can share the
  * card.
  */
 async function readDevicesInUse(

@@ -19,19 +19,19 @@ export interface StartFacts {
   readonly storages: readonly Storage[];
   /** Host devices that this guest needs but a running guest is using. */
   readonly taken: readonly { readonly device: ClaimedDevice; readonly by: Guest }[];
-  /** The last attempt to start it, if it failed. */
+  /** The last start attempt, if it failed. */
   readonly failure: { readonly start: number | undefined; readonly why: string | undefined } | undefined;
 }
 
-/** Locks that don't prevent a start: starting resumes a guest that was suspended to disk. */
+/** Locks that don't prevent a start. Starting a hibernated guest simply resumes it. */
 const HARMLESS_LOCKS: ReadonlySet<string> = new Set(['suspended']);
 
 const GONE = /no such file|does not exist|not found/i;
 
-/** Why a guest would not start now; empty if no obstacle is known. */
+/** Lists the known reasons why a guest can't start right now. */
 export function startObstacles(facts: StartFacts): readonly string[] {
   const { guest, node, disks, lost, definitions, storages, taken } = facts;
-  // The headline already says that a template never starts.
+  // The headline already says that a template can't be started.
   if (guest.template) return [];
   const unusable = disks.flatMap(({ key, storage }) => {
     const why =
@@ -53,7 +53,10 @@ export function startObstacles(facts: StartFacts): readonly string[] {
   ];
 }
 
-/** Text such as `CAN'T START: locked (backup)`; without a known obstacle, names a failed last start or lack of memory. */
+/**
+ * Returns text such as `CAN'T START: locked (backup)`. If there is no known blocker, reports a failed last start or insufficient
+ * memory.
+ */
 export function describeStartObstacles(facts: StartFacts, nowMs: number): string | undefined {
   const obstacles = startObstacles(facts);
   if (obstacles.length > 0) return `CAN'T START: ${obstacles.join(', ')}`;
@@ -61,7 +64,7 @@ export function describeStartObstacles(facts: StartFacts, nowMs: number): string
   if (failure !== undefined) {
     const ago = failure.start === undefined ? '' : ` ${formatDuration(Math.max(0, nowMs / 1000 - failure.start))} ago`;
     const why = oneLine((failure.why ?? 'no reason given').replace(/^kvm: -drive file=/, ''), 160);
-    // A missing file doesn't come back by itself, so the next start would fail, too.
+    // The file will still be missing, so the next start would fail too.
     return GONE.test(why) ? `CAN'T START: ${why} (last start${ago})` : `its last start failed${ago}: ${why}`;
   }
   const free = node?.maxMem === undefined || node.mem === undefined ? undefined : node.maxMem - node.mem;

@@ -85,7 +85,7 @@ describe('get_sdn', () => {
     expect((await h.call('get_sdn', { sections: ['vlans'] })).text).toContain('Error (bad-argument)');
   });
 
-  test("sections=addresses shows leases of the built-in IPAM, and says that others can't be read", async () => {
+  test("sections=addresses shows the built-in IPAM's leases, and notes that external IPAMs can't be read", async () => {
     const { text: said } = await h.call('get_sdn', { sections: ['addresses'] });
     const { leases } = h.demo.world.areas.sdn;
     const rows = tableOf(said);
@@ -98,7 +98,7 @@ describe('get_sdn', () => {
     expect(seen.text).toMatch(/^Hidden: addresses in the SDN IPAM/m);
   });
 
-  test('addresses that could not be read are not counted as none', async () => {
+  test('unreadable addresses are not reported as zero addresses', async () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: '/cluster/sdn/ipams' });
     const alone = await h.call('get_sdn', { sections: ['addresses'] });
     const beside = await h.call('get_sdn', { sections: ['zones', 'addresses'] });
@@ -116,7 +116,7 @@ describe('get_sdn', () => {
     expect(outcome.text).toContain('## zones (0 visible)');
   });
 
-  test('a list that hangs drops only its own section', async () => {
+  test('a request that hangs affects only one section', async () => {
     const slow = await openHarness({ demo: h.demo, cluster: { timeoutMs: 700 } });
     const off = h.demo.faults.add({ kind: 'hang', match: '/cluster/sdn/controllers' });
     const outcome = await slow.call('get_sdn');
@@ -138,7 +138,7 @@ describe('get_sdn', () => {
   });
 });
 
-test.each(['8.4', '7.4'] as const)('release %s has no fabrics, and is not asked for them', async (release) => {
+test.each(['8.4', '7.4'] as const)('does not request fabrics on release %s, which has none', async (release) => {
   const h = await openHarness({ release });
   const { text, isError } = await h.call('get_sdn');
   expect(isError).toBe(false);
@@ -180,7 +180,7 @@ describe('SDN that is unused, not installed or not loaded', () => {
     expect(answer.headline).toBe('SDN: 1 zone visible; latest configuration not loaded on a, b; errors in wan on b (error)');
   });
 
-  test('SDN that is not installed is not an error', async () => {
+  test('missing SDN packages are not an error', async () => {
     const missing = new ApiError('unsupported-by-this-release', 'no such path', { status: 501 });
     const answer = await getSdn.prepare({}).run(
       stubCall((path) => (path.startsWith('/cluster/sdn') ? missing : (rights[path] ?? [])), '7.4-3'),

@@ -107,7 +107,7 @@ export const getSdn = defineTool({
       gaps: mergeGaps(
         reading,
         ...[inventory, ipam].filter((part) => part !== undefined),
-        // The configuration belongs to the cluster, but only a node knows the state of its own zones.
+        // The configuration is cluster-wide, but zone status comes from each node.
         ...(inventory?.data === undefined || !wanted.has('zones') ? [] : [offlineGaps(inventory.data)]),
       ),
       notes: [...notesFor(sdn, wanted), ...foreignNotes(ipam?.data.foreign ?? [])],
@@ -199,7 +199,7 @@ function headline(sdn: Sdn, complete: boolean, inventory: Inventory | undefined,
   return `SDN: ${counts.join(', ')}${complete ? '' : ' visible'}${state}${faults}`;
 }
 
-/** Online nodes that have not loaded the latest configuration, and zones and fabrics with a problem on online nodes. */
+/** Describes SDN problems on online nodes: outdated configuration, and unhealthy zones and fabrics. */
 function faultText(inventory: Inventory | undefined): string {
   if (inventory === undefined) return '';
   const unhealthy = inventory.networks.filter((n) => !isHealthy(n.status) && isOnline(inventory.nodes, n.node));

@@ -4,7 +4,7 @@ import { ApiError } from '../../api/errors.ts';
 import { parseInventory } from '../inventory/read-inventory.ts';
 import { MAX_NETWORK_READS, parseIpamStatus, readAddressSources } from './read-address-sources.ts';
 
-test('IPAM rows: accepts numbers as text, missing keys and junk', () => {
+test('IPAM rows: tolerates numeric strings, missing keys and junk', () => {
   expect(
     parseIpamStatus([
       { ip: '10.30.0.100', vmid: '100', mac: 'bc:24:11:30:00:10', hostname: 'a\u001b[31mb', vnet: 'lab' },
@@ -30,7 +30,7 @@ describe('sources', () => {
   const many = parseInventory(
     Array.from({ length: 40 }, (_, i) => ({ type: 'node', node: `n${i}`, status: i === 0 ? 'offline' : 'online' })),
   );
-  test('no IPAM and a standalone node are not gaps; offline nodes are not asked, and reads are limited', async () => {
+  test('reports no gaps for a missing IPAM or a standalone node, skips offline nodes and limits reads', async () => {
     const asked: string[] = [];
     const call = stubCall((path, params) => {
       asked.push(`${path} ${params['node'] ?? ''}`);
@@ -54,7 +54,7 @@ describe('sources', () => {
     expect(data.nodeVlans[0]).toEqual({ node: 'n1', at: 'eno1.50', vlan: 50 });
   });
 
-  test('names external IPAMs, and a failed source does not affect the others', async () => {
+  test('lists external IPAMs, and a failed source does not affect the others', async () => {
     const call = stubCall((path) => {
       if (path === '/cluster/sdn/ipams')
         return [

@@ -22,7 +22,7 @@ import { readSdn } from './read-sdn.ts';
 /** Maximum number of nodes whose interfaces are read; each costs a request. */
 export const MAX_NETWORK_READS = 32;
 
-/** An address assigned by the cluster's own IPAM. */
+/** An address assigned by the built-in IPAM. */
 export interface IpamEntry {
   readonly ip: string;
   readonly mac: string | undefined;
@@ -37,7 +37,7 @@ export interface NodeAddress {
   readonly node: string;
   /** With a prefix length if there is one. */
   readonly address: string;
-  /** Interface, or number of the cluster link. */
+  /** The interface name or cluster link number. */
   readonly at: string | undefined;
   readonly source: 'node network' | 'cluster membership' | 'cluster link';
 }
@@ -48,19 +48,19 @@ export interface VlanOfVnet {
   readonly vlan: number;
 }
 
-/** Addresses and VLANs that are known without asking the guests. */
+/** Addresses and VLANs that are known without querying the guests. */
 export interface AddressSources {
   readonly ipam: readonly IpamEntry[];
   readonly nodes: readonly NodeAddress[];
   readonly nodeVlans: readonly { readonly node: string; readonly at: string; readonly vlan: number }[];
   readonly vnets: readonly VlanOfVnet[];
-  /** External IPAMs: the API can't read their addresses. */
+  /** External IPAMs, whose addresses aren't available through the API. */
   readonly foreignIpams: readonly string[];
 }
 
 /**
- * Reads the addresses and VLANs that are known without asking the guests. Sends one request for each online node (at most 32) and
- * a few for the cluster, however many guests there are. If one fails, the others are still read.
+ * Reads the addresses and VLANs that are known without querying the guests. Sends one request per online node (at most 32) and a
+ * few for the cluster, regardless of the number of guests. If one source fails, the others are still read.
  *
  * Source: GET /cluster/sdn/ipams, /cluster/sdn/ipams/pve/status (8.1+, filtered by SDN.Audit), /cluster/status and
  * /cluster/config/nodes (Sys.Audit on /), /nodes/{node}/network; /cluster/sdn/{zones,vnets}.
@@ -107,7 +107,7 @@ export interface Ipam {
 }
 
 /**
- * Only the built-in IPAM can be read; others are just named.
+ * Reads the built-in IPAM. External IPAMs can only be listed by name.
  *
  * Source: GET /cluster/sdn/ipams, /cluster/sdn/ipams/pve/status (8.1+, rows filtered by SDN.Audit on zone and VNet).
  */
@@ -126,7 +126,7 @@ export async function readIpam(call: Call): Promise<Reading<Ipam>> {
   };
 }
 
-/** Rows of `/cluster/sdn/ipams/pve/status`; those without an address are left out. */
+/** Parses a `/cluster/sdn/ipams/pve/status` response, skipping rows without an address. */
 export function parseIpamStatus(data: unknown): readonly IpamEntry[] {
   return listOf(data, 'IPAM addresses').flatMap((row) => {
     const ip = textOf(row['ip']);
@@ -146,7 +146,7 @@ export function parseIpamStatus(data: unknown): readonly IpamEntry[] {
   });
 }
 
-/** The cluster addresses of all members, including offline ones. */
+/** Reads the cluster addresses of all members, including offline ones. */
 async function readMembership(call: Call): Promise<Reading<readonly NodeAddress[]>> {
   const [status, links] = await Promise.all([
     attempt({}, () => readClusterStatus(call)),
@@ -176,9 +176,9 @@ export interface NodeInterfaces {
 }
 
 /**
- * Network interfaces of the online nodes. At most 32 nodes are asked.
+ * Reads the network interfaces of up to 32 online nodes.
  *
- * @param only nodes that matter; undefined for all
+ * @param only the nodes to query; undefined for all
  */
 export async function readNetworks(
   call: Call,
@@ -198,7 +198,7 @@ export async function readNetworks(
   };
 }
 
-/** VNets with a VLAN. A VNet's tag is a VLAN ID only in VLAN and QinQ zones; in others it is a VXLAN ID. */
+/** Reads the VNets that have a VLAN. A VNet's tag is a VLAN ID only in VLAN and QinQ zones; in other zones it is a VXLAN ID. */
 async function readVlansOfVnets(call: Call): Promise<Reading<readonly VlanOfVnet[]>> {
   const sdn = await readSdn(call, new Set(['zones', 'vnets']));
   const kinds = new Map((sdn.data.zones ?? []).map((zone) => [zone.id, zone.type]));

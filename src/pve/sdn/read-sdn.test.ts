@@ -6,7 +6,7 @@ import { MAX_SUBNET_READS, parseSdnFabrics, parseSdnObjects, readSdn, SDN_SECTIO
 const ALL = new Set(SDN_SECTIONS);
 
 describe('objects', () => {
-  test('shows pending changes, and the settings they lead to', () => {
+  test('shows pending changes and the resulting settings', () => {
     const [changed, gone, fresh, plain] = parseSdnObjects(
       [
         {
@@ -36,7 +36,7 @@ describe('objects', () => {
     expect(plain).toMatchObject({ pending: 'applied' });
   });
 
-  test('pending values are a change even without a state', () => {
+  test('pending values count as a change even without a state field', () => {
     expect(parseSdnObjects([{ vnet: 'v', pending: { tag: 5 } }], 'vnet')[0]?.pending).toBe('changed');
   });
 
@@ -81,7 +81,7 @@ test('reads fabrics with their members in both formats', () => {
   expect(() => parseSdnFabrics(null)).toThrow('not an object');
 });
 
-test('an unapplied fabric is new, and one with edits is changed', () => {
+test('marks an unapplied fabric as new and an edited fabric as changed', () => {
   const found = parseSdnFabrics({
     fabrics: [
       { digest: 'x', state: 'new', pending: { id: 'f', protocol: 'ospf', area: '0' } },
@@ -110,7 +110,7 @@ describe('reading', () => {
     expect(gaps.hidden).toEqual(coverage === 'complete' ? [] : hidden);
   });
 
-  test('SDN that is not installed is not an error', async () => {
+  test('missing SDN packages are not an error', async () => {
     const missing = new ApiError('unsupported-by-this-release', 'no such path', { status: 501 });
     expect(
       await readSdn(
@@ -120,7 +120,7 @@ describe('reading', () => {
     ).toMatchObject({ coverage: 'complete', problems: [], data: { installed: false } });
   });
 
-  test('a failed list drops only its own part', async () => {
+  test('a failed request affects only one section', async () => {
     const reading = await readSdn(
       stubCall((path) => (path.endsWith('/dns') ? new ApiError('timeout', 'no answer') : path.endsWith('/all') ? {} : [])),
       ALL,
@@ -164,7 +164,7 @@ describe('reading', () => {
     expect(reading.data.subnets).toHaveLength(MAX_SUBNET_READS - 1);
   });
 
-  test('before 9.0, fabrics are not asked for', async () => {
+  test('does not request fabrics before 9.0', async () => {
     const asked: string[] = [];
     const reading = await readSdn(
       stubCall((path) => {

@@ -37,7 +37,7 @@ export interface SdnFabric {
 export const SDN_SECTIONS = ['zones', 'vnets', 'subnets', 'controllers', 'ipams', 'dns', 'fabrics'] as const;
 export type SdnSection = (typeof SDN_SECTIONS)[number];
 
-/** What was read. An absent part was not requested or could not be read (see gaps). */
+/** The SDN configuration. A field is absent if it wasn't requested or couldn't be read (see gaps). */
 export interface Sdn {
   /** False if the packages are missing (they were optional before 8.1). */
   readonly installed: boolean;
@@ -55,8 +55,8 @@ export interface Sdn {
 }
 
 /**
- * Reads parts of the SDN configuration, from lists only (reading a single object needs a privilege that also allows changing it):
- * one request per part, and one for each VNet's subnets. The API silently leaves out what the token can't see, so missing
+ * Reads sections of the SDN configuration, with one request per section and one for each VNet's subnets. Uses only list endpoints,
+ * because reading an individual object needs a write privilege. The API silently omits objects that the token can't see, so missing
  * privileges are reported.
  *
  * Source: GET /cluster/sdn/{zones,vnets,controllers}, /cluster/sdn/fabrics/all (9.0+) and /cluster/sdn/vnets/{vnet}/subnets, all
@@ -104,7 +104,7 @@ export async function readSdn(call: Call, sections: ReadonlySet<SdnSection>): Pr
   };
 }
 
-/** Zones, VNets and subnets need SDN.Audit only on the zones, all other objects on /sdn. */
+/** Zones, VNets and subnets only need SDN.Audit on the zones. All other objects need it on /sdn. */
 async function sdnCoverage(call: Call, sections: ReadonlySet<SdnSection>): Promise<Gaps> {
   if (sections.size === 0) return NO_GAPS;
   const narrow = [...sections].every((section) => section === 'zones' || section === 'vnets' || section === 'subnets');
@@ -139,7 +139,7 @@ async function readSubnets(
         const { data } = await call.get('/cluster/sdn/vnets/{vnet}/subnets', { vnet }, { pending: 1 });
         return parseSdnObjects(data, 'subnet');
       } catch (thrown) {
-        // The API doesn't find a VNet whose deletion is still pending.
+        // The API reports "not found" for a VNet that is pending deletion.
         if (toApiError(thrown).kind === 'not-found') return [];
         throw thrown;
       }
@@ -201,7 +201,7 @@ function sdnObject(row: Raw, idKey: string): SdnObject | undefined {
   };
 }
 
-/** A setting as one line: lists joined, DHCP ranges as `from-to`. */
+/** Formats a setting as one line, joining lists and writing DHCP ranges as `from-to`. */
 function valueText(value: unknown): string | undefined {
   if (Array.isArray(value)) {
     const parts = value.flatMap((item) => valueText(item) ?? []);
@@ -223,8 +223,8 @@ function valueText(value: unknown): string | undefined {
 }
 
 /**
- * `/cluster/sdn/fabrics/all`: fabrics and their nodes, each as a plain row or wrapped in an object under its name. If one isn't
- * applied yet, all its settings are in `pending`, even its name.
+ * Parses `/cluster/sdn/fabrics/all`. Each fabric or node is either a plain row or wrapped in an object keyed by its name. An
+ * unapplied entry has all its settings, including its name, in `pending`.
  */
 export function parseSdnFabrics(data: unknown): readonly SdnFabric[] {
   if (!isRaw(data)) throw new ApiError('malformed-answer', 'The API response for SDN fabrics is not an object.');
@@ -255,7 +255,7 @@ function unwrapped(value: unknown): readonly Raw[] {
   });
 }
 
-/** Nodes to which a zone is limited; empty for all. */
+/** Returns the nodes that a zone is restricted to; empty if unrestricted. */
 export function zoneNodes(zone: SdnObject): readonly string[] {
   return commaList(zone.settings.get('nodes'));
 }

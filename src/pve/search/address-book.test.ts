@@ -112,7 +112,7 @@ describe('addresses reported by a guest', () => {
     const all = [...entriesOfConfig(100, machine), ...entriesOfLive(100, machine, agent)];
     expect(found(all, '192.0.2.10')).toEqual(['192.0.2.10/24: cloud-init net0, agent ens18 (net0)']);
   });
-  test('without a configuration, interfaces are judged by their names', () => {
+  test('without a configuration, interfaces are classified by name', () => {
     const unique = entriesOfLive(100, undefined, agent).filter((e) => e.what === 'ip' && e.unique);
     expect(unique.map((e) => e.value)).toEqual(['192.0.2.10/24']);
   });
@@ -156,7 +156,7 @@ describe('duplicates', () => {
       'Duplicate addresses: 192.0.2.10 used by guest 100 (cloud-init net0) and guest 101 (cloud-init net0). A virtual IP that moves between guests looks the same.',
     ]);
   });
-  test('different notations of an address are the same address', () => {
+  test('treats different notations of an address as equal', () => {
     const entry = (vmid: number, value: string): AddressEntry => ({
       holder: { kind: 'guest', vmid },
       what: 'ip',
@@ -168,7 +168,7 @@ describe('duplicates', () => {
     expect(duplicatesOf([entry(1, '2001:db8::1/64'), entry(2, '2001:DB8:0::1')])).toHaveLength(1);
     expect(duplicatesOf([entry(1, '10.0.0.1'), entry(2, '10.0.0.11')])).toEqual([]);
   });
-  test('a guest and a node can share an address', () => {
+  test('detects an address used by both a guest and a node', () => {
     const guest = parseGuestConfig({ net0: 'virtio=BC:24:11:00:00:09,bridge=b', ipconfig0: 'ip=10.0.0.11/24' }, 'qemu');
     const [one] = duplicatesOf([...entriesOfSources(sources), ...entriesOfConfig(7, guest)]);
     expect(one?.holders.map((h) => h.holder)).toEqual([
@@ -200,7 +200,7 @@ test.each([
   expect(holdsVlan(vlans, vlan)).toBe(expected);
 });
 
-test('many addresses of one guest are cut off and counted', () => {
+test("truncates a guest's long address list and counts the remainder", () => {
   const entries = Array.from(
     { length: 9 },
     (_, i): AddressEntry => ({

@@ -52,7 +52,7 @@ export interface AddressEntry {
   readonly at: string | undefined;
   readonly origin: AddressOrigin;
   /**
-   * False for addresses that several guests may have: those of interfaces that a guest created itself (`docker0`), VLANs, subnet
+   * False for values that guests can legitimately share: addresses on guest-internal interfaces (`docker0`), VLANs and subnet
    * gateways.
    */
   readonly unique: boolean;
@@ -64,7 +64,7 @@ export type Holder =
   | { readonly kind: 'node'; readonly node: string }
   | { readonly kind: 'network'; readonly id: string };
 
-/** Addresses from a configuration: MAC addresses, static addresses, VLANs (also those of its VNets). */
+/** Extracts MAC addresses, static addresses and VLANs (including VNet VLANs) from a guest's configuration. */
 export function entriesOfConfig(vmid: number, config: GuestConfig, vnets: readonly VlanOfVnet[] = []): readonly AddressEntry[] {
   const holder: Holder = { kind: 'guest', vmid };
   const entries: AddressEntry[] = [];
@@ -97,8 +97,8 @@ function place(nic: string, bridge: string | undefined): string {
 }
 
 /**
- * Addresses that the guest itself reports, without loopback and link-local ones. Interfaces that aren't in its configuration were
- * created inside the guest, and may look the same in other guests.
+ * Extracts the addresses reported by the guest, except loopback and link-local ones. Interfaces that aren't in the configuration
+ * were created inside the guest, so their addresses may recur in other guests.
  *
  * @param config undefined if it could not be read; an interface's origin is then guessed from its name
  */
@@ -129,7 +129,7 @@ export function entriesOfLive(vmid: number, config: GuestConfig | undefined, liv
   });
 }
 
-/** Addresses that nodes, VNets and the cluster's own IPAM report. */
+/** Collects the addresses from nodes, VNets and the built-in IPAM. */
 export function entriesOfSources(sources: AddressSources): readonly AddressEntry[] {
   const entries: AddressEntry[] = [];
   for (const { node, address, at, source } of sources.nodes)
@@ -187,7 +187,7 @@ export function holdsVlan(vlans: string, vlan: number): boolean {
 /** Maximum number of addresses shown per owner; the rest are only counted. */
 const MAX_VALUES = 6;
 
-/** The addresses of one owner with their sources: `192.0.2.10/24: cloud-init net0, agent eth0 (net0)`. */
+/** Formats one owner's addresses with their sources: `192.0.2.10/24: cloud-init net0, agent eth0 (net0)`. */
 export function describeEntries(entries: readonly AddressEntry[]): readonly string[] {
   const values = new Map<string, { shown: string; sources: string[] }>();
   for (const entry of entries) {
@@ -207,7 +207,7 @@ function shownValue({ what, value }: AddressEntry): string {
   return what === 'host name' ? `host name ${value}` : value;
 }
 
-/** A key that is the same for all spellings of an address. */
+/** Returns a key that is the same for all notations of an address. */
 function canonical({ what, value }: AddressEntry): string {
   if (what === 'mac') return `mac ${hexOf(value)}`;
   if (what !== 'ip') return `${what} ${value.toLowerCase()}`;
@@ -215,14 +215,16 @@ function canonical({ what, value }: AddressEntry): string {
   return range === undefined ? `ip ${value}` : `ip ${range.family} ${range.low}`;
 }
 
-/** An address that several owners have. */
+/** An address with more than one owner. */
 export interface Duplicate {
   readonly what: 'ip' | 'mac';
   readonly value: string;
   readonly holders: readonly { readonly holder: Holder; readonly sources: readonly string[] }[];
 }
 
-/** Addresses that several owners have. It is up to the user to decide whether that is a mistake or a shared virtual address. */
+/**
+ * Finds addresses with more than one owner. It is up to the user to decide whether each is a conflict or a shared virtual address.
+ */
 export function duplicatesOf(entries: readonly AddressEntry[]): readonly Duplicate[] {
   const groups = new Map<string, AddressEntry[]>();
   for (const entry of entries) {
@@ -241,7 +243,7 @@ export function duplicatesOf(entries: readonly AddressEntry[]): readonly Duplica
         const source = at === undefined ? origin : `${origin} ${at}`;
         holders.set(name, { holder, sources: [...new Set([...known.sources, source])] });
       }
-      // Several sources may report the same address of one guest; only different owners matter here.
+      // Several sources may report the same address for one guest, so count distinct owners.
       if (first === undefined || holders.size < 2 || (first.what !== 'ip' && first.what !== 'mac')) return [];
       const value = first.what === 'ip' ? bare(first.value) : first.value;
       return [{ what: first.what, value, holders: [...holders.values()] }];
@@ -257,7 +259,7 @@ export function holderName(holder: Holder): string {
 /** Maximum number of duplicates listed; the rest are only counted. */
 const MAX_DUPLICATES = 6;
 
-/** The duplicates as sentences; empty if there are none. */
+/** Describes each duplicate in a sentence. */
 export function describeDuplicates(duplicates: readonly Duplicate[]): readonly string[] {
   const words = duplicates.slice(0, MAX_DUPLICATES).map(
     ({ value, holders }) =>
@@ -272,17 +274,17 @@ export function describeDuplicates(duplicates: readonly Duplicate[]): readonly s
   return [`Duplicate addresses: ${words.join('; ')}${rest}.${shared}`];
 }
 
-/** Whether some interface has no address in the configuration, because it uses DHCP or is set up inside the guest. */
+/** Whether any interface has no address in the configuration, because it uses DHCP or is set up inside the guest. */
 export function hasUnknownAddresses(config: GuestConfig): boolean {
   return config.nics.some((nic) => ![nic.ip, nic.ip6].some((ip) => ip !== undefined && isIP(bare(ip)) !== 0));
 }
 
-/** Without prefix length, in lower case. */
+/** Strips the prefix length and converts to lower case. */
 function bare(ip: string): string {
   return (ip.split('/')[0] ?? '').toLowerCase();
 }
 
-/** Loopback and link-local: every machine has them. */
+/** Matches loopback and link-local addresses, which every machine has. */
 function isLocal(ip: string): boolean {
   const address = ip.toLowerCase();
   return /^127\.|^169\.254\./.test(address) || address === '::1' || /^fe[89ab][0-9a-f]:/.test(address);

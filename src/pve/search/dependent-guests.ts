@@ -21,7 +21,9 @@ import { holdsVlan } from './address-book.ts';
 import { type Dependent, isVlanZone, onlyNode } from './impact.ts';
 import type { ImpactFacts } from './read-impact-facts.ts';
 
-/** How a guest depends on the target; undefined if it doesn't. For a node, the guest's configuration may be missing. */
+/**
+ * Describes how a guest depends on the target, or returns undefined if it doesn't. `config` is optional if the target is a node.
+ */
 export function dependentGuest(facts: ImpactFacts, guest: Guest, config: GuestConfig | undefined): Dependent | undefined {
   const { target } = facts;
   if (target.kind === 'node') return guest.node === target.id ? onNode(facts, guest, config) : undefined;
@@ -75,7 +77,7 @@ function effectWithoutStorage(guest: Guest, config: GuestConfig, disks: readonly
   return 'loses only a volume that is not in use';
 }
 
-/** The disk that a guest boots from: by its boot order, otherwise the first disk. */
+/** Finds a guest's boot disk from its boot order, falling back to the first disk. */
 function bootDisk(config: GuestConfig): string | undefined {
   const disks = config.disks.filter((d) => d.kind === 'disk' || d.kind === 'root').map((d) => d.key);
   const order = /(?:^|,)order=([^,]+)/.exec(config.values.get('boot') ?? '')?.[1]?.split(';') ?? [];
@@ -109,7 +111,7 @@ function onNetwork(facts: ImpactFacts, guest: Guest, config: GuestConfig): Depen
   );
 }
 
-/** How an interface reaches the target: `VLAN 20`, `via VNet office`; undefined if it doesn't. */
+/** Describes how an interface connects to the target (`VLAN 20`, `via VNet office`), or returns undefined if it doesn't. */
 function routeOf({ target, vnets, zones }: ImpactFacts, nic: GuestNic): string | undefined {
   const vnet = vnets?.find((v) => v.id === nic.bridge);
   const zone = vnet === undefined ? undefined : zones?.find((z) => z.id === vnet.settings.get('zone'));
@@ -127,7 +129,7 @@ function routeOf({ target, vnets, zones }: ImpactFacts, nic: GuestNic): string |
 
 function effectWithoutNetwork({ target }: ImpactFacts, guest: Guest, config: GuestConfig, nics: readonly GuestNic[]): string {
   if (guest.template) return 'no immediate effect, but new clones would use it';
-  // A guest doesn't start without its bridge; a missing VLAN only stops its traffic.
+  // A guest can't start without its bridge, whereas a missing VLAN only stops its traffic.
   if (!isActive(guest)) return target.kind === 'vlan' ? 'no immediate effect' : "can't start";
   const up = nics.filter((nic) => !nic.linkDown);
   if (up.length === 0) return 'no effect: link down';
@@ -136,7 +138,7 @@ function effectWithoutNetwork({ target }: ImpactFacts, guest: Guest, config: Gue
   return `loses ${up.map((nic) => nic.key).join(', ')}, keeps ${rest.map((nic) => nic.key).join(', ')}`;
 }
 
-/** States of a managed guest in which HA doesn't keep it running. */
+/** HA states in which a managed guest isn't kept running. */
 const HA_IDLE: ReadonlySet<string> = new Set(['disabled', 'stopped', 'error']);
 
 function onNode(facts: ImpactFacts, guest: Guest, config: GuestConfig | undefined): Dependent {

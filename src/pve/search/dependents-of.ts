@@ -27,7 +27,7 @@ export interface Dependents {
 }
 
 /**
- * What depends on a node, storage, bridge, VNet, VLAN or mapping: one request for each guest that may depend on it, running ones
+ * Finds the dependents of a node, storage, bridge, VNet, VLAN or mapping. Sends one request per candidate guest, running guests
  * first. If time runs out, returns a cursor for the rest.
  */
 export async function dependentsOf(call: Call, text: string, page: PageRequest): Promise<Dependents> {
@@ -93,7 +93,7 @@ function toRow({ kind, id, name, node, status, why, effect }: Dependent) {
   return { status, kind, id, name, node: kind === 'node' ? undefined : node, why, effect };
 }
 
-/** Whether the target is an online node without which the cluster loses quorum. */
+/** Whether the target is an online node that the cluster needs for quorum. */
 function losesQuorum({ target, inventory, quorum }: ImpactFacts): boolean {
   return (
     target.kind === 'node' &&

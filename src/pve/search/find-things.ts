@@ -44,14 +44,14 @@ interface Found {
   readonly finding: Finding;
 }
 
-/** What a search looks for, and how deep. */
+/** The search terms and search depth. */
 interface Plan {
   readonly text: string;
   readonly search: Search;
   readonly address: AddressQuery | undefined;
-  /** Whether to read guest configurations: for addresses, which the inventory doesn't have, and on request. */
+  /** Whether to read guest configurations. Set for deep searches and for address searches, as the inventory has no addresses. */
   readonly configs: boolean;
-  /** What to ask running guests; undefined if they aren't asked. */
+  /** The data to request from running guests; undefined to skip querying them. */
   readonly live: LiveQuery | undefined;
 }
 
@@ -83,8 +83,8 @@ export interface SearchResults {
 }
 
 /**
- * Searches the inventory; for an address or VLAN also the guests' configurations, the SDN and the nodes. With `deep`, it reads the
- * configurations for any text, and also asks running guests for their addresses or host names.
+ * Searches the inventory. An address or VLAN search also covers guest configurations, SDN and the nodes. With `deep`,
+ * configurations are searched for any text, and running guests are queried for their addresses or host names.
  */
 export async function searchCluster(call: Call, text: string, deep: boolean, page: PageRequest): Promise<SearchResults> {
   const plan = planOf(text, deep);
@@ -96,7 +96,7 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
       : await readAddressSources(call, inventory, { addresses: address.kind !== 'vlan', vnets: address.kind === 'vlan' });
   const readable = readableGuests(inventory);
   const toScan = plan.configs ? remainingGuests(readable, page.after, 1) : undefined;
-  // Addresses in use are those of the running configuration, not of pending changes.
+  // Address searches use the running configuration, because pending addresses aren't in use yet.
   const scan = toScan === undefined ? undefined : await scanGuestConfigs(call, toScan, { current: address !== undefined });
   // Configurations that could not be read stay undefined, so that the next stage doesn't try again.
   const configs = new Map<number, GuestConfig | undefined>(toScan?.map(({ vmid }) => [vmid, undefined]));
@@ -182,7 +182,7 @@ function guestFinding(guest: Guest, match: readonly string[], rank: Finding['ran
   return { ...foundGuest(guest), match, rank };
 }
 
-/** One row per owner of an address. A guest that isn't in the inventory gets a row with only its vmid. */
+/** Builds one row per address owner. A guest that isn't in the inventory gets a row with only its vmid. */
 function sourceFindings(entries: readonly AddressEntry[], inventory: Inventory): readonly Finding[] {
   const groups = new Map<string, AddressEntry[]>();
   for (const entry of entries) {
@@ -210,7 +210,7 @@ function sourceFindings(entries: readonly AddressEntry[], inventory: Inventory):
   });
 }
 
-/** Merges findings about the same thing into one row. */
+/** Merges findings for the same object into one row. */
 function mergeSame(findings: readonly Finding[]): readonly Finding[] {
   const groups = new Map<string, Finding>();
   for (const f of findings) {
@@ -224,7 +224,7 @@ function mergeSame(findings: readonly Finding[]): readonly Finding[] {
   return [...groups.values()];
 }
 
-/** The better rank. A function, because Math.min would lose the type. */
+/** Returns the better rank. Math.min would widen the type to `number`. */
 function better(a: Finding['rank'], b: Finding['rank']): Finding['rank'] {
   return b < a ? b : a;
 }
@@ -331,7 +331,7 @@ function plainNotes(search: Search, count: number): readonly string[] {
   return ['Only names, vmids, tags and pools were searched; volumes, notes and host names inside guests were not.'];
 }
 
-/** Suggests a deep search and says what it costs. */
+/** Suggests a deep search and states its cost. */
 function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: ConfigScan | undefined): readonly string[] {
   const call = `search_inventory query=${JSON.stringify(plan.text)} deep=true`;
   if (plan.live !== undefined || readable.length === 0) return [];

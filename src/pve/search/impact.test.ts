@@ -80,7 +80,7 @@ describe('a storage', () => {
     expect(effect(nas, guest, config)).toBe(expected);
   });
 
-  test('says how a guest depends on it, with sizes', () => {
+  test('shows how each guest uses the storage, with sizes', () => {
     const config = vm({ scsi0: 'nas:a,size=8G', ide2: 'nas:iso/x.iso,media=cdrom', unused0: 'nas:u' });
     expect(dependentGuest(nas, guestOf(), config)?.why).toEqual(['scsi0 (8 GiB)', 'ide2: x.iso mounted', 'unused0, not in use']);
   });
@@ -98,7 +98,7 @@ describe('a storage', () => {
     expect(dependentObjects(nas)).toEqual([]);
   });
 
-  test("notes which nodes can't reach it, and whether each node has its own", () => {
+  test("notes which nodes can't reach the storage, and whether it is node-local", () => {
     expect(impactNotes(nas)).toEqual([
       "Storage nas can't be reached from n2 now: guests there that use it are already affected.",
     ]);
@@ -223,7 +223,7 @@ describe('a node', () => {
     expect(effect(old, { node: 'n1', haState: 'started' }, shared)).toBe("stops; HA can't start it elsewhere");
   });
 
-  test('lists jobs, rules, replication, and what exists only on this node', () => {
+  test('lists jobs, rules, replication and resources unique to this node', () => {
     const all = dependentObjects({
       ...n1,
       jobs: parseBackupJobs([{ id: 'j', node: 'n1' }, { id: 'k' }]),
@@ -270,14 +270,14 @@ describe('a node', () => {
     );
   });
 
-  test('if the source of a replication does not answer, its state is unknown', () => {
+  test('the replication state is unknown if the source node does not respond', () => {
     const silent = (replication ?? []).map(({ job }) => ({ job, state: undefined }));
     expect(dependentGuest({ ...n1, replication: silent }, guestOf({ vmid: 101, node: 'n1' }), local)?.why).toContain(
       'replication to n2, state unknown',
     );
   });
 
-  test('says whether the cluster keeps its quorum', () => {
+  test('reports whether the cluster stays quorate', () => {
     expect(impactNotes({ ...n1, quorum: quorum(3) })[0]).toBe(
       'Without n1 the cluster has 2 of 3 votes (2 needed): it keeps its quorum.',
     );
@@ -394,7 +394,7 @@ describe('networks', () => {
     ]);
     expect(objects('bridge:vmbr9')).toEqual([]);
   });
-  test('says which nodes have the bridge', () => {
+  test('lists the nodes that have the bridge', () => {
     expect(impactNotes(facts('bridge:vmbr0', rest))[0]).toContain('is a bridge on n1');
     expect(impactNotes(facts('bridge:vmbr9', rest))).toEqual(['No bridge vmbr9 on n1.']);
     // Without SDN.Audit bridges are hidden, so a missing bridge is not reported.
@@ -414,7 +414,7 @@ describe('a mapping', () => {
   ])('%s', (_name, guest, config, expected) => {
     expect(effect(gpu, guest, config)).toBe(expected);
   });
-  test('says on which nodes it is defined', () => {
+  test('lists the nodes on which the mapping is defined', () => {
     expect(impactNotes(gpu)).toEqual(['Mapping gpu is defined on n1, n2.']);
     expect(impactNotes(facts('mapping:gpu'))).toEqual([]);
     expect(dependentGuest(gpu, guestOf(), undefined)).toBeUndefined();

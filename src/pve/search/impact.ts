@@ -8,7 +8,7 @@ import { isOnline } from '../inventory/read-inventory.ts';
 import { type SdnObject, zoneNodes } from '../sdn/read-sdn.ts';
 import type { ImpactFacts } from './read-impact-facts.ts';
 
-/** Something that needs the target. */
+/** An object that depends on the target. */
 export interface Dependent {
   readonly kind:
     | 'guest'
@@ -25,9 +25,9 @@ export interface Dependent {
   readonly name: string | undefined;
   readonly node: string | undefined;
   readonly status: string | undefined;
-  /** How it depends: `scsi1 (500 GiB)`, `net0`, `runs on this node`. */
+  /** How the object uses the target: `scsi1 (500 GiB)`, `net0`, `runs on this node`. */
   readonly why: readonly string[];
-  /** What happens to it without the target. */
+  /** What happens to the object if the target is lost. */
   readonly effect: string;
 }
 
@@ -46,7 +46,7 @@ function plainNode(node: string): string {
 
 const bare = { name: undefined, node: undefined, status: undefined };
 
-/** Everything except guests that depends on the target, sorted by kind and name. */
+/** Returns the target's dependents other than guests, sorted by kind and name. */
 export function dependentObjects(facts: ImpactFacts): readonly Dependent[] {
   const { kind } = facts.target;
   const found =
@@ -117,7 +117,7 @@ function replicationOf({ replication, target }: ImpactFacts): Dependent[] {
   });
 }
 
-/** What only this node has: storages, mapped devices, zones. */
+/** Returns the storages, mapped devices and zones that exist only on this node. */
 function onlyOnNode({ storages, mappings, zones, target, inventory }: ImpactFacts): Dependent[] {
   const alone = inventory.nodes.length === 1;
   const only = (nodes: readonly string[]) => onlyNode(nodes, target.id) && !alone;
@@ -199,7 +199,7 @@ function networkObjects(facts: ImpactFacts): Dependent[] {
   return found;
 }
 
-/** Notes on the target's current state, and on what its loss means for the cluster. */
+/** Describes the target's current state and how losing it would affect the cluster. */
 export function impactNotes(facts: ImpactFacts): readonly string[] {
   const { target } = facts;
   if (target.kind === 'node') return nodeNotes(facts);

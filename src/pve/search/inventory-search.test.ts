@@ -17,7 +17,7 @@ const inventory = parseInventory([
 const find = (query: string) => searchInventory(inventory, parseSearch(query));
 
 describe('searchInventory', () => {
-  test('finds part of a name in any case, in all kinds of objects, and each storage once', () => {
+  test('matches partial names case-insensitively across all object types, listing each storage once', () => {
     expect(find('web').map((f) => [f.kind, f.id, f.rank])).toEqual([
       ['guest', '100', 0],
       ['guest', '1001', 0],
@@ -27,7 +27,7 @@ describe('searchInventory', () => {
     expect(find('WEB-0')[0]).toMatchObject({ id: '100', match: ['name'] });
   });
 
-  test('says what matched', () => {
+  test('shows what matched', () => {
     expect(find('prod').map((f) => [f.kind, f.match])).toEqual([
       ['guest', ['pool']],
       ['pool', ['name']],
@@ -36,14 +36,14 @@ describe('searchInventory', () => {
     expect(find('web')[0]?.match).toEqual(['name', 'tag web']);
   });
 
-  test('an exact vmid ranks before one that contains it', () => {
+  test('an exact vmid match ranks above a partial match', () => {
     expect(find('100').map((f) => [f.id, f.rank])).toEqual([
       ['100', 0],
       ['1001', 1],
     ]);
   });
 
-  test('a storage whose status differs between nodes says so', () => {
+  test("shows when a storage's status differs between nodes", () => {
     expect(find('web-store')[0]).toMatchObject({ node: 'pve1, pve2', status: 'differs by node' });
   });
 });
@@ -81,7 +81,7 @@ describe('searchConfig', () => {
     expect(match(query)).toEqual(keys);
   });
 
-  test('an IPv6 address matches only as a whole', () => {
+  test('an IPv6 address must match in full', () => {
     const six = parseGuestConfig({ ipconfig0: 'ip6=2001:db8::11/64' }, 'qemu');
     expect(searchConfig(six, parseSearch('2001:db8::11'))).toHaveLength(1);
     expect(searchConfig(six, parseSearch('2001:db8::1'))).toEqual([]);
@@ -93,7 +93,7 @@ describe('searchConfig', () => {
     expect(searchConfig(noted, parseSearch('login admin'))).toEqual(['notes']);
   });
 
-  test('many matches are cut off and counted', () => {
+  test('excess matches are omitted and counted', () => {
     const many = parseGuestConfig(
       Object.fromEntries(Array.from({ length: 9 }, (_, i) => [`unused${i}`, `local:x-${i}`])),
       'qemu',

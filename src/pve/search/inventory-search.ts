@@ -26,11 +26,11 @@ export interface Finding {
 export interface Search {
   /** Lower case. */
   readonly text: string;
-  /** True for an IP address. It matches only as a whole, so that 10.0.0.1 isn't found in 10.0.0.11. */
+  /** True for an IP address, which must match in full so that 10.0.0.1 isn't found in 10.0.0.11. */
   readonly ip: boolean;
   /** Hexadecimal digits of a MAC address or MAC prefix, without separators. */
   readonly mac: string | undefined;
-  /** True if the text can only be in configurations, such as an address or a volume. */
+  /** True for values that only occur in configurations, such as addresses and volumes. */
   readonly inConfigs: boolean;
 }
 
@@ -48,13 +48,13 @@ function hexOf(text: string): string {
   return text.toLowerCase().replace(/[^0-9a-f]/g, '');
 }
 
-/** The row of a guest, regardless of how it was found. */
+/** Builds a guest's row, regardless of how the guest was found. */
 export function foundGuest(guest: Guest): Omit<Finding, 'match' | 'rank'> {
   const { vmid, name, node, pool, tags } = guest;
   return { kind: 'guest', id: String(vmid), name, node, status: statusOf(guest), pool, tags };
 }
 
-/** Findings in the cluster's list of resources: names, ids, tags, pools. */
+/** Searches the cluster resource list by name, ID, tag and pool. */
 export function searchInventory(inventory: Inventory, search: Search): readonly Finding[] {
   const { text } = search;
   const findings: Finding[] = [];
@@ -130,8 +130,8 @@ const SKIPPED: ReadonlySet<string> = new Set(['name', 'hostname', 'tags', 'diges
 const MAX_MATCHES = 4;
 
 /**
- * The matching parts of a guest's configuration, such as `net0: virtio=BC:24:11:..,bridge=vmbr0`; empty if there are none. A
- * match in the guest's notes is shown as `notes`, without the text.
+ * Returns the matching parts of a guest's configuration, such as `net0: virtio=BC:24:11:..,bridge=vmbr0`. A match in the guest's
+ * notes is shown as `notes`, without the text.
  */
 export function searchConfig(config: GuestConfig, search: Search): readonly string[] {
   const hits: string[] = [];
@@ -155,7 +155,7 @@ function matches(value: string, search: Search): boolean {
   return lower.includes(search.text);
 }
 
-/** Whether a text contains an address that isn't part of a longer one. A prefix length may follow it. */
+/** Whether `text` contains `address` other than as part of a longer address. A trailing prefix length is allowed. */
 function asWhole(text: string, address: string): boolean {
   let at = text.indexOf(address);
   while (at >= 0) {

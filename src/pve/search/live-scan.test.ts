@@ -10,7 +10,7 @@ const machines = (count: number) => Array.from({ length: count }, (_, i) => gues
 const withAgent = parseGuestConfig({ agent: '1' }, 'qemu');
 const without = parseGuestConfig({ agent: '0' }, 'qemu');
 
-test('running guests are asked, containers only for their addresses', () => {
+test('queries running guests, but containers only for their addresses', () => {
   const guests = [guestOf(), guestOf({ vmid: 101, status: 'stopped' }), guestOf({ vmid: 200, type: 'lxc' })];
   expect(queryableGuests(guests, WISH).map((g) => g.vmid)).toEqual([100, 200]);
   expect(queryableGuests(guests, { interfaces: false, hostNames: true }).map((g) => g.vmid)).toEqual([100]);
@@ -31,17 +31,17 @@ describe('privileges and releases', () => {
       paths,
     }));
   };
-  test('without the privilege, no agent is asked, and the data is reported as hidden', async () => {
+  test('without the privilege, no agent is queried and the data is reported as hidden', async () => {
     const { scan, agents } = await asked('8.4', { '/vms': { 'VM.Audit': 1 } });
     expect(agents).toBe(0);
     expect(scan.gaps.hidden).toEqual([{ what: 'what guest agents report', privilege: 'VM.Monitor', path: '/vms' }]);
   });
-  test('with the privilege of the release, all agents are asked', async () => {
+  test('with the privilege that the release requires, all agents are queried', async () => {
     expect((await asked('8.4', { '/vms': { 'VM.Monitor': 1 } })).agents).toBe(40);
     expect((await asked('9.2.11', { '/vms': { 'VM.GuestAgent.Audit': 1 } })).agents).toBe(40);
     expect((await asked('9.2.11', { '/vms': { 'VM.GuestAgent.Unrestricted': 1 } })).agents).toBe(40);
   });
-  test('a few agents are tried, because the privilege may exist on single guests', async () => {
+  test('a few agents are tried, because the privilege may be granted on individual guests', async () => {
     expect((await asked('8.4', { '/vms': {} }, machines(5))).agents).toBe(5);
   });
   test('a release that does not report container addresses leaves a gap', async () => {
@@ -51,7 +51,7 @@ describe('privileges and releases', () => {
   });
 });
 
-test('a silent agent affects only itself, disabled agents are not asked, and configurations are read once', async () => {
+test('an unresponsive agent does not affect others, disabled agents are skipped, and configurations are read once', async () => {
   const paths: string[] = [];
   const call = stubCall((path, params) => {
     paths.push(`${path} ${params['vmid']}`);

@@ -7,7 +7,7 @@ import { agentEnabled, type GuestConfig, readGuestConfig } from '../guests/read-
 import { type LiveInterfaces, parseLxcInterfaces } from '../guests/read-guest-network.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 
-/** What to ask the guests. */
+/** The data to request from the guests. */
 export interface LiveQuery {
   readonly interfaces: boolean;
   readonly hostNames: boolean;
@@ -16,9 +16,9 @@ export interface LiveQuery {
 /** The live data reported by one running guest. */
 export interface LiveAnswer {
   readonly guest: Guest;
-  /** Undefined if it could not be read (containers report their addresses anyway). */
+  /** Undefined if the configuration could not be read (containers report their addresses anyway). */
   readonly config: GuestConfig | undefined;
-  /** Undefined if the search doesn't need interfaces, or if the guest has no agent to ask. */
+  /** Undefined if the search doesn't need interfaces, or if the guest has no agent. */
   readonly live: LiveInterfaces | undefined;
   readonly hostName: string | undefined;
   /** False if the guest is a VM without an enabled agent. */
@@ -28,26 +28,26 @@ export interface LiveAnswer {
 export interface LiveScan {
   readonly answers: readonly LiveAnswer[];
   readonly gaps: Gaps;
-  /** Set if time ran out: every guest up to this vmid was asked, none after it. */
+  /** Set if time ran out: only guests up to and including this vmid were queried. */
   readonly stoppedAfter: number | undefined;
 }
 
-/** Up to this many agents are asked without first checking whether the token has the privilege. */
+/** Up to this many agents are queried without first checking whether the token has the privilege. */
 const FEW = 24;
 /** Guests per chunk: only slightly above the number of concurrent requests, so that results arrive almost in order. */
 const CHUNK = 16;
 
-/** The running guests that can answer. Containers can only be asked for their interfaces, not for their host names. */
+/** Returns the running guests that can be queried. Containers report their interfaces but not their host names. */
 export function queryableGuests(guests: readonly Guest[], query: LiveQuery): readonly Guest[] {
   return guests.filter((g) => g.status === 'running' && (g.type === 'qemu' || query.interfaces));
 }
 
 /**
- * Asks running guests for their addresses or host names: containers through their node, VMs through their agent if it is
+ * Queries running guests for their addresses or host names: containers through their node, VMs through their agent if it is
  * enabled. An unresponsive agent takes seconds to time out, so this scan runs last, stops at the deadline, and can be resumed.
  *
- * @param guests by vmid, from `askable`
- * @param configs configurations already read, undefined for those that could not be read; others are read if needed
+ * @param guests the result of `askable`, sorted by vmid
+ * @param configs configurations already read (undefined if the read failed); others are read on demand
  *
  * Source: GET /nodes/{node}/lxc/{vmid}/interfaces (8.1+, VM.Audit), .../qemu/{vmid}/agent/{network-get-interfaces,get-host-name}
  * (VM.GuestAgent.Audit; up to 8.4 VM.Monitor), .../qemu/{vmid}/config.
@@ -101,7 +101,7 @@ async function ask(
   }
   const config = configs.has(guest.vmid) ? configs.get(guest.vmid) : await readConfig();
   const none = { guest, config, live: undefined, hostName: undefined };
-  // The configuration says whether there is an agent; a VM without one isn't asked.
+  // Skip VMs whose configuration doesn't enable the agent.
   if (!canQueryAgent(guest, agentEnabled(config?.values.get('agent')))) return { ...none, asked: false };
   const interfaces = query.interfaces ? await readAgentInterfaces(call, guest) : undefined;
   const hostName = query.hostNames ? await readAgentHostName(call, guest) : undefined;

@@ -16,7 +16,7 @@ describe('parsing depends_on', () => {
     expect(parseTarget(text)).toEqual({ kind, id });
   });
   test.each(['nas-media', 'disk:x', 'storage:', 'storage:a b', 'storage:../x', 'vlan:0', 'vlan:4095', 'node:a/b', 'node:%2e'])(
-    '%s is refused before anything is read',
+    '%s is rejected before anything is read',
     (text) => {
       expect(() => parseTarget(text)).toThrow(expect.objectContaining({ kind: 'bad-argument' }));
     },

@@ -53,7 +53,7 @@ export interface ImpactFacts {
   readonly replication?: readonly Pick<Replication, 'job' | 'state'>[] | undefined;
   readonly storages?: readonly StorageDefinition[] | undefined;
   readonly networks?: readonly NodeInterfaces[] | undefined;
-  /** False if bridges may be hidden: one that isn't listed may still exist. */
+  /** False if bridges may be hidden, in which case an unlisted bridge may still exist. */
   readonly allBridgesVisible?: boolean | undefined;
   readonly zones?: readonly SdnObject[] | undefined;
   readonly vnets?: readonly SdnObject[] | undefined;
@@ -136,7 +136,7 @@ async function readMappingFacts(call: Call, target: Target, inventory: Inventory
   return withGaps({ target, inventory, mappings: mappings.data }, guests, mappings, othersOffline(inventory));
 }
 
-/** Bridges, VNets and VLANs are connected: a VNet of a VLAN zone is a VLAN on a bridge. */
+/** Bridges, VNets and VLANs are read together, because a VNet in a VLAN zone is a VLAN on a bridge. */
 async function readNetworkFacts(call: Call, target: Target, inventory: Inventory): Promise<Reading<ImpactFacts>> {
   const [guests, sdn, networks, status] = await Promise.all([
     guestCoverage(call),
@@ -166,7 +166,7 @@ async function readNetworkFacts(call: Call, target: Target, inventory: Inventory
     sdn,
     networks ?? NO_GAPS,
     deniedAsHidden(status ?? NO_GAPS, "the nodes' cluster addresses"),
-    // The interfaces of an offline node matter even if no guest is known there.
+    // An offline node's interfaces matter even if it has no known guests.
     networks === undefined ? othersOffline(inventory) : offlineGaps(inventory),
   );
 }
@@ -183,7 +183,7 @@ function requireKnown(target: Target, names: readonly string[], list: Gaps): voi
   if (list.coverage === 'complete' && !names.includes(target.id)) throw noSuch(target.kind, target.id, names);
 }
 
-/** Guests that can depend on the target. Only their configurations need to be read. */
+/** Returns the guests that could depend on the target. Only their configurations need to be read. */
 export function candidateGuests(facts: ImpactFacts): readonly Guest[] {
   const { target, inventory, storages } = facts;
   if (target.kind === 'node') return inventory.guests.filter((g) => g.node === target.id);

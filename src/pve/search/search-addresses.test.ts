@@ -19,11 +19,11 @@ describe('search_inventory for addresses', () => {
     return { text, rows, requests: by.demo.requests.slice(from) };
   };
 
-  test('finds configured addresses with their source, and says what deep=true would cost', async () => {
+  test('finds configured addresses with their source, and states the cost of deep=true', async () => {
     const { text, rows, requests } = await ask('192.0.2.10');
     expect(rows).toEqual(['guest 100: 192.0.2.10/24: cloud-init net0']);
     expect(requests.filter((r) => /\/agent\/|\/interfaces$/.test(r.path))).toEqual([]);
-    // One request for each guest that can be read and for each online node, and a fixed number of others.
+    // One request per readable guest and per online node, plus a fixed overhead.
     const readable = [...worldOf(h.demo).guests.values()].filter((g) => g.node !== 'pve3').length;
     expect(requests.length).toBeLessThanOrEqual(readable + 2 + 12);
     expect(text).toMatch(
@@ -35,7 +35,7 @@ describe('search_inventory for addresses', () => {
     expect((await ask('10.20.0.60')).rows).toEqual(['guest 205: 10.20.0.60/24: config net0']);
   });
 
-  test('deep=true also asks agents and containers, and shows all sources together', async () => {
+  test('deep=true also queries agents and containers, and shows all sources together', async () => {
     const { rows, text, requests } = await ask('192.0.2.0/24', { deep: true });
     expect(rows).toEqual([
       'guest 100: 192.0.2.10/24: cloud-init net0, agent eth0 (net0)',
@@ -55,7 +55,7 @@ describe('search_inventory for addresses', () => {
   });
 
   test.each(['192.0.2.0/24', 'bc:24:11', 'web'])(
-    'deep=true reads no configuration twice for %s, even if one fails',
+    'deep=true never reads a configuration twice for %s, even after a failed read',
     async (query) => {
       const off = h.demo.faults.add({ kind: 'status-500', match: /\/(?:100|120|221)\/config$/ });
       try {
@@ -79,7 +79,7 @@ describe('search_inventory for addresses', () => {
     ]);
   });
 
-  test('finds addresses of nodes, including offline ones, and of the SDN', async () => {
+  test('finds node addresses (even for offline nodes) and SDN addresses', async () => {
     const { rows, requests } = await ask('10.20.0.11-10.20.0.13');
     expect(rows).toEqual([
       'node pve1: 10.20.0.11/24: cluster membership, cluster link 0, node network vmbr0',
@@ -149,7 +149,7 @@ describe('search_inventory for addresses', () => {
     await blind.close();
   });
 
-  test('a scoped token gets its own guests, and is told what is hidden', async () => {
+  test('a scoped token gets the guests in its scope, and the rest is reported as hidden', async () => {
     const scoped = await openHarness({ demo: h.demo, role: 'scoped' });
     const { text, rows } = await ask('192.0.2.10', {}, scoped);
     expect(rows).toEqual(['guest 100: 192.0.2.10/24: cloud-init net0']);
@@ -166,7 +166,7 @@ describe('search_inventory for addresses', () => {
     }
   });
 
-  test('slow agents continue on the next page, and no result is lost or repeated', async () => {
+  test('with slow agents, the scan resumes on the next page without losing or repeating results', async () => {
     const slow = await openHarness({ nodes: 3, guests: 120 });
     slow.demo.faults.add({ kind: 'slow', delayMs: 400, match: /\/agent\/network-get-interfaces$/ });
     const seen: string[] = [];

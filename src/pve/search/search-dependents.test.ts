@@ -30,9 +30,9 @@ describe('search_inventory depends_on', () => {
     expect(lostOf(rows, '101')).toBe('stops working: no boot disk');
     expect(lostOf(rows, '205')).toBe("can't start");
     expect(text).toMatch(/^storage tank: 6 guests \(3 running\) depend on it \(23 guest configurations read\)/);
-    // Auditors can't read guest 200, so the answer reports it.
+    // Auditors can't read guest 200, so the answer reports the missing privilege.
     expect(text).toContain('needs VM.Config.Options on /vms/200');
-    // tank is on pve1 only, so no other node is asked.
+    // tank is on pve1 only, so no other node is queried.
     expect(requests.filter((r) => /^\/nodes\/pve[23]\//.test(r.path))).toEqual([]);
     expect(requests.length).toBeLessThanOrEqual([...worldOf(h.demo).guests.values()].filter((g) => g.node === 'pve1').length + 8);
   });
@@ -107,7 +107,7 @@ describe('search_inventory depends_on', () => {
     expect(gpu.text).toContain('Mapping gpu-a is defined on pve1, pve2.');
   });
 
-  test('an unknown object gets a suggestion, and an unknown kind is refused', async () => {
+  test('an unknown object gets a suggestion, and an unknown type is rejected', async () => {
     expect((await ask('storage:nas-medai')).text).toMatch(/There is no storage "nas-medai"[\s\S]*Did you mean nas-media\?/);
     expect((await ask('node:PVE1')).text).toMatch(/Did you mean pve1\?/);
     expect((await ask('mapping:gpu-b')).text).toMatch(/Did you mean gpu-a\?/);
@@ -117,7 +117,7 @@ describe('search_inventory depends_on', () => {
     expect(wrong.requests).toEqual([]);
   });
 
-  test('without privileges, neither dependents nor missing objects are claimed', async () => {
+  test('without privileges, lists no dependents and does not report objects as missing', async () => {
     const blind = await openHarness({ demo: h.demo, role: 'noacl' });
     for (const target of [
       'storage:tank',
@@ -140,7 +140,7 @@ describe('search_inventory depends_on', () => {
     await blind.close();
   });
 
-  test("a scoped token gets its own guests, and no claims about storages it can't see", async () => {
+  test("a scoped token gets the guests in its scope, and no claims about storages it can't see", async () => {
     const scoped = await openHarness({ demo: h.demo, role: 'scoped' });
     const { text, rows } = await ask('node:pve2', scoped);
     expect(text).toMatch(/^node pve2: 3 visible guests \(3 running\) and 2 other objects depend on it/);
@@ -149,7 +149,7 @@ describe('search_inventory depends_on', () => {
     await scoped.close();
   });
 
-  test('the structured form is typed, and no secrets are shown', async () => {
+  test('the structured output is typed and contains no secrets', async () => {
     const { structured, text } = await h.call('search_inventory', { depends_on: 'storage:local-lvm' }, { form: 'structured' });
     expect(structured).toMatchObject({
       dependents: expect.arrayContaining([expect.objectContaining({ id: '100', kind: 'guest' })]),
@@ -157,7 +157,7 @@ describe('search_inventory depends_on', () => {
     for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
   });
 
-  test('in a large cluster, pages continue without repeats, with one request per guest', async () => {
+  test('paginates a large cluster without duplicates, using one request per guest', async () => {
     const large = await openHarness({ nodes: 5, guests: 300, latencyMs: 10 });
     const seen: string[] = [];
     const running: boolean[] = [];

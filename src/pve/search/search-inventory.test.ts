@@ -22,7 +22,7 @@ describe('search_inventory', () => {
     expect(tableOf((await h.call('search_inventory', { query: 'pve2' })).text)[0]).toMatchObject({ kind: 'node', id: 'pve2' });
   });
 
-  test('configurations are searched only with deep=true, and the answer says what that costs', async () => {
+  test('configurations are searched only with deep=true, and the answer states the cost', async () => {
     const before = configReads(h);
     const { text } = await h.call('search_inventory', { query: 'vm-108-disk-0' });
     expect(text).toMatch(/^0 results/);
@@ -76,7 +76,7 @@ describe('search_inventory', () => {
     for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
   });
 
-  test('without privileges, guests are reported as hidden, not as none', async () => {
+  test('without privileges, guests are reported as hidden rather than absent', async () => {
     const { text } = await callAs(h.demo, 'noacl', 'search_inventory', { query: 'web' });
     expect(text).toMatch(/^0 visible results/);
     expect(text).toContain('Hidden: guests: needs VM.Audit on /vms');
@@ -113,7 +113,7 @@ describe('search_inventory', () => {
     await slow.close();
   }, 60_000);
 
-  test('each page skips at least one guest, even if nothing could be read in time', async () => {
+  test('each page advances by at least one guest, even if nothing could be read in time', async () => {
     const stuck = await openHarness();
     stuck.demo.faults.add({ kind: 'hang', match: /\/config$/ });
     const ask = (cursor?: string) =>
@@ -129,7 +129,7 @@ describe('search_inventory', () => {
     await stuck.close();
   });
 
-  test('a node that hangs affects only its own guests, and the time limit is kept', async () => {
+  test('a hung node affects only its own guests, and the time limit is respected', async () => {
     const stuck = await openHarness({ cluster: { timeoutMs: 700 } });
     stuck.demo.faults.add({ kind: 'hang', match: /^\/nodes\/pve2\/.*\/config$/ });
     const started = Date.now();

@@ -7,7 +7,7 @@ import type { Backup } from './read-backups.ts';
  */
 const MIN_BYTES = { qemu: 1_024, lxc: 65_536 };
 
-/** Why a backup does not count, or undefined for a good one. What this token can't see doesn't count as a flaw. */
+/** Returns why a backup is unusable, or undefined if it is fine. A field hidden from this token doesn't count as a flaw. */
 export function flawOf(backup: Backup): string | undefined {
   if (backup.verification === 'failed') return 'failed verification';
   if (backup.size !== undefined && backup.size < MIN_BYTES[backup.type ?? 'qemu']) return `only ${backup.size} B`;

@@ -13,7 +13,7 @@ export const backupColumns = {
   flaws: list('problems with individual backups, with their dates'),
 };
 
-/** One row per guest instead of hundreds of backups; guests with a flawed backup come first. */
+/** Condenses what may be hundreds of backups into one row per guest. Guests with a flawed backup come first. */
 export function backupsByGuest(
   volumes: readonly Volume[],
   nameOf: (vmid: number) => string | undefined,

@@ -16,8 +16,8 @@ const DRIFT = 0.01;
 const POOL_DRIFT = 0.001;
 
 /**
- * Whether two measurements on one node are of the same file system: equal in size and almost equal in used space. Nearly empty
- * ones don't count, because they may be two new disks of the same size.
+ * Whether two measurements from one node describe the same file system (same size, almost the same usage). Nearly empty file
+ * systems never match, because they could be two new disks of the same size.
  */
 export function isSameFileSystem(a: SpaceUsage, b: SpaceUsage): boolean {
   if (a.total === undefined || a.total !== b.total || a.used === undefined || b.used === undefined) return false;
@@ -25,7 +25,7 @@ export function isSameFileSystem(a: SpaceUsage, b: SpaceUsage): boolean {
   return Math.abs(a.used - b.used) <= drift && Math.min(a.used, b.used) > drift;
 }
 
-/** Whether a storage is a directory on its node's root file system. If that is full, the node itself is in trouble. */
+/** Whether a storage is a directory on its node's root file system, where running out of space endangers the node itself. */
 export function isOnRoot(storage: Storage, nodes: readonly Node[]): boolean {
   const node = storage.shared ? undefined : nodes.find((n) => n.node === storage.nodes[0]);
   return storage.plugin === 'dir' && node !== undefined && isSameFileSystem({ used: node.disk, total: node.maxDisk }, storage);

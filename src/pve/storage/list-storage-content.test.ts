@@ -11,7 +11,7 @@ describe('list_storage_content', () => {
 
   const backupsIn = (storage: string, node: string) => h.demo.world.backups(storage, node);
 
-  test('without storage=, lists ISO images of all storages, and those that could not be read', async () => {
+  test('without storage=, lists ISO images on all storages and reports unreadable storages', async () => {
     const { text } = await h.call('list_storage_content', { content: 'iso' });
     expect(tableOf(text).map((r) => [r['volid'], r['node']])).toEqual([
       ['ceph-fs:iso/ubuntu-24.04.3-live-server-amd64.iso', ''],
@@ -94,7 +94,7 @@ describe('list_storage_content', () => {
     expect(text).not.toContain('Nothing on');
   });
 
-  test('backups that could not be read are not counted as none', async () => {
+  test('a failed read is not reported as zero backups', async () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: /\/storage\/nas-backup\// });
     const { text } = await callAs(h.demo, 'full', 'list_storage_content', { storage: 'nas-backup', content: 'backup' });
     off();
@@ -161,14 +161,14 @@ describe('list_storage_content', () => {
     [{ storage: 'local', node: 'pve3' }, 'is offline'],
     [{ storage: 'local', node: 'PVE1' }, 'Did you mean pve1?'],
     [{ storage: '../x' }, 'storage:'],
-  ])('%j is refused with a hint', async (args, said) => {
+  ])('%j is rejected with a hint', async (args, said) => {
     const { isError, text } = await h.call('list_storage_content', args);
     expect(isError).toBe(true);
     expect(text).toContain(said);
     expect(text.length).toBeLessThanOrEqual(1_000);
   });
 
-  test('without privileges, the error names the one that is needed', async () => {
+  test('without privileges, the error states the required privilege', async () => {
     const { isError, text } = await callAs(h.demo, 'noacl', 'list_storage_content', { storage: 'local' });
     expect(isError).toBe(true);
     expect(text).toContain('Needs: Datastore.Audit on /storage/local');

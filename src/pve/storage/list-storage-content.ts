@@ -104,10 +104,10 @@ interface Filters {
   readonly summed?: boolean;
 }
 
-/** Maximum number of storages read in one call; a local one counts once per node. */
+/** Maximum number of storages read in one call. A local storage counts once per node. */
 const MAX_LOCATIONS = 60;
 
-/** The content of several storages; if one can't be reached, only its own rows are missing. */
+/** Lists the content of several storages. An unreachable storage doesn't affect the others. */
 async function listAllContent(call: Call, args: Filters, inventory: Inventory, storages: Reading<readonly Storage[]>) {
   if (args.node !== undefined) requireOnlineNode(inventory, args.node);
   const { places, results, ...gaps } = await readLocations(call, args, inventory, storages.data);
@@ -271,7 +271,7 @@ async function seesStorage(call: Call, id: string): Promise<boolean> {
   );
 }
 
-/** The node to ask: the requested one, or the first online one that can reach the storage. */
+/** Picks the node to query: the requested node, or else the first online node that can reach the storage. */
 function choose(
   inventory: Inventory,
   candidates: readonly Storage[],

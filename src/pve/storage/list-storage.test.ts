@@ -41,7 +41,7 @@ describe('list_storage', () => {
     expect(Number.parseFloat(local?.['used'] ?? '')).toBeCloseTo(((use?.used ?? 0) / (use?.total ?? 1)) * 100, 0);
   });
 
-  test('free space is what can be written, not what is unused', async () => {
+  test('free space means writable space, not unused space', async () => {
     const { structured } = await h.call('list_storage', {}, { form: 'structured', maxChars: 40_000 });
     const rows = z
       .object({ storages: z.array(Row) })
@@ -61,7 +61,7 @@ describe('list_storage', () => {
 
   test('filters by state and content', async () => {
     expect(new Set((await rowsFor({ state: 'inactive' })).map((r) => r['state']))).toEqual(new Set(['inactive']));
-    // Storages of the offline node may be inactive, too.
+    // Storages on the offline node may be inactive too.
     expect((await h.call('list_storage', { state: 'inactive' })).text).toMatch(
       /^Note: The state of \d+ more storages is currently unknown/m,
     );

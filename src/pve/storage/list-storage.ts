@@ -91,7 +91,7 @@ export const listStorage = defineTool({
   },
 });
 
-/** States in the order in which storages are listed; within a state, the fullest comes first. */
+/** Sort order of storage states. Within a state, the fullest storage comes first. */
 const ORDER: readonly string[] = ['inactive', 'available', 'unknown', 'disabled'];
 
 /** Local storages with the same name on several nodes are one storage in the configuration, so they count once. */

@@ -24,7 +24,7 @@ function callWith(storageRights: Readonly<Record<string, number>>, dryRun: unkno
 const place = { node: 'n1', storage: 'nas' };
 const SPACE = { 'Datastore.Audit': 1, 'Datastore.AllocateSpace': 1 };
 
-test('a renamed backup is found, although no privilege on a guest shows it', async () => {
+test('finds a renamed backup even though guest privileges cannot reveal it', async () => {
   const { call, asked } = callWith(SPACE);
   const { data, coverage } = await readStorageBackups(call, { ...place, plugin: 'nfs' });
   expect(data.map((b) => [b.volid, b.source])).toEqual([
@@ -43,7 +43,7 @@ test('if the dry run returns nothing, renamed backups may be missing', async () 
   expect(problems).toMatchObject([{ kind: 'malformed-answer', where: place }]);
 });
 
-test('no dry run is made with Datastore.Allocate, for a single guest, or on a backup server', async () => {
+test('skips the dry run with Datastore.Allocate, for a single guest, or on a backup server', async () => {
   for (const [rights, query] of [
     [{ ...SPACE, 'Datastore.Allocate': 1 }, { plugin: 'nfs' }],
     [SPACE, { plugin: 'nfs', vmid: 100, type: 'qemu' }],

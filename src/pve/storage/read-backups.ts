@@ -10,37 +10,37 @@ import { askStorage, readContent } from './ask-storage.ts';
 export interface Backup {
   readonly volid: string;
   readonly storage: string;
-  /** The guest named in the volid. It may be deleted, or belong to another cluster that uses the same PBS datastore. */
+  /** The guest ID in the volid. The guest may have been deleted, or belong to another cluster that uses the same PBS datastore. */
   readonly vmid: number | undefined;
   readonly type: GuestType | undefined;
   /** Seconds since the epoch. */
   readonly time: number | undefined;
-  /** Bytes; only with the backup privileges. */
+  /** In bytes. Requires the backup privileges. */
   readonly size: number | undefined;
   readonly format: string | undefined;
   readonly protected: boolean | undefined;
   readonly encrypted: boolean | undefined;
-  /** `ok`, `failed` or `none`, on PBS; undefined if it can't be seen. */
+  /** PBS only: `ok`, `failed` or `none`. Undefined if hidden from the token. */
   readonly verification: string | undefined;
   /** First line of the notes. */
   readonly notes: string | undefined;
-  /** `content`: everything is known; `dry-run`: only its existence, age and protection. */
+  /** `content` provides all details; `dry-run` only shows the backup's existence, age and protection. */
   readonly source: 'content' | 'dry-run';
 }
 
 export interface BackupQuery {
   readonly node: string;
   readonly storage: string;
-  /** Type of the storage: on `pbs` the dry run works only guest by guest. */
+  /** The storage type. On `pbs`, the dry run only works for one guest at a time. */
   readonly plugin: string | undefined;
   readonly vmid?: number | undefined;
   readonly type?: GuestType | undefined;
 }
 
 /**
- * The backups on one storage, and whether the list is complete. The content list silently leaves out what the token can't see: a
- * PVEAuditor gets no backup at all, and without Datastore.Allocate nobody sees renamed ones. The prune dry run needs only
- * Datastore.Audit and lists every backup, so each source fills the other's gaps. What neither shows is reported as hidden.
+ * Lists the backups on one storage and reports whether the list is complete. The content list silently omits backups that the token
+ * can't see: a PVEAuditor gets none at all, and renamed backups require Datastore.Allocate. The prune dry run needs only
+ * Datastore.Audit and lists every backup, so each source fills the other's gaps. Anything missing from both is reported as hidden.
  *
  * Source: GET /nodes/{node}/storage/{storage}/content and .../prunebackups?prune-backups=keep-all=1 (a dry run: the GET never
  * deletes).
@@ -56,12 +56,12 @@ export async function readStorageBackups(call: Call, query: BackupQuery): Promis
     : undefined;
   const fromContent = listed?.data ?? [];
   if (rights.listedAll) return { ...(listed ?? NO_GAPS), data: newestFirst(fromContent) };
-  // A storage that doesn't answer won't answer the dry run either.
+  // If the storage didn't respond, the dry run would fail too.
   if (listed !== undefined && listed.data === undefined) return { ...listed, data: [] };
 
   const narrowed = vmid !== undefined && query.type !== undefined;
   if (query.plugin === 'pbs' && !narrowed) {
-    // On PBS every backup names its guest, so nothing is hidden from a token with the backup privileges.
+    // On PBS, every backup name includes the vmid, so nothing is hidden from a token with the backup privileges.
     if (rights.missing.length === 0) return { ...(listed ?? NO_GAPS), data: newestFirst(fromContent) };
     // Without a vmid, the dry run would make the node run the PBS client once per backup group.
     return { data: newestFirst(fromContent), problems: [], coverage: 'partial', hidden: rights.missing };
@@ -71,7 +71,10 @@ export async function readStorageBackups(call: Call, query: BackupQuery): Promis
   return { data: newestFirst(mergeByVolid(fromContent, dryRun.data)), ...NO_GAPS };
 }
 
-/** The backups listed by a prune dry run, for all guests or for one. This GET never deletes, and needs only Datastore.Audit. */
+/**
+ * Lists the backups of one guest or all guests using a prune dry run. This GET never deletes anything and needs only
+ * Datastore.Audit.
+ */
 async function readDryRun(
   call: Call,
   where: { readonly node: string; readonly storage: string },
@@ -83,7 +86,7 @@ async function readDryRun(
     return parseDryRun(data, where.storage);
   } catch (thrown) {
     if (!(thrown instanceof ApiError && /^error pruning backups/i.test(thrown.message))) throw thrown;
-    // The API says that pruning failed. That would alarm an administrator, although this was only a dry run.
+    // Replace the API's message that pruning failed, which would alarm an administrator when this was only a dry run.
     throw new ApiError(thrown.kind, "The node couldn't list the backups; its system log says why.", {
       status: thrown.status,
       cause: thrown,
@@ -91,7 +94,7 @@ async function readDryRun(
   }
 }
 
-/** A guest's backups from the dry run: number, age and protection, in one request. */
+/** Lists a guest's backups, with age and protection, in a single dry-run request. */
 export async function readDryRunOf(
   call: Call,
   { vmid, type }: Pick<Guest, 'vmid' | 'type'>,
@@ -107,9 +110,9 @@ export function filterByGuest(backups: readonly Backup[], guest: Pick<Guest, 'vm
   );
 }
 
-/** The privileges that would show what the dry run leaves out. The backups themselves are listed without these privileges. */
+/** Reports the privileges needed for the details that the dry run omits. The backups themselves are listed regardless. */
 export async function hiddenDetails(call: Call, backups: readonly Backup[]): Promise<Gaps> {
-  // Reading the backups may use up the time. If privileges can't be read afterwards, that is a gap, not an error.
+  // Reading the backups may exhaust the time budget, so a failed privilege lookup is reported as a gap rather than thrown.
   const { data, ...failure } = await attempt({}, () => missingForDetails(call, backups));
   return data ?? failure;
 }
@@ -159,7 +162,7 @@ async function backupOfGuests(call: Call, vmid: number | undefined, type: GuestT
   return held.has('VM.Backup') ? NO_GAPS : { ...NO_GAPS, coverage: 'partial' };
 }
 
-/** Rows of the content list that are backups. */
+/** Parses the backup rows of a content list. */
 export function parseContentBackups(data: unknown, storage: string): readonly Backup[] {
   return listOf(data, `backups on ${storage}`).flatMap((row) => {
     const volid = textOf(row['volid']);
@@ -187,7 +190,7 @@ export function parseContentBackups(data: unknown, storage: string): readonly Ba
   });
 }
 
-/** Rows of the prune dry run: every backup on the storage, without details. */
+/** Parses a prune dry run, which lists every backup on the storage without details. */
 export function parseDryRun(data: unknown, storage: string): readonly Backup[] {
   return listOf(data, `backups on ${storage}`).flatMap((row) => {
     const volid = textOf(row['volid']);
@@ -228,7 +231,7 @@ function mergeByVolid(full: readonly Backup[], bare: readonly Backup[]): readonl
   return [...byVolid.values()];
 }
 
-/** Newest first; equal times are sorted by volid. */
+/** Sorts newest first, breaking ties by volid. */
 export function newestFirst(backups: readonly Backup[]): readonly Backup[] {
   return [...backups].sort((a, b) => (b.time ?? 0) - (a.time ?? 0) || byText(a.volid, b.volid));
 }

@@ -33,7 +33,7 @@ const read = (rights: Readonly<Record<string, 1>>) => {
   return readGuestVolumes(call, inventory).then(({ data, problems, hidden }) => ({ data, problems, hidden, asked }));
 };
 
-test('says whether a volume exists, is missing, or could not be checked', async () => {
+test('reports whether a volume exists, is missing, or could not be checked', async () => {
   const { data, problems, asked } = await read({ 'VM.Config.Disk': 1, 'Sys.Audit': 1 });
   const guest = { node: 'a', type: 'qemu' as const };
   expect(data?.has('local:vm-100-disk-0', guest)).toBe(true);
@@ -49,10 +49,10 @@ test('says whether a volume exists, is missing, or could not be checked', async 
   ]);
   expect(data?.of(102)).toEqual([]);
   expect(problems).toHaveLength(1);
-  // A shared storage is queried only once, and only for the kind of volumes that it can hold.
+  // A shared storage is queried only once, and only for the content type it can hold.
   expect(asked.filter((where) => where.startsWith('nas'))).toHaveLength(1);
 });
 
-test('without VM.Config.Disk, no storage is asked, and volumes are reported as hidden', async () => {
+test('without VM.Config.Disk, no storage is queried and volumes are reported as hidden', async () => {
   expect(await read({ 'Sys.Audit': 1 })).toMatchObject({ data: undefined, asked: [], hidden: [{ privilege: 'VM.Config.Disk' }] });
 });

@@ -4,9 +4,9 @@ import { type Reading, withGaps } from '../../api/reading.ts';
 import { type GuestType, type Inventory, queryableStorages, type StorageRow } from '../inventory/read-inventory.ts';
 import { parseVolumes } from './read-storage-content.ts';
 
-/** The volumes of guests on storages, as far as they were read. */
+/** The guest volumes on the storages that could be read. */
 export interface GuestVolumes {
-  /** Whether a volume of a guest exists; undefined if its storage was not read. */
+  /** Whether a guest's volume exists; undefined if its storage was not read. */
   has(volid: string, guest: { readonly node: string; readonly type: GuestType }): boolean | undefined;
   /** Where a guest's volumes are, including replicas; `node` is set only for local storages. */
   of(vmid: number): readonly { readonly storage: string; readonly node: string | undefined }[];

@@ -6,10 +6,10 @@ import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import type { Storage } from './read-storage.ts';
 
 /**
- * Bytes that can still be written to storages. It can be less than the unused space, because file systems and pools reserve some,
- * so only the node knows it.
+ * Reads the number of writable bytes on each storage. Only the node knows this value, which can be less than the unused space
+ * because file systems and pools keep a reserve.
  *
- * Source: GET /nodes/{node}/storage, one request for each node that must be asked (rows need Datastore.Audit).
+ * Source: GET /nodes/{node}/storage, one request per node involved (rows need Datastore.Audit).
  */
 export async function readFreeSpace(
   call: Call,
@@ -21,7 +21,7 @@ export async function readFreeSpace(
   const nodes = new Set(available.flatMap((s) => (s.shared ? [] : s.nodes)));
   const places = available.flatMap((storage) => {
     const reached = storage.nodes.filter((n) => online.has(n) && !storage.unreachableFrom.includes(n));
-    // If possible, a shared storage is read from a node that is asked anyway.
+    // For a shared storage, prefer a node that is being queried anyway.
     const node = [...nodes].find((n) => reached.includes(n)) ?? reached[0];
     if (node === undefined) return [];
     nodes.add(node);
@@ -36,7 +36,7 @@ export async function readFreeSpace(
   return withGaps(new Map(free), out.gaps);
 }
 
-/** Why nothing can be written although some space is unused: file systems and quotas reserve it. */
+/** Shown when the only unused space is reserved by the file system or a quota. */
 export const RESERVED = 'the rest is reserved: nothing can be written';
 
 /** Free bytes by storage, as reported by one node. Source: GET /nodes/{node}/storage. */

@@ -13,18 +13,18 @@ const read = (plugin: string) =>
     { node: 'n1', storage: 'san', plugin, kinds: ['images'], content: undefined },
   );
 
-test.each(['iscsi', 'iscsidirect'])('%s: LUNs belong to no guest, so privileges on guests do not show them', async (plugin) => {
+test.each(['iscsi', 'iscsidirect'])('%s: LUNs have no owner, so guest privileges do not reveal them', async (plugin) => {
   expect(await read(plugin)).toMatchObject({
     coverage: 'partial',
     hidden: [{ what: 'LUNs on san', privilege: 'Datastore.Allocate', path: '/storage/san' }],
   });
 });
 
-test('other storages show disks with the privilege on their guests', async () => {
+test('on other storages, the guest privilege is enough to see disks', async () => {
   expect(await read('lvmthin')).toMatchObject({ coverage: 'complete', hidden: [] });
 });
 
-test('an answer without a list is an error, not an empty storage', async () => {
+test('a response without a list is an error, not an empty storage', async () => {
   const call = stubCall((path) => (path === '/access/permissions' ? rights : null));
   const query = { node: 'n1', storage: 'san', plugin: 'lvmthin', kinds: ['images'], content: undefined };
   await expect(readStorageContent(call, query)).rejects.toMatchObject({ kind: 'malformed-answer' });

@@ -25,24 +25,25 @@ export interface Volume {
 }
 
 /**
- * The content of a storage. The API silently leaves out disks, snippets and backups that the token can't see; here each kind that
- * may be incomplete is reported as hidden, and `readStorageBackups` also finds backups that the list leaves out.
+ * Reads a storage's content. The API silently omits disks, snippets and backups that the token can't see, so each content type that
+ * may be incomplete is reported as hidden. `readStorageBackups` also finds backups missing from the list.
  *
- * Source: GET /nodes/{node}/storage/{storage}/content, and see readStorageBackups.
+ * Source: GET /nodes/{node}/storage/{storage}/content; see also readStorageBackups.
  */
 export async function readStorageContent(
   call: Call,
   query: BackupQuery & { readonly kinds: readonly string[]; readonly content: string | undefined },
 ): Promise<Reading<readonly Volume[]>> {
   const { node, storage, vmid, content, kinds } = query;
-  // A storage has no content that it isn't configured for, and the API returns an error if asked for backups there.
+  // Request only the configured content types. The API returns an error when listing backups on a storage that doesn't support
+  // them.
   const wanted = content === undefined ? kinds : kinds.length > 0 && !kinds.includes(content) ? [] : [content];
   const others = wanted.filter((kind) => kind !== 'backup');
   const [plain, backups] = await Promise.all([
     others.length === 0 ? undefined : readPlain(call, { node, storage }, content, vmid),
     wanted.includes('backup') ? readStorageBackups(call, query) : undefined,
   ]);
-  // The API lists ISO images and the like for every vmid, although they belong to no guest.
+  // The API returns ISO images and the like regardless of the vmid filter, although they don't belong to any guest.
   const mine = (plain?.data ?? []).filter((v) => v.content !== 'backup' && (vmid === undefined || v.vmid === vmid));
   const volumes = [...mine, ...(backups?.data ?? []).map(backupVolume)];
   return {
@@ -95,7 +96,7 @@ function backupVolume(b: Backup): Volume {
   };
 }
 
-/** By kind, then newest first, then by name. */
+/** Sorts by content type, then newest first, then by name. */
 function byKind(a: Volume, b: Volume): number {
   return byText(a.content, b.content) || (b.time ?? 0) - (a.time ?? 0) || byText(a.volid, b.volid);
 }

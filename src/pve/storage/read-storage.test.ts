@@ -43,8 +43,8 @@ test('the state of a storage depends on its nodes and on what they report', () =
   });
 });
 
-test('a storage with hidden figures is not reported as unreachable', () => {
-  // A token with only Datastore.AllocateSpace sees the definition, but not the storage in the cluster's list of resources.
+test('a storage whose usage is hidden is not reported as unreachable', () => {
+  // A token with only Datastore.AllocateSpace sees the storage's definition, but not its row in the cluster resource list.
   expect(statesOf([], [{ storage: 'backup', type: 'dir', nodes: 'pve1' }])).toEqual({ 'backup on pve1': 'unknown' });
 });
 

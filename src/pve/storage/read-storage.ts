@@ -9,15 +9,15 @@ export interface StorageDefinition {
   readonly storage: string;
   readonly plugin: string;
   readonly content: readonly string[];
-  /** Nodes it is limited to; empty means all. */
+  /** The nodes that the storage is restricted to; empty means all nodes. */
   readonly nodes: readonly string[];
   readonly enabled: boolean;
   readonly shared: boolean;
-  /** Where its data is: `/var/lib/vz`, `nas.example:/export/vm`, a pool or volume group. */
+  /** The data location: `/var/lib/vz`, `nas.example:/export/vm`, a pool or a volume group. */
   readonly place: string | undefined;
-  /** Its directory on the nodes, if it has one. */
+  /** The storage's directory on the nodes, if any. */
   readonly path: string | undefined;
-  /** Retention of backups, e.g. `keep-last=3`. */
+  /** Backup retention, e.g. `keep-last=3`. */
   readonly retention: string | undefined;
   /** PBS namespace; this storage can't see other namespaces of the datastore. */
   readonly namespace: string | undefined;
@@ -29,7 +29,7 @@ export interface StorageDefinition {
 const ALWAYS_SHARED = new Set(['nfs', 'cifs', 'cephfs', 'rbd', 'pbs', 'iscsi', 'iscsidirect', 'glusterfs', 'zfs']);
 
 /**
- * The storages in the configuration that the token can see. Needs no node or storage to be online.
+ * Reads the storage definitions visible to the token. Works even if nodes or storages are offline.
  *
  * Source: GET /storage.
  */
@@ -64,7 +64,7 @@ export function parseStorageDefinitions(data: unknown): readonly StorageDefiniti
     .sort((a, b) => byText(a.storage, b.storage));
 }
 
-/** The storage whose path contains this host directory; the innermost if there are several. */
+/** Finds the storage that contains a host directory, preferring the longest matching path. */
 export function storageAt(directory: string, definitions: readonly StorageDefinition[]): StorageDefinition | undefined {
   return definitions
     .filter(({ path }) => path !== undefined && directory.startsWith(`${path}/`))
@@ -80,7 +80,7 @@ function placeOf(row: Raw): string | undefined {
   return place === '' ? undefined : cleanText(place);
 }
 
-/** Retention as text; it arrives as a property string or as an object. */
+/** Formats a retention setting, which the API returns as either a property string or an object. */
 export function retentionText(value: unknown): string | undefined {
   if (isRaw(value)) {
     const parts = Object.entries(value).flatMap(([key, v]) => (textOf(v) === undefined ? [] : [`${key}=${textOf(v)}`]));
@@ -95,7 +95,10 @@ export interface Storage {
   readonly storage: string;
   readonly plugin: string;
   readonly shared: boolean;
-  /** The nodes that have it: one for a local storage, but all of them if only its definition is known. */
+  /**
+   * The nodes that have this storage. A local storage has just one, unless only its definition is known, in which case all its
+   * nodes are listed.
+   */
   readonly nodes: readonly string[];
   /**
    * - `available`
@@ -134,7 +137,7 @@ export function mergeStorages(inventory: Inventory, definitions: readonly Storag
   for (const d of definitions) {
     if (seen.has(d.storage)) continue;
     const nodes = d.nodes.length > 0 ? d.nodes : inventory.nodes.map((n) => n.node);
-    // An enabled storage has a row for each of its nodes, unless its figures are hidden from this token.
+    // An enabled storage has a row for each of its nodes, unless its usage is hidden from this token.
     storages.push({
       ...d,
       nodes,
@@ -147,7 +150,7 @@ export function mergeStorages(inventory: Inventory, definitions: readonly Storag
   return storages.sort((a, b) => byText(a.storage, b.storage) || byText(a.nodes[0], b.nodes[0]));
 }
 
-/** The storages as seen from one node: its guests can't use a storage that only other nodes can reach. */
+/** Returns the storages from one node's point of view, since its guests can't use a storage that only other nodes can reach. */
 export function storagesOf(node: string, storages: readonly Storage[]): readonly Storage[] {
   return storages
     .filter((s) => s.nodes.includes(node))

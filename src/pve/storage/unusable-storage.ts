@@ -1,9 +1,9 @@
 import type { Storage, StorageDefinition } from './read-storage.ts';
 
 /**
- * Why a node can't use a storage in a guest's configuration; undefined if it can, as far as is known.
+ * Returns why a node can't use a storage referenced by a guest's configuration, or undefined if there is no known problem.
  *
- * @param all every definition: a storage that is missing here counts as not defined
+ * @param all all storage definitions; a storage missing from this list is treated as not defined
  */
 export function unusableStorage(
   storage: string,

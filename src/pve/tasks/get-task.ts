@@ -72,7 +72,7 @@ export const getTask = defineTool({
         ? await attempt(where, () => readTaskLogForSearch(call, node, args.upid))
         : undefined;
     const wanted = args.lines ?? DEFAULT_LINES;
-    // The important lines of a failed task are picked out; the end of the log is only shown on request.
+    // For a failed task, the key lines are extracted and the log tail is only shown on request.
     const isShort = whole?.data !== undefined && whole.data.total <= SHORT;
     const quiet = failed && args.log === undefined && args.lines === undefined && whole?.data !== undefined && !isShort;
     const shown = await part(call, node, quiet ? { ...args, log: 'none' } : args, wanted, whole);
@@ -116,7 +116,7 @@ export const getTask = defineTool({
   },
 });
 
-/** A node gives the same answer for a task that never existed and for one whose log it has deleted. */
+/** A node returns the same error for a task that never existed and a task whose log has been deleted. */
 async function statusOf(call: Call, node: string, upid: string): Promise<TaskStatus> {
   try {
     return await readTaskStatus(call, node, upid);
@@ -176,8 +176,8 @@ function numbered(lines: readonly { readonly n: number; readonly text: string }[
 const MAX_INVOLVED = 8;
 
 /**
- * The current state of the task's guest (or the guests that a backup task did not back up), of the storages named in its log, and
- * of its node.
+ * Reports the current state of everything involved in a task: its guest (or the guests that a backup missed), the storages
+ * mentioned in its log, and its node.
  */
 function involved(
   parts: { node: string; id: string },

@@ -34,7 +34,7 @@ test.each([
   expect(rows(ends)).toEqual(expected);
 });
 
-test('a job that starts a minute late continues the row', () => {
+test('a job that starts a minute late continues the streak', () => {
   const [first, second] = history('vzdump - bad', 'vzdump - bad');
   if (first === undefined || second === undefined) throw new Error('two tasks');
   for (const late of [-110, -60, 60, 110])

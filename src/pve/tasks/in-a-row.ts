@@ -1,7 +1,7 @@
 import type { Task, TaskState } from './read-tasks.ts';
 
 const DAY = 86_400;
-/** Seconds by which a job may start late: the scheduler needs up to a minute, and starts several jobs one after the other. */
+/** How late a job may start, in seconds. The scheduler takes up to a minute, and starts jobs sequentially. */
 export const MAX_START_DELAY_S = 120;
 
 /** A streak of consecutive failed runs of the same task. */
@@ -14,7 +14,7 @@ export interface Streak {
 }
 
 /**
- * Tasks that ended in one of these states, with repeats combined; a success in between starts a new streak.
+ * Groups the tasks that ended in one of `states` into streaks of repeated runs. A successful run ends the streak.
  *
  * @param tasks newest first, including successful ones
  */

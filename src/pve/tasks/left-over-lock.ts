@@ -4,13 +4,13 @@ import { type Task, taskVmid } from './read-tasks.ts';
 /** Locks that mark a state rather than a running task: a hibernated guest stays locked until it is started. */
 const STATES: ReadonlySet<string> = new Set(['suspended']);
 
-/** Whether the guest's lock is left over from a task that no longer runs. */
+/** Whether the guest's lock was left behind by a task that is no longer running. */
 export function hasLeftOverLock(guest: Guest, running: readonly Task[]): boolean {
   const { lock } = guest;
   return lock !== undefined && !STATES.has(lock) && !running.some((task) => explainsLock(task, guest, lock));
 }
 
-/** Whether a running task explains the guest's lock. Some locks belong to tasks that name another guest, or none. */
+/** Whether a running task explains the guest's lock. Some locks are held by tasks with a different vmid or no vmid. */
 function explainsLock(task: Task, guest: Guest, lock: string): boolean {
   if (taskVmid(task) === guest.vmid) return true;
   // A backup task that covers several guests has no vmid.

@@ -93,7 +93,7 @@ export const listRecentTasks = defineTool({
     const alike = reading.data.tasks.filter(filterOf(others));
     const isInSpan = (task: Task): boolean => from === undefined || ranSince(task, from);
     const tasks = alike.filter(filterOf(args)).filter(isInSpan);
-    // In a list of problems, repeats are shown once; in a history, every task has a row.
+    // A list of problems collapses repeats, whereas a history has a row for every task.
     const rows = isTrouble(state)
       ? taskStreaks(alike, statesOf(state) ?? []).filter(({ last }) => isInSpan(last))
       : tasks.map((last): Streak => ({ last, count: 1, since: undefined }));
@@ -135,7 +135,7 @@ export const listRecentTasks = defineTool({
   },
 });
 
-/** If no node answered, an empty list would look as if there were no tasks. */
+/** Builds the error for when no node responded, since an empty list would suggest that there were no tasks. */
 function noneAnswered({ problems, why }: Gaps, { nodes }: Inventory): ApiError {
   const problem = problems.find((p) => nodes.some((n) => n.status === 'online' && n.node === p.where.node)) ?? problems[0];
   if (problem !== undefined)
@@ -154,7 +154,7 @@ interface Filters {
   readonly vmid?: number | undefined;
 }
 
-/** The API's own filters don't support token names, and drop running tasks. */
+/** Filters locally, because the API's filters don't support token names and drop running tasks. */
 function filterOf({ state, type, user, vmid }: Filters): (task: Task) => boolean {
   const states = statesOf(state);
   return (task) =>
@@ -172,7 +172,7 @@ function isTrouble(state: Filters['state']): boolean {
   return state !== undefined && state !== 'running' && state !== 'ok';
 }
 
-/** Names the type or user that matches no task at all, because it may be a typo. */
+/** Reports a type or user filter that matches no tasks at all, because it may be a typo. */
 function unmatched({ type, user }: Filters, reading: Reading<TaskList>): readonly string[] {
   const { tasks } = reading.data;
   const wanted = [
@@ -186,7 +186,7 @@ function unmatched({ type, user }: Filters, reading: Reading<TaskList>): readonl
   });
 }
 
-/** Whether a word can mean this type: `start` means qmstart and vzstart, `migrate` means qmigrate and vzmigrate. */
+/** Whether a filter value matches a task type: `start` matches qmstart and vzstart, `migrate` matches qmigrate and vzmigrate. */
 function matchesType(type: string, word: string | undefined): boolean {
   if (word === undefined) return true;
   return word === 'backup' ? type === 'vzdump' : ['', 'qm', 'vz', 'q'].some((prefix) => type === `${prefix}${word}`);

@@ -7,7 +7,7 @@ import type { Task } from './read-tasks.ts';
 import { causeIn } from './task-failure.ts';
 
 /**
- * Why tasks failed, by UPID, if their logs say more than their status.
+ * Reads the causes of task failures, keyed by UPID, where the log is more informative than the status.
  *
  * Source: GET /nodes/{node}/tasks/{upid}/log, one request per task.
  */

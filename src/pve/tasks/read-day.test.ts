@@ -19,7 +19,7 @@ const audit = { 'Sys.Audit': 1 };
 const many = (count: number, node: string, ago: number, status: string) =>
   Array.from({ length: count }, (_, i) => task(node, now - ago - i, status));
 
-/** A cluster that keeps the newest 25 tasks of each node in its own list, as Proxmox VE does. */
+/** Builds a cluster whose task list keeps the newest 25 tasks per node, as Proxmox VE does. */
 function clusterOf(rows: readonly Row[], archives: boolean = true) {
   const asked: string[] = [];
   const runs = (t: Row) => Number(t.status === undefined);
@@ -37,7 +37,7 @@ function clusterOf(rows: readonly Row[], archives: boolean = true) {
 }
 const failed = (tasks: readonly { readonly state: string }[] | undefined) => tasks?.filter((t) => t.state === 'failed').length;
 
-describe('failed tasks of a day', () => {
+describe('failed tasks in the last 24 hours', () => {
   test('are all counted on a busy node, with the same total as the task list', async () => {
     const { call, asked } = clusterOf([
       ...many(25, 'a', HOUR, 'OK'),
@@ -53,7 +53,7 @@ describe('failed tasks of a day', () => {
     expect(failed(list.data.tasks)).toBe(35);
   });
 
-  test('need no further request if the cluster lists them all, however long a task runs', async () => {
+  test('need no extra request if the cluster lists them all, however long a task runs', async () => {
     const { call, asked } = clusterOf([
       task('a', now - 50 * HOUR, undefined),
       ...many(20, 'a', HOUR, 'x'),
@@ -71,7 +71,7 @@ describe('failed tasks of a day', () => {
     );
   });
 
-  test('are incomplete if a busy node does not answer, or has more than the limit', async () => {
+  test('are incomplete if a busy node does not respond or exceeds the task limit', async () => {
     const busy = many(30, 'a', HOUR, 'x');
     const mute = await readLastDayTasks(clusterOf(busy, false).call, inventory);
     expect([failed(mute.data?.trouble), mute.data?.cut, mute.coverage]).toEqual([25, ['a'], 'partial']);

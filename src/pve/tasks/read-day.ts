@@ -15,25 +15,25 @@ import {
 const DAY = 86_400;
 /** Number of tasks per node in the cluster's list. */
 const RECENT = 25;
-/** Maximum number of nodes that are asked for more tasks. */
+/** Maximum number of busy nodes to query for more tasks. */
 const MAX_BUSY = 4;
-/** Maximum number of tasks to read from each of these nodes. */
+/** Maximum number of tasks to read from each busy node. */
 const PER_NODE = 500;
 /** Results worth reporting. */
 const TROUBLE: readonly TaskState[] = ['failed', 'warning', 'unknown'];
 
-/** What is running, and what went wrong. Newest first. */
+/** Running tasks and recent problems, newest first. */
 export interface LastDayTasks {
   readonly running: readonly Task[];
   /** Tasks that ended with a problem in the last 24 hours. */
   readonly trouble: readonly Task[];
-  /** Nodes on which more may have gone wrong than `trouble` shows. */
+  /** Nodes for which `trouble` may be incomplete. */
   readonly cut: readonly string[];
 }
 
 /**
- * Running tasks and the problems of the last 24 hours, for all tools that report them. The cluster's own list holds the newest 25
- * tasks of each node, so only nodes with more tasks in a day are asked directly.
+ * Reads the running tasks and any problems from the last 24 hours. Shared by all tools that report them. The cluster task list
+ * holds the newest 25 tasks per node, so only busier nodes are queried directly.
  *
  * Source: GET /cluster/tasks (empty without Sys.Audit on /), and GET /nodes/{node}/tasks for busy nodes.
  *
@@ -80,7 +80,7 @@ export async function readLastDayTasks(
   );
 }
 
-/** Nodes whose part of the cluster's list does not reach back far enough. */
+/** Returns the nodes whose entries in the cluster task list don't go back far enough. */
 function busyNodes(recent: readonly Task[], since: number): readonly string[] {
   return [...new Set(recent.map((task) => task.node))].sort().filter((node) => {
     const own = recent.filter((task) => task.node === node);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseMatchers, parsePlaces, parseTargets } from '../tasks/read-notifications.ts';
 
-test('targets are enabled unless disabled, and have a destination if known', () => {
+test('targets are enabled by default, and have a destination if known', () => {
   const places = new Map([['relay', 'smtp.example']]);
   const targets = parseTargets(
     [{ name: 'relay', type: 'smtp' }, { name: 'chat', disable: true, type: 'webhook' }, { type: 'x' }, 0],
@@ -14,7 +14,7 @@ test('targets are enabled unless disabled, and have a destination if known', () 
   expect(() => parseTargets(null, places)).toThrow('not a list');
 });
 
-test('reads any number of conditions, and accepts text instead of a list', () => {
+test('parses any number of conditions, and accepts a string instead of a list', () => {
   const [all, some] = parseMatchers([
     {
       name: 'b',

@@ -10,11 +10,11 @@ export interface NotificationTarget {
   readonly type: string;
   readonly enabled: boolean;
   readonly comment: string | undefined;
-  /** Server, recipients or host of a URL; undefined if not read. Never a secret. */
+  /** The server, recipients or URL host; undefined if not read. Never contains secrets. */
   readonly destination: string | undefined;
 }
 
-/** A rule that sends some notifications to some targets. */
+/** A rule that routes matching notifications to targets. */
 export interface NotificationMatcher {
   readonly name: string;
   readonly enabled: boolean;
@@ -35,8 +35,8 @@ export interface Notifications {
 const KINDS = ['sendmail', 'smtp', 'gotify', 'webhook'] as const;
 
 /**
- * Notification targets and matchers. With `places`, also reads each target's destination, which costs one more request per
- * target type. Undefined before 8.1 (no notification system) or if they can't be read.
+ * Reads notification targets and matchers. With `places`, also reads each target's destination, which costs one more request per
+ * target type. Returns undefined before 8.1 (no notification system) or if the read fails.
  *
  * Source: GET /cluster/notifications/targets, /matchers, /endpoints/{kind} (Mapping.Audit on /mapping/notifications).
  */

@@ -20,7 +20,7 @@ export interface TaskLog {
   readonly lines: readonly LogLine[];
   /** Total number of lines in the log. */
   readonly total: number;
-  /** Whether the node no longer has the log file; it deletes old ones. */
+  /** True if the log file no longer exists. Nodes delete old logs. */
   readonly gone: boolean;
 }
 
@@ -48,7 +48,7 @@ export async function readTaskStatus(call: Call, node: string, upid: string): Pr
 }
 
 /**
- * The last lines of a task's log. The API pages from the oldest line, so the total is needed first.
+ * Reads the last lines of a task's log. The API paginates from the oldest line, so the total is needed first.
  *
  * Source: GET /nodes/{node}/tasks/{upid}/log (one request, two for a long log).
  */
@@ -62,7 +62,7 @@ export function readTaskLogHead(call: Call, node: string, upid: string, count: n
   return readPage(call, node, upid, 0, count);
 }
 
-/** As much of the log as one request returns, from the beginning: nearly always all of it. */
+/** Reads the first page of a log, which is nearly always the whole log. */
 export function readTaskLogPage(call: Call, node: string, upid: string): Promise<TaskLog> {
   return readPage(call, node, upid, 0, PAGE);
 }
@@ -84,7 +84,7 @@ async function readPage(call: Call, node: string, upid: string, start: number, l
   return parseTaskLog(response.data, response.total, start);
 }
 
-/** Parses a page of a log; for a missing file, the API returns one line that says so. */
+/** Parses a page of a log. If the file is missing, the API returns an error message as the only line. */
 export function parseTaskLog(data: unknown, total: number | undefined, start: number): TaskLog {
   const lines = listOf(data, 'the task log').map((row, index) => ({
     n: intOf(row['n']) ?? start + index + 1,

@@ -7,8 +7,8 @@ import { scrubFreeText } from '../../redact/scrub-text.ts';
 import { type Inventory, offlineGaps, onlineNodes } from '../inventory/read-inventory.ts';
 
 /**
- * The normalised state of a task; the raw status is kept beside it. `closed`: a user's console, which rarely ends with "OK", so its
- * result means nothing.
+ * A task's normalised state; the raw status is stored separately. `closed` is for console sessions, which rarely end with "OK", so
+ * their result is meaningless.
  */
 export type TaskState = 'running' | 'ok' | 'warning' | 'failed' | 'unknown' | 'closed';
 
@@ -34,7 +34,7 @@ export const LONG_TASK_S = 6 * 3_600;
 export const JOBS_NAME_NO_GUEST =
   'Backup jobs that cover several guests are not listed per guest: use list_recent_tasks type=vzdump without vmid.';
 
-/** User consoles: they last as long as someone has them open. */
+/** Console tasks, which run for as long as the user keeps the console open. */
 const CONSOLES: ReadonlySet<string> = new Set(['vncproxy', 'vncshell', 'spiceproxy', 'spiceshell', 'termproxy', 'vztermproxy']);
 
 export function isConsole({ type }: Pick<Task, 'type'>): boolean {
@@ -52,7 +52,7 @@ export function taskState(type: string, status: string | undefined, ended: boole
   return status === 'unexpected status' ? 'unknown' : 'failed';
 }
 
-/** When a task began, in clock ticks since its node booted. It orders tasks that began in the same second. */
+/** Returns a task's start time in clock ticks since its node booted. Used to order tasks that started in the same second. */
 export function startTicks(upid: string | null | undefined): number {
   return Number.parseInt(upid?.split(':')[3] ?? '', 16) || 0;
 }
@@ -61,7 +61,7 @@ export function newestTaskFirst(a: Task, b: Task): number {
   return (b.start ?? 0) - (a.start ?? 0) || startTicks(b.upid) - startTicks(a.upid) || byText(a.upid, b.upid);
 }
 
-/** The parts of a UPID; undefined if it isn't one. */
+/** Parses a UPID. Returns undefined if it is malformed. */
 export function parseUpid(upid: string): { node: string; start: number; type: string; id: string; user: string } | undefined {
   const match = /^UPID:([^:]+):[0-9A-Fa-f]{8}:[0-9A-Fa-f]{8,9}:([0-9A-Fa-f]{8}):([^:]+):([^:]*):([^:]+):$/.exec(upid);
   if (match === null) return undefined;
@@ -96,7 +96,7 @@ export function parseTasks(data: unknown): readonly Task[] {
   });
 }
 
-/** Cleans a status text, which may be the last error line of any program: on one line, without secrets. */
+/** Redacts a task status and collapses it to one line, since it can be the last error line of any program. */
 export function statusText(raw: string): string {
   return oneLine(scrubFreeText(cleanText(repairMojibake(raw))).text, 200);
 }
@@ -110,13 +110,13 @@ function userOf(user: unknown, token: unknown, fromUpid: string | undefined): st
 }
 
 export interface TaskQuery {
-  /** Node to ask; undefined means all online ones. */
+  /** The node to query. Defaults to all online nodes. */
   readonly node?: string | undefined;
   readonly states?: readonly TaskState[] | undefined;
   /** For example `vzdump`. */
   readonly type?: string | undefined;
   readonly vmid?: number | undefined;
-  /** Tasks that ran in this period, in seconds since the epoch, including those that started earlier and ended in it. */
+  /** Time range, in seconds since the epoch. Includes tasks that started before the range and ended within it. */
   readonly since?: number | undefined;
   readonly until?: number | undefined;
   /** Maximum number of rows per node, newest first. */
@@ -126,7 +126,7 @@ export interface TaskQuery {
 export interface TaskList {
   /** Newest first. */
   readonly tasks: readonly Task[];
-  /** How many nodes answered; if none did, an empty list means nothing. */
+  /** Number of nodes that responded. If zero, an empty list is meaningless. */
   readonly answered: number;
   /** True if nodes may have older matching tasks. The list is complete back to its oldest row. */
   readonly more: boolean;
@@ -135,9 +135,9 @@ export interface TaskList {
 const STATUS_FILTER: Readonly<Record<string, string>> = { ok: 'ok', warning: 'warning', failed: 'error', unknown: 'unknown' };
 
 /**
- * Tasks of the cluster, including running ones, newest first. A token without Sys.Audit only sees its own.
+ * Reads the cluster's tasks, including running ones, newest first. A token without Sys.Audit only sees its own tasks.
  *
- * Source: GET /nodes/{node}/tasks?source=all for each online node (one request per node); offline nodes are gaps.
+ * Source: GET /nodes/{node}/tasks?source=all, one request per online node. Offline nodes are reported as gaps.
  */
 export async function readTasks(call: Call, inventory: Inventory, query: TaskQuery): Promise<Reading<TaskList>> {
   const nodes = onlineNodes(inventory).filter((node) => query.node === undefined || node === query.node);
@@ -199,7 +199,7 @@ export function reachesBackTo(tasks: readonly Task[]): number {
   return Math.min(...(ended.length > 0 ? ended : tasks).map((t) => t.start ?? 0));
 }
 
-/** The vmid a task was about, if it is a guest task. */
+/** Returns the vmid of a guest task, or undefined for other tasks. */
 export function taskVmid(task: Pick<Task, 'id'>): number | undefined {
   return task.id !== undefined && /^[1-9]\d{2,8}$/.test(task.id) ? intOf(task.id) : undefined;
 }

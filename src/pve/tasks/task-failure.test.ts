@@ -39,7 +39,7 @@ describe('why a task failed', () => {
     expect(relevant.map((l) => l.text)).toEqual(['ERROR: write failed: No space left on device', 'TASK ERROR: job errors']);
   });
 
-  test('the first and last of many error lines are kept', () => {
+  test('keeps the first and last error lines when there are too many', () => {
     const { relevant } = explainFailure(log(...Array.from({ length: 500 }, (_, i) => `error ${i}`)), undefined);
     expect(relevant.length).toBeLessThanOrEqual(25);
     expect(relevant[0]?.text).toBe('error 0');
@@ -65,7 +65,7 @@ describe('why a task failed', () => {
   });
 });
 
-describe('the cause that a log adds to the status', () => {
+describe('extra detail from the log', () => {
   const guest = (vmid: number, result: string) => [`INFO: Starting Backup of VM ${vmid} (qemu)`, result];
   test.each([
     ['job errors', guest(122, 'ERROR: Backup of VM 122 failed - VM 122 not running'), '122: not running'],
@@ -75,7 +75,7 @@ describe('the cause that a log adds to the status', () => {
       ['kvm: Could not open disk', 'TASK ERROR: start failed: exit code 1'],
       'kvm: Could not open disk',
     ],
-    // The log says no more than the status.
+    // The log adds nothing to the status.
     ['no such storage', ['INFO: starting', 'TASK ERROR: no such storage'], undefined],
     [undefined, [], undefined],
   ])('%s', (status, lines, cause) => {

@@ -2,16 +2,16 @@ import { labelled } from '../inventory/guest-names.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import type { LogLine, TaskLog } from './read-task-log.ts';
 
-/** The result for one guest of a backup task. */
+/** One guest's result in a backup task. */
 export interface GuestOutcome {
   readonly vmid: number;
   readonly result: 'ok' | 'failed' | 'unfinished';
   readonly why: string | undefined;
 }
 
-/** What a failed task's log says about the cause. */
+/** The analysis of a failed task's log. */
 export interface FailureReading {
-  /** The lines that matter, in the log's order; at most `MAX_RELEVANT`. */
+  /** Up to `MAX_RELEVANT` relevant lines, in log order. */
   readonly relevant: readonly LogLine[];
   /** Known causes that match the text; at most three. */
   readonly causes: readonly string[];
@@ -23,11 +23,11 @@ const MAX_RELEVANT = 25;
 
 const RELEVANT =
   /\b(error|fail(?:ed|ure)?|fatal|cannot|can't|could not|unable|denied|refused|timed? ?out|timeout|no space|not enough|does not exist|no such|abort(?:ed|ing)?|killed|interrupt|locked|corrupt|mismatch|invalid|warn(?:ing)?|panic|lost)\b/i;
-/** Lines that match `RELEVANT` but are not about a failure. */
+/** Lines that match `RELEVANT` but don't indicate a failure. */
 const HARMLESS =
   /\b(0 errors?|no errors?|errors?: 0|without errors?|failed: 0|0 failed|error correction|starting new error log)\b/i;
 
-/** Whether a line of a log is about something that went wrong. */
+/** Whether a log line indicates a failure. */
 export function indicatesFailure(text: string): boolean {
   return RELEVANT.test(text) && !HARMLESS.test(text);
 }
@@ -99,7 +99,7 @@ const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = 
   },
 ];
 
-/** Finds the cause of a failure in a log: not just in its last line, which often only says that there was an error. */
+/** Searches the whole log for the cause of a failure, because the last line is often just a generic error. */
 export function explainFailure(lines: readonly LogLine[], exitStatus: string | undefined): FailureReading {
   const matching = lines.filter((line) => indicatesFailure(line.text));
   const picked = new Map<number, LogLine>();
@@ -121,7 +121,7 @@ function causesOf(text: string): readonly string[] {
   return known.slice(0, 3);
 }
 
-/** The guests of a backup task and their results; the task's own status only says that there was an error. */
+/** Extracts the per-guest results from a backup log. The task status only says that there was an error. */
 export function backupOutcomes(lines: readonly LogLine[]): readonly GuestOutcome[] {
   const outcomes = new Map<number, GuestOutcome>();
   for (const { text } of lines) {
@@ -137,7 +137,7 @@ export function backupOutcomes(lines: readonly LogLine[]): readonly GuestOutcome
   return [...outcomes.values()].sort((a, b) => a.vmid - b.vmid);
 }
 
-/** Maximum number of guests that are listed with the reason. */
+/** Maximum number of guests listed with a failure reason. */
 const MAX_GUESTS = 3;
 
 /** Guests that were not backed up, and why: `122 dc01: no space left on device; 123 web: not finished; and 2 more`. */
@@ -153,14 +153,14 @@ export function describeFailedGuests(
   return messages.length === 0 ? undefined : messages.join('; ');
 }
 
-/** Whether a failed task's status doesn't give the reason, so that only its log can. */
+/** Whether a failed task's status is too generic to explain the failure without the log. */
 export function isVague({ status }: { readonly status: string | undefined }): boolean {
   return status === undefined || /^job errors$|aborted$|exit code \d+$/.test(status);
 }
 
 /**
- * What a failed task's log says beyond its status: the guests that a backup missed, or the target of a migration and the last line
- * about the failure.
+ * Extracts details from a failed task's log that aren't in its status: the guests that a backup missed, or the migration target and
+ * the last error line.
  */
 export function causeIn({ lines, total }: TaskLog, status: string | undefined, guests: readonly Guest[]): string | undefined {
   const outcomes = backupOutcomes(lines);

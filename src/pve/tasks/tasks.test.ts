@@ -14,7 +14,7 @@ describe('list_recent_tasks and get_task', () => {
   const rowsFor = async (args: Record<string, unknown>) =>
     tableOf((await h.call('list_recent_tasks', args, { maxChars: 40_000 })).text);
 
-  test('tasks of all nodes are listed newest first, including running ones', async () => {
+  test('tasks from all nodes are listed newest first, including running ones', async () => {
     const rows = await rowsFor({ limit: 20 });
     const expected = all()
       .sort((a, b) => b.starttime - a.starttime)
@@ -23,20 +23,20 @@ describe('list_recent_tasks and get_task', () => {
     expect(rows.filter((r) => r['state'] === 'running')).toHaveLength(2);
   });
 
-  test('the headline names the state as an administrator would', async () => {
+  test('the headline describes the state as an administrator would', async () => {
     const about = async (state: string) => (await h.call('list_recent_tasks', { state })).text.split('\n')[0];
     expect(await about('failed')).toMatch(/^\d+ failed tasks on the nodes that responded$/);
     expect(await about('warning')).toMatch(/^\d+ tasks? with warnings on the nodes that responded$/);
     expect(await about('problem')).toMatch(/^\d+ tasks with problems on the nodes that responded: \d+ failed, \d+ unknown$/);
   });
 
-  test('with a node offline, the headline counts only tasks on the nodes that answered', async () => {
+  test('with a node offline, the headline counts only tasks on the nodes that responded', async () => {
     const { text } = await h.call('list_recent_tasks', { type: 'no-such-type' });
     expect(text).toMatch(/^0 tasks on the nodes that responded/);
     expect((await h.call('list_recent_tasks', { node: 'pve1', type: 'no-such-type' })).text).toMatch(/^0 tasks$/m);
   });
 
-  test('if no node answers, the result is an error, not an empty list', async () => {
+  test('if no node responds, the result is an error, not an empty list', async () => {
     for (const [match, args] of [
       ['/nodes/pve1/tasks', { node: 'pve1', state: 'problem' }],
       [/^\/nodes\/[^/]+\/tasks/, {}],
@@ -55,7 +55,7 @@ describe('list_recent_tasks and get_task', () => {
     expect(text).toContain('since must be before until');
   });
 
-  test('an empty result mentions that nodes keep only their last tasks', async () => {
+  test('an empty result mentions that nodes keep only their most recent tasks', async () => {
     const { text } = await h.call('list_recent_tasks', { vmid: 9999 });
     expect(text).toMatch(/^0 tasks/);
     expect(text).toContain('Each node keeps only its last');
@@ -114,7 +114,7 @@ describe('list_recent_tasks and get_task', () => {
     expect(new Set(rows.map((r) => r[column]))).toEqual(new Set(Object.values(args)));
   });
 
-  test('since accepts an age, and refuses a value that is not a time', async () => {
+  test('since= accepts an age and rejects an invalid time', async () => {
     const recent = await rowsFor({ since: '24h', limit: 500 });
     const floor = h.demo.world.now / 1000 - 86_400;
     expect(recent.length).toBe(all().filter((t) => (t.endtime ?? Number.POSITIVE_INFINITY) >= floor).length);
@@ -137,7 +137,7 @@ describe('list_recent_tasks and get_task', () => {
     );
   });
 
-  test('T12 the tail of a long log is its last lines, with the real total', async () => {
+  test('T12 tailing a long log returns its last lines and the true line count', async () => {
     const long = all().find((t) => (t.log()?.length ?? 0) > 1_000);
     const lines = long?.log() ?? [];
     const { text, stats } = await h.call('get_task', { upid: long?.upid, lines: 5, log: 'tail' });
@@ -148,7 +148,7 @@ describe('list_recent_tasks and get_task', () => {
     expect((await h.call('get_task', { upid: long?.upid, lines: 2, log: 'head' })).text).toMatch(/\n1: .*\n2: /);
   });
 
-  test('a failed backup has its guests, the relevant log lines and the state of affected objects', async () => {
+  test('a failed backup shows its guests, the relevant log lines and the state of affected objects', async () => {
     const failed = all().find((t) => t.type === 'vzdump' && t.status === 'job errors');
     const { text } = await h.call('get_task', { upid: failed?.upid });
     expect(recordOf(text, 'task')).toMatchObject({ state: 'failed', exit_status: 'job errors' });
@@ -168,7 +168,7 @@ describe('list_recent_tasks and get_task', () => {
     expect(['backup', 'nas'].filter((storage) => mentionsStorage(log, storage))).toEqual(expected);
   });
 
-  test('grep says so if no line matches', async () => {
+  test('grep reports when no lines match', async () => {
     const long = all().find((t) => (t.log()?.length ?? 0) > 1_000);
     expect((await h.call('get_task', { upid: long?.upid, grep: 'no such text anywhere' })).text).toContain('No lines match');
   });
@@ -178,7 +178,7 @@ describe('list_recent_tasks and get_task', () => {
     ['UPID:PVE1:00000FAD:00061F94:6B0CCA90:vzdump::root@pam:', 'Did you mean pve1?'],
     ['UPID:pve1:00000FAD:00061F94:6B0CCA90:vzdump:../../x:root@pam:', 'upid'],
     ['nonsense-nonsense', 'upid'],
-  ])('%s is refused', async (upid, said) => {
+  ])('%s is rejected', async (upid, said) => {
     const { isError, text } = await h.call('get_task', { upid });
     expect(isError).toBe(true);
     expect(text).toContain(said);
@@ -188,7 +188,7 @@ describe('list_recent_tasks and get_task', () => {
     const { isError, text } = await h.call('get_task', { upid: 'UPID:pve1:0000FFFF:00061F94:6B0CCA90:qmstart:100:root@pam:' });
     expect(isError).toBe(true);
     expect(text).toMatch(/no such task|not-found/);
-    // The next step is the list of tasks, which may still show how this one ended.
+    // The task list is suggested because it may still show this task's result.
     expect(text).toMatch(/^Next: .*list_recent_tasks/m);
   });
 });

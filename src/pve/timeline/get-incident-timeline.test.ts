@@ -24,7 +24,7 @@ function eventsOf(text: string): string[] {
 }
 
 describe('get_incident_timeline', () => {
-  test('the events of a day are listed oldest first, from every source and with every failed task', async () => {
+  test("lists a day's events from every source, oldest first, including every failed task", async () => {
     logs.session.forget();
     const { text, stats } = await logs.call('get_incident_timeline', { since: '24h' }, WIDE);
     const rows = tableOf(text);
@@ -103,7 +103,7 @@ describe('get_incident_timeline', () => {
         pages.push(eventsOf(text));
         expect(text).toContain(`of ${all.length} shown`);
         cursor = cursorOf(text);
-        // After this time, cached answers are no longer used.
+        // Long enough for cached responses to expire.
         late += 10 * 60_000;
       } while (cursor !== undefined);
       expect(pages.slice(0, -1).map((page) => page.length)).toEqual(pages.slice(0, -1).map(() => 5));
@@ -119,7 +119,7 @@ describe('get_incident_timeline', () => {
     expect(text).toContain("Hidden: other users' tasks: needs Sys.Audit on /nodes");
   });
 
-  test('the answer contains no secret', async () => {
+  test('the answer contains no secrets', async () => {
     const { text } = await logs.call('get_incident_timeline', { since: '30d' }, WIDE);
     expect(logs.demo.canaries.filter((canary) => text.includes(canary))).toEqual([]);
   });
@@ -139,14 +139,14 @@ describe('get_incident_timeline', () => {
     [{ node: 'PVE1' }, /Did you mean pve1/],
     [{ vmid: 999 }, /no guest 999/],
     [{ since: 'yesterday' }, /is not a time/],
-  ])('%j is refused', async (args, words) => {
+  ])('%j is rejected', async (args, words) => {
     const { isError, text } = await auditor.call('get_incident_timeline', args);
     expect(isError).toBe(true);
     expect(text).toMatch(words);
   });
 });
 
-test('says so if the cluster log does not reach back far enough', async () => {
+test('reports when the cluster log does not go back far enough', async () => {
   const h = await openHarness({ role: 'full' });
   const now = Math.floor(h.demo.now() / 1000);
   const data = Array.from({ length: 1_000 }, (_, uid) => ({ uid, time: now - uid, node: 'pve1', pri: 6, msg: 'login' }));

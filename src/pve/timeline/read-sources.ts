@@ -13,7 +13,7 @@ import { readTasks, type Task } from '../tasks/read-tasks.ts';
 const LOG_ENTRIES = 1_000;
 const TASKS_PER_NODE = 1_000;
 const SLACK_S = 300;
-/** Maximum number of nodes whose measurements are read. */
+/** Maximum number of nodes to read metrics for. */
 const MAX_METRICS = 12;
 
 export interface TimelineQuery {
@@ -24,7 +24,7 @@ export interface TimelineQuery {
   readonly guest: Guest | undefined;
 }
 
-/** The sources of a timeline; an absent one was not read. */
+/** The timeline's data sources. A source is undefined if it was not read. */
 export interface TimelineSources {
   readonly tasks: readonly Task[] | undefined;
   /** Whether older tasks match as well but were not read. */
@@ -36,8 +36,8 @@ export interface TimelineSources {
 }
 
 /**
- * Reads everything that shows what happened in a span: two requests per node (tasks, measurements), and one each for the cluster
- * log, HA, the replication jobs and their source nodes.
+ * Reads all event sources for a time range: two requests per node (tasks, metrics), and one each for the cluster log, HA, the
+ * replication jobs and their source nodes.
  *
  * Source: GET /nodes/{node}/tasks, /cluster/log, /cluster/ha/status/current, /cluster/replication, /nodes/{node}/replication,
  * /nodes/{node}/rrddata or the guest's rrddata.
@@ -49,7 +49,7 @@ export async function readTimelineSources(
 ): Promise<Reading<TimelineSources>> {
   const { from, to, guest } = query;
   const [tasks, log, ha, replication, metrics, coverage] = await Promise.all([
-    // The guest may have been on another node then, so its current node doesn't limit the search.
+    // The guest may have been on another node at the time, so don't restrict the search to its current node.
     whole(() =>
       readTasks(call, inventory, {
         node: query.node,
@@ -99,7 +99,7 @@ async function readLog(call: Call, from: number): Promise<Reading<readonly Clust
 
 /** The highest-resolution RRD timeframe that reaches back far enough. */
 export function timeframeFor(from: number, now: number): Timeframe {
-  // A few missing minutes at the start aren't worth coarser measurements for the whole span.
+  // Accept a few missing minutes at the start rather than lower the resolution for the whole range.
   const age = now - from - SLACK_S;
   if (age <= 3_600) return 'hour';
   if (age <= 86_400) return 'day';

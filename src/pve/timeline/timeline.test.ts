@@ -8,7 +8,7 @@ const SPAN = { from: NOW - 3_600, to: NOW };
 const MIN = 60;
 
 describe('taskEvents', () => {
-  test('failed tasks are dated by their end, successful ones by their start if the span includes it', () => {
+  test('failed tasks use their end time, and successful tasks their start time if it is in range', () => {
     const events = taskEvents(
       [
         task('vzdump', { id: '100', start: NOW - 1_200, end: NOW - 600, state: 'failed', status: 'no space' }),
@@ -62,7 +62,7 @@ describe('logEvents', () => {
 });
 
 describe('bootEvents', () => {
-  test('each node start is an event, and guests that started together share one', () => {
+  test('each node boot is an event, and guests that started together are merged into one event', () => {
     const up = (vmid: number, ago: number, where = 'n1') => guest(vmid, { uptime: ago, node: where });
     const events = bootEvents(
       [node('n1', { uptime: 900 }), node('n2', { status: 'offline', uptime: 100 })],
@@ -78,7 +78,7 @@ describe('bootEvents', () => {
   });
 });
 
-test('HA: a silent manager is dated by its last heartbeat, and resources in error are listed', () => {
+test('HA: an unresponsive manager appears at its last heartbeat, and resources in the error state are listed', () => {
   const status = ha(
     { 'vm:100': 'error', 'vm:101': 'started' },
     {
@@ -130,7 +130,7 @@ describe('metricEvents', () => {
     expect(traffic[0]).toMatchObject({ vmid: 100, what: 'guest 100: incoming traffic from 976.6 KiB/s to 190.7 MiB/s' });
   });
 
-  test('missing measurements are reported for the whole span or its start', () => {
+  test('reports metrics that are missing for the whole range or at its start', () => {
     const off = series(
       'cpu',
       Array.from({ length: 30 }, () => undefined),
@@ -147,7 +147,7 @@ describe('metricEvents', () => {
     );
   });
 
-  test('a gap in the measurements is reported, and so is their end', () => {
+  test('reports when metrics have a gap or stop altogether', () => {
     const points = series('cpu', [...flat(0.1, 10), undefined, undefined, undefined, undefined, ...flat(0.1, 10)]);
     expect(metricEvents(points, { node: 'n1' }, SPAN).map((e) => e.what)).toEqual(['no metrics from n1 for 4 min']);
     const dead = series('cpu', [...flat(0.1, 10), ...Array.from({ length: 10 }, () => undefined)]);

@@ -32,7 +32,7 @@ export interface Span {
   readonly to: number;
 }
 
-/** All events within the span, in order. At the same moment, causes (measurements, HA) come before consequences. */
+/** Merges all events within the span in time order. On a tie, causes (metrics, HA) come before consequences. */
 export function mergeEvents(span: Span, ...lists: readonly (readonly TimelineEvent[])[]): readonly TimelineEvent[] {
   const rank = (e: TimelineEvent): number => EVENT_SOURCES.indexOf(e.source);
   return lists
@@ -84,7 +84,7 @@ function describeOutcome(task: Task, atEnd: boolean): string {
 /** Identical messages that are at most this many seconds apart are merged into one event. */
 const REPEAT_S = 600;
 
-/** Entries of the cluster log, without those about tasks, except for failures that are missing from `tasks`. */
+/** Converts cluster log entries to events. Task entries are skipped unless they report a failure that is missing from `tasks`. */
 export function logEvents(entries: readonly ClusterLogEntry[], tasks: readonly Task[]): readonly TimelineEvent[] {
   const known = new Set(tasks.map(({ upid }) => upid));
   const isNews = ({ message, priority }: ClusterLogEntry): boolean => {
@@ -125,7 +125,7 @@ function gradeOf(priority: number | undefined): Grade {
 const MERGE_WINDOW_S = 120;
 
 /**
- * Starts of nodes and guests, calculated from their uptimes.
+ * Derives node and guest boot events from their uptimes.
  *
  * @param readAt when the uptimes were read, by the cluster's clock, in seconds since the epoch
  */
@@ -172,7 +172,9 @@ export function bootEvents(nodes: readonly Node[], guests: readonly Guest[], rea
   return events;
 }
 
-/** An event at the last heartbeat of each unresponsive HA manager. HA keeps no history, so no other past events are known. */
+/**
+ * Creates an event at the last heartbeat of each unresponsive HA manager. HA keeps no history, so no other past events are known.
+ */
 export function haEvents(status: HaStatus, nodes: readonly Node[], now: number): readonly TimelineEvent[] {
   return status.managers.flatMap((m): TimelineEvent[] => {
     const { heartbeat } = m;
@@ -192,14 +194,14 @@ export function haEvents(status: HaStatus, nodes: readonly Node[], now: number):
   });
 }
 
-/** HA resources that have a problem right now; with `vmid`, only those of that guest. */
+/** Lists the HA resources that currently have a problem, optionally filtered by `vmid`. */
 export function haNow(status: HaStatus, vmid?: number): readonly string[] {
   return status.resources
     .filter((r) => (vmid === undefined || r.vmid === vmid) && ['error', 'fence', 'recovery', 'freeze'].includes(r.state))
     .map((r) => `${r.sid} ${r.state}`);
 }
 
-/** Last runs of failing replication jobs. */
+/** Creates an event for the last run of each failing replication job. */
 export function replicationEvents(jobs: readonly Replication[]): readonly TimelineEvent[] {
   return jobs.flatMap(({ job, state }): TimelineEvent[] => {
     if (state?.lastTry === undefined || !isFailing({ job, state })) return [];
@@ -225,7 +227,7 @@ interface Watched {
   readonly of?: string;
   /** A change by this fraction of the total counts as a jump. */
   readonly jump?: number;
-  /** For rates in bytes: a change by this factor is a jump if the higher rate is at least `least`. */
+  /** For byte rates, a change by this factor counts as a jump if the higher rate reaches `least`. */
   readonly factor?: number;
   readonly least?: number;
 }
@@ -253,7 +255,7 @@ const MIN_JUMP_DISTANCE = 8;
 /** Gaps of fewer points than this are normal. */
 const MIN_HOLE_POINTS = 3;
 
-/** Jumps and gaps in measurements. A gap that began earlier appears at the start of the span. */
+/** Detects jumps and gaps in metrics. A gap that began before the span is placed at the start of the span. */
 export function metricEvents(
   points: readonly Point[],
   place: { readonly node: string; readonly vmid?: number | undefined },
@@ -333,7 +335,7 @@ function seriesShare(point: Point, { name, of }: Watched): number | undefined {
   return whole === undefined || whole <= 0 ? undefined : value / whole;
 }
 
-/** Undefined if any value is missing: an average across a gap would be wrong. */
+/** Returns undefined if any value is missing, because an average across a gap would be misleading. */
 function mean(values: readonly (number | undefined)[]): number | undefined {
   let sum = 0;
   for (const value of values) {

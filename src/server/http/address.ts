@@ -2,7 +2,7 @@ import { BlockList, isIP } from 'node:net';
 import type { Parsed } from '../../config/parsed.ts';
 
 export interface ListenAddress {
-  /** Name or address, IPv6 without brackets. */
+  /** A host name or IP address (IPv6 without brackets). */
   readonly host: string;
   readonly port: number;
 }
@@ -10,7 +10,9 @@ export interface ListenAddress {
 const ACCEPTS = 'host:port, a host or a port, for example 127.0.0.1:8765 or [::1]:8765';
 const HOST_NAME = /^[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/;
 
-/** `host:port`, `host`, `:port`, `port` or empty; `fallback` fills the gaps. Port 0 means any free one. */
+/**
+ * Parses `host:port`, `host`, `:port`, `port` or an empty string, taking missing parts from `fallback`. Port 0 means any free port.
+ */
 export function parseListenAddress(text: string, fallback: ListenAddress): Parsed<ListenAddress> {
   const wrong: Parsed<ListenAddress> = { fault: { what: 'is not an address to listen on', accepts: ACCEPTS } };
   if (text === '') return { value: fallback };
@@ -45,7 +47,7 @@ export function urlHost(host: string): string {
   return isIP(host) === 6 ? `[${host}]` : host;
 }
 
-/** Addresses and networks (`10.0.0.5`, `10.0.0.0/24`, `fd00::/8`) whose connections are trusted. */
+/** Parses a list of trusted addresses and networks (`10.0.0.5`, `10.0.0.0/24`, `fd00::/8`). */
 export function parsePeers(texts: readonly string[]): Parsed<BlockList> {
   const peers = new BlockList();
   for (const text of texts) {
@@ -66,7 +68,7 @@ export function plainAddress(remote: string): string {
   return remote.replace(/^::ffff:(?=\d+\.)/i, '');
 }
 
-/** What counts as one machine: an IPv4 address, or an IPv6 /64, since a machine can use any address in its /64. */
+/** Identifies a machine by its IPv4 address or its IPv6 /64, since a machine can use any address in its /64. */
 export function ownerOf(remote: string): string {
   const address = plainAddress(remote);
   if (isIP(address) !== 6) return address;

@@ -70,7 +70,7 @@ export interface AuthFileOptions {
   readonly clusters: readonly string[];
   /** True if callers authenticate with a token. Otherwise a proxy identifies them, and the file only sets their limits. */
   readonly tokens: boolean;
-  /** Receives messages for the administrator: reloads, changes that can't be used, and warnings. */
+  /** Receives messages for the administrator: reloads, rejected changes and warnings. */
   readonly printLine: (line: string) => void;
   /** Milliseconds between checks of the file. */
   readonly pollMs?: number | undefined;
@@ -126,7 +126,7 @@ export function openAuthFile(options: AuthFileOptions): AuthFile {
   };
 }
 
-/** Callers indexed for fast lookups, because anybody can trigger one, even without a valid token. */
+/** An index of callers. Lookups must be fast because anyone can trigger one, even without a valid token. */
 interface CallerIndex {
   readonly byName: ReadonlyMap<string, RegisteredCaller>;
   /** Keyed by the first four bytes of each token hash. */
@@ -213,7 +213,7 @@ function parseCallers(text: string, options: AuthFileOptions): readonly Register
   return callers;
 }
 
-/** Epoch milliseconds of an ISO date or time; NaN for anything else. Without a zone, the time is UTC. */
+/** Parses an ISO date or timestamp into epoch milliseconds, or NaN if invalid. The time zone defaults to UTC. */
 export function timeOf(text: string): number {
   const match = /^(\d{4}-\d{2}-\d{2})(?:T(\d{2}:\d{2}(?::\d{2}(?:\.\d{1,9})?)?)(Z|[+-]\d{2}:\d{2})?)?$/.exec(text);
   const [, day = '', clock = '00:00', zone = 'Z'] = match ?? [];

@@ -105,7 +105,7 @@ export function takeOwnTokens(
   const sent = names.map((name) => ({ name, value: request.headers[name] }));
   for (const name of names) delete request.headers[name];
   for (const { name, value } of sent) {
-    // Ignoring the token would run the call with different privileges from those that the caller intended.
+    // Ignoring the token would run the call with privileges that the caller didn't intend.
     if (!enabled) return refuse("This server doesn't accept Proxmox tokens from callers.");
     const suffix = name.slice(OWN_TOKEN.length + 1);
     if (suffix === '' && configured > 1) return refuse('There are several clusters: send X-Proxmox-Token-<cluster>.');

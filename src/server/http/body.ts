@@ -5,7 +5,7 @@ import type { Refusal } from './refusal.ts';
 export const MAX_BODY_BYTES = 1024 * 1024;
 /** A megabyte usually arrives in under a thousand chunks. Sent byte by byte, it would take a hundred times the memory. */
 const MAX_PIECES = 4_096;
-/** Messages of the protocol are a dozen levels deep; thousands of levels would exhaust the stack. */
+/** Protocol messages are about a dozen levels deep; thousands of levels would overflow the stack. */
 const MAX_DEPTH = 64;
 
 export type Body =
@@ -50,7 +50,7 @@ export function isDeeper(text: string, levels: number): boolean {
   return false;
 }
 
-/** Uses events, because leaving a `for await` loop early would close the connection before the refusal is sent. */
+/** Uses events, because leaving a `for await` loop early would close the connection before the error response is sent. */
 function readBytes(request: IncomingMessage): Promise<Buffer | undefined> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
@@ -69,7 +69,7 @@ function readBytes(request: IncomingMessage): Promise<Buffer | undefined> {
   });
 }
 
-/** How many messages a body has, and whether it opens a stream that stays open. */
+/** Counts the messages in a body and detects whether it opens a long-lived stream. */
 export function messagesIn(json: unknown): { readonly count: number; readonly listens: boolean } {
   const all = Array.isArray(json) ? json : [json];
   const listens = all.some((message: unknown) => methodOf(message) === 'subscriptions/listen');

@@ -12,7 +12,7 @@ afterEach(() => {
   server?.close();
 });
 
-/** Starts a server with a connection limit. Each call of the returned function connects once and says whether it was let in. */
+/** Starts a server with a connection limit. The returned function opens a connection and reports whether it was accepted. */
 async function openBounded(isExempt: () => boolean, most: number): Promise<() => Promise<{ socket: Socket; isIn: boolean }>> {
   const bounded = createServer();
   turnedAway = [];
@@ -32,7 +32,7 @@ async function openBounded(isExempt: () => boolean, most: number): Promise<() =>
   };
 }
 
-it('an address has a limited number of connections, and closing one makes room for another', async () => {
+it('limits connections per address, and frees a slot when one closes', async () => {
   const dial = await openBounded(() => false, 2);
   const first = await dial();
   const second = await dial();
@@ -49,7 +49,7 @@ it('a connection beyond the total limit is reported, too', async () => {
   expect(turnedAway).toEqual(['127.0.0.1']);
 });
 
-it('a proxy is exempt from the limit per address', async () => {
+it('a proxy is exempt from the per-address limit', async () => {
   const dial = await openBounded(() => true, 2);
   expect([(await dial()).isIn, (await dial()).isIn, (await dial()).isIn]).toEqual([true, true, true]);
   expect(turnedAway).toEqual([]);
@@ -65,7 +65,7 @@ it('only a trusted proxy, or one on this machine, counts as a proxy', () => {
   expect(addresses.filter((address) => isShared(address, bearer))).toEqual(addresses.slice(0, 3));
 });
 
-it('the addresses of an IPv6 /64 count as one, IPv4 addresses one by one', () => {
+it('IPv6 addresses are grouped by /64, but IPv4 addresses count individually', () => {
   const owners = (...addresses: string[]) => [...new Set(addresses.map(ownerOf))];
   expect(owners('2001:db8:0:1::5', '2001:db8:0:1:ffff:1:2:3', '2001:db8:0:1::')).toEqual(['2001:db8:0:1::/64']);
   expect(owners('2001:db8::5', '2001:db8::1:0:0:5', '2001:db8:0:0:9:8:7:6')).toEqual(['2001:db8:0:0::/64']);

@@ -3,15 +3,18 @@ import { isLoopback, isPeer, ownerOf, plainAddress } from './address.ts';
 import { createLimiter } from './limiter.ts';
 import type { AuthMode } from './options.ts';
 
-/** Maximum number of connections in total; far more than the callers of one server need. */
+/** Total connection limit, far higher than normal use requires. */
 export const MAX_CONNECTIONS = 4_096;
-/** Maximum per address or IPv6 /64, so that nobody without a token can use up all connections. A team may share an address. */
+/**
+ * Limit per address or IPv6 /64, so that an unauthenticated client can't use up all connections. Generous, because a team may share
+ * an address.
+ */
 const MAX_PER_ADDRESS = MAX_CONNECTIONS / 4;
 
 export interface ConnectionBounds {
   /** True for addresses that many callers share, such as a proxy's. */
   readonly isExempt: (address: string) => boolean;
-  /** Receives every refused connection. */
+  /** Called for every rejected connection. */
   readonly refused: (address: string | undefined) => void;
   readonly most?: number;
 }

@@ -36,14 +36,14 @@ export interface EndpointParts {
   readonly metrics: Metrics;
   readonly audit: Audit;
   readonly printLine: (line: string) => void;
-  /** Receives the reason and the address of every refused request. */
+  /** Called with the reason and source address of every rejected request. */
   readonly refused: (reason: string, from: string | undefined) => void;
 }
 
-/** The MCP endpoint: checks each HTTP request before the MCP library answers it. */
+/** The MCP endpoint, which checks each HTTP request before passing it to the MCP library. */
 export interface Endpoint {
   handle(request: IncomingMessage, response: ServerResponse): Promise<void>;
-  /** Number of requests being read or answered; streams that only wait for notifications don't count. */
+  /** Number of requests in flight, excluding streams that only wait for notifications. */
   inFlight(): number;
   /** Refuses new requests from now on, and closes the streams that wait for notifications. */
   drain(): void;
@@ -52,7 +52,7 @@ export interface Endpoint {
 
 /** A request that was admitted. */
 interface Exchange {
-  /** True once its answer has been sent or the client has disconnected. */
+  /** True once the response has been sent or the client has disconnected. */
   isOver(): boolean;
   /** Marks a request that only waits for notifications, so that it doesn't count as running. */
   waits(): void;
@@ -74,7 +74,7 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
     ({ authInfo }) => {
       const caller = authInfo === undefined ? undefined : callers.get(authInfo);
       if (caller === undefined) throw new Error('a request without its caller');
-      // All callers share one list of tools, so it names no cluster if some callers are limited to certain clusters.
+      // All callers share one tool list, so it omits cluster names if any caller is limited to certain clusters.
       const tools = async () => lists(runtime, authFile?.someLimited() ?? false);
       return createMcpServer({ runtime: async () => runtime, clusters: clusters.size, caller, tools, audit });
     },
@@ -82,7 +82,7 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
   );
   const answer = toNodeHandler(mcp, { onerror: (error) => printLine(`http: ${error.message}`) });
 
-  /** Checks a request and answers it, or returns the first reason to refuse it. */
+  /** Checks and handles a request, or returns the first reason to reject it. */
   async function admit(request: IncomingMessage, response: ServerResponse): Promise<Refusal | undefined> {
     const early = checkRepeated(request) ?? checkHost(request, options) ?? checkOrigin(request, options) ?? checkQuery(request);
     if (early !== undefined) return early;
@@ -127,7 +127,7 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
     return undefined;
   }
 
-  /** Counts a request until its answer is sent or its connection is gone. */
+  /** Counts a request as in flight until its response is sent or its connection closes. */
   function track(request: IncomingMessage, response: ServerResponse, release: () => void): Exchange {
     let over = false;
     inFlight += 1;
@@ -167,14 +167,14 @@ export function createEndpoint(parts: EndpointParts): Endpoint {
 }
 
 /**
- * Node reports a closed connection only to the response that is being sent. Without this, later ones on the same connection
- * (pipelined requests) would count as running for ever, and keep sending requests to the cluster.
+ * When a connection closes, Node only notifies the response currently being sent. Without this, pipelined requests queued behind it
+ * would count as running forever and keep querying the cluster.
  */
 function closeWithConnection({ socket }: IncomingMessage, response: ServerResponse): void {
   const lost = (): void => {
     response.emit('close');
   };
-  // Each running request adds a listener to the connection, so Node's warning about too many is turned off.
+  // Each in-flight request adds a listener to the socket, so disable Node's max-listeners warning.
   setMaxListeners(0, socket);
   socket.once('close', lost);
   response.once('close', () => socket.off('close', lost));

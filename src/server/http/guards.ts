@@ -18,7 +18,7 @@ export function checkHost(request: IncomingMessage, { hosts }: Pick<HttpOptions,
   return { status: 403, reason: 'host', message: 'This host name is not allowed (Host header).' };
 }
 
-/** Browsers send the page's origin; other clients send none and pass. */
+/** Browsers send the page's origin. Other clients send no Origin header and are allowed through. */
 export function checkOrigin(
   request: IncomingMessage,
   options: Pick<HttpOptions, 'origins' | 'localOrigins'>,
@@ -34,7 +34,7 @@ function isAllowedOrigin(origin: string, { origins, localOrigins }: Pick<HttpOpt
   return origins.has(url.origin) || (localOrigins && /^https?:$/.test(url.protocol) && LOCAL_HOSTS.includes(url.hostname));
 }
 
-/** Refuses every query string: URLs end up in logs and histories, so they must not contain a token. */
+/** Rejects any query string, because URLs end up in logs and browser history and must never carry a token. */
 export function checkQuery(request: IncomingMessage): Refusal | undefined {
   if (!(request.url ?? '').includes('?')) return undefined;
   return {
@@ -54,7 +54,7 @@ export function checkContentType(request: IncomingMessage): Refusal | undefined 
   return { status: 415, reason: 'content-type', message: 'Content-Type must be application/json.' };
 }
 
-/** Lets pages of an allowed origin read the answer. The origin was checked before. */
+/** Sets the CORS headers that let a page read the response. The origin has already been validated. */
 export function allowOrigin(request: IncomingMessage, response: ServerResponse): void {
   const { origin } = request.headers;
   if (origin === undefined) return;
@@ -63,7 +63,7 @@ export function allowOrigin(request: IncomingMessage, response: ServerResponse):
   response.setHeader('vary', 'origin');
 }
 
-/** Answers a browser's preflight request, which asks whether a page may send the real one. */
+/** Responds to a CORS preflight request. */
 export function answerPreflight(request: IncomingMessage, response: ServerResponse): void {
   const wanted = String(request.headers['access-control-request-headers'] ?? '');
   response.writeHead(204, {

@@ -13,8 +13,8 @@ function admitted(admission: Admission) {
   return admission;
 }
 
-describe('the limits of a caller', () => {
-  it("allow a minute's worth of requests at once, then one at a time", () => {
+describe('per-caller limits', () => {
+  it("allow a burst of one minute's worth of requests, then one at a time", () => {
     const { clock, limiter } = at();
     for (let i = 0; i < 60; i += 1) admitted(limiter.admit('a', limits)).release();
     expect(limiter.admit('a', limits)).toEqual({ refused: 'rate', retryAfterSeconds: 1 });
@@ -47,14 +47,14 @@ describe('the limits of a caller', () => {
     expect(admitted(limiter.admit('a', { ...limits, maxConcurrent: 100 })).add(56)).toBeUndefined();
   });
 
-  it('say how long to wait', () => {
+  it('report how long to wait', () => {
     const { limiter } = at();
     const slow = { ratePerMinute: 2, maxConcurrent: 10 };
     admitted(limiter.admit('a', slow)).add(1);
     expect(limiter.admit('a', slow)).toEqual({ refused: 'rate', retryAfterSeconds: 30 });
   });
 
-  it('block nobody if the clock is set back', () => {
+  it("don't block anyone if the clock is set back", () => {
     const { clock, limiter } = at();
     admitted(limiter.admit('a', limits)).release();
     clock.now -= 3_600_000;

@@ -17,7 +17,7 @@ export interface Admitted {
 
 export type Admission = Admitted | Overload;
 
-/** Limits each caller's messages per minute, and how many of them run at the same time. */
+/** Limits each caller's message rate and concurrency. */
 export interface Limiter {
   /** Called before the body is read, since bodies take memory too. Counts one message until `add` reports more. */
   admit(caller: string, limits: CallerLimits): Admission;
@@ -32,7 +32,7 @@ interface Account {
 /** A proxy can pass on any number of caller names, so the least recently seen are evicted. */
 const MAX_ACCOUNTS = 10_000;
 
-/** For each caller, a token bucket that holds one minute's worth of messages, and a count of those still running. */
+/** Gives each caller a token bucket holding one minute's worth of messages, plus a count of messages in flight. */
 export function createLimiter(now: () => number = Date.now): Limiter {
   const accounts = new LRUCache<string, Account>({ max: MAX_ACCOUNTS });
 

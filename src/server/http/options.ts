@@ -2,7 +2,7 @@ import type { BlockList } from 'node:net';
 import { Problems } from '../../config/problems.ts';
 import { isLoopback, isWildcard, type ListenAddress, parseListenAddress, parsePeers, urlHost } from './address.ts';
 
-/** The flags of `serve --http`, as typed. An empty `http` or `metrics` means its default address. */
+/** The raw `serve --http` flags. An empty `http` or `metrics` means the default address. */
 export interface HttpFlags {
   readonly http: string;
   readonly noAuth?: boolean | undefined;
@@ -35,9 +35,9 @@ export interface CallerLimits {
 export interface HttpOptions {
   readonly listen: ListenAddress;
   readonly auth: AuthMode;
-  /** Host names that a request may use, in lower case, IPv6 in brackets. */
+  /** Allowed `Host` names, in lower case, with IPv6 addresses in brackets. */
   readonly hosts: ReadonlySet<string>;
-  /** Origins of web pages that may send requests, besides those of this machine if `localOrigins` is set. */
+  /** Allowed web origins. Local origins are also allowed if `localOrigins` is set. */
   readonly origins: ReadonlySet<string>;
   readonly localOrigins: boolean;
   readonly tls: { readonly certFile: string; readonly keyFile: string } | undefined;
@@ -57,11 +57,11 @@ const DEFAULT_LIMITS: CallerLimits = { ratePerMinute: 600, maxConcurrent: 32 };
 /** The names that clients on this machine use. */
 export const LOCAL_HOSTS: readonly string[] = ['localhost', '127.0.0.1', '[::1]'];
 const HEADER_NAME = /^[a-z][a-z0-9-]{1,63}$/;
-/** Headers that can't hold the caller's name, because they have another meaning. */
+/** Reserved headers that can't be used for the caller's name. */
 const TAKEN_HEADERS = new Set(['authorization', 'host', 'origin', 'cookie', 'content-type', 'content-length', 'accept']);
 
 /**
- * Checks the flags together. A missing flag never gives everybody access: without authentication, the server starts only with
+ * Validates the combination of flags. Omitting a flag never opens up access: without authentication, the server starts only with
  * `--no-auth`, and only on a loopback address.
  *
  * @throws ConfigErrors with every problem found
@@ -160,7 +160,7 @@ function hostNames(flags: HttpFlags, listen: ListenAddress, problems: Problems):
   return names;
 }
 
-/** The name in a `Host` header or flag, in lower case and without its port; undefined if it is not valid. */
+/** Extracts the lower-case host name, without the port, from a `Host` header or flag. Returns undefined if it is invalid. */
 export function hostName(text: string): string | undefined {
   const match = /^(\[[0-9a-fA-F:.]{2,45}\]|[A-Za-z0-9._-]{1,253})(?::\d{1,5})?$/.exec(text);
   return match?.[1]?.toLowerCase();
@@ -168,7 +168,7 @@ export function hostName(text: string): string | undefined {
 
 function originOf(text: string, problems: Problems): string[] {
   const origin = URL.canParse(text) ? new URL(text).origin : 'null';
-  // A slash at the end is harmless. A path is refused, because an origin has none.
+  // Allow a trailing slash but not a path, which is never part of an origin.
   if (origin !== 'null' && text.replace(/\/$/, '').toLowerCase() === origin) return [origin];
   problems.add('--allowed-origin', {
     what: 'is not an origin',

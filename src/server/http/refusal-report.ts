@@ -1,7 +1,7 @@
 /** Each reason is logged at most once per interval, however many requests are refused. */
 const EVERY_MS = 10_000;
 
-/** Reports refused requests and connections, without letting their senders fill the log. */
+/** Logs rejected requests and connections, throttled so that clients can't flood the log. */
 export interface RefusalReport {
   refused(reason: string, from: string | undefined): void;
   close(): void;

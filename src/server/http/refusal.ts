@@ -7,7 +7,7 @@ export interface Refusal {
   readonly reason: string;
   readonly message: string;
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** JSON-RPC error code; -32000 if the HTTP status says it all. */
+  /** The JSON-RPC error code. Default: the generic -32000. */
   readonly code?: number;
 }
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { createStartQueue } from './turns.ts';
 
 describe('requests that arrive together', () => {
-  it('begin one after the other, in order, with time for other work in between', async () => {
+  it('start one at a time, in order, yielding to other work in between', async () => {
     const turn = createStartQueue();
     const log: string[] = [];
     const note = (): void => {
@@ -15,7 +15,7 @@ describe('requests that arrive together', () => {
     expect(log.join(' ')).toMatch(/a.*other.*b.*other.*c/);
   });
 
-  it('begin again after a pause', async () => {
+  it('still start after an idle period', async () => {
     const turn = createStartQueue();
     await turn();
     await turn();

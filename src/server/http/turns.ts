@@ -1,6 +1,6 @@
 /**
- * When many requests arrive together, starts them one by one and lets Node handle the network in between. Each start blocks the
- * only thread for milliseconds, so hundreds in a row would delay the clusters' answers. Resolves in the order of the calls.
+ * Staggers a burst of requests so that Node can process network I/O in between. Starting a request blocks the event loop for
+ * milliseconds, so hundreds in a row would delay responses from the clusters. Promises resolve in call order.
  */
 export function createStartQueue(): () => Promise<void> {
   const waiting: (() => void)[] = [];

@@ -31,7 +31,7 @@ export function show(parent: Element, drawn: readonly (Drawn | string)[]): void 
       if (!(existing instanceof Text)) existing.replaceWith(node);
       else if (existing.data !== node) existing.data = node;
     } else if (existing instanceof Element && existing.localName === node.tag) {
-      // A `<details>` element stays open or closed, as the reader left it.
+      // A `<details>` element stays open or closed, as the user left it.
       const open = existing instanceof HTMLDetailsElement ? existing.open : undefined;
       update(existing, node);
       if (existing instanceof HTMLDetailsElement && open !== undefined) existing.open = open;

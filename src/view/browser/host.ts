@@ -1,4 +1,4 @@
-/** Talks to the chat that shows the view (MCP Apps, revision 2026-01-26): JSON-RPC over `postMessage`. */
+/** Communicates with the chat client that hosts the view, using JSON-RPC over `postMessage` (MCP Apps, revision 2026-01-26). */
 import type { Question, Reply } from '../answers.ts';
 import { replyOf } from './source.ts';
 
@@ -16,7 +16,7 @@ export interface Host {
 }
 
 function send(message: object): void {
-  // A view doesn't know the chat's origin, so it allows any. Its messages never contain the cluster's answers.
+  // The view doesn't know the chat client's origin, so it allows any origin. Its messages never contain responses from the cluster.
   parent.postMessage({ jsonrpc: '2.0', ...message }, '*');
 }
 

@@ -1,4 +1,4 @@
-/** The view in a browser: makes its tool calls, draws what is already known, and redraws with each answer. */
+/** The view's browser entry point. Makes the tool calls, draws the data it already has, and redraws as each answer arrives. */
 import { answerOf, type Reply, record, text } from '../answers.ts';
 import { OVERVIEW } from '../overview.ts';
 import { link, type ViewContext } from '../parts.ts';
@@ -13,7 +13,7 @@ const card = main.classList.contains('card');
 /** The cluster's name from the settings, otherwise from an answer. */
 let cluster = document.body.dataset['cluster'] ?? '';
 const replies = new Map<string, Reply>();
-/** The part of the address after `#`. In a chat, it is undefined until the chat says which call the view is for. */
+/** The URL fragment. In a chat, it is undefined until the client reports which tool call opened the view. */
 let route: string | undefined = card ? undefined : location.hash.slice(1);
 /** The message shown during a refresh, or after a failed one. */
 let notice = '';
@@ -82,7 +82,7 @@ const ask = card
   ? connectHost({
       called: (question, reply) => {
         route = routeOf(question, reply);
-        // get_cluster_overview runs health checks, too, so its findings are shown without asking again.
+        // get_cluster_overview also runs health checks, so its findings can be shown without another call.
         storeReply(JSON.stringify(question.tool === 'get_cluster_overview' ? OVERVIEW['Health'] : question), reply);
       },
     }).ask

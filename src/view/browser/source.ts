@@ -21,7 +21,7 @@ export const askServer: Ask = async ({ tool, args }) => {
   }
 };
 
-/** The whole answer in a tool's result, or the text of its error. */
+/** Extracts the full answer or the error message from a tool result. */
 export function replyOf(result: unknown): Reply {
   const { _meta, isError, content } = Object(result);
   const { whole } = Object(_meta);

@@ -20,7 +20,7 @@ describe('the demo tokens', () => {
       expect(held('auditor', path)).toEqual(audit);
   });
 
-  it('noacl has nothing', () => {
+  it('noacl has no privileges', () => {
     expect(permissionsAnswer(world, idOf('noacl'))).toEqual({});
   });
 
@@ -48,7 +48,7 @@ describe('the demo tokens', () => {
     expect(nodes.some((node) => world.backups(backupStorage, node).some((backup) => backup.vmid === backupVmid))).toBe(true);
   });
 
-  it("blind-one sees every guest but one, and the list of its permissions doesn't show that", () => {
+  it("blind-one sees every guest but one, and its permission list doesn't reveal the exception", () => {
     expect(held('blind-one', `/vms/${scenario.blindVmid}`)).toEqual([]);
     expect(held('blind-one', '/vms')).toContain('VM.Audit');
     const dump = ask('/access/permissions', { identity: idOf('blind-one') });
@@ -62,7 +62,7 @@ describe('the demo tokens', () => {
     expect(held('logs', '/')).not.toContain('Sys.Modify');
   });
 
-  it('carry secrets that look like the real ones', () => {
+  it('have realistic secrets', () => {
     for (const token of Object.values(demoTokens(world)))
       expect(token.secret).toMatch(/^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
   });
@@ -91,7 +91,7 @@ describe('rows are filtered silently', () => {
     expect(rows('/access/domains', { identity })).toEqual(rows('/access/domains'));
   });
 
-  it('permissions of others need Sys.Audit on /access, also those of another token of the same user', () => {
+  it("reading another identity's permissions needs Sys.Audit on /access, even for a token of the same user", () => {
     expect(ask('/access/permissions', { identity, query: { userid: identity } })).toEqual({});
     expect(() => ask('/access/permissions', { identity, query: { userid: idOf('auditor') } })).toThrow(
       'Permission check failed (/access, Sys.Audit)',
@@ -124,12 +124,12 @@ describe('quirks', () => {
     expect(row('/access/users/ivo@plant-ad')).not.toHaveProperty('totp-locked');
   });
 
-  it('the list of realms shows only the type of the second factor, a single realm the whole setting', () => {
+  it("the realm list shows only the second factor's type, while a realm's details show the whole setting", () => {
     expect(rows('/access/domains').find((realm) => realm.realm === 'plant-ad')?.tfa).toBe('yubico');
     expect(row('/access/domains/plant-ad').tfa).toMatch(/^type=yubico,id=40917,key=/);
   });
 
-  it('a privilege that is held but not inherited has the value 0', () => {
+  it("a privilege that doesn't propagate has the value 0", () => {
     expect(ask('/access/permissions', { query: { userid: 'dana@pve!panel', path: '/nodes' } })).toEqual({
       '/nodes': { 'Sys.Audit': 0, 'VM.Audit': 0 },
     });

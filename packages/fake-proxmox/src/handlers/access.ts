@@ -159,7 +159,7 @@ export function accessHandlers(world: DemoWorld): HandlerTable {
   };
 }
 
-/** A realm as /access/domains lists it, even without a login. `tfa` is reduced to its type. */
+/** Builds a realm's row for /access/domains, which needs no login. `tfa` is reduced to its type. */
 function listedRealm(realm: Realm): Row {
   const { comment, default: isDefault, tfa } = realm.section;
   const kind = typeof tfa === 'string' ? /(?:^|,)type=([^,]+)/.exec(tfa)?.[1] : undefined;

@@ -31,7 +31,7 @@ const COMMANDS = [
   'suspend-ram',
 ];
 
-/** What can be read through a VM's guest agent. */
+/** Handlers for a VM's guest agent endpoints. */
 export function agentHandlers(world: DemoWorld): HandlerTable {
   const root = '/nodes/{node}/qemu/{vmid}/agent';
   const read = (answer: (facts: AgentFacts, guest: DemoGuest, request: HandlerRequest) => unknown) => {
@@ -76,7 +76,7 @@ export function agentHandlers(world: DemoWorld): HandlerTable {
   };
 }
 
-/** What the guest's agent reports. Throws the API's error if no agent answers. */
+/** Returns the guest agent's data. Throws the API's error if the agent doesn't respond. */
 function answering(guest: DemoGuest): AgentFacts {
   if (guest.pid === undefined) throw new DemoHttpError(500, `VM ${guest.vmid} is not running`);
   const { agent } = guest.detail;

@@ -1,12 +1,12 @@
 import { DemoHttpError, type Handler, HandlerReply, type HandlerRequest } from '../types.ts';
 import type { DemoNode, DemoWorld } from '../world/types.ts';
 
-/** The index of a path: one row per name, with a single key. */
+/** Builds a handler for a directory index: one row per name, each with a single key. */
 export function directory(key: 'name' | 'subdir' | 'id' | 'type' | 'cmd', names: readonly string[]): Handler {
   return () => names.map((name) => ({ [key]: name }));
 }
 
-/** The API's error for a parameter that is missing, malformed or refers to nothing. */
+/** Builds the API's error for a parameter that is missing, malformed or refers to a non-existent object. */
 export function badParameter(parameter: string, text: string): DemoHttpError {
   return new DemoHttpError(400, 'Parameter verification failed.', { [parameter]: text });
 }
@@ -22,14 +22,14 @@ export function requirePrivilege(request: HandlerRequest, path: string, ...anyOf
   if (!request.may(path, ...anyOf)) throw forbidden(path, ...anyOf);
 }
 
-/** A required parameter. The engine has checked it already, so the error is for the type checker only. */
+/** Returns a required parameter. The engine has already validated it, so the throw only satisfies the type checker. */
 export function parameter(request: HandlerRequest, name: string): string {
   const value = request.params[name] ?? request.query[name];
   if (value === undefined) throw badParameter(name, 'property is missing and it is not optional');
   return value;
 }
 
-/** The node in the path; `localhost` is the one that answers. */
+/** Returns the node given in the path; `localhost` means the node handling the request. */
 export function nodeOf(world: DemoWorld, request: HandlerRequest): DemoNode {
   const name = parameter(request, 'node');
   const found = world.nodes.find((node) => (name === 'localhost' ? node.local : node.node === name));
@@ -47,8 +47,8 @@ export function isSet(request: HandlerRequest, name: string): boolean {
 }
 
 /**
- * A page of log lines as `{n, t}`, plus `total`; `start` counts from 0 and `n` from 1. As in the real API, an empty log returns a
- * single placeholder line.
+ * Returns a page of log lines as `{n, t}`, plus `total`; `start` counts from 0 and `n` from 1. As in the real API, an empty log
+ * returns a single placeholder line.
  */
 export function logPage(lines: readonly string[], request: HandlerRequest): HandlerReply {
   if (lines.length === 0) return new HandlerReply([{ n: 1, t: 'no content' }], { total: 1 });
@@ -58,18 +58,18 @@ export function logPage(lines: readonly string[], request: HandlerRequest): Hand
   return new HandlerReply(rows, { total: lines.length });
 }
 
-/** The API's answer for a missing log file: a line that looks like part of the log. */
+/** The API's response for a missing log file: an error message that looks like a log line. */
 export function missingLog(): HandlerReply {
   return new HandlerReply([{ n: 1, t: 'unable to open file - No such file or directory' }], { total: 1 });
 }
 
-/** UTC as C's `ctime` writes it: `Tue Dec  1 21:30:00 2026`. */
+/** Formats a time in UTC like C's `ctime`: `Tue Dec  1 21:30:00 2026`. */
 export function ctime(epochSeconds: number): string {
   const [weekday, day, month, year, clock] = new Date(epochSeconds * 1000).toUTCString().replace(',', '').split(' ');
   return `${weekday} ${month} ${String(Number(day)).padStart(2, ' ')} ${clock} ${year}`;
 }
 
-/** Epoch seconds of the request. */
+/** Returns the request time in epoch seconds. */
 export function seconds(request: HandlerRequest): number {
   return Math.floor(request.now() / 1000);
 }

@@ -2,7 +2,7 @@ import type { HandlerTable } from '../types.ts';
 import type { DemoWorld } from '../world/types.ts';
 import { directory, nodeOf } from './answers.ts';
 
-/** Installed packages, updates and package sources of a node. */
+/** Handlers for a node's installed packages, updates and repositories. */
 export function aptHandlers(world: DemoWorld): HandlerTable {
   const { maintenance } = world.areas;
   return {

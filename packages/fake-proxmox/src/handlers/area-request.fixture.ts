@@ -1,4 +1,4 @@
-/** Calls handlers like the engine, but without validation and permission checks. */
+/** Calls handlers as the engine does, but without validation or permission checks. */
 import { rightsOf } from '../rights.ts';
 import { type DemoOptions, HandlerReply } from '../types.ts';
 import { createWorld } from '../world/create-world.ts';
@@ -18,13 +18,13 @@ export interface AskOptions {
 
 export interface HandlerClient {
   readonly world: DemoWorld;
-  /** The answer for a concrete path, as the engine would get it. Throws what the handler throws. */
+  /** Returns the handler's reply for a concrete path, as the engine would receive it. Handler errors propagate. */
   reply(path: string, options?: AskOptions): HandlerReply;
-  /** The answer's `data` as a client would parse it. */
+  /** Returns the response's `data` as a client would parse it. */
   ask(path: string, options?: AskOptions): unknown;
-  /** The answer's `data` if it is a list of rows; otherwise throws. */
+  /** Returns the response's `data`. Throws unless it is a list of rows. */
   rows(path: string, options?: AskOptions): Record<string, unknown>[];
-  /** The answer's `data` if it is one object; otherwise throws. */
+  /** Returns the response's `data`. Throws unless it is a single object. */
   row(path: string, options?: AskOptions): Record<string, unknown>;
 }
 
@@ -32,7 +32,7 @@ function isRow(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** A data set, and functions that call its handlers. */
+/** Creates a data set and helpers for calling its handlers. */
 export function createHandlerClient(worldOptions: DemoOptions = {}): HandlerClient {
   const world = createWorld({ now: NOW, ...worldOptions });
   const table = createHandlers(world);

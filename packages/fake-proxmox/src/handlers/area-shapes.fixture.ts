@@ -1,7 +1,7 @@
 /**
- * Keys and JSON types of the answers of a real 9.2 cluster.
+ * The keys and JSON types in responses from a real 9.2 cluster.
  * - Paths start at the `data` member (`@`). `[]` is every element of a list, `.*` every key of a map.
- * - `?` marks keys that some objects lack, and keys that appear only in the API's schema. `+` marks members beside `data`.
+ * - `?` marks optional keys, and keys that appear only in the API's schema. `+` marks siblings of `data`.
  * - Types: s string, n number, b boolean, z null, a array, o object.
  * - `?pending` and `?running` after a template are query parameters.
  */

@@ -69,14 +69,14 @@ function typeOf(value: unknown): string {
   return letters[typeof value] ?? '?';
 }
 
-/** Where a value differs from its shape. */
+/** Lists the differences between a value and its expected shape. */
 function differences(shape: Shape, value: unknown, path = ''): string[] {
   const known = shape.get(path)?.types;
   if (known === undefined) return [`${path}: unknown (${JSON.stringify(value)})`];
   const type = typeOf(value);
   if (!known.includes(type)) return [`${path}: ${type}, not ${known} (${JSON.stringify(value)})`];
   if (Array.isArray(value)) {
-    // If this list was empty in every real answer, the type of its elements is unknown.
+    // If this list was empty in every real response, its element type is unknown.
     return shape.has(`${path}[]`) ? value.flatMap((element) => differences(shape, element, `${path}[]`)) : [];
   }
   if (typeof value !== 'object' || value === null) return [];
@@ -113,7 +113,7 @@ function pathsOf(template: string): string[] {
   return values.flatMap((value) => pathsOf(template.replace(name, value)));
 }
 
-describe('answers have the same shape as those of a real cluster', () => {
+describe("responses have the same shape as a real cluster's", () => {
   const nine = createHandlerClient();
   const eight = createHandlerClient({ release: '8.4' });
   for (const { templates, shape: text } of AREA_SHAPES) {
@@ -148,7 +148,7 @@ describe('answers have the same shape as those of a real cluster', () => {
   }
 });
 
-/** The reply; undefined if no object exists for this combination of names. */
+/** Returns the reply, or undefined if no object exists for this combination of names. */
 function tryReply<T>(call: () => T): T | undefined {
   try {
     return call();

@@ -6,7 +6,7 @@ import { nextEvents } from './calendar-event.ts';
 import { unordered } from './guest-lookup.ts';
 import type { Row } from './resource-rows.ts';
 
-/** Backup jobs, their guests, the guests in no job, vzdump's defaults, and the configurations inside backups. */
+/** Handlers for backup jobs and their guests, guests without a job, vzdump defaults, and the configurations stored in backups. */
 export function backupsHandlers(world: DemoWorld): HandlerTable {
   return {
     '/cluster/backup': (request) =>
@@ -65,7 +65,7 @@ function selected(world: DemoWorld, job: DemoBackupJob): DemoGuest[] {
   });
 }
 
-/** Guests in no job. The real API counts disabled jobs too, so this must as well. */
+/** Lists the guests that no job covers. The real API counts disabled jobs as coverage, so we do too. */
 function notBackedUp(world: DemoWorld, request: HandlerRequest): Row[] {
   const covered = new Set(world.backupJobs.flatMap((job) => selected(world, job).map((guest) => guest.vmid)));
   const rows = [...world.guests.values()]
@@ -88,7 +88,7 @@ function nameOf(guest: DemoGuest): ConfigValue | undefined {
 const VM_DISK = /^(?:ide|sata|scsi|virtio|efidisk|tpmstate)\d+$/;
 const MOUNT_POINT = /^(?:rootfs|mp\d+)$/;
 
-/** The tree of guests and volumes of a job, with the reason why a volume is included or not. */
+/** Builds a job's tree of guests and volumes, with the reason each volume is included or excluded. */
 function includedVolumes(world: DemoWorld, request: HandlerRequest, job: DemoBackupJob): Row {
   const children = selected(world, job)
     .filter((guest) => request.may(`/vms/${guest.vmid}`, 'VM.Audit'))
@@ -124,7 +124,7 @@ function volumesOf(guest: DemoGuest): Row[] {
   });
 }
 
-/** vzdump's defaults, with the retention of the given storage, or else of `local`. */
+/** Returns vzdump's defaults, with the retention settings of the given storage (`local` by default). */
 function defaults(world: DemoWorld, request: HandlerRequest): Row {
   nodeOf(world, request);
   const { storage } = request.query;

@@ -21,17 +21,17 @@ describe('nextEvents', () => {
     ['hourly', ['11-30T09:00', '11-30T10:00', '11-30T11:00']],
   ])('%s', (text, expected) => expect(times(text)).toEqual(expected));
 
-  it.each(['bogus!', '25:00', '8:75', 'xyz 10:00', '*/0', '1 2 3:00', ''])('%j is not an event', (text) =>
+  it.each(['bogus!', '25:00', '8:75', 'xyz 10:00', '*/0', '1 2 3:00', ''])('%j is not a valid calendar event', (text) =>
     expect(nextEvents(text, MONDAY, 1, UTC)).toBeUndefined(),
   );
 
-  it('uses the local time of the nodes, in winter and in summer', () => {
+  it("uses the nodes' local time, in both winter and summer", () => {
     const at = (month: number) => nextEvents('02:00', Date.UTC(2026, month, 20, 12) / 1000, 1, localOffset)?.[0] ?? 0;
     expect(new Date(at(10) * 1000).toISOString()).toBe('2026-11-21T01:00:00.000Z');
     expect(new Date(at(6) * 1000).toISOString()).toBe('2026-07-21T00:00:00.000Z');
   });
 
-  it('an event at this very second counts as past', () => {
+  it('treats an event due exactly now as past', () => {
     expect(nextEvents('08:10', Date.UTC(2026, 10, 30, 8, 10) / 1000, 1, UTC)).toEqual([Date.UTC(2026, 11, 1, 8, 10) / 1000]);
   });
 });

@@ -15,10 +15,11 @@ interface Event {
 }
 
 /**
- * The next `count` times (epoch seconds) after `after` at which the event is due, within 400 days. Undefined if the text isn't an
- * event in a supported form: `[weekdays] [hours:]minutes`, with lists, `..` ranges and `/` steps, or a word such as `daily`.
+ * Returns the event's next `count` occurrences (epoch seconds) after `after`, looking up to 400 days ahead. Returns undefined
+ * unless the text is in a supported form: `[weekdays] [hours:]minutes`, with lists, `..` ranges and `/` steps, or a keyword such as
+ * `daily`.
  *
- * @param offset how many seconds the event's time zone is ahead of UTC at a moment
+ * @param offset returns the UTC offset of the event's time zone at a given time, in seconds
  */
 export function nextEvents(
   text: string,
@@ -33,7 +34,7 @@ export function nextEvents(
   for (let time = after - (after % 60) + 60; time < end && times.length < count; time += 60) {
     const date = new Date((time + offset(time)) * 1000);
     if (!event.weekdays.has(date.getUTCDay()) || !event.hours.has(date.getUTCHours())) {
-      // Nothing before the next full hour can match.
+      // Nothing can match until the start of the next hour.
       time += (59 - date.getUTCMinutes()) * 60;
     } else if (event.minutes.has(date.getUTCMinutes())) {
       times.push(time);

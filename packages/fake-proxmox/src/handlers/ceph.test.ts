@@ -12,7 +12,7 @@ function osds(tree: unknown): Record<string, unknown>[] {
 }
 
 describe('Ceph', () => {
-  it('warns about an OSD that is down, consistently in the state, the tree and the metadata', () => {
+  it('reports a down OSD consistently in the status, the tree and the metadata', () => {
     expect(row('/nodes/pve2/ceph/status')).toMatchObject({
       health: { status: 'HEALTH_WARN' },
       osdmap: { num_osds: 4, num_up_osds: 3, num_in_osds: 4 },
@@ -29,7 +29,7 @@ describe('Ceph', () => {
     expect(rows('/nodes/pve1/ceph/pool').map((pool) => pool.pg_num_min)).toEqual([null, null, null, null]);
   });
 
-  it('single settings are read from the configuration file and from the configuration database', () => {
+  it('individual settings are read from the configuration file and the configuration database', () => {
     const secret = world.canaries.find((canary) => canary.place.includes('restful'))?.value;
     expect(
       ask('/nodes/pve1/ceph/cfg/value', { query: { 'config-keys': 'global:fsid;mgr:mgr/restful/admin/key;osd:nope' } }),

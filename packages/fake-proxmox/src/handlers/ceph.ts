@@ -11,11 +11,11 @@ function required(ceph: CephArea): CephArea {
   return ceph;
 }
 
-/** Ceph as the cluster and its nodes report it. Booleans are JSON booleans where Ceph itself wrote them. */
+/** Handlers for the cluster-level and node-level Ceph endpoints. Values that come straight from Ceph use JSON booleans. */
 export function cephHandlers(world: DemoWorld): HandlerTable {
   const area = world.areas.ceph;
   const ready = () => required(area);
-  /** Answers only if the node exists and Ceph is set up. */
+  /** Wraps a handler so that it runs only if the node exists and Ceph is set up. */
   const onNode =
     (answer: (ceph: CephArea, request: HandlerRequest) => unknown) =>
     (request: HandlerRequest): unknown => {

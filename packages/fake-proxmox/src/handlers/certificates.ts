@@ -2,7 +2,7 @@ import type { HandlerTable } from '../types.ts';
 import type { DemoWorld } from '../world/types.ts';
 import { directory, nodeOf } from './answers.ts';
 
-/** Certificates of a node; any user can read them. */
+/** Handlers for a node's certificates, which any user can read. */
 export function certificatesHandlers(world: DemoWorld): HandlerTable {
   return {
     '/nodes/{node}/certificates': directory('name', ['acme', 'custom', 'info']),

@@ -7,7 +7,7 @@ import type { Row } from './resource-rows.ts';
 
 const CLOUDINIT_KEY = /^(?:ci(?:user|password|custom|upgrade|type)|sshkeys|nameserver|searchdomain|ipconfig\d+)$/;
 
-/** Rows of /cloudinit: the values in the cloud-init image and the pending ones, which 7.4 calls `old` and `new`. */
+/** Builds the /cloudinit rows: the values in the cloud-init image and the pending values, which 7.4 calls `old` and `new`. */
 export function cloudinitRows(request: HandlerRequest, guest: DemoGuest): Row[] {
   const { config, cloudinitChanges } = guest.detail;
   const part: GuestConfig = Object.fromEntries(Object.entries(config).filter(([key]) => CLOUDINIT_KEY.test(key)));

@@ -12,7 +12,7 @@ describe('cluster configuration', () => {
     expect(row('/cluster/options')['allowed-tags']).toEqual(expect.arrayContaining(['prod', 'critical', 'übung']));
   });
 
-  it('corosync numbers are text', () => {
+  it('corosync numbers are returned as strings', () => {
     expect(rows('/cluster/config/nodes')[0]).toMatchObject({ name: 'pve1', node: 'pve1', nodeid: '1', quorum_votes: '1' });
     expect(row('/cluster/config/totem')).toMatchObject({ cluster_name: world.clusterName, version: '2' });
     expect(row('/cluster/config/join').preferred_node).toBe('pve1');
@@ -31,7 +31,7 @@ describe('cluster configuration', () => {
     expect(new Set((Array.isArray(history) ? history : []).map((one: { timestamp: number }) => one.timestamp)).size).toBe(11);
   });
 
-  it('the OpenTelemetry metric server exists since 9.0', () => {
+  it('the OpenTelemetry metric server is available from 9.0', () => {
     const ids = (release: '7.4' | '8.4' | '9.0') =>
       createHandlerClient({ release })
         .rows('/cluster/metrics/server')
@@ -41,7 +41,7 @@ describe('cluster configuration', () => {
     expect(() => ask('/cluster/metrics/server/nope')).toThrow("status server entry 'nope' does not exist");
   });
 
-  it('a schedule is calculated in local time, an invalid one is refused', () => {
+  it('evaluates schedules in local time and rejects invalid ones', () => {
     expect(rows('/cluster/jobs/schedule-analyze', { query: { schedule: 'mon..fri 21:30', iterations: '6' } })).toEqual([
       { timestamp: Date.UTC(2026, 10, 30, 20, 30) / 1000, utc: 'Mon Nov 30 20:30:00 2026' },
       { timestamp: Date.UTC(2026, 11, 1, 20, 30) / 1000, utc: 'Tue Dec  1 20:30:00 2026' },

@@ -94,7 +94,10 @@ interface Metric {
   readonly value: number;
 }
 
-/** The newest sample of every online node, and of its guests and storages; with `history`, all samples of the last half hour. */
+/**
+ * Returns the latest sample for every online node and its guests and storages or, with `history`, all samples from the last half
+ * hour.
+ */
 function exportMetrics(world: DemoWorld, request: HandlerRequest): Metric[] {
   const now = seconds(request);
   const newest = now - (now % 10);

@@ -17,13 +17,13 @@ function rows(path: string, options: TestCall = {}): Rows {
 }
 
 describe('/cluster/resources', () => {
-  it('shows nodes without figures to a caller without privileges', () => {
+  it('shows nodes without metrics to an unprivileged caller', () => {
     const seen = rows('/cluster/resources', { rights: 'none' });
     expect(seen.map((row) => row.id).sort()).toEqual(['node/pve1', 'node/pve2', 'node/pve3']);
     for (const row of seen) for (const key of ['cpu', 'mem', 'maxmem', 'uptime']) expect(row).not.toHaveProperty(key);
   });
 
-  it('leaves out single guests without saying so', () => {
+  it('silently omits individual guests', () => {
     const seen = rows('/cluster/resources', {
       rights: (path, privilege) => privilege === 'VM.Audit' && path !== '/vms/101',
       query: { type: 'vm' },
@@ -42,7 +42,7 @@ describe('/cluster/resources', () => {
     }
   });
 
-  it('shows pools without a node, and an empty pool without figures', () => {
+  it('shows pools without a node, and an empty pool without metrics', () => {
     const pools = rows('/cluster/resources').filter((row) => row.type === 'pool');
     expect(pools.map((row) => row.id).sort()).toEqual(['/pool/empty', '/pool/lab', '/pool/prod', '/pool/prod/web']);
     for (const row of pools) expect(row).not.toHaveProperty('node');
@@ -106,7 +106,7 @@ describe('other endpoints', () => {
     expect(rows('/cluster/status').find((row) => row.type === 'cluster')).toMatchObject({ quorate: 1, nodes: 3 });
   });
 
-  it('shows /nodes without figures if Sys.Audit is missing', () => {
+  it('shows /nodes without metrics if Sys.Audit is missing', () => {
     for (const row of rows('/nodes', { rights: 'none' })) expect(row).not.toHaveProperty('maxcpu');
     expect(rows('/nodes').find((row) => row.node === 'pve1')).toHaveProperty('maxcpu', 32);
   });
@@ -118,11 +118,11 @@ describe('other endpoints', () => {
     expect(rows('/pools', { release: '7.4' }).map((row) => row.poolid)).not.toContain('prod/web');
   });
 
-  it('refuses two handlers for one path', () => {
+  it('rejects two handlers for the same path', () => {
     expect(() => mergeTables([{ '/version': () => 1 }, { '/version': () => 2 }])).toThrow('/version');
   });
 
-  it('answers for a large cluster', () => {
+  it('handles a large cluster', () => {
     const big = createHandlers(createWorld({ now: NOW, nodes: 32, guests: 5000 }));
     const { data } = call(big, '/cluster/resources', { now: NOW });
     expect(Array.isArray(data) && data.length).toBeGreaterThan(5500);

@@ -50,7 +50,7 @@ export function versionOf(release: DemoRelease): Row {
   };
 }
 
-/** /Handlers for /version, and for the cluster's resources, status, tasks, next free vmid and bulk actions. */
+/** Handlers for /version, and for the cluster's resources, status, tasks, next free vmid and bulk actions. */
 export function clusterCoreHandlers(world: DemoWorld): HandlerTable {
   return {
     '/version': (request) => ({ ...versionOf(request.release), console: 'html5' }),
@@ -120,8 +120,8 @@ function clusterStatus(world: DemoWorld, request: HandlerRequest): Row[] {
 }
 
 /**
- * The newest tasks of every node. Without Sys.Audit, the API compares the task's user (`user@realm`) with the caller's whole token
- * id, so a token never sees its own tasks.
+ * Returns each node's most recent tasks. Without Sys.Audit, the API compares the task's user (`user@realm`) with the caller's full
+ * token id, so a token never sees its own tasks.
  */
 function clusterTasks(world: DemoWorld, request: HandlerRequest): Row[] {
   if (!request.may('/', 'Sys.Audit')) return [];

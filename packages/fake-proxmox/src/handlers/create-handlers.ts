@@ -27,7 +27,7 @@ import { snapshotsHandlers } from './snapshots.ts';
 import { storageHandlers } from './storage.ts';
 import { tasksHandlers } from './tasks.ts';
 
-/** The handlers of all endpoints that the cluster answers. */
+/** Creates the handlers for all supported endpoints. */
 export function createHandlers(world: DemoWorld): HandlerTable {
   return mergeTables([
     clusterCoreHandlers(world),

@@ -25,7 +25,7 @@ export function disksHandlers(world: DemoWorld): HandlerTable {
   };
 }
 
-/** Disks, with partitions only on request. With `skipsmart`, health and wearout aren't reported. */
+/** Lists disks, including partitions only if requested. With `skipsmart`, health and wearout aren't reported. */
 function diskList(disks: readonly DemoDisk[], request: HandlerRequest): Row[] {
   const withSmart = !isSet(request, 'skipsmart');
   const rows = disks

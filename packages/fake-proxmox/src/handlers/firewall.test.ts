@@ -4,7 +4,7 @@ import { createHandlerClient } from './area-request.fixture.ts';
 const { ask, reply, rows, row, world } = createHandlerClient();
 
 describe('firewall', () => {
-  it('gives the position as a number in lists and as text for one rule', () => {
+  it('returns the position as a number in lists and as a string for a single rule', () => {
     expect(rows('/cluster/firewall/rules').map((rule) => rule.pos)).toEqual([0, 1, 2, 3, 4, 5, 6]);
     expect(row('/cluster/firewall/rules/2').pos).toBe('2');
   });
@@ -18,7 +18,7 @@ describe('firewall', () => {
     expect(rows('/nodes/pve1/qemu/113/firewall/rules')).toEqual([]);
   });
 
-  it('references include the aliases and IP sets of the datacenter and of the guest', () => {
+  it('references include both datacenter and guest aliases and IP sets', () => {
     const refs = rows('/nodes/pve1/qemu/100/firewall/refs').map((ref) => `${ref.scope}/${ref.ref}`);
     expect(refs).toEqual(expect.arrayContaining(['dc/+management', 'dc/gateway', 'guest/+ipfilter-net0', 'guest/office']));
     expect(new Set(rows('/cluster/firewall/refs').map((ref) => ref.scope))).toEqual(new Set(['dc']));
@@ -35,7 +35,7 @@ describe('firewall', () => {
     expect(() => ask('/cluster/firewall/ipset/management/192.0.2.0%2F24')).toThrow(expect.objectContaining({ status: 400 }));
   });
 
-  it("a guest on another node or of another type doesn't exist", () => {
+  it('a guest on another node or of another type is not found', () => {
     expect(() => ask('/nodes/pve2/qemu/100/firewall/options')).toThrow(
       "Configuration file 'nodes/pve2/qemu-server/100.conf' does not exist",
     );
@@ -45,7 +45,7 @@ describe('firewall', () => {
     expect(() => ask('/nodes/nope/firewall/options')).toThrow(/hostname lookup 'nope' failed/);
   });
 
-  it('the log is paged, and returned with the total', () => {
+  it('the log is paginated and includes the total', () => {
     const page = reply('/nodes/pve1/firewall/log', { query: { start: '2', limit: '3' } });
     expect(page.extra).toEqual({ total: 120 });
     expect(page.data).toMatchObject([{ n: 3 }, { n: 4 }, { n: 5 }]);
@@ -54,7 +54,7 @@ describe('firewall', () => {
     expect(reply('/nodes/pve1/lxc/200/firewall/log')).toMatchObject({ data: [{ n: 1, t: 'no content' }], extra: { total: 1 } });
   });
 
-  it('the rules of a VNet need a privilege on it, and the VNet must be applied', () => {
+  it("reading a VNet's rules needs a privilege on the VNet, which must have been applied", () => {
     const identity = world.areas.access.tokens.noacl.id;
     expect(() => ask('/cluster/sdn/vnets/labnet/firewall/rules', { identity })).toThrow(
       'Permission check failed (/sdn/zones/lab/labnet, SDN.Audit|SDN.Allocate)',

@@ -8,7 +8,7 @@ import { guestOf } from './guest-lookup.ts';
 /** SHA-1 of an empty file: a missing firewall file counts as empty. */
 const EMPTY_DIGEST = 'da39a3ee5e6b4b0d3255bfef95601890afd80709';
 
-/** Firewall endpoints of the cluster, the nodes, the guests and the VNets. */
+/** Handlers for the cluster, node, guest and VNet firewall endpoints. */
 export function firewallHandlers(world: DemoWorld): HandlerTable {
   const { firewall } = world.areas;
   const cluster = () => firewall.cluster;
@@ -59,7 +59,7 @@ export function firewallHandlers(world: DemoWorld): HandlerTable {
 
 type ScopeOf = (request: HandlerRequest) => FirewallScope;
 
-/** `options`, `rules` and `rules/{pos}` below a path. */
+/** Handlers for `options`, `rules` and `rules/{pos}` under `base`. */
 function scopeHandlers(base: string, scope: ScopeOf): HandlerTable {
   return {
     [`${base}/options`]: (request) => {
@@ -71,7 +71,7 @@ function scopeHandlers(base: string, scope: ScopeOf): HandlerTable {
   };
 }
 
-/** Aliases and IP sets below a path. */
+/** Handlers for aliases and IP sets under `base`. */
 function namedSets(base: string, scope: ScopeOf): HandlerTable {
   const setOf = (request: HandlerRequest) => {
     const name = parameter(request, 'name');
@@ -111,7 +111,7 @@ function namedSets(base: string, scope: ScopeOf): HandlerTable {
   };
 }
 
-/** `refs` below a path: the IP sets and aliases that its rules can use, from the datacenter and from the guest itself. */
+/** Handler for `refs` under `base`, which lists the datacenter and guest IP sets and aliases that rules can refer to. */
 function references(base: string, cluster: ScopeOf, own: ScopeOf): HandlerTable {
   const list = (scope: FirewallScope, where: 'dc' | 'guest', release: HandlerRequest['release']): Row[] => {
     const place = release === '7.4' ? {} : { scope: where };
@@ -146,7 +146,7 @@ function oneRule(rules: readonly Row[], request: HandlerRequest): Row {
   return { ...found, digest: digestOf(rules), pos };
 }
 
-/** Leaves out options that the release doesn't know. */
+/** Omits options that the release doesn't support. */
 function optionsFor(options: Row, request: HandlerRequest): Row {
   if (request.release !== '7.4') return options;
   return Object.fromEntries(Object.entries(options).filter(([key]) => key !== 'nftables' && key !== 'policy_forward'));

@@ -5,7 +5,7 @@ import { isSet, requirePrivilege } from './answers.ts';
 import { unordered } from './guest-lookup.ts';
 import type { Row } from './resource-rows.ts';
 
-/** What the API shows instead of a cloud-init password. */
+/** The API's placeholder for a cloud-init password. */
 export const MASK = '**********';
 
 export type Config = Record<string, ConfigValue>;
@@ -22,7 +22,7 @@ export function withChanges(config: GuestConfig, changes: ReadonlyMap<string, Pe
   return result;
 }
 
-/** A snapshot by name; `current` isn't a snapshot. */
+/** Finds a snapshot by name; `current` doesn't count as a snapshot. */
 export function snapshotOf(guest: DemoGuest, name: string): DemoSnapshot {
   const found = guest.detail.snapshots.find((snapshot) => snapshot.name === name);
   if (found) return found;
@@ -30,8 +30,8 @@ export function snapshotOf(guest: DemoGuest, name: string): DemoSnapshot {
 }
 
 /**
- * What /config returns: the configuration with pending changes applied (default), without them (`current=1`), or as saved in a
- * snapshot (`snapshot=`).
+ * Builds the /config response: the configuration with pending changes applied (default), without them (`current=1`), or as saved in
+ * a snapshot (`snapshot=`).
  */
 export function requestedConfig(request: HandlerRequest, guest: DemoGuest): GuestConfig {
   const { config, changes } = guest.detail;
@@ -40,7 +40,7 @@ export function requestedConfig(request: HandlerRequest, guest: DemoGuest): Gues
   return isSet(request, 'current') ? config : withChanges(config, changes);
 }
 
-/** A snapshot's section in the guest's file: its configuration and the snapshot's own keys. */
+/** Builds a snapshot's section of the guest's file: the saved configuration plus the snapshot metadata. */
 export function snapshotSection(snapshot: DemoSnapshot): Config {
   return {
     ...snapshot.config,
@@ -57,7 +57,7 @@ export function configDigest(guest: DemoGuest): string {
   return digestOf(Object.keys(config).length === 0 ? '' : [config, snapshots]);
 }
 
-/** Values of a VM's configuration as the release returns them, without keys that the release doesn't know. */
+/** Formats VM configuration values as the release does, omitting keys that it doesn't support. */
 export function vmValues(request: HandlerRequest): ValueRule {
   return (key, value) => {
     if (key === 'cipassword') return MASK;
@@ -75,7 +75,7 @@ export function requireEnvPrivilege(request: HandlerRequest, guest: DemoGuest, c
     requirePrivilege(request, `/vms/${guest.vmid}`, 'VM.Config.Options');
 }
 
-/** Values of a container's configuration; the OCI keys were added in 9.1. */
+/** Filters container configuration values by release; the OCI keys were added in 9.1. */
 export function containerValues(request: HandlerRequest): ValueRule {
   return (key, value) => ((key === 'env' || key === 'entrypoint') && request.release !== '9.2.11' ? undefined : value);
 }
@@ -90,8 +90,8 @@ export function mapConfig(config: GuestConfig, rule: ValueRule): Row {
 }
 
 /**
- * Rows of /pending: one per key, with its current value and any pending change or deletion. A masked pending password has a
- * trailing space. Array values (the raw `lxc` entries) are left out.
+ * Builds the /pending rows: one per key, with its current value and any pending change or deletion. A masked pending password has a
+ * trailing space. Array values (the raw `lxc` entries) are omitted.
  */
 export function pendingRows(config: GuestConfig, changes: ReadonlyMap<string, PendingChange>, rule: ValueRule): Row[] {
   const rows: Row[] = [];
@@ -112,7 +112,7 @@ export function pendingRows(config: GuestConfig, changes: ReadonlyMap<string, Pe
   return rows;
 }
 
-/** A guest's /pending, with the digest as one more row; `seed` shuffles the rows. */
+/** Builds a guest's /pending response, with the digest as an extra row; `seed` determines the row order. */
 export function pendingList(guest: DemoGuest, rule: ValueRule, seed: number): Row[] {
   const rows = pendingRows(guest.detail.config, guest.detail.changes, rule);
   return unordered([...rows, { key: 'digest', value: configDigest(guest) }], seed);

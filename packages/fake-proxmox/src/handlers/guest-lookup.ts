@@ -3,8 +3,8 @@ import type { DemoGuest, DemoNode, DemoWorld, GuestType } from '../world/types.t
 import { nodeOf, parameter } from './answers.ts';
 
 /**
- * The guest in the path. A guest on another node or of the other type gives the same 500 as a missing one, because the API only
- * looks for the configuration file under the requested node and type.
+ * Returns the guest given in the path. A guest on another node or of the other type gives the same 500 as a missing one, because
+ * the API only looks for the configuration file under the requested node and type.
  */
 export function guestOf(world: DemoWorld, request: HandlerRequest, type: GuestType): DemoGuest {
   const { node } = nodeOf(world, request);
@@ -15,7 +15,7 @@ export function guestOf(world: DemoWorld, request: HandlerRequest, type: GuestTy
   throw new DemoHttpError(500, `Configuration file 'nodes/${node}/${folder}/${vmid}.conf' does not exist`);
 }
 
-/** The name in lists; a guest without one is named after its id. */
+/** Returns the name shown in lists. An unnamed guest gets a name based on its id. */
 export function shownName(guest: DemoGuest): string {
   return guest.name ?? (guest.type === 'qemu' ? `VM ${guest.vmid}` : `CT${guest.vmid}`);
 }

@@ -40,13 +40,13 @@ function common(request: HandlerRequest, guest: DemoGuest): Row {
   };
 }
 
-/** The disk counters come from QEMU. If QEMU isn't asked, they are 0 up to 8.4 and missing from 9.0 on. */
+/** The disk counters come from QEMU. If QEMU isn't queried, they are 0 up to 8.4 and absent from 9.0 onwards. */
 function diskCounters(request: HandlerRequest, guest: DemoGuest, full: boolean): Row {
   if (full && guest.pid !== undefined) return { diskread: guest.diskread, diskwrite: guest.diskwrite };
   return isPve9(request) ? {} : { diskread: 0, diskwrite: 0 };
 }
 
-/** A VM as /nodes/{node}/qemu lists it; `full` asks QEMU itself. */
+/** Builds a VM's row for /nodes/{node}/qemu; `full` adds data from QEMU itself. */
 export function vmRow(request: HandlerRequest, guest: DemoGuest, full: boolean): Row {
   const config = guest.pid === undefined ? {} : guest.detail.config;
   return {
@@ -62,7 +62,7 @@ export function vmRow(request: HandlerRequest, guest: DemoGuest, full: boolean):
 /** Guests that have been running for longer than this still use the QEMU from before the last upgrade. */
 const QEMU_UPGRADED_AGO = 20 * 86_400;
 
-/** Version of the QEMU that runs a guest: the one installed when it started. */
+/** Returns a guest's running QEMU version, which is whichever was installed when the guest started. */
 function runningQemu(world: DemoWorld, request: HandlerRequest, guest: DemoGuest): string {
   const since = uptimeOf(guest, seconds(request));
   const second = world.nodes.some((node) => node.node === 'pve2') ? 'pve2' : guest.node;
@@ -119,7 +119,7 @@ function highAvailability(guest: DemoGuest): Row {
   return guest.hastate === undefined ? { managed: 0 } : { managed: 1, state: guest.hastate };
 }
 
-/** A container as /nodes/{node}/lxc lists it; its vmid is a string up to release 7. */
+/** Builds a container's row for /nodes/{node}/lxc. The vmid is a string up to release 7. */
 export function containerRow(request: HandlerRequest, guest: DemoGuest): Row {
   const row = common(request, guest);
   return {

@@ -33,7 +33,10 @@ const DELETED: ReadonlySet<string> = new Set(['local:107/vm-107-disk-0.qcow2']);
 
 const indexes = new WeakMap<DemoWorld, ReadonlyMap<string, readonly GuestVolume[]>>();
 
-/** Disks by storage, each volume once. Built on first use, because it reads every guest's configuration. */
+/**
+ * Returns the disks by storage, without duplicates. The index is built lazily because it requires reading every guest's
+ * configuration.
+ */
 export function guestVolumes(world: DemoWorld): ReadonlyMap<string, readonly GuestVolume[]> {
   const known = indexes.get(world);
   if (known) return known;

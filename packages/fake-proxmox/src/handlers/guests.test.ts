@@ -40,7 +40,7 @@ describe('VM configuration', () => {
     expect(String(record(`${db}/snapshot/pre-pg17/config`, { rights: 'auditor' }).cipassword)).toMatch(/^\$5\$canary/);
   });
 
-  it('has memory as a number on 7.4', () => {
+  it('returns memory as a number on 7.4', () => {
     expect(record(`${web}/config`, { release: '7.4' }).memory).toBe(8192);
     expect(record('/nodes/pve1/qemu/113/config').memory).toBe('current=16384');
   });
@@ -50,14 +50,14 @@ describe('VM configuration', () => {
     expect(list('/cluster/resources', { query: { type: 'vm' } }).find((row) => row.vmid === 100)?.tags).toBe('prod;web;übung');
   });
 
-  it('has cloud-init rows with old and new on 7.4', () => {
+  it('returns `old` and `new` in cloud-init rows on 7.4', () => {
     const row = (options: TestCall) => list(`${web}/cloudinit`, options).find((candidate) => candidate.key === 'nameserver');
     expect(row({})).toHaveProperty('value');
     expect(row({ release: '7.4' })).toHaveProperty('old');
     expect(row({ release: '7.4' })).not.toHaveProperty('value');
   });
 
-  it('shows the cloud-init dump to everybody before 9.1, and needs a privilege since', () => {
+  it('shows the cloud-init dump to everybody before 9.1, and requires a privilege from then on', () => {
     const dump = (options: TestCall) =>
       String(call(table, `${web}/cloudinit/dump`, { query: { type: 'user' }, ...options }).data);
     expect(dump({ rights: 'auditor', release: '8.4' })).toContain('$6$canaryNew01');
@@ -87,7 +87,7 @@ describe('VM state', () => {
     expect(record('/nodes/pve1/qemu/105/config')).not.toHaveProperty('name');
   });
 
-  it('lists only guests that the caller may audit', () => {
+  it('lists only guests that the caller can audit', () => {
     expect(list('/nodes/pve1/qemu', { rights: 'none' })).toEqual([]);
     expect(list('/nodes/pve1/qemu', { rights: (path) => path === '/vms/100' }).map((row) => row.vmid)).toEqual([100]);
   });
@@ -96,7 +96,7 @@ describe('VM state', () => {
 describe('guest agent', () => {
   const read = (vmid: number, what: string) => () => call(table, `/nodes/pve1/qemu/${vmid}/agent/${what}`, { now: NOW });
 
-  it("says why it doesn't answer", () => {
+  it('reports why the agent is unavailable', () => {
     expect(read(113, 'get-osinfo')).toThrow('QEMU guest agent is not running');
     expect(read(112, 'get-osinfo')).toThrow('No QEMU guest agent configured');
     expect(read(103, 'get-osinfo')).toThrow('VM 103 is not running');
@@ -104,7 +104,7 @@ describe('guest agent', () => {
     expect(read(111, 'get-host-name')().data).toEqual({ result: { 'host-name': 'WIN-LEGACY' } });
   });
 
-  it('lists link-local addresses before the useful ones, and devices without any', () => {
+  it('lists link-local addresses first, and includes devices without an address', () => {
     const { data } = read(104, 'network-get-interfaces')();
     expect(data).toMatchObject({
       result: [
@@ -118,7 +118,7 @@ describe('guest agent', () => {
 describe('containers', () => {
   const proxy = '/nodes/pve1/lxc/200';
 
-  it('refuses configuration and pending changes to an auditor if there is an `env`', () => {
+  it('denies an auditor access to the configuration and pending changes if `env` is set', () => {
     for (const part of ['config', 'pending']) {
       expect(() => call(table, `${proxy}/${part}`, { rights: 'auditor' })).toThrow(
         'Permission check failed (/vms/200, VM.Config.Options)',
@@ -128,7 +128,7 @@ describe('containers', () => {
     expect(record('/nodes/pve1/lxc/203/config', { rights: 'auditor' })).toHaveProperty('hostname', 'pihole');
   });
 
-  it('has the environment as text with NULs, and in plain text in the snapshot', () => {
+  it('returns the environment as a NUL-separated string, and unmasked in the snapshot', () => {
     expect(String(record(`${proxy}/config`).env).split('\u0000')).toHaveLength(3);
     const snapshot = record(`${proxy}/snapshot/pre/config`, { rights: 'auditor' });
     expect(String(snapshot.env)).toContain('CANARY-snapenv');
@@ -148,7 +148,7 @@ describe('containers', () => {
     expect(list('/nodes/pve1/lxc').find((row) => row.vmid === 203)).toMatchObject({ cpus: 0.5 });
   });
 
-  it('shows addresses only of running containers; `inet` is the last address', () => {
+  it('shows addresses only for running containers; `inet` is the last address', () => {
     expect(call(table, '/nodes/pve1/lxc/202/interfaces').data).toBeNull();
     const eth0 = list('/nodes/pve1/lxc/203/interfaces').find((row) => row.name === 'eth0');
     expect(eth0).toMatchObject({ inet: '10.20.0.54/24', 'ip-addresses': [{ 'ip-address': '10.20.0.53', prefix: '24' }, {}, {}] });

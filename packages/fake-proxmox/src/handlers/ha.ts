@@ -86,7 +86,7 @@ function ruleRow(ha: HaArea, rule: HaRule, index: number): Row {
   return { ...rule, digest: digestOf(ha.rules), order: index + 1, resources: rule.resources.join(',') };
 }
 
-/** When a manager last wrote its state: `ago` seconds before now, but never after the quorum was lost. */
+/** Returns the time a manager last wrote its state: `ago` seconds ago, but no later than the loss of quorum. */
 function lastWrite(world: DemoWorld, request: HandlerRequest, ago: number): number {
   return Math.min(seconds(request) - ago, world.quorumLostAt ?? Number.POSITIVE_INFINITY);
 }

@@ -4,7 +4,7 @@ import { createHandlerClient } from './area-request.fixture.ts';
 const { ask, rows } = createHandlerClient();
 
 describe('hardware', () => {
-  it('leaves out bridges, memory controllers and processors unless asked otherwise', () => {
+  it('omits bridges, memory controllers and processors by default', () => {
     const all = rows('/nodes/pve1/hardware/pci', { query: { 'pci-class-blacklist': '' } });
     const usual = rows('/nodes/pve1/hardware/pci');
     expect(all.length).toBe(usual.length + 1);

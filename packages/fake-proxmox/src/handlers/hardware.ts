@@ -4,7 +4,7 @@ import type { DemoWorld } from '../world/types.ts';
 import { directory, isPve9, nodeOf, parameter } from './answers.ts';
 import { cpuFlags } from './cluster-config.ts';
 
-/** Devices and capabilities of a node. */
+/** Handlers for a node's devices and capabilities. */
 export function hardwareHandlers(world: DemoWorld): HandlerTable {
   const { maintenance } = world.areas;
   const mediated =
@@ -48,7 +48,7 @@ export function hardwareHandlers(world: DemoWorld): HandlerTable {
   };
 }
 
-/** Looks up a device on this node by its address or by the name of a mapping. */
+/** Looks up a device on this node by address or mapping name. */
 function deviceOf(world: DemoWorld, request: HandlerRequest, wanted: string): Row | undefined {
   const { node } = nodeOf(world, request);
   const { pci } = world.areas.maintenance.node(node);
@@ -85,7 +85,7 @@ function cpuModels(world: DemoWorld, request: HandlerRequest): Row[] {
         request.may(`/mapping/cpu/${String(model.cputype).replace(/^custom-/, '')}`, 'Mapping.Audit', 'Mapping.Use') ||
         request.may('/nodes', 'Sys.Audit'),
     )
-    // A custom model has the vendor of the model it is based on; the models here are all based on generic ones.
+    // A custom model inherits its base model's vendor, and all the base models here are generic.
     .map((model) => ({ custom: 1, name: model.cputype, vendor: 'default' }));
   return [...known.map(([name, vendor]) => ({ custom: 0, name, vendor })), ...custom];
 }

@@ -34,7 +34,7 @@ describe('logs', () => {
     expect(lines({ unit: 'nope' })).toEqual([]);
   });
 
-  it('the syslog is paged, and returned with the total', () => {
+  it('the syslog is paginated and includes the total', () => {
     const page = reply('/nodes/pve1/syslog', { query: { start: '1', limit: '2' } });
     expect(page.data).toMatchObject([{ n: 2 }, { n: 3 }]);
     expect(Number(page.extra.total)).toBeGreaterThan(100);
@@ -46,7 +46,7 @@ describe('logs', () => {
     expect(() => ask('/nodes/pve1/syslog', { query: { since: 'yesterday' } })).toThrow(expect.objectContaining({ status: 400 }));
   });
 
-  it('some text is encoded twice', () => {
+  it('some text is double-encoded', () => {
     expect(JSON.stringify(rows('/cluster/log', logs))).toContain('BjÃ¶rn');
     expect(lines({}).join('\n')).toContain('naÃ¯ve');
   });

@@ -45,7 +45,7 @@ function lineOf(entry: Entry, node: string): string {
   return `${month} ${day} ${clock} ${node} ${entry.unit}[${1_000 + (entry.time % 30_000)}]: ${entry.text}`;
 }
 
-/** `2026-11-30`, with or without a time, in epoch seconds (the node's time zone is assumed to be UTC). */
+/** Parses a date such as `2026-11-30`, with an optional time, into epoch seconds. Assumes that the node's time zone is UTC. */
 function parseTime(name: string, text: string): number {
   const milliseconds = Date.parse(`${text.length === 10 ? `${text}T00:00:00` : text.replace(' ', 'T')}Z`);
   if (Number.isNaN(milliseconds)) throw badParameter(name, `invalid format - unable to parse '${text}'`);
@@ -59,7 +59,7 @@ function hasPriority(entry: Entry, wanted: string | undefined): boolean {
   return high === undefined ? entry.priority <= Number(low) : entry.priority >= Number(low) && entry.priority <= Number(high);
 }
 
-/** The matching journal lines, with a cursor before and after them, as in the API. There is no default limit. */
+/** Returns the matching journal lines between a start and an end cursor, as the API does. There is no default limit. */
 function journal(entries: readonly Entry[], node: string, request: HandlerRequest): string[] {
   const { since, until, lastentries, startcursor, endcursor, service, unit, priority } = request.query;
   const wanted = (service ?? unit)?.replace(/\.service$/, '');

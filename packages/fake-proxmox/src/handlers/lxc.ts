@@ -66,7 +66,7 @@ function containerPending(request: HandlerRequest, guest: DemoGuest): Row[] {
 }
 
 /**
- * Network devices of a running container, null for a stopped one. `inet` and `inet6` hold only the last address; 8.4 added the
+ * Returns a container's network interfaces, or null if it is stopped. `inet` and `inet6` hold only the last address; 8.4 added the
  * full list.
  */
 function interfaces(request: HandlerRequest, guest: DemoGuest): Row[] | null {

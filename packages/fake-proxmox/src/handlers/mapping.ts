@@ -28,13 +28,13 @@ export function mappingHandlers(world: DemoWorld): HandlerTable {
   return table;
 }
 
-/** With `check-node`, the problems of the mapping on that node. */
+/** Returns any problems with the mapping on the node given in `check-node`. */
 function checksFor(row: Row, kind: (typeof KINDS)[number], request: HandlerRequest): Row {
   const node = request.query['check-node'];
   if (node === undefined) return {};
   const maps = Array.isArray(row.map) ? row.map.map(String) : [];
   const mapped = maps.some((entry) => entry.split(',').includes(`node=${node}`));
   const checks = mapped ? [] : [{ message: `No mapping for node ${node}.`, severity: 'warning' }];
-  // Before 9.2, the answers for PCI and USB mappings also had `error`.
+  // Before 9.2, responses for PCI and USB mappings also included `error`.
   return kind === 'dir' || request.release === '9.2.11' ? { checks } : { checks, error: null };
 }

@@ -44,7 +44,7 @@ const NODE_DIRECTORY = [
 const SERVICE_ACTIONS = ['state', 'start', 'stop', 'restart', 'reload'];
 const BRIDGES: ReadonlySet<unknown> = new Set(['bridge', 'OVSBridge']);
 
-/** /Handlers for /nodes, and for the state and configuration of one node. */
+/** Handlers for /nodes, and for each node's status and configuration. */
 export function nodesHandlers(world: DemoWorld): HandlerTable {
   const upkeep = (request: HandlerRequest) => world.areas.maintenance.node(nodeOf(world, request).node);
   return {
@@ -135,7 +135,7 @@ function nodeStatus(world: DemoWorld, request: HandlerRequest): Row {
   };
 }
 
-/** Seconds by which local time is ahead of UTC. */
+/** Returns the time zone's UTC offset in seconds. */
 function offsetOf(timezone: string, time: number): number {
   const name = new Intl.DateTimeFormat('en-US', { timeZone: timezone, timeZoneName: 'longOffset' })
     .formatToParts(time * 1000)
@@ -144,7 +144,7 @@ function offsetOf(timezone: string, time: number): number {
   return match ? (match[1] === '-' ? -1 : 1) * (Number(match[2]) * 3600 + Number(match[3]) * 60) : 0;
 }
 
-/** The subscription. Its key, server ID and signature need Sys.Audit on the node. */
+/** Returns the subscription. The key, server ID and signature require Sys.Audit on the node. */
 function subscription(world: DemoWorld, request: HandlerRequest): Row {
   const { node } = nodeOf(world, request);
   const row: Row = { ...world.areas.maintenance.node(node).subscription };
@@ -188,7 +188,7 @@ function nodeConfig(world: DemoWorld, request: HandlerRequest): Row {
   return { ...shown, digest: digestOf(config) };
 }
 
-/** Traffic of the first network device of each running guest. */
+/** Returns the traffic counters for each running guest's first network device. */
 function netstat(world: DemoWorld, request: HandlerRequest): Row[] {
   const { node } = nodeOf(world, request);
   return world

@@ -6,7 +6,10 @@ import { directory, parameter } from './answers.ts';
 
 const KINDS: readonly NotificationEndpoint['type'][] = ['gotify', 'sendmail', 'smtp', 'webhook'];
 
-/** Notification targets and matchers (8.1 and later). Answers never contain stored secrets, but they do contain headers. */
+/**
+ * Handlers for notification targets and matchers (8.1 and later). Responses never contain stored secrets, but they do contain
+ * headers.
+ */
 export function notificationsHandlers(world: DemoWorld): HandlerTable {
   const { endpoints, matchers } = world.areas.config;
   const digest = longDigestOf([endpoints, matchers]);

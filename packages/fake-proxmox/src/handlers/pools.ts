@@ -4,7 +4,7 @@ import { parameter, seconds } from './answers.ts';
 import { guestMetricsTime, unordered } from './guest-lookup.ts';
 import { guestResource, nodesOfStorage, type Row, storageResource } from './resource-rows.ts';
 
-/** /pools: the list, or with `poolid` one pool and its members. */
+/** Handlers for /pools, which lists the pools or, given `poolid`, returns one pool and its members. */
 export function poolsHandlers(world: DemoWorld): HandlerTable {
   return {
     '/pools': (request) => {
@@ -31,7 +31,7 @@ function poolOf(world: DemoWorld, poolid: string): DemoPool {
   throw new DemoHttpError(500, `pool '${poolid}' does not exist`);
 }
 
-/** Comment and members: guests, and storages as the answering node sees them. */
+/** Returns a pool's comment and members. Storages are reported from the local node's point of view. */
 function poolDetail(world: DemoWorld, request: HandlerRequest, pool: DemoPool, type: string | undefined): Row {
   const local = world.nodes.find((node) => node.local);
   const guests = [...world.guests.values()]

@@ -70,7 +70,7 @@ export function qemuHandlers(world: DemoWorld): HandlerTable {
   };
 }
 
-/** Volumes of a VM as `[key, volume id]`, without empty drives. */
+/** Returns a VM's volumes as `[key, volume id]` pairs, skipping empty drives. */
 function volumesOf(guest: DemoGuest): [string, string][] {
   return Object.entries(guest.detail.config).flatMap(([key, value]): [string, string][] => {
     const volume = String(value).split(',')[0] ?? '';
@@ -97,7 +97,7 @@ function feature(world: DemoWorld, request: HandlerRequest, guest: DemoGuest): R
   return { hasFeature: able ? 1 : 0, nodes: unordered(nodes, guest.vmid) };
 }
 
-/** Where a VM can migrate, and what could prevent it: local disks and devices. */
+/** Returns a VM's possible migration targets, and the local disks and devices that could block a migration. */
 function migrationCheck(world: DemoWorld, guest: DemoGuest): Row {
   const shared = new Set(world.storages.filter((storage) => storage.shared).map((storage) => storage.storage));
   const local = volumesOf(guest).filter(([, volume]) => !shared.has(volume.split(':')[0] ?? ''));

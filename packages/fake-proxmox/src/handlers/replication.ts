@@ -57,7 +57,7 @@ export function replicationHandlers(world: DemoWorld): HandlerTable {
   };
 }
 
-/** As in the configuration file, where non-ASCII characters are percent-encoded. */
+/** Percent-encodes non-ASCII characters, as in the configuration file. */
 function percentEncoded(text: string): string {
   return text.replace(/[^\x20-\x7e]+/gu, encodeURIComponent);
 }
@@ -78,14 +78,14 @@ function configured(job: ReplicationJob): Row {
   };
 }
 
-/** Times in epoch seconds. Those that the job doesn't specify are derived from its schedule. */
+/** Returns a job's sync times in epoch seconds. Unspecified times are derived from its schedule. */
 function syncTimes(job: ReplicationJob, request: HandlerRequest): { lastSync: number; lastTry: number; nextSync: number } {
   const period = job.every * 60;
   const now = seconds(request);
   const slot = now - (now % period);
   const lastSync = job.lastSync ?? Math.min(slot + 2, now);
   const lastTry = job.lastTry ?? Math.min(slot + 2, now);
-  // After failures, the next attempt comes after a growing delay, not at the next slot.
+  // A failing job is retried with an increasing delay rather than at the next scheduled slot.
   const nextSync = job.failCount > 0 ? lastTry + 300 * job.failCount : slot + period;
   return { lastSync, lastTry, nextSync };
 }

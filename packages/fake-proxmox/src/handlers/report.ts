@@ -7,7 +7,7 @@ export function reportHandlers(world: DemoWorld): HandlerTable {
   return { '/nodes/{node}/report': (request) => report(world, nodeOf(world, request)) };
 }
 
-/** A node's system report for Proxmox support. It has secrets in plain text, so nothing should ever request it. */
+/** Builds a node's system report for Proxmox support. It contains plain-text secrets, so no client should ever request it. */
 function report(world: DemoWorld, node: DemoNode): string {
   const { config, sdn } = world.areas;
   const { commandLine, subscription } = world.areas.maintenance.node(node.node);

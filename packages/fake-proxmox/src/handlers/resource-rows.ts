@@ -5,7 +5,10 @@ import { guestMetricsTime, metricsTime, shownName, uptimeOf } from './guest-look
 
 export type Row = Record<string, unknown>;
 
-/** A guest in /cluster/resources or, with `inPool`, among a pool's members, where pool, tags, lock and HA state are missing. */
+/**
+ * Builds a guest's row for /cluster/resources or, with `inPool`, for a pool's member list, which omits the pool, tags, lock and HA
+ * state.
+ */
 export function guestResource(world: DemoWorld, request: HandlerRequest, guest: DemoGuest, inPool = false): Row {
   const row: Row = { id: `${guest.type}/${guest.vmid}`, node: guest.node, type: guest.type, vmid: guest.vmid };
   const time = guestMetricsTime(world, guest, seconds(request));
@@ -37,8 +40,8 @@ export function guestResource(world: DemoWorld, request: HandlerRequest, guest: 
 }
 
 /**
- * A node in /nodes (`index`) or /cluster/resources. Its status is `unknown` if it is online but has no recent metrics. A node that
- * has only just gone offline still shows its capacity.
+ * Builds a node's row for /nodes (`index`) or /cluster/resources. The status is `unknown` if the node is online but has no recent
+ * metrics. A node that has only just gone offline still shows its capacity.
  */
 export function nodeRow(request: HandlerRequest, node: DemoNode, place: 'index' | 'resources'): Row {
   const time = metricsTime(node, seconds(request));
@@ -59,7 +62,7 @@ export function nodesOfStorage(world: DemoWorld, storage: DemoStorage): DemoNode
   return world.nodes.filter((node) => storage.nodes?.includes(node.node) ?? true);
 }
 
-/** A storage on a node in /cluster/resources. */
+/** Builds the /cluster/resources row for a storage on one node. */
 export function storageResource(request: HandlerRequest, storage: DemoStorage, node: DemoNode): Row {
   const use = storage.use(node.node);
   const available = metricsTime(node, seconds(request)) !== undefined && use.active;
@@ -76,7 +79,7 @@ export function storageResource(request: HandlerRequest, storage: DemoStorage, n
   };
 }
 
-/** A pool with the combined metrics of its running members, or without metrics if none is running. */
+/** Builds a pool's row, with the combined metrics of its running members, if it has any. */
 export function poolResource(world: DemoWorld, request: HandlerRequest, poolid: string): Row {
   const row: Row = { id: `/pool/${poolid}`, pool: poolid, type: 'pool' };
   const now = seconds(request);
@@ -101,8 +104,8 @@ export function poolResource(world: DemoWorld, request: HandlerRequest, poolid: 
 }
 
 /**
- * One row per node and zone (since 9.1, also per fabric), of type `network` since 9.1 and `sdn` before. The built-in zone is listed
- * for every node, even offline ones; everything else only for nodes that report metrics.
+ * Builds one row per node and zone (since 9.1, also per fabric). The type is `network` since 9.1 and `sdn` in earlier releases. The
+ * built-in zone is listed for every node, even offline ones; everything else only for nodes that report metrics.
  */
 export function networkResources(world: DemoWorld, request: HandlerRequest): Row[] {
   if (request.release === '7.4') return [];

@@ -29,7 +29,7 @@ const PERIODS: readonly [string, (date: Date) => string][] = [
   ['keep-yearly', (date) => date.toISOString().slice(0, 4)],
 ];
 
-/** What pruning would do to each backup of one guest. */
+/** Marks each of a guest's backups with the action that pruning would take. */
 function markGroup(group: readonly DemoBackup[], options: Retention): Map<DemoBackup, string> {
   const marks = new Map<DemoBackup, string>();
   const sorted = [...group].sort((left, right) => right.ctime - left.ctime);

@@ -17,7 +17,7 @@ const steps = (rows: Record<string, number>[]) =>
   new Set(rows.slice(1).map((row, index) => (row.time ?? 0) - (rows[index]?.time ?? 0)));
 
 describe('RRD data', () => {
-  it('has the resolution of the release', () => {
+  it("uses the release's resolution", () => {
     expect(points('/nodes/pve1', 'day')).toHaveLength(1439);
     expect(steps(points('/nodes/pve1', 'day'))).toEqual(new Set([60]));
     expect(steps(points('/nodes/pve1', 'week'))).toEqual(new Set([1800]));
@@ -25,16 +25,16 @@ describe('RRD data', () => {
     expect(steps(points('/nodes/pve1', 'day', '8.4'))).toEqual(new Set([1800]));
   });
 
-  it('lacks the newer keys before 9', () => {
+  it('omits the newer keys before release 9', () => {
     expect(points('/nodes/pve1', 'hour', '8.4')[3]).not.toHaveProperty('memavailable');
     expect(points('/nodes/pve1/qemu/100', 'hour', '8.4')[3]).not.toHaveProperty('memhost');
   });
 
-  it('changes its resolution in the middle after an upgrade', () => {
+  it('changes resolution partway through the series after an upgrade', () => {
     expect(steps(points('/nodes/pve1', 'month', '9.0')).size).toBeGreaterThan(1);
   });
 
-  it('has an empty newest point before 9.2', () => {
+  it('ends with an empty point before 9.2', () => {
     expect(Object.keys(points('/nodes/pve1', 'hour', '9.0').at(-1) ?? {})).toEqual(['time']);
     expect(points('/nodes/pve1', 'hour').at(-1)).toHaveProperty('cpu');
   });
@@ -45,7 +45,7 @@ describe('RRD data', () => {
     expect(gap.length).toBeLessThan(60);
   });
 
-  it('stops when the node fails, also for its guests', () => {
+  it('stops for a node and its guests when the node fails', () => {
     for (const path of ['/nodes/pve3', '/nodes/pve3/qemu/130']) {
       expect(points(path, 'day').every((row) => Object.keys(row).length === 1)).toBe(true);
       expect(points(path, 'week').some((row) => Object.keys(row).length > 1)).toBe(true);
@@ -57,7 +57,7 @@ describe('RRD data', () => {
     expect(points('/nodes/pve1/qemu/108', 'hour')[5]).toHaveProperty('maxmem');
   });
 
-  it('lets storages grow steadily to their current size', () => {
+  it('shows storage usage growing steadily to its current value', () => {
     const rows = points('/nodes/pve1/storage/tank', 'month').filter((row) => row.used !== undefined);
     const first = rows[0]?.used ?? 0;
     const last = rows.at(-1)?.used ?? 0;
@@ -65,7 +65,7 @@ describe('RRD data', () => {
     expect((last - first) / days / 1024 ** 3).toBeCloseTo(11, 0);
   });
 
-  it('is the same for the same moment, and higher with `cf=MAX`', () => {
+  it('is deterministic for a given time, and higher with `cf=MAX`', () => {
     expect(points('/nodes/pve1', 'hour')).toEqual(points('/nodes/pve1', 'hour'));
     expect(points('/nodes/pve1', 'hour', '9.2.11', 'MAX')[5]?.cpu).toBeGreaterThan(points('/nodes/pve1', 'hour')[5]?.cpu ?? 1);
   });

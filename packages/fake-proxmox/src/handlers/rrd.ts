@@ -5,7 +5,7 @@ import { badParameter, isPve9, nodeOf, parameter, seconds } from './answers.ts';
 import { guestOf } from './guest-lookup.ts';
 import type { Row } from './resource-rows.ts';
 
-/** Seconds between two points, and how many points an answer has. */
+/** The interval between points in seconds, and the number of points in a response. */
 interface Grid {
   readonly step: number;
   readonly count: number;
@@ -36,7 +36,7 @@ const OLD_GRID: Readonly<Record<string, Grid>> = {
 /** On 9.0, the nodes were upgraded this long ago: older points have the old resolution and keys. */
 const UPGRADED_AGO = 10 * DAY;
 
-/** RRD data of nodes, guests and storages. */
+/** Handlers for node, guest and storage RRD data. */
 export function rrdHandlers(world: DemoWorld): HandlerTable {
   const series = lastOfEach(makeSeries);
   const guest = (type: DemoGuest['type']) => (request: HandlerRequest) => {
@@ -63,7 +63,7 @@ export function rrdHandlers(world: DemoWorld): HandlerTable {
 type Point = (time: number, modern: boolean) => Row;
 type Series = (request: HandlerRequest, point: Point) => Row[];
 
-/** Caches the last answer to each request until the next point is due: a series has thousands of values. */
+/** Caches the last response to each request until the next point is due, because a series has thousands of values. */
 function lastOfEach(make: Series): Series {
   const last = new Map<string, { readonly minute: number; readonly rows: Row[] }>();
   return (request, point) => {
@@ -122,7 +122,7 @@ function wave(name: string, time: number): number {
   return Math.max(0.05, 1 + 0.35 * day + 0.18 * noise(name, time));
 }
 
-/** True during the simulated 45-minute gap in the metrics of pve2. */
+/** True during the simulated 45-minute gap in pve2's metrics. */
 function isGap(world: DemoWorld, node: string, time: number): boolean {
   const now = Math.floor(world.now / 1000);
   return node === 'pve2' && time > now - 20_400 && time < now - 17_700;

@@ -5,14 +5,14 @@ const { ask, rows, row, world } = createHandlerClient();
 const pending = (path: string) => rows(path, { query: { pending: '1' } });
 
 describe('SDN', () => {
-  it('lists what is configured, what runs, and what is about to change', () => {
+  it('lists the saved, running and pending configuration', () => {
     const names = (query: Record<string, string>) => rows('/cluster/sdn/vnets', { query }).map((vnet) => vnet.vnet);
     expect(names({})).toEqual(['labnet', 'office', 'voice', 'tenant1']);
     expect(names({ running: '1' })).toEqual(['labnet', 'office', 'voice', 'retired']);
     expect(names({ pending: '1' })).toEqual(['labnet', 'office', 'voice', 'tenant1', 'retired']);
   });
 
-  it('pending rows contain the running values and, beside them, the change', () => {
+  it('pending rows contain both the running values and the change', () => {
     const zones = new Map(pending('/cluster/sdn/zones').map((zone) => [zone.zone, zone]));
     expect(zones.get('campus')).toMatchObject({ digest: null, bridge: 'vmbr0', state: 'changed', pending: { mtu: 1496 } });
     expect(zones.get('campus')).not.toHaveProperty('mtu');
@@ -55,12 +55,12 @@ describe('SDN', () => {
     );
   });
 
-  it('only the built-in address management shows its leases', () => {
+  it('only the built-in IPAM shows its leases', () => {
     expect(rows('/cluster/sdn/ipams/pve/status').map((lease) => lease.vmid)).toContain(100);
     expect(() => ask('/cluster/sdn/ipams/netbox/status')).toThrow(/^Currently only PVE IPAM is supported! at /);
   });
 
-  it('nodes report which zones work, to every user', () => {
+  it('any user can read the zone status on a node', () => {
     const identity = world.areas.access.tokens.noacl.id;
     expect(rows('/nodes/pve2/sdn/zones', { identity })).toContainEqual({ status: 'error', zone: 'campus' });
     expect(rows('/nodes/pve1/sdn/zones')).toContainEqual({ status: 'available', zone: 'campus' });

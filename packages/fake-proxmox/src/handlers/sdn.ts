@@ -144,7 +144,7 @@ export function sdnHandlers(world: DemoWorld): HandlerTable {
   };
 }
 
-/** What applying the configuration would change on a node, as two diffs. */
+/** Returns two diffs showing what applying the configuration would change on a node. */
 function dryRun(world: DemoWorld, request: HandlerRequest): Row {
   const { sdn } = world.areas;
   const { node } = nodeOf(world, request);
@@ -182,8 +182,9 @@ function equal(left: unknown, right: unknown): boolean {
 }
 
 /**
- * An object as configured (default), as running (`running=1`), or as running with its pending changes (`pending=1`: `state` new,
- * changed or deleted). Only the first has a digest. Empty if the object doesn't exist in that view.
+ * Returns one view of an object: configured (default), running (`running=1`), or running plus pending changes (`pending=1`, where
+ * `state` is new, changed or deleted). Only the default view has a digest. The result is empty if the object doesn't exist in that
+ * view.
  */
 function view(object: SdnObject, idKey: string, digest: string, request: HandlerRequest): Row[] {
   const { id, type, configured, running } = object;

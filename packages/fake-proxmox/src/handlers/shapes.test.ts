@@ -4,8 +4,8 @@ import { createHandlers } from './create-handlers.ts';
 import { call } from './test-request.ts';
 
 /**
- * The keys of real 9.2 answers with their JSON types: s string, n number, b boolean, a array, o object, z null. `?` marks optional
- * keys; keys that aren't listed must not occur. `where` selects the rows to check, and must match at least one.
+ * The keys in real 9.2 responses, with their JSON types: s string, n number, b boolean, a array, o object, z null. `?` marks
+ * optional keys; unlisted keys must not appear. `where` selects the rows to check, and must match at least one.
  */
 interface Shape {
   readonly path: string;
@@ -241,7 +241,7 @@ function complaints(row: object, shape: Shape): string[] {
   return wrong;
 }
 
-describe('answers have the same shape as recorded ones', () => {
+describe('responses match the recorded shapes', () => {
   it.each(SHAPES)('$path $where $query', (shape) => {
     const { data } = call(table, shape.path, { ...(shape.query ? { query: shape.query } : {}), now: NOW });
     const rows: unknown[] = Array.isArray(data) ? data : [data];

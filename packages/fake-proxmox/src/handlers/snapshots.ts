@@ -17,7 +17,7 @@ export function snapshotsHandlers(world: DemoWorld): HandlerTable {
   return { ...below('qemu'), ...below('lxc') };
 }
 
-/** Snapshots in arbitrary order, then the pseudo-snapshot `current`. */
+/** Lists the snapshots in arbitrary order, followed by the pseudo-snapshot `current`. */
 function snapshotList(guest: DemoGuest): Row[] {
   const { snapshots, config } = guest.detail;
   const rows = snapshots.map(

@@ -52,7 +52,7 @@ describe('content', () => {
     expect(new Set(mine.filter((row) => row.vmid !== undefined).map((row) => row.vmid))).toEqual(new Set([104]));
   });
 
-  it('names linked clones with their base, and encodes file names twice', () => {
+  it("includes the base volume in a linked clone's name, and double-encodes file names", () => {
     expect(rows(content('local')).find((row) => row.vmid === 104 && row.content === 'images')).toMatchObject({
       volid: 'local:103/base-103-disk-0.qcow2/104/vm-104-disk-0.qcow2',
       parent: '../103/base-103-disk-0.qcow2',
@@ -60,7 +60,7 @@ describe('content', () => {
     expect(rows(content('local')).some((row) => String(row.volid).includes('Ã'))).toBe(true);
   });
 
-  it('says why there is nothing to list', () => {
+  it("reports why a storage's content can't be listed", () => {
     expect(() => rows(content('nas-media'))).toThrow("storage 'nas-media' is not online");
     expect(() => rows(content('old-smb'))).toThrow("storage 'old-smb' is disabled");
     expect(() => rows(content('nope'))).toThrow("storage 'nope' does not exist");
@@ -72,7 +72,7 @@ describe('content', () => {
     expect(names('pve2')).not.toContain('local:snippets/hook.pl');
   });
 
-  it('returns a volume with or without its storage in the name, but no backup to an auditor', () => {
+  it('finds a volume with or without the storage prefix, but denies an auditor access to backups', () => {
     const iso = 'iso/debian-13.2.0-amd64-netinst.iso';
     expect(call(table, `${content('local')}/${iso}`).data).toEqual(call(table, `${content('local')}/local:${iso}`).data);
     const backup = world.backups('local', 'pve1')[0]?.volid ?? '';
@@ -99,13 +99,13 @@ describe('prune dry run', () => {
     ).toEqual(['keep', 'protected']);
   });
 
-  it('needs a retention', () => {
+  it('requires retention settings', () => {
     expect(() => rows(prune('backup-dir'))).toThrow("no prune-backups options configured for storage 'backup-dir'");
     expect(rows(prune('backup-dir'), { query: { 'prune-backups': 'keep-all=1' } })).toEqual([]);
     expect(() => rows(prune('local-lvm'))).toThrow("storage 'local-lvm' does not support backups");
   });
 
-  it('keeps by last, day and week', () => {
+  it('applies keep-last, keep-daily and keep-weekly', () => {
     const day = 86_400;
     const backups = Array.from(
       { length: 20 },
@@ -142,7 +142,7 @@ describe('storage lists', () => {
     expect(dead).not.toHaveProperty('used_fraction');
   });
 
-  it('show the plain key of a third-party plugin', () => {
+  it("show a third-party plugin's key in plain text", () => {
     expect(String(rows('/storage').find((row) => row.type === 'purestorage')?.api_key)).toContain('CANARY');
   });
 
@@ -164,7 +164,7 @@ describe('backup jobs', () => {
     expect(missing).not.toContain(113);
   });
 
-  it('say why a volume is included or not', () => {
+  it('report why each volume is included or excluded', () => {
     expect(call(table, '/cluster/backup/backup-nightly/included_volumes').data).toMatchObject({
       children: expect.arrayContaining([
         expect.objectContaining({

@@ -22,7 +22,7 @@ const STORAGE_DIRECTORY = [
 /** Types that store volumes as files. */
 const FILE_KINDS: ReadonlySet<string> = new Set(['dir', 'nfs', 'cifs', 'cephfs', 'btrfs']);
 
-/** /Handlers for /storage and /nodes/{node}/storage: storages with their content. RRD data comes from other handlers. */
+/** Handlers for /storage and /nodes/{node}/storage: storages and their content. RRD data is handled elsewhere. */
 export function storageHandlers(world: DemoWorld): HandlerTable {
   const root = '/nodes/{node}/storage/{storage}';
   const digest = digestOf(world.storages.map(({ storage, section }) => [storage, section]));
@@ -69,7 +69,7 @@ function knownStorage(world: DemoWorld, name: string): DemoStorage {
   throw new DemoHttpError(500, `storage '${name}' does not exist`);
 }
 
-/** The storage in the path, which must be available on that node now. */
+/** Returns the storage given in the path. Throws unless it is currently available on the node. */
 function usableStorage(world: DemoWorld, request: HandlerRequest): { storage: DemoStorage; node: string } {
   const { node } = nodeOf(world, request);
   const storage = knownStorage(world, parameter(request, 'storage'));
@@ -157,7 +157,7 @@ function backupRow(request: HandlerRequest, backup: DemoBackup): Row {
 
 function volumeRow(volume: DemoVolume): Row {
   return {
-    // File names are encoded twice.
+    // File names are double-encoded.
     volid: doubleEncoded(volume.volid),
     content: volume.content,
     format: volume.format,
@@ -241,7 +241,7 @@ function pathOf(storage: DemoStorage, name: string): string {
   return `${root}/${folder[kind] ?? (/^\d+$/.test(kind) ? `images/${kind}` : kind)}/${rest.join('/')}`;
 }
 
-/** One volume; the request may leave out the `STORAGE:` prefix of its id. */
+/** Returns a volume's details. The `STORAGE:` prefix of its id is optional. */
 function volumeDetail(world: DemoWorld, request: HandlerRequest): Row {
   const { storage, node } = usableStorage(world, request);
   const asked = parameter(request, 'volume');
@@ -282,7 +282,7 @@ function volumeDetail(world: DemoWorld, request: HandlerRequest): Row {
   throw new DemoHttpError(500, `volume '${volid}' does not exist`);
 }
 
-/** What pruning would do. There is no check per backup: anyone who can audit the storage sees all of them. */
+/** Previews a prune. There is no per-backup permission check, so anyone who can audit the storage sees every backup. */
 function pruneDryRun(world: DemoWorld, request: HandlerRequest): Row[] {
   const named = knownStorage(world, parameter(request, 'storage'));
   if (!named.content.includes('backup')) throw new DemoHttpError(500, `storage '${named.storage}' does not support backups`);

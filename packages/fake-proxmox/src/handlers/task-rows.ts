@@ -1,14 +1,12 @@
 import type { DemoTask } from '../world/types.ts';
 import type { Row } from './resource-rows.ts';
 
-/**
- * Text as the API returns it from log files: each byte of its UTF-8 form becomes a character, so only ASCII stays as it is.
- */
+/** Double-encodes text, as the API does for log files: each UTF-8 byte becomes a character, so only ASCII is unchanged. */
 export function doubleEncoded(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1');
 }
 
-/** The fields that every answer about a task has. */
+/** Returns the fields common to all task responses. */
 export function taskIdentity(task: DemoTask): Row {
   return {
     upid: task.upid,

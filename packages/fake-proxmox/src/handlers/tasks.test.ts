@@ -19,7 +19,7 @@ const log = (upid: string, query: Record<string, string> = {}, options: TestCall
   call(table, `/nodes/pve1/tasks/${upid}/log`, { query, ...options });
 
 describe('task list', () => {
-  it('has fifty finished tasks by default, newest first, and the correct total', () => {
+  it('returns fifty finished tasks by default, newest first, with the correct total', () => {
     const { rows, total } = tasks();
     expect(rows).toHaveLength(50);
     expect(total).toBe(all.length - 1);
@@ -28,7 +28,7 @@ describe('task list', () => {
     expect(rows.every((row) => row.endtime !== undefined)).toBe(true);
   });
 
-  it('pages, counts with a limit of 0, and leaves the total out when it is 0', () => {
+  it('paginates, returns only the count for a limit of 0, and omits a total of 0', () => {
     expect(tasks({ query: { start: '60', limit: '5' } }).rows).toHaveLength(5);
     expect(tasks({ query: { limit: '0' } })).toEqual({ rows: [], total: all.length - 1 });
     expect(tasks({ query: { typefilter: 'nosuch' } })).toEqual({ rows: [], total: undefined });
@@ -52,7 +52,7 @@ describe('task list', () => {
     expect(statuses({ statusfilter: 'ok' })).toEqual(new Set(['OK']));
   });
 
-  it('filters by user, guest, type and start', () => {
+  it('filters by user, guest, type and start time', () => {
     expect(new Set(tasks({ query: { userfilter: 'ERIK', limit: '500' } }).rows.map((row) => row.user))).toEqual(
       new Set(['erik@pve']),
     );
@@ -66,7 +66,7 @@ describe('task list', () => {
     );
   });
 
-  it('shows a token only its own tasks, by its full name', () => {
+  it('shows a token only its own tasks, matched by full token id', () => {
     const own = tasks({ rights: 'none', identity: 'ops@pve!full', query: { limit: '500' } }).rows;
     expect(own.length).toBeGreaterThan(0);
     expect(own.every((row) => row.user === 'ops@pve' && row.tokenid === 'full')).toBe(true);
@@ -75,7 +75,7 @@ describe('task list', () => {
 });
 
 describe('task log', () => {
-  it('pages with a start from 0 and numbers from 1', () => {
+  it('paginates with a 0-based start and 1-based line numbers', () => {
     const upid = all.find((task) => task.log()?.length === 1201)?.upid ?? '';
     expect(log(upid).extra.total).toBe(1201);
     expect(log(upid).data).toHaveLength(50);
@@ -86,17 +86,17 @@ describe('task log', () => {
     expect(log(upid, { start: '5000' })).toEqual({ data: [], extra: { total: 1201 } });
   });
 
-  it('makes up a line for an empty log and for a missing one', () => {
+  it('returns a placeholder line for an empty or missing log', () => {
     expect(log(upidOf('srvreload', 'networking'))).toEqual({ data: [{ n: 1, t: 'no content' }], extra: { total: 1 } });
     expect(log(upidOf('qmclone', '103')).data).toEqual([{ n: 1, t: 'unable to open file - No such file or directory' }]);
   });
 
-  it('is encoded twice', () => {
+  it('is double-encoded', () => {
     const text = JSON.stringify(log(upidOf('vzdump', '104'), { limit: '500' }).data);
     expect(text).toContain('GrÃ¶Ã');
   });
 
-  it('names each guest of a backup of several guests', () => {
+  it('mentions every guest in a multi-guest backup', () => {
     const run = all.find((task) => task.type === 'vzdump' && task.status === 'job errors');
     const text = JSON.stringify(log(run?.upid ?? '', { limit: '500' }).data);
     expect(text).toContain('ERROR: Backup of VM 116 failed - ');
@@ -128,7 +128,7 @@ describe('task status', () => {
     expect(status(all.find((task) => task.endtime === undefined)?.upid ?? '')).toMatchObject({ status: 'running' });
   });
 
-  it("doesn't find a task whose log is missing, nor an invalid id", () => {
+  it('fails for a missing log or an invalid task id', () => {
     expect(() => status(upidOf('qmclone', '103'))).toThrow('Parameter verification failed.');
     expect(() => status('xyz')).toThrow('Parameter verification failed.');
   });

@@ -1,7 +1,7 @@
 import type { DemoRelease, Handler, HandlerRequest, HandlerTable, Rights } from '../types.ts';
 import { HandlerReply } from '../types.ts';
 
-/** What the caller in a handler test can do: everything, what an auditor can, nothing, or what a function allows. */
+/** The caller's privileges in a handler test: all, an auditor's, none, or a custom predicate. */
 export type TestRights = 'all' | 'auditor' | 'none' | ((path: string, privilege: string) => boolean);
 
 export interface TestCall {
@@ -30,7 +30,7 @@ function allowed(rights: TestRights, path: string, privilege: string): boolean {
   return rights === 'all' || (rights === 'auditor' && AUDITOR.has(privilege));
 }
 
-/** The template in a table that matches a concrete path, with the values of its parameters. */
+/** Finds the template that matches a concrete path, and extracts its parameter values. */
 export function matchTemplate(
   table: HandlerTable,
   path: string,
@@ -56,7 +56,7 @@ export function matchTemplate(
   return best;
 }
 
-/** Calls the handler of a concrete path like the engine, but without the engine's checks. */
+/** Calls the handler for a concrete path, bypassing the engine's checks. */
 export function call(
   table: HandlerTable,
   path: string,

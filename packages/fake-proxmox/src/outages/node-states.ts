@@ -4,7 +4,7 @@ import { bareReply, type Reply } from '../reply.ts';
 import type { DemoWorld } from '../world/types.ts';
 import { type ActiveOutage, brokenPart, seenFrom } from './sight.ts';
 
-/** What a node's proxy returns when forwarding fails, by the state of the target node's pveproxy. */
+/** The replies that a node's proxy sends when forwarding fails, keyed by the state of the target node's pveproxy. */
 const UNREACHABLE = {
   frozen: bareReply(596, 'Connection timed out', 30_000),
   stopped: bareReply(595, 'Connection refused'),

@@ -1,5 +1,5 @@
 /**
- * For most outages, compares the demo cluster's answers with those of a real Proxmox VE 9.2.11 cluster. Both have two nodes
+ * For most outages, compares the demo cluster's responses with those of a real Proxmox VE 9.2.11 cluster. Both have two nodes
  * online and a third powered off.
  */
 import { expect, test } from 'vitest';
@@ -18,7 +18,7 @@ const { id, secret } = world.areas.access.tokens.auditor;
 const Rows = z.object({ data: z.array(z.looseObject({})) });
 
 /**
- * Summarises the answers of the cluster state endpoints. Other answers are summarised as `200 OK`, or as the error and its delay.
+ * Summarises responses from the cluster state endpoints. Other responses are summarised as `200 OK`, or as the error and its delay.
  */
 const SHORT: Readonly<Record<string, (rows: Record<string, unknown>[]) => string>> = {
   '/nodes': (rows) => list(rows, (row) => `${row.node} ${row.status}`),
@@ -42,7 +42,7 @@ function list(rows: Record<string, unknown>[], text: (row: Record<string, unknow
   return rows.map(text).sort().join(', ');
 }
 
-/** Starts an outage. The returned function sends a request, given as `node path`, and returns the short form of the answer. */
+/** Starts an outage. The returned function sends a request, given as `node path`, and returns a summary of the response. */
 function during(outage: OutageName | undefined): (question: string) => string {
   const stateOf = createNodeStates(world);
   const outages = outage === undefined ? [] : [{ outage: OUTAGES[outage], since: NOW / 1000 - 20 }];
@@ -70,7 +70,7 @@ const REFUSED = '595 Connection refused';
 const NO_TOKEN = '401 Authentication failed! after 3 s';
 const NO_LOCK = "500 cfs-lock 'file-replication_cfg' error: no quorum! after 9.9 s";
 
-/** The answers without an outage. VM 100 is on pve1, VM 121 on pve2. */
+/** The responses from a healthy cluster. VM 100 is on pve1, VM 121 on pve2. */
 const HEALTHY = {
   'pve1 /version': '200 OK',
   'pve1 /nodes': 'pve1 online, pve2 online, pve3 offline',
@@ -100,7 +100,7 @@ type Question = keyof typeof HEALTHY;
 // Object.keys returns plain strings.
 const questions = Object.keys(HEALTHY) as Question[];
 
-/** For each outage, the answers that differ from those of a healthy cluster. */
+/** For each outage, the responses that differ from a healthy cluster's. */
 const RECORDED: Partial<Record<OutageName, Partial<Record<Question, string>>>> = {
   'node-hangs': {
     'pve1 /nodes/pve2/status': '596 Connection timed out after 30 s',
@@ -174,7 +174,7 @@ const RECORDED: Partial<Record<OutageName, Partial<Record<Question, string>>>> =
   'token-revoked': Object.fromEntries(questions.map((question) => [question, NO_TOKEN])),
 };
 
-test('without an outage, every request gets its normal answer', () => {
+test('without an outage, every request gets its normal response', () => {
   const answer = during(undefined);
   expect(Object.fromEntries(questions.map((question) => [question, answer(question)]))).toEqual(HEALTHY);
 });

@@ -5,19 +5,19 @@ import { extendRights, moveGuest, revokeRights, revokeTokens } from './changes.t
 export interface BrokenParts {
   /** The web server on port 8006. `dying`: it aborts the next request and stays stopped. */
   readonly pveproxy?: 'frozen' | 'stopped' | 'without TLS' | 'dying';
-  /** Answers privileged requests, behind the web server. */
+  /** The daemon behind the web server that handles privileged requests. */
   readonly pvedaemon?: 'stopped';
   /** The daemon that broadcasts the node's metrics. The value is the number of seconds since it stopped. */
   readonly pvestatd?: number;
   /** The cluster file system, which holds users, tokens and node states. `started`: just restarted, with no node states yet. */
   readonly pmxcfs?: 'stopped' | 'started';
-  /** Membership and votes. */
+  /** Provides cluster membership and quorum votes. */
   readonly corosync?: 'stopped';
   readonly certificate?: 'renewed';
 }
 
 export interface Outage {
-  /** A description for help texts. */
+  /** A description for the help text. */
   readonly what: string;
   readonly on?: 'pve1' | 'pve2' | 'all but pve1';
   readonly broken?: BrokenParts;
@@ -80,7 +80,7 @@ export function isOutageName(name: string): name is OutageName {
   return Object.hasOwn(TABLE, name);
 }
 
-/** Names and descriptions, for help texts. */
+/** Lists the outage names and descriptions for the help text. */
 export function outageLines(): string {
   return Object.entries(OUTAGES)
     .map(([name, { what }]) => `  ${name.padEnd(21)}${what}`)

@@ -3,11 +3,11 @@ import type { BrokenParts, Outage } from './outages.ts';
 
 export interface ActiveOutage {
   readonly outage: Outage;
-  /** Epoch seconds of the cluster's clock. */
+  /** Epoch seconds, by the cluster's clock. */
   readonly since: number;
 }
 
-/** How one part of a node is broken, and since when; undefined while it works. */
+/** Returns how and when a node's component failed, or undefined if it is working. */
 export function brokenPart<Part extends keyof BrokenParts>(
   active: readonly ActiveOutage[],
   node: string,
@@ -22,8 +22,8 @@ export function brokenPart<Part extends keyof BrokenParts>(
 }
 
 /**
- * The data set as one node sees it during outages: which nodes it can reach, which nodes it has metrics for and how old those are,
- * whether it has quorum, and which tokens it can verify.
+ * Returns one node's view of the data set during outages: which nodes it can reach, which nodes it has metrics for, how old the
+ * metrics are, whether it has quorum, and which tokens it can verify.
  */
 export function seenFrom(world: DemoWorld, asked: string, active: readonly ActiveOutage[]): DemoWorld {
   const changed = active.reduce((before, { outage }) => outage.change?.(before) ?? before, world);
@@ -33,7 +33,7 @@ export function seenFrom(world: DemoWorld, asked: string, active: readonly Activ
     nodes: world.nodes.map((node) => nodeSeenFrom(asked, node, active)),
     // Users and tokens are stored in the cluster file system.
     users: brokenPart(active, asked, 'pmxcfs')?.how === 'stopped' ? [] : changed.users,
-    // Without corosync, the node doesn't learn that it has lost its quorum.
+    // Without corosync, the node doesn't notice that it has lost quorum.
     quorate: quorumLostAt === undefined || brokenPart(active, asked, 'corosync') !== undefined,
     ...(quorumLostAt === undefined ? {} : { quorumLostAt }),
   };
@@ -49,14 +49,14 @@ function nodeSeenFrom(asked: string, node: DemoNode, active: readonly ActiveOuta
   return {
     ...node,
     local,
-    // Without corosync, the node doesn't learn that others are gone.
+    // Without corosync, the node doesn't notice that other nodes are down.
     online: node.online && (gone === undefined || cutOff !== undefined),
     ...(Number.isFinite(figuresUntil) ? { figuresUntil } : {}),
     ...(brokenPart(active, asked, 'pmxcfs')?.how === 'started' ? { unheard: true } : {}),
   };
 }
 
-/** When a node lost its quorum; undefined while it has quorum. */
+/** Returns the time a node lost quorum, or undefined if it is quorate. */
 function quorumLoss(world: DemoWorld, asked: string, active: readonly ActiveOutage[]): number | undefined {
   const own = brokenPart(active, asked, 'corosync');
   if (own !== undefined) return own.since;

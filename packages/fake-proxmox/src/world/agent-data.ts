@@ -64,7 +64,10 @@ function statistics(seed: number): Readonly<Record<string, number>> {
   };
 }
 
-/** A guest agent that answers. As in real answers, the loopback comes first, and other interfaces list IPv6 before IPv4. */
+/**
+ * Builds the state of a working guest agent. As in real responses, the loopback interface comes first, and the others list IPv6
+ * before IPv4.
+ */
 export function agentAnswers(hostName: string, os: AgentOs, nics: readonly AgentNic[], diskBytes: number): AgentState {
   const interfaces: AgentInterface[] = [
     {

@@ -1,6 +1,6 @@
 /**
  * The part of the data set that create-areas.ts builds: access, firewall, HA, SDN, Ceph and more. The records mirror the
- * configuration files and the state of the daemons; the handlers turn them into answers for each release.
+ * configuration files and daemon state; the handlers turn them into responses for each release.
  */
 
 import type { BaseAccessData, DemoRole, DemoToken } from '../types.ts';
@@ -40,7 +40,7 @@ export interface AccessScenario {
   readonly scopedStorage: string;
   /** The guest whose backups `backup-one` can read. */
   readonly backupVmid: number;
-  /** The storage on which `backup-one` can read them. */
+  /** The storage on which `backup-one` can read backups. */
   readonly backupStorage: string;
   /** The guest hidden from `blind-one`. */
   readonly blindVmid: number;
@@ -63,7 +63,7 @@ export interface IpSet {
   readonly entries: readonly Row[];
 }
 
-/** The firewall file of a cluster, node, guest or vnet. Rules lack `pos` and `digest`. */
+/** The firewall file of a cluster, node, guest or VNet. Rules are stored without `pos` and `digest`. */
 export interface FirewallScope {
   readonly options: Row;
   readonly rules: readonly Row[];
@@ -85,7 +85,7 @@ export interface FirewallArea {
   guest(vmid: number): FirewallScope;
   /** Undefined if the file is missing, which the API treats as empty. */
   vnet(vnet: string): FirewallScope | undefined;
-  /** Lines of the packet log of a node, oldest first. */
+  /** Returns a node's packet log lines, oldest first. */
   log(node: string): readonly { readonly vmid: number; readonly line: string }[];
 }
 
@@ -101,7 +101,7 @@ export interface HaResource {
   /** State reported by the manager. */
   readonly state: string;
   readonly comment?: string;
-  /** HA group, for releases that have no HA rules yet. */
+  /** HA group, for releases that predate HA rules. */
   readonly group?: string;
   readonly maxRestart?: number;
   readonly maxRelocate?: number;
@@ -136,7 +136,7 @@ export interface LrmState {
 }
 
 export interface HaArea {
-  /** False if no resource is configured, so that no HA manager is active. */
+  /** False if no resources are configured, in which case no HA manager is active. */
   readonly used: boolean;
   readonly master: string;
   readonly lrms: readonly LrmState[];
@@ -153,12 +153,12 @@ export interface ReplicationJob {
   readonly source: string;
   readonly target: string;
   readonly schedule?: string;
-  /** Minutes between two runs of the schedule. */
+  /** Minutes between scheduled runs. */
   readonly every: number;
   readonly rate?: number;
   readonly comment?: string;
   readonly disable?: 1;
-  /** Seconds that the last run took; undefined if there was none. */
+  /** Duration of the last run in seconds; undefined if the job has never run. */
   readonly duration?: number;
   readonly failCount: number;
   readonly error?: string;
@@ -287,7 +287,7 @@ export interface CephArea {
   /** Tests can change it before they send requests. */
   state: CephState;
   readonly fsid: string;
-  /** Nodes with monitors and managers. The first one has the leader and the active manager. */
+  /** Nodes with monitors and managers. The first hosts the leader monitor and the active manager. */
   readonly monitors: readonly string[];
   readonly osds: readonly CephOsd[];
   readonly pools: readonly CephPool[];
@@ -328,16 +328,16 @@ export interface NodeMaintenance {
   readonly hosts: string;
   readonly config: Row;
   readonly timezone: string;
-  /** Seconds by which the node's clock is ahead. */
+  /** How far ahead the node's clock is, in seconds. */
   readonly clockSkew: number;
   /** The system journal, oldest first. Times are epoch seconds, priorities are syslog levels (0 = emergency). */
   readonly journal: readonly { readonly time: number; readonly priority: number; readonly unit: string; readonly text: string }[];
-  /** Kernel command line, as /nodes/{node}/report quotes it. */
+  /** The kernel command line, as shown in /nodes/{node}/report. */
   readonly commandLine: string;
 }
 
 export interface MaintenanceArea {
-  /** Computed at first use. */
+  /** Computed on first use. */
   node(node: string): NodeMaintenance;
 }
 

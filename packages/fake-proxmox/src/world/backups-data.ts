@@ -5,7 +5,7 @@ import { createRandom, fingerprintOf } from './random.ts';
 import type { CanarySink, DemoBackup, DemoVolume, GuestType } from './types.ts';
 import { DAY, GIB, gib, HOUR, MIB } from './units.ts';
 
-/** `2026_01_02-03_04_05` in the nodes' local time, as in file names of backups. */
+/** Formats a timestamp for a backup file name, in the nodes' local time: `2026_01_02-03_04_05`. */
 function stamp(ctime: number): string {
   return localTime(ctime).replaceAll('-', '_').replaceAll(':', '_').replace(' ', '-');
 }
@@ -57,8 +57,8 @@ export function serverBackup(
 }
 
 /**
- * Backups of the hand-made cluster: recent, stale, orphaned, protected, encrypted, verified, with notes, and with a failed
- * verification. Some guests have none. `now` is epoch seconds.
+ * Creates the hand-made cluster's backups: recent, stale, orphaned, protected, encrypted, verified, with notes, and with a failed
+ * verification. Some guests have no backup. `now` is in epoch seconds.
  */
 export function handMadeBackups(sink: CanarySink, now: number): DemoBackup[] {
   const key = fingerprintOf('pbs-main/key').toLowerCase();
@@ -110,7 +110,7 @@ export function handMadeBackups(sink: CanarySink, now: number): DemoBackup[] {
   }));
   nightly(203, 'lxc', 0, 6, 59, (day) => ({ ...verified(day), size: gib(1) + day * MIB }));
   nightly(221, 'lxc', 0, 6, 33, (day) => ({ encrypted: '1', ...verified(day) }));
-  // Owned by another cluster that shares the datastore: the vmid is free here.
+  // Owned by another cluster that shares the datastore, so no guest here has this vmid.
   rows.push(serverBackup('pbs-main', 777, 'qemu', now - 200 * DAY, { notes: 'other-cluster vm' }));
 
   WEEKLY_GUESTS.forEach(([vmid, subtype], index) => {
@@ -135,7 +135,10 @@ export function handMadeBackups(sink: CanarySink, now: number): DemoBackup[] {
   return rows;
 }
 
-/** Snapshots of generated guests on the large backup server: most are fresh, some stale, and some guests have none. */
+/**
+ * Creates backups of the generated guests on the large backup server. Most are recent, some are stale, and some guests have no
+ * backup.
+ */
 export function generatedBackups(guests: Iterable<{ vmid: number; type: GuestType }>, now: number, seed: string): DemoBackup[] {
   const rows: DemoBackup[] = [];
   for (const { vmid, type } of guests) {
@@ -158,7 +161,7 @@ export function generatedBackups(guests: Iterable<{ vmid: number; type: GuestTyp
   return rows;
 }
 
-/** ISO images, templates, snippets, imports and orphaned disks of the hand-made cluster. */
+/** Creates the hand-made cluster's ISO images, templates, snippets, imports and orphaned disks. */
 export function handMadeVolumes(now: number): DemoVolume[] {
   const old = now - 120 * DAY;
   return [

@@ -46,7 +46,7 @@ function readEverything(release: DemoRelease): string {
   return texts.join('\n');
 }
 
-it('some token can read every planted secret, in the place where it was planted', () => {
+it('every planted secret can be read by at least one token where it was planted', () => {
   const text = readEverything('9.2.11');
   const missing = createCore({ now: NOW }).canaries.filter(
     (canary) => ![canary.value, ...canary.forms].some((form) => text.includes(form)),
@@ -61,6 +61,6 @@ it('lists every encoding once', () => {
   expect(collectCanaries(sink)).toEqual(['one', 'b25l']);
 });
 
-it('plants no secret so short that it could occur by chance', () => {
+it('plants only secrets too long to occur by chance', () => {
   expect(collectCanaries(createCore({ now: NOW })).filter((form) => form.length < 12)).toEqual([]);
 });

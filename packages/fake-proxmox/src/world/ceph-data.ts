@@ -20,8 +20,8 @@ const FLAGS: readonly (readonly [name: string, description: string])[] = [
 const OSD_BYTES = 1_920_383_410_176;
 
 /**
- * Ceph on the online nodes of the hand-made cluster: a warning, one OSD down, mixed versions. Generated and standalone clusters
- * have none; `state` can be changed afterwards.
+ * Sets up Ceph on the hand-made cluster's online nodes, with a health warning, one OSD down and mixed versions. Generated and
+ * standalone clusters have no Ceph. `state` can be changed afterwards.
  */
 export function createCeph(core: WorldCore): CephArea {
   const fsid = uuidOf('demo ceph fsid');

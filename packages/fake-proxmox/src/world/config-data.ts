@@ -332,7 +332,7 @@ function createLog(core: WorldCore): Row[] {
     { ago: 7_400, node: other, pri: 3, tag: 'pve-ha-lrm', user: 'root@pam', msg: 'unable to start service: watchdog active' },
     { ago: 15_020, node: other, pri: 3, tag: 'vzdump', user: 'root@pam', msg: 'job errors' },
     { ago: 15_300, node: other, pri: 6, tag: 'vzdump', user: 'root@pam', msg: 'INFO: starting new backup job: vzdump --all 1' },
-    // Text from the log of the cluster file system is encoded twice.
+    // Text from the cluster file system's log is double-encoded.
     {
       ago: 40_000,
       node: local,

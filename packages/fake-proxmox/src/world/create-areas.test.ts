@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { createHandlerClient, type HandlerClient, NOW } from '../handlers/area-request.fixture.ts';
 import { collectCanaries } from './canaries.ts';
 
-/** The answers that contain the areas' secrets, as one string. */
+/** Concatenates the responses that contain the areas' secrets. */
 function everythingLeaky(asker: HandlerClient): string {
   const identity = asker.world.areas.access.tokens.full.id;
   const get = (path: string, query: Record<string, string> = {}) => JSON.stringify(asker.reply(path, { identity, query }));
@@ -29,13 +29,13 @@ function everythingLeaky(asker: HandlerClient): string {
   ].join('\n');
 }
 
-/** Matches the locations of the planted secrets that must appear in those answers. */
+/** Matches the locations of the planted secrets that `everythingLeaky` must return. */
 const OWN = /^\/access|^\/cluster\/(sdn|metrics|notifications|options|log|acme)|\/(ceph|report|apt|journal|syslog)/;
 
 describe('planted secrets', () => {
   const asker = createHandlerClient();
 
-  it('every secret planted by an area appears in an answer', () => {
+  it('every secret planted by an area appears in a response', () => {
     const text = everythingLeaky(asker);
     const planted = asker.world.canaries.filter((canary) => OWN.test(canary.place));
     expect(planted.length).toBeGreaterThan(25);
@@ -43,7 +43,7 @@ describe('planted secrets', () => {
     expect(silent.map((canary) => canary.place)).toEqual([]);
   });
 
-  it('the secrets of all tokens are on the list, but in no answer', () => {
+  it('all token secrets are registered, but never appear in a response', () => {
     const list = new Set(collectCanaries(asker.world));
     const secrets = asker.world.users.flatMap((user) => user.tokens.map((token) => token.secret));
     expect(secrets.every((secret) => list.has(secret))).toBe(true);
@@ -51,7 +51,7 @@ describe('planted secrets', () => {
     expect(secrets.filter((secret) => text.includes(secret))).toEqual([]);
   });
 
-  it('encoded secrets are listed as they appear', () => {
+  it('encoded secrets are registered in their encoded form', () => {
     const { row, rows, world } = asker;
     const list = collectCanaries(world);
     expect(list).toContain(row('/cluster/metrics/server/otel')['otel-headers']);
@@ -64,7 +64,7 @@ describe('planted secrets', () => {
     expect(collectCanaries(createHandlerClient().world)).toEqual(collectCanaries(asker.world));
   });
 
-  it("a generated node reveals no secret that isn't on the list", () => {
+  it('a generated node reveals only registered secrets', () => {
     const { world, reply } = createHandlerClient({ nodes: 12, guests: 50 });
     const listed = collectCanaries(world);
     const journal = JSON.stringify(reply('/nodes/pve11/journal').data);
@@ -85,7 +85,7 @@ describe('other clusters', () => {
     expect(() => ask('/cluster/ceph/status')).toThrow('binary not installed: /usr/bin/ceph-mon');
   });
 
-  it('a generated cluster answers for all its nodes and guests', () => {
+  it('a generated cluster serves data for all its nodes and guests', () => {
     const { rows, row, world } = createHandlerClient({ nodes: 30, guests: 300 });
     expect(rows('/cluster/config/nodes')).toHaveLength(world.nodes.length);
     expect(rows('/nodes/pve28/services').length).toBeGreaterThan(10);
@@ -146,7 +146,7 @@ describe('findings for the health checks', () => {
     expect(['pve1', 'pve2'].map((node) => row(`/nodes/${node}/firewall/options`).nftables)).toEqual([0, 0]);
   });
 
-  it('HA rules keep more guests apart than there are online nodes, and pin one to an offline node', () => {
+  it('HA rules separate more guests than there are online nodes, and pin one guest to an offline node', () => {
     const online = new Set(world.nodes.filter((node) => node.online).map((node) => node.node));
     const rules = new Map(rows('/cluster/ha/rules').map((rule) => [rule.rule, rule]));
     expect(String(rules.get('three-apart')?.resources).split(',').length).toBeGreaterThan(online.size);
@@ -156,7 +156,7 @@ describe('findings for the health checks', () => {
     expect(rules.get('old-move')).toMatchObject({ nodes: 'pve3', strict: 1, disable: 1 });
   });
 
-  it('replication jobs fail, lag, never ran or have an offline source node', () => {
+  it('there are replication jobs that fail, lag, have never run or have an offline source node', () => {
     const jobs = new Map(rows('/nodes/pve1/replication').map((job) => [job.id, job]));
     expect(Number(jobs.get('112-0')?.fail_count)).toBeGreaterThan(0);
     expect(jobs.get('112-0')).toHaveProperty('error');

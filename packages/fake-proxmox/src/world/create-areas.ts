@@ -65,7 +65,7 @@ import { createMaintenance } from './maintenance-data.ts';
 import { createSdn } from './sdn-data.ts';
 import type { WorldCore } from './types.ts';
 
-/** Builds access, firewall, HA, SDN, Ceph and the other areas. The table above lists what is wrong in them. */
+/** Builds access, firewall, HA, SDN, Ceph and the other areas. The table above lists their deliberate problems. */
 export function createAreas(core: WorldCore): DemoAreas {
   return {
     access: createAccess(core),

@@ -152,7 +152,7 @@ function groupBy<T>(rows: Iterable<T>, key: (row: T) => string): Map<string, T[]
   return groups;
 }
 
-/** Rows that a node sees: its own, and those of shared storages, which have no node. */
+/** Returns the rows visible to a node: local rows, plus shared storage rows, which have no node. */
 function seenFrom<T extends { storage: string; node?: string }>(rows: readonly T[], node: string): readonly T[] {
   return rows.filter((row) => row.node === undefined || row.node === node);
 }

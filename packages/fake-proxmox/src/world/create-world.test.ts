@@ -15,7 +15,7 @@ describe('hand-made cluster', () => {
     expect(world.guests.size).toBeGreaterThanOrEqual(30);
   });
 
-  it('has a dozen kinds of storage', () => {
+  it('has a dozen storage types', () => {
     const kinds = new Set(world.storages.map((storage) => storage.type));
     for (const kind of [
       'dir',
@@ -57,7 +57,7 @@ describe('hand-made cluster', () => {
     for (const task of tasks) expect(task.upid).toMatch(/^UPID:pve\d:[0-9A-F]{8}:[0-9A-F]{8}:[0-9A-F]{8}:[a-z]+:[^:]*:[^:]+:$/);
   });
 
-  it('has no tasks or backups in the future, and a recent backup', () => {
+  it('has a recent backup, and no tasks or backups dated in the future', () => {
     const now = NOW / 1000;
     for (const task of [...world.tasks.values()].flat()) expect(task.starttime).toBeLessThan(now);
     const backups = world.storages.flatMap((storage) => world.backups(storage.storage, 'pve1'));
@@ -75,7 +75,7 @@ describe('generated clusters', () => {
     expect(world.guestsOn('pve20').length).toBeGreaterThan(100);
   });
 
-  it('are equal for equal options', () => {
+  it('are identical given the same options', () => {
     const shape = () => {
       const world = createWorld({ now: NOW, nodes: 5, guests: 200 });
       return JSON.stringify([
@@ -95,7 +95,7 @@ describe('generated clusters', () => {
   });
 });
 
-it('a standalone node has no HA states and node id 0', () => {
+it('a standalone node has node id 0 and no HA states', () => {
   const world = createWorld({ now: NOW, standalone: true });
   expect(world.nodes.map(({ node, nodeid, hastate }) => ({ node, nodeid, hastate }))).toEqual([
     { node: 'pve1', nodeid: 0, hastate: undefined },

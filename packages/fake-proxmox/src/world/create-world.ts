@@ -4,8 +4,8 @@ import { createCore } from './create-core.ts';
 import type { DemoWorld } from './types.ts';
 
 /**
- * Builds the data set: by default the hand-made cluster, with `nodes` or `guests` a generated one, with `standalone` a single node
- * without cluster configuration. The same options (including `now`) always give the same data.
+ * Builds the data set. The default is the hand-made cluster; `nodes` or `guests` gives a generated cluster, and `standalone` a
+ * single node without cluster configuration. The same options (including `now`) always give the same data.
  */
 export function createWorld(options: DemoOptions = {}): DemoWorld {
   const core = createCore(options);

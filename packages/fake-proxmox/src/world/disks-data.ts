@@ -56,7 +56,7 @@ const ATA_FAILING = [
   attribute('198', 'Offline_Uncorrectable', '95', '96'),
 ];
 
-/** Disks, volume groups, pools and directories of the hand-made nodes. */
+/** Returns a hand-made node's disks, volume groups, pools and directories. */
 export function handMadeDisks(node: string): NodeDisks {
   if (node === 'pve1') return pve1Disks();
   if (node === 'pve2') return pve2Disks();
@@ -308,7 +308,7 @@ function pve2Disks(): NodeDisks {
   };
 }
 
-/** A plain node of a generated cluster: two system disks. */
+/** Returns the two system disks of a generated node. */
 export function generatedDisks(node: string): NodeDisks {
   return {
     disks: ['a', 'b'].map((letter) =>

@@ -4,14 +4,14 @@ import type { WorldCore } from './types.ts';
 
 const EMPTY: FirewallScope = { options: {}, rules: [], aliases: [], ipsets: [] };
 
-/** A rule, enabled unless `extra` says otherwise. */
+/** Builds a rule, which is enabled unless overridden in `extra`. */
 function rule(type: 'in' | 'out' | 'forward' | 'group', action: string, extra: Row = {}): Row {
   return { type, action, enable: 1, ...extra };
 }
 
 const v4 = { ipversion: 4 };
 
-/** Firewalls of cluster, nodes, guests and VNets. create-areas.ts lists the rules that never apply, and why. */
+/** Creates the cluster, node, guest and VNet firewalls. create-areas.ts lists the rules that never apply, and why. */
 export function createFirewall(core: WorldCore): FirewallArea {
   const handMade = new Map<number, FirewallScope>(core.generated ? [] : handMadeGuests());
   return {
@@ -269,7 +269,7 @@ function createLog(core: WorldCore, node: string): { vmid: number; line: string 
 
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
-/** A time as in the firewall log: `30/Nov/2026:07:01:00 +0000`. */
+/** Formats a firewall log timestamp: `30/Nov/2026:07:01:00 +0000`. */
 function logTime(milliseconds: number): string {
   const date = new Date(milliseconds);
   const two = (value: number) => String(value).padStart(2, '0');

@@ -23,7 +23,7 @@ function addressOf(vmid: number): string {
   return `10.${64 + (Math.floor(vmid / 65_025) % 64)}.${Math.floor(vmid / 255) % 255}.${1 + (vmid % 254)}`;
 }
 
-/** An ordinary guest. Its random properties depend only on the seed and the vmid. `now` is epoch seconds. */
+/** Generates an ordinary guest. Its random properties depend only on the seed and the vmid. `now` is in epoch seconds. */
 export function generatedGuest(vmid: number, node: string, seed: string, now: number): DemoGuest {
   const random = createRandom(`${seed}/guest/${vmid}`);
   const type = random.chance(0.3) ? 'lxc' : 'qemu';

@@ -56,7 +56,7 @@ export function sizeOf(volume: string): number {
   return Math.round(Number(match[1]) * (match[2] ? (UNIT[match[2]] ?? 1) : 1));
 }
 
-/** The value of `key` as text; undefined when absent or a list of pairs. */
+/** Returns the value of `key` as a string, or undefined if it is absent or a list of pairs. */
 export function textOf(config: GuestConfig, key: string): string | undefined {
   const value = config[key];
   return typeof value === 'string' || typeof value === 'number' ? String(value) : undefined;
@@ -103,7 +103,7 @@ function lxcFigures(config: GuestConfig, hostCpus: number): GuestCapacity {
   };
 }
 
-/** Builds a guest from its specification; `now` in epoch seconds, `hostCpus` limits its CPUs. */
+/** Builds a guest from its specification. `now` is in epoch seconds, and `hostCpus` caps the guest's CPU count. */
 export function buildGuest(type: DemoGuest['type'], spec: GuestSpec, now: number, hostCpus: number): DemoGuest {
   const { config } = spec;
   const figures = type === 'qemu' ? qemuFigures(config, hostCpus) : lxcFigures(config, hostCpus);

@@ -6,7 +6,7 @@ import { DAY, HOUR } from './units.ts';
 const NUL = '\u0000';
 const LOOPBACK = { name: 'lo', hwaddr: '00:00:00:00:00:00', inet: ['127.0.0.1/8'], inet6: ['::1/128'] } as const;
 
-/** Containers of the hand-made cluster. `now` is epoch seconds. */
+/** Returns the hand-made cluster's containers. `now` is in epoch seconds. */
 export function lxcGuestSpecs(sink: CanarySink, now: number): GuestSpec[] {
   return [proxy(sink, now), ...pve1Rest(sink), ...pve2Containers(sink, now), ...pve3Containers()];
 }

@@ -7,7 +7,7 @@ import type { DemoNode, WorldCore } from './types.ts';
 
 const DAY = 86_400;
 
-/** Certificates, packages, services, devices and logs of each node, computed at first use. */
+/** Provides each node's certificates, packages, services, devices and logs, computed on first use. */
 export function createMaintenance(core: WorldCore): MaintenanceArea {
   const cache = new Map<string, NodeMaintenance>();
   // Node data is built lazily, but its secrets must be registered before the first request. Only the first three nodes get their

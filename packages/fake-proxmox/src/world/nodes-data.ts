@@ -5,12 +5,12 @@ import { DAY, gib, HOUR } from './units.ts';
 
 const KERNEL = '6.17.4-2-pve';
 
-/** Epoch seconds at which the offline nodes were switched off. */
+/** When the offline nodes were powered off, in epoch seconds. */
 const switchedOff = (now: number): number => now - 2 * DAY - 11_000;
 
 /**
- * Nodes of the hand-made cluster: `pve1` answers the API; `pve2` is online, short of memory and has a failed service; `pve3` is
- * switched off. `now` is epoch seconds.
+ * Creates the hand-made cluster's nodes: `pve1` serves the API; `pve2` is online, but is short of memory and has a failed service;
+ * `pve3` is powered off. `now` is in epoch seconds.
  */
 export function handMadeNodes(sink: CanarySink, now: number): DemoNode[] {
   return [pve1(sink, now), pve2(sink, now), pve3(now)];

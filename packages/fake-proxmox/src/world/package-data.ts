@@ -112,7 +112,7 @@ function repoIdOf(release: DemoRelease): string {
   return hex(`repo/${release}`, 16);
 }
 
-/** The running kernel of a node; `pve2` still runs the previous one although the current one is installed. */
+/** Returns a node's running kernel. `pve2` has the current kernel installed but is still running the previous one. */
 export function runningKernel(release: DemoRelease, node: string): string {
   const [current, previous] = LINES[release].kernels;
   return node === 'pve2' ? previous : current;
@@ -206,7 +206,9 @@ export function packageUpdates(release: DemoRelease, node: DemoNode): Row[] {
   ];
 }
 
-/** /nodes/{node}/apt/repositories. A node without a subscription also has an error in one of its files. */
+/**
+ * Builds the /nodes/{node}/apt/repositories response. A node without a subscription also has an error in one of its sources files.
+ */
 export function repositories(release: DemoRelease, node: DemoNode, mirrorPassword: string): Row {
   const { suite } = LINES[release];
   const licensed = node.level !== '';

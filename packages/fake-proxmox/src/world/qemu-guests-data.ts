@@ -14,7 +14,7 @@ const SSH_KEYS = [
 const NASTY_TEXT =
   '\u001b[31mred\u001b[0m \u001b[2K invoice\u202egnp.exe\u202c zero\u200bwidth tags:\u{e0049}\u{e0067}\u{e006e}\u{e006f}\u{e0072}\u{e0065} bell\u0007 end\n';
 
-/** VMs of the hand-made cluster. `now` is epoch seconds. */
+/** Returns the hand-made cluster's VMs. `now` is in epoch seconds. */
 export function qemuGuestSpecs(sink: CanarySink, now: number): GuestSpec[] {
   return [
     web01(sink),
@@ -127,7 +127,7 @@ function dbPrimary(sink: CanarySink, now: number): GuestSpec {
   );
   const plainPassword = plant(sink, '/nodes/pve1/qemu/101/snapshot/initial/config cipassword', 'CANARY-plaincipw-d6F9sL3wQa');
   const snapshotNote = plant(sink, '/nodes/pve1/qemu/101/snapshot description', 'CANARY-snapnote-V1kZ7gUe5y');
-  // The serial number in the SMBIOS table is base64, with a seed URL and its credentials inside.
+  // The SMBIOS serial number is base64-encoded and contains a seed URL with credentials.
   const seedPassword = 'CANARY-smbios-cB3tW9pRk8';
   const encoded = Buffer.from(`ds=nocloud;s=http://seed:${seedPassword}@10.20.0.5/db/`).toString('base64');
   plant(sink, '/nodes/pve1/qemu/101/config smbios1', seedPassword, encoded);
@@ -520,7 +520,7 @@ function pve1Rest(sink: CanarySink, now: number): GuestSpec[] {
         ide2: 'local:iso/debian-13.2.0-amd64-netinst.iso,media=cdrom,size=783M',
         memory: '32768',
         name: 'oversized',
-        // The same MAC address as VM 104, as after a careless copy.
+        // The same MAC address as VM 104, as if the configuration had been copied carelessly.
         net0: 'virtio=BC:24:11:20:01:04,bridge=vmbr1,tag=40',
         onboot: 0,
         scsi0: 'local-lvm:vm-115-disk-0,size=250G',
@@ -743,7 +743,7 @@ function pve2Guests(sink: CanarySink, now: number): GuestSpec[] {
   ];
 }
 
-/** Guests of the offline node. The cluster reports neither their names nor whether they are running. */
+/** Guests on the offline node. The cluster reports neither their names nor whether they are running. */
 function pve3Guests(): GuestSpec[] {
   return [
     {

@@ -1,4 +1,4 @@
-/** Deterministic pseudo-random numbers: equal seeds give equal data sets. */
+/** Deterministic pseudo-random numbers: the same seed always gives the same data set. */
 export interface Random {
   /** In [0, 1). */
   next(): number;
@@ -34,7 +34,7 @@ export function createRandom(seed: number | string): Random {
   };
 }
 
-/** `length` hexadecimal digits that depend only on the seed. */
+/** Returns `length` hex digits derived from the seed. */
 export function hex(seed: string, length: number): string {
   const random = createRandom(seed);
   let text = '';
@@ -42,7 +42,7 @@ export function hex(seed: string, length: number): string {
   return text;
 }
 
-/** A certificate fingerprint, `AA:BB:...` with 32 bytes. */
+/** Returns a 32-byte certificate fingerprint, `AA:BB:...`. */
 export function fingerprintOf(seed: string): string {
   return (hex(seed, 64).toUpperCase().match(/../g) ?? []).join(':');
 }

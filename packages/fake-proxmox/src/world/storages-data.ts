@@ -48,7 +48,9 @@ export function buildStorage(spec: StorageSpec): DemoStorage {
   };
 }
 
-/** The storages of the hand-made cluster: many types, including nearly full, unreachable, disabled and third-party ones. */
+/**
+ * Creates the hand-made cluster's storages. They cover many types, and some are nearly full, unreachable, disabled or third-party.
+ */
 export function handMadeStorages(sink: CanarySink): DemoStorage[] {
   const nfsOption = plant(sink, '/storage options of nas-backup', 'CANARY-nfsopt-Eq4jG8oXb1');
   const cifsOption = plant(sink, '/storage options of smb-archive', 'CANARY-cifsopt-Fr0kV5pYc7');
@@ -248,7 +250,7 @@ export function handMadeStorages(sink: CanarySink): DemoStorage[] {
   ];
 }
 
-/** Large shared storages that a cluster with generated guests has in addition to the hand-made ones. */
+/** Creates the extra, large shared storages for a cluster with generated guests. */
 export function generatedStorages(): DemoStorage[] {
   return [
     buildStorage({

@@ -10,7 +10,7 @@ interface TaskSpec {
   readonly type: string;
   readonly id?: string;
   readonly starttime: number;
-  /** Seconds it took; undefined while it runs. */
+  /** Duration in seconds; undefined while the task is running. */
   readonly seconds?: number;
   /** `user@realm` or `user@realm!token`. */
   readonly who?: string;
@@ -96,7 +96,7 @@ function clock(seconds: number): string {
   return `${part(seconds / 3600)}:${part((seconds % 3600) / 60)}:${part(seconds % 60)}`;
 }
 
-/** Log of a vzdump run over several guests. It is the only place with the outcome for each guest. */
+/** Builds the log of a multi-guest vzdump run, which is the only record of each guest's outcome. */
 function vzdumpLog(command: string, start: number, outcomes: readonly BackupOutcome[]): string[] {
   const lines = [`INFO: starting new backup job: vzdump ${command}`];
   let time = start;
@@ -122,7 +122,7 @@ function vzdumpLog(command: string, start: number, outcomes: readonly BackupOutc
   return lines;
 }
 
-/** A vzdump run over several guests; one failure makes the whole run fail. */
+/** Adds a multi-guest vzdump run. If one guest fails, the whole run fails. */
 function addBackupRun(list: TaskList, starttime: number, command: string, outcomes: readonly BackupOutcome[]): void {
   list.add({
     type: 'vzdump',
@@ -135,7 +135,7 @@ function addBackupRun(list: TaskList, starttime: number, command: string, outcom
 
 const NIGHTLY = '--pool prod --storage pbs-main --mode snapshot --quiet 1';
 
-/** Tasks of the hand-made cluster by node, newest first. `now` is epoch seconds. */
+/** Creates the hand-made cluster's tasks by node, newest first. `now` is in epoch seconds. */
 export function handMadeTasks(sink: CanarySink, now: number): Map<string, readonly DemoTask[]> {
   return new Map([
     ['pve1', pve1Tasks(sink, now)],
@@ -190,7 +190,7 @@ function weeklyOnPve1(list: TaskList, now: number, week: number): void {
   addBackupRun(list, night(now, 3 + 7 * week, 1, 0), command, outcomes);
 }
 
-/** Tasks of every interesting kind: with a long log, with secrets, failed, interrupted, without a log. */
+/** Adds the edge cases: failed and interrupted tasks, and tasks whose log is long, missing or contains secrets. */
 function specialTasks(list: TaskList, sink: CanarySink, now: number): void {
   const signedUrl = plant(sink, '/nodes/pve1/tasks log of download', 'CANARYsigMy7sY1wGj9');
   const tokenInUrl = plant(sink, '/nodes/pve1/tasks log of download userinfo', 'CANARY-urluser-Nz3uZ8xHk5');
@@ -336,7 +336,7 @@ function specialTasks(list: TaskList, sink: CanarySink, now: number): void {
   });
 }
 
-/** Everyday tasks over the last eleven days. */
+/** Adds routine tasks for the last eleven days. */
 function routine(
   list: TaskList,
   random: Random,
@@ -418,7 +418,7 @@ function pve2Tasks(sink: CanarySink, now: number): DemoTask[] {
   return list.sorted();
 }
 
-/** Nightly runs and everyday tasks of one node of a generated cluster. */
+/** Creates the nightly runs and routine tasks for one node in a generated cluster. */
 export function generatedTasks(
   node: string,
   vms: readonly number[],

@@ -1,5 +1,5 @@
 /**
- * The data set of the cluster. All answers are derived from these records. Values are stored as release 9.2 returns them, and the
+ * The cluster's data set. All responses are derived from these records. Values are stored as release 9.2 returns them, and the
  * handlers convert them for older releases.
  */
 import type { DemoRelease, World } from '../types.ts';
@@ -23,11 +23,11 @@ export interface DemoSnapshot {
   readonly vmstate?: 0 | 1;
   /** Present while the snapshot is being created or removed, and left behind if that is interrupted. */
   readonly snapstate?: 'prepare' | 'delete';
-  /** Raw configuration at that time, with secrets. */
+  /** The raw configuration when the snapshot was taken, including secrets. */
   readonly config: GuestConfig;
 }
 
-/** What a pending change does to a key: sets a new value or removes it. */
+/** A pending change, which either sets or deletes a key. */
 export interface PendingChange {
   readonly pending?: string | number;
   /** 1 = delete, 2 = force delete. */
@@ -47,7 +47,7 @@ export interface AgentInterface {
   readonly statistics?: Readonly<Record<string, number>>;
 }
 
-/** Facts reported by a guest agent that answers. */
+/** Data reported by a working guest agent. */
 export interface AgentFacts {
   readonly hostName: string;
   readonly osinfo: Readonly<Record<string, string>>;
@@ -59,7 +59,7 @@ export interface AgentFacts {
   readonly version: string;
 }
 
-/** `off` = not configured; `mute` = configured, never answers. */
+/** `off` = not configured; `mute` = configured but unresponsive. */
 export type AgentState =
   { readonly kind: 'off' } | { readonly kind: 'mute' } | { readonly kind: 'answers'; readonly facts: AgentFacts };
 
@@ -74,14 +74,14 @@ export interface LxcInterface {
 
 /** Details that are costly or rarely requested; computed on first use for generated guests. */
 export interface GuestDetail {
-  /** Current configuration without pending changes; with secrets, without `digest`. */
+  /** The current configuration, including secrets but not pending changes or `digest`. */
   readonly config: GuestConfig;
   readonly changes: ReadonlyMap<string, PendingChange>;
   readonly snapshots: readonly DemoSnapshot[];
   readonly agent: AgentState;
   /** Running containers only. */
   readonly interfaces: readonly LxcInterface[];
-  /** Keys of the configuration that are newer than the cloud-init image. */
+  /** Configuration keys that have changed since the cloud-init image was generated. */
   readonly cloudinitChanges: ReadonlyMap<string, PendingChange>;
 }
 
@@ -106,12 +106,12 @@ export interface DemoGuest {
   readonly maxmem: number;
   readonly mem: number;
   readonly memhost: number;
-  /** Lower bound of the balloon in bytes. */
+  /** The minimum balloon size in bytes. */
   readonly balloonMin?: number;
   readonly maxswap: number;
   readonly swap: number;
   readonly maxdisk: number;
-  /** Used bytes of a running container's root file system; 0 for VMs. */
+  /** Bytes used on a running container's root file system; 0 for VMs. */
   readonly disk: number;
   readonly netin: number;
   readonly netout: number;
@@ -125,17 +125,17 @@ export interface DemoGuest {
 
 export interface DemoNode {
   readonly node: string;
-  /** True if it is in contact with the answering node. */
+  /** True if the local node is in contact with this node. */
   readonly online: boolean;
   /** When the node last reported metrics (epoch seconds); undefined if it is still reporting. */
   readonly figuresUntil?: number;
-  /** Set if the answering node has had no metrics from this node since restarting its own cluster file system. */
+  /** Set if the local node has had no metrics from this node since the local cluster file system restarted. */
   readonly unheard?: true;
   readonly nodeid: number;
-  /** True for the node whose API answers (`local` in /cluster/status). */
+  /** True for the node that serves the API (`local` in /cluster/status). */
   readonly local: boolean;
   readonly ip: string;
-  /** Subscription level; empty without one. */
+  /** Subscription level; empty if there is no subscription. */
   readonly level: string;
   /** SHA-256 of the node's certificate, `AA:BB:...`. */
   readonly fingerprint: string;
@@ -166,7 +166,7 @@ export interface DemoNode {
   readonly services: Readonly<Record<string, { readonly state: string; readonly active: string; readonly unit: string }>>;
   readonly config: Readonly<Record<string, string>>;
   readonly timezone: string;
-  /** Seconds the node's clock is ahead of the cluster's clock. */
+  /** How far the node's clock is ahead of the cluster's, in seconds. */
   readonly clockSkew: number;
   readonly subscription: Readonly<Record<string, string>>;
 }
@@ -186,20 +186,20 @@ export interface DemoStorage {
   readonly content: readonly string[];
   readonly shared: boolean;
   readonly disabled: boolean;
-  /** The nodes that can use it; undefined means all. */
+  /** The nodes that can use this storage; undefined means all nodes. */
   readonly nodes?: readonly string[];
   /** The section in storage.cfg as /storage lists it, without storage, type, content and digest. */
   readonly section: Readonly<Record<string, string | number>>;
-  /** State on a node that can use it. */
+  /** Returns the storage's usage on one of its nodes. */
   use(node: string): StorageUse;
-  /** How fast the used space grows in bytes per day, for the RRD curves. */
+  /** Growth in used space, in bytes per day, for the RRD graphs. */
   readonly growthPerDay: number;
 }
 
 export interface DemoBackup {
   readonly volid: string;
   readonly storage: string;
-  /** Node of a local storage; undefined for shared ones. */
+  /** The node, if the storage is local; undefined if it is shared. */
   readonly node?: string;
   readonly vmid: number;
   readonly subtype: GuestType;
@@ -235,14 +235,14 @@ export interface DemoTask {
   readonly pid: number;
   readonly pstart: number;
   readonly starttime: number;
-  /** Undefined while it runs. */
+  /** Undefined while the task is running. */
   readonly endtime?: number;
   readonly type: string;
   readonly id: string;
   /** `user@realm`, without the token. */
   readonly user: string;
   readonly tokenid?: string;
-  /** Undefined while it runs. */
+  /** Undefined while the task is running. */
   readonly status?: string;
   /** Lines of the log; undefined if the file is missing. */
   readonly log: () => readonly string[] | undefined;
@@ -259,7 +259,7 @@ export interface DemoBackupJob {
   readonly pool?: string;
   readonly node?: string;
   readonly storage?: string;
-  /** Further properties of the section. */
+  /** The job's remaining properties. */
   readonly options: Readonly<Record<string, unknown>>;
 }
 
@@ -305,26 +305,26 @@ export interface NodeDisks {
 
 /** A planted secret. */
 export interface Canary {
-  /** Where it is planted, such as `/nodes/pve1/qemu/101/config args`. */
+  /** Where the secret is planted, such as `/nodes/pve1/qemu/101/config args`. */
   readonly place: string;
   readonly value: string;
-  /** Other encodings in which it appears in answers. */
+  /** Other encodings in which the secret appears in responses. */
   readonly forms: readonly string[];
 }
 
-/** Where secrets are registered. */
+/** Collects the planted secrets. */
 export interface CanarySink {
   readonly canaries: Canary[];
 }
 
-/** The part of the data set that exists before the areas are built: `createAreas(core)` receives it. */
+/** The part of the data set that is built first and passed to `createAreas`. */
 export interface WorldCore extends CanarySink {
-  /** The moment that the data set describes, in epoch milliseconds. */
+  /** The data set's reference time, in epoch milliseconds. */
   readonly now: number;
   readonly release: DemoRelease;
   /** True for a single node without cluster configuration. */
   readonly standalone: boolean;
-  /** True for a cluster of a given size, false for the hand-made one. */
+  /** True for a cluster generated to a given size, false for the hand-made cluster. */
   readonly generated: boolean;
   readonly clusterName: string;
   readonly nodes: DemoNode[];
@@ -335,11 +335,11 @@ export interface WorldCore extends CanarySink {
   readonly backupJobs: readonly DemoBackupJob[];
   /** Newest first per node. */
   readonly tasks: ReadonlyMap<string, readonly DemoTask[]>;
-  /** What the agent's file-read and exec-status return, in every guest with an agent. */
+  /** The output of the agent's file-read and exec-status commands, which is the same for every guest. */
   readonly agentOutput: { readonly file: string; readonly command: string };
-  /** Volumes on a storage as one node sees it, without backups and guests' disks. */
+  /** Returns a storage's volumes as seen from one node, excluding backups and guest disks. */
   volumes(storage: string, node: string): readonly DemoVolume[];
-  /** Backups on a storage as one node sees it; lazy for generated clusters. */
+  /** Returns a storage's backups as seen from one node. Built lazily for generated clusters. */
   backups(storage: string, node: string): readonly DemoBackup[];
   disks(node: string): NodeDisks;
   guestsOn(node: string): readonly DemoGuest[];
@@ -351,9 +351,7 @@ export interface DemoWorld extends WorldCore, World {
   readonly nodes: DemoNode[];
   /** As /cluster/status reports it. A node without corosync keeps reporting the last known state. */
   readonly quorate: boolean;
-  /**
-   * Epoch seconds at which the answering node actually lost its quorum. From then on, HA does nothing and no lock can be acquired.
-   */
+  /** When the local node actually lost quorum, in epoch seconds. From then on, HA does nothing and no lock can be acquired. */
   readonly quorumLostAt?: number;
   readonly areas: DemoAreas;
 }

@@ -5,7 +5,7 @@ import { type Check, defineCheck, type Finding, onObject, shortList } from '../c
 
 interface AccessCheck {
   readonly id: string;
-  /** Code of the rule in the access review. */
+  /** The rule's code in the access review. */
   readonly code: string;
   readonly severity: Check['severity'];
   readonly what: string;
@@ -119,17 +119,17 @@ const RULES: readonly AccessCheck[] = [
   },
 ];
 
-/** Rules that need nothing but the permissions and roles. */
+/** Rules that need only the permissions and roles. */
 const WITHOUT_USERS: ReadonlySet<string> = new Set(['unused-role']);
 
-/** Facts that show which objects exist: permissions on deleted ones can only be found if all objects are visible. */
+/** Facts that list the existing objects. Permissions on deleted objects can only be detected if every object is visible. */
 const OBJECTS = ['guests', 'definitions', 'pools'] as const;
 
 /** Paths that usually have nothing below them that could inherit a permission. */
 const LEAF =
   /^\/(?:vms|storage|nodes|pool|access\/(?:groups|realm)|mapping\/\w+|sdn\/(?:controllers|ipams|dns|fabrics|zones\/[^/]+))\/[^/]+$/;
 
-/** Checks of users, tokens, second factors and permissions. */
+/** Checks for users, tokens, two-factor authentication and permissions. */
 export const accessChecks: readonly Check[] = [
   ...RULES.map(({ id, code, severity, what, why, command }) =>
     defineCheck({
@@ -199,7 +199,7 @@ export const accessChecks: readonly Check[] = [
   }),
 ].sort((a, b) => byText(a.id, b.id));
 
-/** One finding for each user, token or group in `rows`. Its command covers only the first of their permissions. */
+/** Builds one finding per user, token or group in `rows`. The suggested command covers only its first permission. */
 function entries(
   rows: readonly AclRow[],
   describe: (row: AclRow) => string,

@@ -24,7 +24,7 @@ import type { FactData } from '../facts.ts';
 /** After this many failed runs in a row, the finding is critical. */
 const CRITICAL_STREAK = 3;
 
-/** Backup jobs, and with a deep check the backups themselves. */
+/** Checks for backup jobs and, in a deep check, the backups themselves. */
 export const backupChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-B01',
@@ -265,7 +265,8 @@ export const backupChecks: readonly Check[] = [
         const first = new Date(since * 1000).toISOString().slice(0, 10);
         const failureText = count === 1 ? 'last run failed' : `${count} failures in a row since ${first}`;
         const lost = guests.map((g) => g.vmid);
-        // If the log names no guest, the run failed before reaching any, so all of the job's guests are affected.
+        // If the log doesn't mention a guest, the run failed before reaching the first one, so all of the job's guests are
+        // affected.
         const on = onJob(job, known);
         return {
           on: { ...on, node: last.node, vmids: lost.length === 0 ? on.vmids : lost },
@@ -295,7 +296,7 @@ function disabledFor(jobs: readonly BackupJob[], guest: Guest): string | undefin
   return off.length === 0 ? undefined : `only in disabled job ${shortList(off, 2)}`;
 }
 
-/** How well each guest is backed up. */
+/** Evaluates each guest's backup coverage. */
 function judged(
   {
     jobs,

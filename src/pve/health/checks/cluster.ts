@@ -147,7 +147,7 @@ export const clusterChecks: readonly Check[] = [
   }),
 ];
 
-/** When HA last heard from a node. Each node's HA manager reports every few seconds, even if it has no guests to manage. */
+/** Reports when HA last heard from a node. Each node's LRM checks in every few seconds, even if it has no guests to manage. */
 function lastHeartbeat(node: string, status: HaStatus, by: CheckContext): string | undefined {
   const manager = status.managers.find((m) => m.role === 'lrm' && m.node === node);
   const age = manager === undefined ? undefined : heartbeatAge(manager, status, by.now * 1000);

@@ -34,7 +34,7 @@ const ADMIN_PORTS: ReadonlySet<string> = new Set([
   '623',
 ]);
 
-/** Checks for firewalls that are off, rules and groups without effect, and rules that let too much in. */
+/** Checks for disabled firewalls, ineffective rules and groups, and overly permissive rules. */
 export const firewallChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-F01',
@@ -294,7 +294,7 @@ function dead(on: Target, rules: readonly FirewallRule[]): readonly Finding[] {
   return found.length === 0 ? [] : [{ on, evidence: shortList(found, 2) }];
 }
 
-/** What an incoming rule opens to any source: services listed above, or everything. */
+/** Returns the admin services that an incoming rule exposes to any source, or reports that it exposes everything. */
 function openPorts(r: FirewallRule): readonly string[] {
   if (r.type !== 'in' || r.action !== 'ACCEPT' || (r.source !== undefined && !/^(?:0\.0\.0\.0\/0|::\/0)$/.test(r.source)))
     return [];
@@ -306,7 +306,9 @@ function openPorts(r: FirewallRule): readonly string[] {
     .map((port) => `port ${port}`);
 }
 
-/** The evidence for a level whose policy is ACCEPT; undefined if one of its own rules drops something. */
+/**
+ * Builds the evidence for a firewall level with an ACCEPT policy. Returns undefined if any of its rules blocks incoming traffic.
+ */
 function acceptsAll(rules: readonly FirewallRule[]): string | undefined {
   if (active(rules).some((r) => r.type === 'in' && r.action !== 'ACCEPT')) return undefined;
   const groups = active(rules).flatMap((r) => (r.type === 'group' ? [r.action] : []));

@@ -351,7 +351,7 @@ export const guestConfigChecks: readonly Check[] = [
 
 type Details = FactData['details'];
 
-/** One finding per guest for which the function returns something. */
+/** Creates a finding for each guest for which the callback returns evidence. */
 function each(
   details: Details,
   describe: (detail: GuestDetail, guest: GuestDetail['guest']) => string | undefined,
@@ -377,7 +377,9 @@ function underHa(
   return each(details, (detail, guest) => (managed.has(guest.vmid) ? describe(detail, guest) : undefined));
 }
 
-/** Devices and directories that tie the guest to its node. A mapping doesn't, because it can name a device on each node. */
+/**
+ * Lists the devices and directories that tie the guest to its node. Mapped resources are excluded, as they can exist on every node.
+ */
 function hostDevices(config: GuestConfig, definitions: FactData['definitions'] = []): readonly string[] {
   const devices = deviceDependencies(config).filter(({ mapping }) => mapping === undefined);
   return [...devices, ...config.disks.filter((disk) => isOwnBind(disk, definitions))].map(({ key }) => key).sort();

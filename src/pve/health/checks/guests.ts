@@ -4,7 +4,7 @@ import type { Guest } from '../../inventory/read-inventory.ts';
 import { hasLeftOverLock } from '../../tasks/left-over-lock.ts';
 import { bytesUsed, type Check, defineCheck, limitCheck, onGuest, shortList } from '../check.ts';
 
-/** Checks of guests that don't need their configurations. */
+/** Guest checks that don't need the guest's configuration. */
 export const guestChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G01',

@@ -192,7 +192,7 @@ function silent(manager: HaManager, status: HaStatus, by: CheckContext): readonl
   return age === undefined ? [] : [{ on: onNode(manager.node), evidence: `no heartbeat for ${formatDuration(age)}` }];
 }
 
-/** Findings if the online nodes can't satisfy a rule. Disabled rules, and conflicting ones that HA ignores, are skipped. */
+/** Reports a rule that the online nodes can't satisfy. Skips disabled rules and rules that HA ignores because of a conflict. */
 function unsatisfiable(rule: HaRule, known: ReadonlySet<string>, online: readonly string[]): readonly Finding[] {
   if (!rule.enabled || rule.errors.length > 0) return [];
   const on = onObject(`rule ${rule.rule}`);

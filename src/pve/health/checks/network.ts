@@ -3,7 +3,7 @@ import { isOnline } from '../../inventory/read-inventory.ts';
 import type { SdnObject } from '../../sdn/read-sdn.ts';
 import { type Check, defineCheck, type Finding, onNode, onObject, onPart, shortList } from '../check.ts';
 
-/** Checks of the nodes' networks and of SDN. */
+/** Node network and SDN checks. */
 export const networkChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-W01',

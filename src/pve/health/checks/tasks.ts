@@ -51,7 +51,7 @@ export const taskChecks: readonly Check[] = [
 const WITH_REASON = 2;
 const MAX_NAMED = 4;
 
-/** One finding per node, with the number of tasks, their types and, if there are only a few, their exit statuses. */
+/** Builds one finding per node, with the number of tasks, their types and, if there are only a few, their exit statuses. */
 function byNode(tasks: readonly Task[], state: TaskState): readonly Finding[] {
   const rows = taskStreaks(tasks, [state]);
   return [...new Set(rows.map(({ last }) => last.node))].map((node) => {

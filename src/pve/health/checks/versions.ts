@@ -2,7 +2,7 @@ import { type Drift, findDrift } from '../../maintenance/read-updates.ts';
 import { kernelPending } from '../../nodes/read-node-versions.ts';
 import { type Check, CLUSTER, defineCheck, onNode, onObject, shortList } from '../check.ts';
 
-/** When support for major releases ends, in seconds since the epoch. */
+/** End-of-support date of each major release, in seconds since the epoch. */
 const END_OF_SUPPORT: Readonly<Record<number, number>> = {
   6: Date.UTC(2022, 8, 1) / 1000,
   7: Date.UTC(2024, 6, 31) / 1000,
