@@ -6,12 +6,12 @@ import type { Answer, Rendered, RenderOptions } from './answer.ts';
 import { buildUpTo, fitToBudget, type Part } from './budget.ts';
 import { portion, shorten } from './cut.ts';
 import { coverageReason, groupHidden, groupProblems, type HiddenGroup, type ProblemGroup } from './gap-groups.ts';
+import { truncationNotice, unfinishedNotice } from './notices.ts';
 import { describeProgress, type Progress, progressOf } from './page.ts';
 import { type NamedColumn, pagedTable, type Row, type Section } from './sections.ts';
 import type { Kind } from './spec.ts';
 import { columnKey, sectionKey } from './structured-shape.ts';
 import { isAbsent, isoTime, textItems } from './units.ts';
-import { truncationNotice, unfinishedNotice } from './words.ts';
 
 /** Length limits for the strings in a row, longest first. The first one that makes the row short enough is used. */
 const TEXT_CAPS = [1000, 300, 100, 40, 16, 6] as const;

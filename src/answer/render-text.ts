@@ -5,6 +5,7 @@ import type { Answer, RenderOptions } from './answer.ts';
 import { buildUpTo, fitToBudget, type Part } from './budget.ts';
 import { firstFitting, portion, shorten } from './cut.ts';
 import { countKinds, coverageReason, groupHidden, groupProblems, hiddenText, manyClusters, problemText } from './gap-groups.ts';
+import { redactionNotice, truncationNotice, unfinishedNotice } from './notices.ts';
 import { describeProgress, type Page, type Progress, progressOf } from './page.ts';
 import {
   type EntriesSection,
@@ -16,7 +17,6 @@ import {
   type TableSection,
 } from './sections.ts';
 import { formatCell, isAbsent } from './units.ts';
-import { redactionNotice, truncationNotice, unfinishedNotice } from './words.ts';
 
 /** Longer cells are truncated. */
 export const MAX_CELL_CHARS = 200;

@@ -3,9 +3,9 @@ import { type EndpointPath, isRelayed } from './endpoints.ts';
 import { ApiError } from './errors.ts';
 import type { RawAnswer, Sender } from './get.ts';
 import { rawOf, rowsOf, textOf } from './lenient.ts';
-import { isMajority, nodeVisibility } from './sight.ts';
 import type { Targets } from './targets.ts';
 import { TransportError, timeoutError } from './transport-error.ts';
+import { isMajority, nodeVisibility } from './visibility.ts';
 import { TIMED_OUT, within } from './within.ts';
 
 /** After this many milliseconds without a response, the entry node and the node it relays to are checked. */

@@ -1,7 +1,7 @@
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect, test } from 'vitest';
-import { openTcpProxy } from '../../test/support/door.ts';
 import { openHarness } from '../../test/support/harness.ts';
+import { openTcpProxy } from '../../test/support/tcp-proxy.ts';
 
 test('connections are kept alive, even after a relayed response with `Connection: close`', async () => {
   const demo = await startDemoCluster({ authDelayMs: 0 });

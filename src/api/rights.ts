@@ -1,10 +1,10 @@
+import { awaitAll } from './await-all.ts';
 import type { EndpointPath, PathParams, QueryOf } from './endpoints.ts';
 import { toApiError } from './errors.ts';
 import { boolOf, commaList, listOf, rawOf, textOf } from './lenient.ts';
 import type { Privilege } from './privileges.ts';
 import { type Gaps, type Hidden, NO_GAPS } from './reading.ts';
 import type { ApiResponse, Session } from './session.ts';
-import { awaitAll } from './together.ts';
 
 /** Maps each privilege held on a path to whether it propagates. */
 export type HeldPrivileges = ReadonlyMap<string, boolean>;

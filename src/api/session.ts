@@ -12,7 +12,7 @@ import { boolOf, numberOf, rawOf, rowsOf, textOf } from './lenient.ts';
 import type { Link } from './link.ts';
 import { atLeast, parseRelease, type Release } from './release.ts';
 import { fillPath } from './segments.ts';
-import { isMajority, nodeVisibility } from './sight.ts';
+import { isMajority, nodeVisibility } from './visibility.ts';
 
 /**
  * How long responses are cached, in milliseconds. Responses from other endpoints are shared only while the request is in flight.

@@ -1,4 +1,4 @@
-import { missingText, reachText } from '../pve/access/token-words.ts';
+import { missingText, reachText } from '../pve/access/token-text.ts';
 import { VERSION } from '../server/version.ts';
 import type { ClusterReport } from './check-cluster.ts';
 import { verdictOf, worstExit } from './check-verdict.ts';

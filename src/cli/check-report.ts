@@ -2,7 +2,7 @@ import { formatDuration, formatTime } from '../answer/units.ts';
 import type { Excess, TokenAccess } from '../pve/access/token-access.ts';
 import type { OwnerFacts } from '../pve/access/token-areas.ts';
 import type { Grant } from '../pve/access/token-grants.ts';
-import { expiryText, missingText, pathsText, reachText } from '../pve/access/token-words.ts';
+import { expiryText, missingText, pathsText, reachText } from '../pve/access/token-text.ts';
 import type { ClusterReport, Failure, TargetReport } from './check-cluster.ts';
 import { verdictOf } from './check-verdict.ts';
 import { EXIT } from './exit-codes.ts';

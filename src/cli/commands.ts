@@ -6,8 +6,8 @@ import { UnusableFile } from './clients/backup-and-write.ts';
 import type { DemoFlags } from './demo.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import type { HttpTokenFlags } from './http-token.ts';
-import { addViewCommands } from './look-commands.ts';
 import { addShellCommands } from './shell-commands.ts';
+import { addViewCommands } from './view-commands.ts';
 
 const ROLES = ['auditor', 'noacl', 'scoped', 'full', 'backup-one', 'blind-one', 'logs'];
 

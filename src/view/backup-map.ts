@@ -1,7 +1,7 @@
 import { type Answer, answerOf, emptyMessage, number, type Reply, type Row, rows, text, texts } from './answers.ts';
+import { byName, thousands } from './format.ts';
 import { part, partOf, route, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { byName, thousands } from './words.ts';
 
 /** Up to this many guests are drawn as cells labelled with their vmids. With more, each node is drawn as a block of squares. */
 const LABELLED = 60;

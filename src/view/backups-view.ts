@@ -13,11 +13,11 @@ import {
   time,
 } from './answers.ts';
 import { backupHeading, backupKind, backupMap, isMany, KINDS } from './backup-map.ts';
+import { capital, count, dayMonth, thousands } from './format.ts';
 import { headerOf } from './not-seen.ts';
 import { guestLink, link, missing, part, partOf, route, type ViewContext } from './parts.ts';
 import { table } from './table.ts';
 import { type Child, type Element, HIDDEN, h } from './tree.ts';
-import { capital, count, dayMonth, thousands } from './words.ts';
 
 const DAY = 86_400;
 /** Maximum number of nodes shown; the others are only counted. */

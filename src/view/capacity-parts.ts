@@ -1,10 +1,10 @@
 import { formatBytes } from '../answer/units.ts';
 import { emptyMessage, items, number, type Question, type Replies, type Row, record, rows, text, texts } from './answers.ts';
+import { byName, count, roughDuration, shortList } from './format.ts';
 import { headerOf } from './not-seen.ts';
 import { bar, link, part, partOf, route, type ViewContext } from './parts.ts';
 import { table, used } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { byName, count, roughDuration, shortList } from './words.ts';
 
 const MAX_ROWS = 8;
 

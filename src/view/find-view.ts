@@ -1,9 +1,9 @@
 import { answerOf, emptyMessage, type Question, type Replies, type Row, rows, text, texts } from './answers.ts';
+import { thousands } from './format.ts';
 import { headerOf } from './not-seen.ts';
 import { guestLink, link, missing, route, type ViewContext } from './parts.ts';
 import { table, used } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { thousands } from './words.ts';
 
 /** Maximum number of rows shown. The rest can be found by searching or by listing a single node. */
 const MAX_ROWS = 300;

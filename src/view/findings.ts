@@ -1,6 +1,6 @@
 import { type Row, text, texts } from './answers.ts';
+import { capital, shortList } from './format.ts';
 import { type Element, h } from './tree.ts';
-import { capital, shortList } from './words.ts';
 
 const MARKS: Readonly<Record<string, string>> = { critical: 'x', warning: 's', info: 'o' };
 

@@ -14,13 +14,13 @@ import {
 } from './answers.ts';
 import { dayCells } from './backups-view.ts';
 import { findingList } from './findings.ts';
+import { count } from './format.ts';
 import { seriesPanels, seriesQuestions } from './metrics-view.ts';
 import { headerOf } from './not-seen.ts';
 import { link, missing, part, partOf, route, type ViewContext } from './parts.ts';
 import { table } from './table.ts';
 import { taskName } from './tasks-part.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { count } from './words.ts';
 
 export function guestQuestions(vmid: number): Readonly<Record<string, Question>> {
   return {

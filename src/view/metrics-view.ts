@@ -1,10 +1,10 @@
 import { formatBytes, formatDuration, formatRate } from '../answer/units.ts';
 import { answerOf, emptyMessage, number, type Question, type Replies, type Row, rows, text, time } from './answers.ts';
 import { chart } from './chart.ts';
+import { capital, dateTime } from './format.ts';
 import { headerOf } from './not-seen.ts';
 import { link, missing, route, type ViewContext, waiting } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { capital, dateTime } from './words.ts';
 
 const FRAMES = ['hour', 'day', 'week', 'month', 'year'] as const;
 /** How far back to list tasks. Longer time frames show no tasks, because clusters don't keep them that long. */

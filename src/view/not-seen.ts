@@ -1,7 +1,7 @@
 import { type Answer, answersIn, items, number, type Replies, type Row, record, rows, text, texts } from './answers.ts';
+import { count, shortList } from './format.ts';
 import { readAt, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { count, shortList } from './words.ts';
 
 interface Unseen {
   readonly kind: 'node' | 'storage' | 'other';

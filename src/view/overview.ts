@@ -2,12 +2,12 @@ import { answerOf, emptyMessage, number, type Question, type Replies, type Row, 
 import { backupsPart } from './backup-map.ts';
 import { nodesPart, storagePart } from './capacity-parts.ts';
 import { findingList, severityMark } from './findings.ts';
+import { count, thousands } from './format.ts';
 import { headerOf } from './not-seen.ts';
 import { guestLink, missing, part, partOf, type ViewContext } from './parts.ts';
 import { table, used } from './table.ts';
 import { tasksPart } from './tasks-part.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { count, thousands } from './words.ts';
 
 const MAX_ROWS = 8;
 

@@ -1,7 +1,7 @@
 /** Building blocks shared by all views. */
 import { type Answer, answerOf, answersIn, number, type Replies, type Reply, type Row, text, time } from './answers.ts';
+import { dateTime } from './format.ts';
 import { type Child, type Element, HIDDEN, h } from './tree.ts';
-import { dateTime } from './words.ts';
 
 /** Where a view is drawn. */
 export interface ViewContext {

@@ -3,11 +3,11 @@ import { type Comparison, compareFindings, type KnownFinding } from '../pve/heal
 import { type Answer, answerOf, items, type Replies, type Row, record, rows, text, texts, time } from './answers.ts';
 import { backupQuestions, backupsBody } from './backups-view.ts';
 import { severityMark } from './findings.ts';
+import { count, dateTime } from './format.ts';
 import { counts, drawOverview, OVERVIEW, verdict } from './overview.ts';
 import { page } from './page.ts';
 import { part, type ViewContext } from './parts.ts';
 import { type Child, type Element, h, toHtml } from './tree.ts';
-import { count, dateTime } from './words.ts';
 
 /** The overview's tool calls, with its backup call replaced by the per-day one, which returns a superset of the data. */
 export const REPORT = { ...OVERVIEW, ...backupQuestions(undefined) };

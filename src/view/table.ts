@@ -1,7 +1,7 @@
 import { number, type Row } from './answers.ts';
+import { thousands } from './format.ts';
 import { bar } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { thousands } from './words.ts';
 
 /** A column: its heading, a function that renders its cells, and CSS classes such as `n` for numbers. */
 export type Column = readonly [heading: Child, cell: (row: Row) => Child, kind?: string];

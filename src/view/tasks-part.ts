@@ -1,7 +1,7 @@
 import { emptyMessage, number, type Reply, type Row, rows, text, time } from './answers.ts';
+import { capital, count } from './format.ts';
 import { part, partOf, type ViewContext } from './parts.ts';
 import { type Child, type Element, HIDDEN, h } from './tree.ts';
-import { capital, count } from './words.ts';
 
 const DAY = 86_400;
 const DAYS = 14;

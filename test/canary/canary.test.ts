@@ -9,8 +9,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Secret } from '../../src/redact/secret.ts';
 import type { ToolOutcome } from '../../src/tool/run-tool.ts';
 import { coveredTools, type Examples, examplesFor, examplesOf } from '../support/examples.ts';
-import { encodingsOf } from '../support/forms-of.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
+import { encodingsOf } from '../support/secret-encodings.ts';
 
 /** Uses HTTPS, because some errors arise at the connection level. */
 let demo: DemoCluster;

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { representatives } from '../support/combinations.ts';
 import { worldOf } from '../support/demo-world.ts';
 import { coveredTools, examplesFor, examplesOf } from '../support/examples.ts';
-import { encodingsOf } from '../support/forms-of.ts';
+import { encodingsOf } from '../support/secret-encodings.ts';
 import { serverEnv, spawnRaw } from '../support/server-process.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });

@@ -6,9 +6,9 @@ import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import type { DemoRole } from 'fake-proxmox/types.ts';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { normalizeCursors } from '../support/normalize-cursors.ts';
 import { cursorOf } from '../support/read-answer.ts';
 import { DIST, runCli, runCliInProcess } from '../support/run-cli.ts';
-import { normalizeCursors } from '../support/steady-cursors.ts';
 
 let demo: DemoCluster;
 let folder: string;

@@ -1,9 +1,9 @@
 /** Runs every health check against hand-written facts. Each check must report real problems and ignore near misses. */
 import { describe, expect, test } from 'vitest';
 import { HEALTH_THRESHOLDS } from '../../src/config/health-thresholds.ts';
-import { canConcernGuest, isClusterWide } from '../../src/pve/health/asked-checks.ts';
 import { healthChecks } from '../../src/pve/health/catalog.ts';
 import { AREAS, type Check, checkContext } from '../../src/pve/health/check.ts';
+import { canConcernGuest, isClusterWide } from '../../src/pve/health/select-checks.ts';
 import { factsOf, type GivenFacts, NOW } from '../support/health-facts.ts';
 import { clusterCases } from './cases-cluster.ts';
 import { dataCases } from './cases-data.ts';

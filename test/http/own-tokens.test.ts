@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { demoClusterSettings } from '../../src/cli/demo-settings.ts';
 import { settingsFor } from '../support/harness.ts';
 import { authFile, bearer, callTool, openHttp, post, settingsForAll, type TestServer, type ToolAnswer } from '../support/http.ts';
+import { normalizeCursors } from '../support/normalize-cursors.ts';
 import { cursorOf } from '../support/read-answer.ts';
-import { normalizeCursors } from '../support/steady-cursors.ts';
 
 /** Enough calls to ensure that both identities always have requests in flight or cached at the same time. */
 const AT_ONCE = 200;

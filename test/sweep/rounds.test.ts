@@ -1,7 +1,7 @@
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, expect, test } from 'vitest';
 import { openHarness } from '../support/harness.ts';
-import { recordRounds } from '../support/in-rounds.ts';
+import { recordRounds } from '../support/record-rounds.ts';
 
 const { cluster, rounds } = recordRounds(await createLocalCluster({ authDelayMs: 0 }));
 const opened: { close(): Promise<void> }[] = [];

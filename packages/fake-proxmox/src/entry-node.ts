@@ -2,11 +2,11 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
-import { openNodeListener } from './door.ts';
 import { applyConnectionFault } from './fault-effects.ts';
 import { createRequestCounter } from './keep-alive.ts';
+import { openNodeListener } from './node-listener.ts';
 import type { BrokenParts } from './outages/outages.ts';
-import { brokenPart } from './outages/sight.ts';
+import { brokenPart } from './outages/visibility.ts';
 import { plainReply, type Reply } from './reply.ts';
 import { type ParamValue, type ParamValues, parseForm, parseTarget } from './request-target.ts';
 import type { Outcome, Responder } from './respond.ts';

@@ -1,5 +1,5 @@
 import { OUTAGES, type OutageName } from './outages/outages.ts';
-import type { ActiveOutage } from './outages/sight.ts';
+import type { ActiveOutage } from './outages/visibility.ts';
 import type { Fault } from './types.ts';
 
 export interface FaultSwitch {

@@ -4,7 +4,7 @@ import { knownTokenOf } from './authenticate.ts';
 import type { ReleaseFacts } from './facts.ts';
 import { faultReply, statusOnConnection } from './fault-effects.ts';
 import { createFaultBoard, type FaultBoard } from './faults.ts';
-import type { ActiveOutage } from './outages/sight.ts';
+import type { ActiveOutage } from './outages/visibility.ts';
 import { bareReply, type Reply } from './reply.ts';
 import type { DemoRelease, Fault, LoggedRequest, World } from './types.ts';
 

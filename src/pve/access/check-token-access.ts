@@ -4,7 +4,7 @@ import { readTokenAccess } from './read-token.ts';
 import type { TokenAccess } from './token-access.ts';
 import type { AreaAccess } from './token-areas.ts';
 import type { Grant } from './token-grants.ts';
-import { expiryText, missingText, reachText, tokenHeadline } from './token-words.ts';
+import { expiryText, missingText, reachText, tokenHeadline } from './token-text.ts';
 
 export const checkTokenAccess = defineTool({
   name: 'check_token_access',

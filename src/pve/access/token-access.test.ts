@@ -3,7 +3,7 @@ import type { Release } from '../../api/release.ts';
 import { type AclRow, type HeldPrivileges, parsePermissions } from '../../api/rights.ts';
 import { assessToken, excessOf, type TokenAccess } from './token-access.ts';
 import { areasOf, effectOf, type OwnerFacts, type Reach, type Read, type TokenFacts } from './token-areas.ts';
-import { missingText, tokenHeadline } from './token-words.ts';
+import { missingText, tokenHeadline } from './token-text.ts';
 
 const NINE: Release = { major: 9, minor: 2, text: '9.2.11' };
 const EIGHT: Release = { major: 8, minor: 4, text: '8.4.1' };

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { shellQuoted } from '../../answer/shell-word.ts';
 import type { AclRow, HeldPrivileges } from '../../api/rights.ts';
 import { aclArguments } from './access-review.ts';
-import { effectiveRoles, type Principal } from './role-in-effect.ts';
+import { effectiveRoles, type Principal } from './effective-roles.ts';
 import { type AreaAccess, isAudit, type ReadAccess, type TokenFacts } from './token-areas.ts';
 
 /** Commands that an administrator can run to give the token more access. This program never runs them. */

@@ -25,7 +25,7 @@ import {
   restorableOf,
   UNKNOWN_SCHEDULE,
 } from './coverage.ts';
-import { guestsWithoutJob } from './in-no-job.ts';
+import { guestsWithoutJob } from './guests-without-job.ts';
 import { readBackupRuns } from './read-backup-runs.ts';
 import {
   type ClusterBackups,

@@ -5,7 +5,7 @@ import type { Call } from '../../api/call.ts';
 import { attempt, errorOf, mergeGaps, NO_GAPS, optional, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { type Inventory, onlineNodes, readInventory } from '../inventory/read-inventory.ts';
-import { absentAnswer } from './ceph-words.ts';
+import { absentAnswer } from './absent-answer.ts';
 import {
   type CephCheck,
   type CephPool,

@@ -8,7 +8,7 @@ import { noSuch } from '../../tool/no-such.ts';
 import { node } from '../../tool/params.ts';
 import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../inventory/read-inventory.ts';
 import { requireNode } from '../inventory/resolve.ts';
-import { absentAnswer } from './ceph-words.ts';
+import { absentAnswer } from './absent-answer.ts';
 import { type CephOsd, readCephOsds } from './read-ceph.ts';
 import { type CephOsdDetail, readCephOsdDetail } from './read-ceph-details.ts';
 

@@ -7,7 +7,7 @@ import { defineTool } from '../../tool/define-tool.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { guest } from '../../tool/params.ts';
 import { resolveValue } from '../../tool/synonyms.ts';
-import { guestTitle } from '../guests/guest-words.ts';
+import { guestTitle } from '../guests/guest-text.ts';
 import { parseIpRange } from '../inventory/ip-ranges.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
 import { requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';

@@ -13,7 +13,7 @@ import type { Guest } from '../inventory/read-inventory.ts';
 import { requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';
 import type { GuestDisk } from './guest-disks.ts';
 import type { GuestNic } from './guest-nics.ts';
-import { guestTitle } from './guest-words.ts';
+import { guestTitle } from './guest-text.ts';
 import { hasCloudInit } from './read-cloud-init.ts';
 import {
   ENVIRONMENT_HINT,

@@ -4,7 +4,7 @@ import { defineTool } from '../../tool/define-tool.ts';
 import { guest } from '../../tool/params.ts';
 import { requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';
 import { nicColumns, nicRow } from './get-guest-config.ts';
-import { guestTitle } from './guest-words.ts';
+import { guestTitle } from './guest-text.ts';
 import { type GuestNetwork, networkNotes, readGuestNetwork } from './read-guest-network.ts';
 
 export const getGuestNetwork = defineTool({

@@ -5,7 +5,7 @@ import { defineTool } from '../../tool/define-tool.ts';
 import { guest } from '../../tool/params.ts';
 import { type Guest, type Inventory, offlineGaps } from '../inventory/read-inventory.ts';
 import { resolveGuest } from '../inventory/resolve.ts';
-import { cpuNotes, guestTitle } from './guest-words.ts';
+import { cpuNotes, guestTitle } from './guest-text.ts';
 import { parseGuestConfig, summarizeConfig } from './read-guest-config.ts';
 import { type GuestStatus, readGuestStatus } from './read-guest-status.ts';
 import { readPending } from './read-pending.ts';

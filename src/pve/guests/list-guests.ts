@@ -20,7 +20,7 @@ import {
   reportGaps,
 } from '../inventory/read-inventory.ts';
 import { namelessNote, requireNode } from '../inventory/resolve.ts';
-import { readGuestFileSystems } from './read-inside.ts';
+import { readGuestFileSystems } from './read-guest-file-systems.ts';
 
 /** Values of `status`. A guest in any of the other states can also be `locked`. */
 const STATUSES = ['running', 'stopped', 'paused', 'suspended', 'prelaunch', 'unknown', 'template', 'locked'];

@@ -8,7 +8,7 @@ import { guest } from '../../tool/params.ts';
 import { type GuestType, guestCoverage, offlineGaps, readInventory } from '../inventory/read-inventory.ts';
 import { requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';
 import { readableGuests } from './config-scan.ts';
-import { guestTitle } from './guest-words.ts';
+import { guestTitle } from './guest-text.ts';
 import { readSnapshots, type Snapshot, type SnapshotTree } from './read-snapshots.ts';
 
 const snapshotColumns = {

@@ -7,9 +7,9 @@ import { cursorOf, tableOf } from '../../../test/support/read-answer.ts';
 import { spyOn } from '../../../test/support/spy-session.ts';
 import type { ClusterSettings, HealthSettings } from '../../config/settings.ts';
 import { runTool, type ToolOutcome } from '../../tool/run-tool.ts';
-import { isClusterWide } from './asked-checks.ts';
 import { healthChecks } from './catalog.ts';
 import { checkHealth } from './check-health.ts';
+import { isClusterWide } from './select-checks.ts';
 
 /** All findings that an auditor gets in the embedded cluster with deep=true. See create-areas.ts for the data behind them. */
 const AUDITOR: Readonly<Record<string, readonly string[]>> = {

@@ -11,6 +11,12 @@ import { node, vmid } from '../../tool/params.ts';
 import { outageOf } from '../inventory/outage.ts';
 import { reportGaps } from '../inventory/read-inventory.ts';
 import { requireNode, resolveGuest } from '../inventory/resolve.ts';
+import { healthChecks } from './catalog.ts';
+import { AREAS, type Check, checkContext, SEVERITIES, type Severity, shortList } from './check.ts';
+import { type FindingGroup, factsOf, judgeHealth, type Verdict } from './judge.ts';
+import { guestVerdictOf, priorityOf, verdictOf } from './priority.ts';
+import { readHealthBase, readHealthFacts, requestsPerGuest, withLiveAges } from './read-facts.ts';
+import { guestsToScan } from './read-guests.ts';
 import {
   compareAdvice,
   comparingIds,
@@ -20,13 +26,7 @@ import {
   namesChecks,
   namesChecksOrAreas,
   selectChecks,
-} from './asked-checks.ts';
-import { healthChecks } from './catalog.ts';
-import { AREAS, type Check, checkContext, SEVERITIES, type Severity, shortList } from './check.ts';
-import { type FindingGroup, factsOf, judgeHealth, type Verdict } from './judge.ts';
-import { guestVerdictOf, priorityOf, verdictOf } from './priority.ts';
-import { readHealthBase, readHealthFacts, requestsPerGuest, withLiveAges } from './read-facts.ts';
-import { guestsToScan } from './read-guests.ts';
+} from './select-checks.ts';
 import { gapsOf, uncheckedRows } from './unchecked.ts';
 
 const findingColumns = {

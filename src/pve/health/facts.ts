@@ -17,8 +17,8 @@ import { readClusterStatus, readQuorum } from '../inventory/read-cluster-status.
 import { readCertificates } from '../maintenance/read-certificates.ts';
 import { readMetricServers } from '../maintenance/read-cluster-config.ts';
 import { readRepositories } from '../maintenance/read-updates.ts';
-import { nearlyFull, readSpaceOutlooks } from '../metrics/read-fillings.ts';
 import { readMetrics } from '../metrics/read-metrics.ts';
+import { nearlyFull, readSpaceOutlooks } from '../metrics/read-space-outlooks.ts';
 import { readDisks, readThinPools, readZfsPools } from '../nodes/read-disks.ts';
 import { readDns, readNodeClock, readNodeStatus, readServices, readSubscription } from '../nodes/read-node-status.ts';
 import { readNodeVersions } from '../nodes/read-node-versions.ts';
@@ -26,7 +26,7 @@ import { readSdn } from '../sdn/read-sdn.ts';
 import { hiddenDetails } from '../storage/read-backups.ts';
 import { readGuestVolumes } from '../storage/read-guest-volumes.ts';
 import { mergeStorages, readStorageDefinitions } from '../storage/read-storage.ts';
-import { readLastDayTasks } from '../tasks/read-day.ts';
+import { readLastDayTasks } from '../tasks/read-last-day-tasks.ts';
 import { readNotifications } from '../tasks/read-notifications.ts';
 import {
   askedNodes,

@@ -23,7 +23,7 @@ import { readFileSystems } from '../guests/read-agent.ts';
 import { readUpdates, type Update } from '../maintenance/read-updates.ts';
 import { type NodeNetwork, readNodeNetwork } from '../nodes/read-node-network.ts';
 import { readSdn } from '../sdn/read-sdn.ts';
-import type { LastDayTasks } from '../tasks/read-day.ts';
+import type { LastDayTasks } from '../tasks/read-last-day-tasks.ts';
 import {
   askedNodes,
   askNodes,

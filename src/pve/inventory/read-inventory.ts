@@ -20,7 +20,7 @@ import { type Gaps, mergeGaps, type Problem } from '../../api/reading.ts';
 import type { ApiResponse, Session } from '../../api/session.ts';
 import { cleaned } from '../../api/shown-text.ts';
 import { cleanText } from '../../redact/plain-text.ts';
-import { metricsAge, type UptimeSample } from './figures-age.ts';
+import { metricsAge, type UptimeSample } from './metrics-age.ts';
 import { type NodeState, nodeState, storageStatus } from './node-state.ts';
 
 export type GuestType = 'qemu' | 'lxc';

@@ -22,7 +22,7 @@ import { byFileSystem } from '../storage/file-systems.ts';
 import { readFreeSpace } from '../storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, storagesOf } from '../storage/read-storage.ts';
 import { type Failover, failovers, type NodeCapacity, nodeCapacities } from './capacity.ts';
-import { headlineOf, type NodeOutlook, overviewNotes, storageHeadline, tightPools } from './capacity-words.ts';
+import { headlineOf, type NodeOutlook, overviewNotes, storageHeadline, tightPools } from './capacity-text.ts';
 import { forecastStorages, type StorageForecast } from './forecast.ts';
 import { readGuestHistories, readStorageHistories, readThinPoolUse, type ThinPoolUse } from './read-capacity.ts';
 import { sizingOf } from './right-sizing.ts';

@@ -1,7 +1,6 @@
 import type { Call } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { attempt, deniedAsHidden, type Gaps, mergeGaps, NO_GAPS, type Reading, truncationGaps } from '../../api/reading.ts';
-import { smartWarnings } from './disk-signs.ts';
 import {
   type Disk,
   type MountedDirectory,
@@ -17,6 +16,7 @@ import {
   type ZfsDetail,
   type ZfsPool,
 } from './read-disks.ts';
+import { smartWarnings } from './smart-warnings.ts';
 
 export const DISK_SECTIONS = ['disks', 'lvm', 'lvmthin', 'zfs', 'directories'] as const;
 export type DiskSection = (typeof DISK_SECTIONS)[number];

@@ -11,7 +11,7 @@ import type { StorageBackups } from '../backups/read-guest-backups.ts';
 import { nicRow } from '../guests/get-guest-config.ts';
 import { describeAddresses } from '../guests/get-guest-network.ts';
 import { isOffline, offlineNodeHint } from '../guests/get-guest-status.ts';
-import { cpuNotes, guestTitle } from '../guests/guest-words.ts';
+import { cpuNotes, guestTitle } from '../guests/guest-text.ts';
 import { describeSnapshots } from '../guests/list-snapshots.ts';
 import { fullness } from '../guests/read-agent.ts';
 import { hasCloudInit } from '../guests/read-cloud-init.ts';

@@ -1,7 +1,7 @@
 import { formatBytes } from '../../answer/units.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
-import { deviceDependencies, diskDependencies, diskNames, localIsos, localityOf } from '../ha/guest-ties.ts';
+import { deviceDependencies, diskDependencies, diskNames, localIsos, localityOf } from '../ha/guest-dependencies.ts';
 import { isActive } from '../inventory/guest-state.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { volumeName } from '../storage/read-guest-volumes.ts';

@@ -2,7 +2,7 @@ import { formatBytes } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
-import { deviceDependencies, isNeeded, isReplicated, localityOf } from '../ha/guest-ties.ts';
+import { deviceDependencies, isNeeded, isReplicated, localityOf } from '../ha/guest-dependencies.ts';
 import { isManaged } from '../inventory/guest-state.ts';
 import { zoneNodes } from '../sdn/read-sdn.ts';
 import { copiedDisks, total } from './migration-obstacles.ts';

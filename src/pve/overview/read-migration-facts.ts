@@ -3,7 +3,7 @@ import { eachNode, fanOut } from '../../api/fan-out.ts';
 import { attempt, deniedAsHidden, type Gaps, NO_GAPS, type Reading, whole, withGaps } from '../../api/reading.ts';
 import { type GuestConfig, readGuestConfig } from '../guests/read-guest-config.ts';
 import { readSnapshots, type Snapshot } from '../guests/read-snapshots.ts';
-import { localityOf } from '../ha/guest-ties.ts';
+import { localityOf } from '../ha/guest-dependencies.ts';
 import { readGuestReplication } from '../ha/read-guest-replication.ts';
 import { type HaOverview, readHa } from '../ha/read-ha.ts';
 import type { ReplicationJob } from '../ha/read-replication.ts';

@@ -5,7 +5,7 @@ import { type ClaimedDevice, claimedDevices } from '../guests/claimed-devices.ts
 import { scanGuestConfigs } from '../guests/config-scan.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
-import { isNeeded } from '../ha/guest-ties.ts';
+import { isNeeded } from '../ha/guest-dependencies.ts';
 import { pciDevicesAt, readPciDevices } from '../hardware/read-hardware.ts';
 import { isActive } from '../inventory/guest-state.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';

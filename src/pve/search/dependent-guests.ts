@@ -10,7 +10,7 @@ import {
   isOnNode,
   isReplicated,
   localIsos,
-} from '../ha/guest-ties.ts';
+} from '../ha/guest-dependencies.ts';
 import { neverSynced, type ReplicationState } from '../ha/read-replication.ts';
 import { isActive, isManaged, statusOf } from '../inventory/guest-state.ts';
 import { keepsQuorum } from '../inventory/read-cluster-status.ts';

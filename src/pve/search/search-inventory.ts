@@ -4,8 +4,8 @@ import { ApiError } from '../../api/errors.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { query } from '../../tool/params.ts';
 import { dependentsOf } from './dependents-of.ts';
-import { searchCluster } from './find-things.ts';
 import { TARGET_KINDS } from './read-impact-facts.ts';
+import { searchCluster } from './search-cluster.ts';
 
 export const searchInventoryTool = defineTool({
   name: 'search_inventory',

@@ -10,7 +10,6 @@ import { node, since, until, vmid } from '../../tool/params.ts';
 import { parseTimeParam } from '../../tool/time-param.ts';
 import { type Inventory, readInventory } from '../inventory/read-inventory.ts';
 import { requireOnlineNode } from '../inventory/resolve.ts';
-import { type Streak, taskStreaks } from './in-a-row.ts';
 import { readCauses } from './read-causes.ts';
 import {
   JOBS_NAME_NO_GUEST,
@@ -22,6 +21,7 @@ import {
   type TaskState,
   taskVmid,
 } from './read-tasks.ts';
+import { type Streak, taskStreaks } from './streaks.ts';
 import { isVague } from './task-failure.ts';
 
 /** Higher than the number of tasks a node keeps, so all are counted. The node scans its whole list whatever the limit. */

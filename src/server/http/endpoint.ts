@@ -24,7 +24,7 @@ import {
 import { createLimiter, type Overload } from './limiter.ts';
 import type { HttpOptions } from './options.ts';
 import { type Refusal, sendRefusal } from './refusal.ts';
-import { createStartQueue } from './turns.ts';
+import { createStartQueue } from './start-queue.ts';
 
 /** Maximum number of streams that only wait for change notifications. This server never sends any. */
 const MAX_SUBSCRIPTIONS = 256;

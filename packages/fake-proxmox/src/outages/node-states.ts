@@ -2,7 +2,7 @@ import type { NodeState } from '../answer.ts';
 import { createHandlers } from '../handlers/create-handlers.ts';
 import { bareReply, type Reply } from '../reply.ts';
 import type { DemoWorld } from '../world/types.ts';
-import { type ActiveOutage, brokenPart, seenFrom } from './sight.ts';
+import { type ActiveOutage, brokenPart, seenFrom } from './visibility.ts';
 
 /** The replies that a node's proxy sends when forwarding fails, keyed by the state of the target node's pveproxy. */
 const UNREACHABLE = {

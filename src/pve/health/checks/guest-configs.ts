@@ -1,7 +1,7 @@
 import { formatBytes, formatDuration } from '../../../answer/units.ts';
 import { fullness } from '../../guests/read-agent.ts';
 import { agentEnabled, type GuestConfig } from '../../guests/read-guest-config.ts';
-import { deviceDependencies, isNeeded, isOwnBind, isReplicated } from '../../ha/guest-ties.ts';
+import { deviceDependencies, isNeeded, isOwnBind, isReplicated } from '../../ha/guest-dependencies.ts';
 import type { Storage } from '../../storage/read-storage.ts';
 import { unusableStorage } from '../../storage/unusable-storage.ts';
 import { taskVmid } from '../../tasks/read-tasks.ts';

@@ -1,6 +1,6 @@
 import { formatBytes, formatDuration, shareOf } from '../../../answer/units.ts';
 import { isOnline } from '../../inventory/read-inventory.ts';
-import type { SpaceOutlook } from '../../metrics/read-fillings.ts';
+import type { SpaceOutlook } from '../../metrics/read-space-outlooks.ts';
 import { isOnRoot } from '../../storage/file-systems.ts';
 import { RESERVED } from '../../storage/read-space.ts';
 import type { Storage } from '../../storage/read-storage.ts';

@@ -1,6 +1,6 @@
 import { counted, formatDuration } from '../../../answer/units.ts';
-import { taskStreaks } from '../../tasks/in-a-row.ts';
 import { isConsole, type Task, type TaskState, taskVmid } from '../../tasks/read-tasks.ts';
+import { taskStreaks } from '../../tasks/streaks.ts';
 import { type Check, defineCheck, type Finding, onNode, onObject } from '../check.ts';
 
 export const taskChecks: readonly Check[] = [

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { metricsAge, type UptimeSample } from './figures-age.ts';
+import { metricsAge, type UptimeSample } from './metrics-age.ts';
 
 /** Computes the age for each successive sample of one node. A sample is the local time and the node's reported uptime. */
 function looks(...pairs: readonly (readonly [at: number, uptime: number])[]): (number | undefined)[] {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { parseInventory } from '../inventory/read-inventory.ts';
-import { readLastDayTasks } from './read-day.ts';
+import { readLastDayTasks } from './read-last-day-tasks.ts';
 import { readTasks } from './read-tasks.ts';
 
 const now = Math.floor(Date.now() / 1000);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { createStartQueue } from './turns.ts';
+import { createStartQueue } from './start-queue.ts';
 
 describe('requests that arrive together', () => {
   it('start one at a time, in order, yielding to other work in between', async () => {

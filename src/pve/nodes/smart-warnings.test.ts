@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { smartWarnings } from './disk-signs.ts';
 import { parseSmart } from './read-disks.ts';
+import { smartWarnings } from './smart-warnings.ts';
 
 const attribute = (name: string, raw: string) => ({ name, raw, value: '100', threshold: '0' });
 

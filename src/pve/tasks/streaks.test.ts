@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { taskStreaks } from './in-a-row.ts';
 import { parseTasks, type TaskState } from './read-tasks.ts';
+import { taskStreaks } from './streaks.ts';
 
 const NIGHT = 1_795_000_000 - (1_795_000_000 % 86_400);
 
