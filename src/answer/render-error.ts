@@ -11,7 +11,7 @@ const NEXT: Readonly<Record<ErrorKind, string | undefined>> = {
   'wrong-node': 'Omit node=; the guest is located automatically.',
   'node-unreachable': 'Use get_cluster_overview to see which nodes are online.',
   unreachable: 'Check the configured URL and that the API port (8006) can be reached from here.',
-  timeout: 'Try again in half a minute, or ask for less.',
+  timeout: 'Try again in 30 seconds, or request less data.',
   'bad-parameter': 'Correct the arguments and repeat the call.',
   'bad-argument': 'Correct the arguments and repeat the call.',
   'unsupported-by-this-release': 'Use get_cluster_overview to see which releases are running.',

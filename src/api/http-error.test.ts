@@ -67,14 +67,14 @@ describe('interpreting error responses', () => {
       '/cluster/status',
       answer(595, 'Connection refused'),
       'node-unreachable',
-      /^The pvedaemon on pve9:8006 is not responding \(Connection refused\)/,
+      /^pvedaemon on pve9:8006 is not responding \(Connection refused\)/,
     ],
     [
       'the history of a guest is answered by the entry node, wherever the guest is',
       '/nodes/{node}/qemu/{vmid}/rrddata',
       answer(595, 'Connection refused'),
       'node-unreachable',
-      /^The pvedaemon on pve9:8006 is not responding/,
+      /^pvedaemon on pve9:8006 is not responding/,
     ],
     [
       '595 of another node',

@@ -124,7 +124,7 @@ function proxyError(
   const why = apiMessage === '' ? '' : ` (${apiMessage})`;
   if (node === undefined || withoutDaemon !== undefined) {
     const broken = daemonDown(withoutDaemon ?? host);
-    return new ApiError('node-unreachable', `The ${broken.what}${why}.`, { ...detail, broken });
+    return new ApiError('node-unreachable', `${broken.what}${why}.`, { ...detail, broken });
   }
   const unreachable = (message: string, hint?: string): ApiError =>
     new ApiError('node-unreachable', message, { ...detail, hint, broken: silentNode(node) });

@@ -42,7 +42,7 @@ function measure(file: string): {
   }
   return {
     inexact,
-    figures: `${hidden} of ${secrets} secrets hidden; ${hurt || 'no'} ordinary word hidden by mistake in ${entries.length} texts`,
+    figures: `${hidden} of ${secrets} secrets hidden; ${hurt || 'no'} ordinary word hidden by mistake in ${entries.length} samples`,
     faults,
   };
 }

@@ -151,7 +151,7 @@ function outageFirst<O extends OutputSpec>(answer: Answer<O>): Answer<O> {
   const more = all.length > shown.length ? [`and ${all.length - shown.length} more`] : [];
   return {
     ...answer,
-    headline: [...shown.map(({ what }) => what), ...more, answer.headline].join('; '),
+    headline: `${[...shown.map(({ what }) => what), ...more].join('; ')}. ${answer.headline}`,
     next: [...new Set(shown.map(({ next }) => next)), ...(answer.next ?? [])],
   };
 }

@@ -30,7 +30,7 @@ export function backupHeading(answer: Answer): string {
   if (guests.length === 0) return `Guests: ${emptyMessage(answer)}`;
   const fresh = guests.filter((row) => text(row, 'today') === 'fresh').length;
   // Some backup servers must be queried per guest, so with thousands of guests the answer covers only the first page.
-  const asked = answer['cursor'] === undefined ? '' : ' that were asked about';
+  const asked = answer['cursor'] === undefined ? '' : ' checked';
   return `${thousands(fresh)} of ${thousands(guests.length)} guests${asked} have a fresh backup`;
 }
 

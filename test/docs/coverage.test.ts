@@ -15,7 +15,7 @@ const toolsByName = new Map(catalog.map((tool) => [tool.name, tool]));
 /** The rows of all tables, each with its section's heading. */
 const rows = page.split(/^## /m).flatMap((part) => {
   const [heading = '', ...lines] = part.split('\n');
-  return lines.filter((line) => /^\| (?!---|read \||question \|)/.test(line)).map((line) => ({ heading, line }));
+  return lines.filter((line) => /^\| (?!---|data \||question \|)/.test(line)).map((line) => ({ heading, line }));
 });
 
 /** Extracts the tools mentioned in a table row, with their parameters and values, such as `get_guest` sections=disks, network. */

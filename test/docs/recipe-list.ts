@@ -92,7 +92,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
         calls: one('get_incident_timeline', { since: '24h' }),
       },
     ],
-    'Network and rights': [
+    'Network and permissions': [
       {
         ask: 'Can this address reach port 22 of that guest?',
         calls: one('explain_firewall_path', { vmid: 100, source: '198.51.100.7', port: 22 }),

@@ -26,7 +26,7 @@ const KINDS: Readonly<Record<ErrorKind, true>> = {
 
 it('the sections of docs/troubleshooting.md match the error kinds exactly', () => {
   const page = readFileSync('docs/troubleshooting.md', 'utf8');
-  const part = page.slice(page.indexOf('\n## Errors by kind'), page.indexOf('\n## Settings that are refused'));
+  const part = page.slice(page.indexOf('\n## Errors by kind'), page.indexOf('\n## Invalid settings'));
   const headings = [...part.matchAll(/^### (.+)$/gm)].map((match) => match[1]);
   expect(headings.sort()).toEqual(Object.keys(KINDS).sort());
   for (const section of part.split(/^### /m).slice(1)) expect(section.length, section.slice(0, 30)).toBeGreaterThan(80);

@@ -49,7 +49,7 @@ export function healthChecksPage(checks: readonly Check[]): string {
     '',
     '[All fields](settings.md#the-configuration-file), including fingerprints instead of the CA.',
     '',
-    "The first line of the answer counts accepted findings; `ignored=true` shows them with their reasons. The server doesn't start with an unknown threshold.",
+    'The first line of the answer counts accepted findings; `ignored=true` shows them with their reasons. An unknown threshold name stops the server from starting.',
     '',
   ];
   for (const area of AREAS) {
@@ -75,7 +75,7 @@ export function healthChecksPage(checks: readonly Check[]): string {
     '',
     '## What it costs',
     '',
-    'Without arguments, `check_health` sends at most 40 requests for up to five nodes, and four more for each further node. It reads the facts in the order',
+    'Without arguments, `check_health` sends at most 40 requests for up to five nodes, and four more for each additional node. It reads the data in the order',
     'below until that budget is spent, and names the areas where it skipped checks. `area=` runs all checks in an area except the per-guest',
     'ones, `deep=true` runs everything, and `check=` runs only the checks you name.',
     '',

@@ -21,12 +21,12 @@ beforeAll(async () => {
 afterAll(() => h.close());
 
 /**
- * Matches a claim that nothing exists: `0 tasks`, `none has ...`, `VM 101: no snapshots`. Excludes `no address`, which only means
+ * Matches a claim that nothing exists: `0 tasks`, `none has ...`, `VM 101: no snapshots`. Excludes `no known IP address`, which only means
  * that the address is unknown.
  */
-const NONE = /^0 [a-z]|\bnone\b|^[^:]*: no (?!address)/;
+const NONE = /^0 [a-z]|\bnone\b|^[^:]*: no (?!known IP address)/;
 /** Matches a caveat that the data is incomplete. */
-const QUALIFIED = /could be read|that answered|of \d+ checks run/;
+const QUALIFIED = /could be read|that responded|of \d+ checks run/;
 
 it.each(coveredTools.map(([, tool]) => tool))("$name doesn't report unread data as zero", async (tool) => {
   const wrong: string[] = [];

@@ -65,7 +65,7 @@ export const TABLE: readonly Row[] = [
     lines: [
       [...OVERVIEW, /pve2 is not responding, so its 7 guests can't be checked;/],
       [...HEALTH, /pve2 is not responding, so its 7 guests can't be checked;/],
-      [...STATUS, /^pve2 is not responding; ci-node/, /pve1/],
+      [...STATUS, /^pve2 is not responding\. ci-node/, /pve1/],
       [...HISTORY, /^Metrics for guest 124 ci-node on pve2/],
       [...GUESTS, ALL_GUESTS],
       [...SHARED, /^\d+ .*volumes/],
@@ -92,7 +92,7 @@ export const TABLE: readonly Row[] = [
     outage: 'node-refuses',
     entries: ['pve1'],
     culprit: SILENT,
-    lines: [[...STATUS, /^pve2 is not responding; .*Node pve2 refuses connections/s]],
+    lines: [[...STATUS, /^pve2 is not responding\. .*Node pve2 refuses connections/s]],
   },
   {
     outage: 'node-without-tls',
@@ -116,8 +116,8 @@ export const TABLE: readonly Row[] = [
     entries: ['pve1'],
     culprit: /pvedaemon on pve1 is not responding/,
     lines: [
-      [...OVERVIEW, /^pvedaemon on pve1 is not responding; /, /pve2 (?:does not|can't|refuses)/],
-      [...HISTORY, /pvedaemon on pve1 is not responding/, /pve2 (?:does not|can't|refuses)/],
+      [...OVERVIEW, /^pvedaemon on pve1 is not responding; /, /pve2 (?:is not|does not|can't|refuses)/],
+      [...HISTORY, /pvedaemon on pve1 is not responding/, /pve2 (?:is not|does not|can't|refuses)/],
       [...STATUS, /^ci-node \(VM 124\) on pve2: running/],
     ],
   },
@@ -141,7 +141,7 @@ export const TABLE: readonly Row[] = [
     entries: ['pve1'],
     culprit: /pve2 reports no status or usage data/,
     lines: [
-      [...NODES, /^pve2 reports no status or usage data; 3 nodes, 2 online/],
+      [...NODES, /^pve2 reports no status or usage data\. 3 nodes, 2 online/],
       [...GUESTS, /11 running, 11 unknown \(on pve2, pve3\)/],
       [...STATUS, /on pve2: running/],
       [...GUEST, /^ci-node \(VM 124\) on pve2: running/],
@@ -170,7 +170,7 @@ export const TABLE: readonly Row[] = [
     // The storage states are also unknown, so every storage is queried, including the offline one.
     culprit: /pve2 reports no status or usage data|'pbs-offsite' is not online/,
     lines: [
-      [...NODES, /; 3 nodes, 2 online/],
+      [...NODES, /\. 3 nodes, 2 online/],
       [...GUESTS, /35 guests: state unknown/],
       [...OVERVIEW, /35 guests, state unknown/, /\b0 running/],
       ['get_ha_status', {}, /^HA: /, /guest is unknown/],
@@ -217,7 +217,7 @@ export const TABLE: readonly Row[] = [
     entries: ['pve1'],
     lines: [
       ['list_storage', {}, /^17 storages:/],
-      ['get_node_log', { node: 'pve2' }, /^Journal of pve2/],
+      ['get_node_log', { node: 'pve2' }, /^Journal for pve2/],
     ],
   },
   {

@@ -22,5 +22,5 @@ it('every fault from T1 to T30 has exactly one row', () => {
 it.each(rows)('$number: its test files exist and refer to it', ({ number, line, files }) => {
   expect(files.filter((file) => !existsSync(new URL(file, root)))).toEqual([]);
   const named = files.filter((file) => new RegExp(`\\b${number}\\b`).test(readFileSync(new URL(file, root), 'utf8')));
-  expect(named.length > 0 || line.includes('(not about reading)'), line).toBe(true);
+  expect(named.length > 0 || line.includes('(no numbered test)'), line).toBe(true);
 });

@@ -17,10 +17,10 @@ const ask = async (tool: string, args: Readonly<Record<string, unknown>> = {}) =
 const WHY = /^Problem: pve2 \(timeout\): Online, but not reporting/m;
 
 it.each([
-  ['list_guests', /^pve2 reports no status or usage data; 35 guests: 11 running, 11 unknown \(on pve2, pve3\)/],
-  ['list_nodes', /; 3 nodes, 2 online/],
+  ['list_guests', /^pve2 reports no status or usage data\. 35 guests: 11 running, 11 unknown \(on pve2, pve3\)/],
+  ['list_nodes', /\. 3 nodes, 2 online/],
   ['get_cluster_overview', /2 of 3 nodes online/],
-  ['list_storage', /; 17 storages: 4 inactive/],
+  ['list_storage', /\. 17 storages: 4 inactive/],
   ['check_health', /^pve2 reports no status or usage data/],
 ])('%s: explains why there are no metrics', async (tool, headline) => {
   const text = await ask(tool);

@@ -111,7 +111,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
 
   it('the overview and the search both say that HA fences the other node', () => {
     expect(answer(role, 'get_cluster_overview')).toContain('HA also fences pve2');
-    expect(answer(role, 'search_inventory', { depends_on: 'node:pve1' })).toContain('HA then fences pve2, too');
+    expect(answer(role, 'search_inventory', { depends_on: 'node:pve1' })).toContain('HA then also fences pve2,');
   });
 
   it("a missing disk for monthly backups doesn't hide nine failed nightly ones", () => {

@@ -58,7 +58,7 @@ describe('check_token_access', () => {
   it('noacl: sees no areas, and is shown the commands to grant them all', async () => {
     const { text, requests } = await as('noacl');
     expect(text.split('\n')[0]).toBe(
-      'mcp@pve!noacl has a full view of 0 of the 11 areas that PVEAuditor covers; logs and updates need more than PVEAuditor; it has no privileges',
+      'mcp@pve!noacl has full visibility in 0 of the 11 areas that PVEAuditor covers; logs and updates need more than PVEAuditor; it has no privileges',
     );
     expect(row(text, 'guests')).toEqual(expect.arrayContaining(['guests', 'none', 'VM.Audit on /vms']));
     expect(text).toContain(

@@ -28,7 +28,7 @@ describe('review_access', () => {
     ],
     [
       'erik@pve',
-      /^erik@pve, in no group, disabled: currently has no access; regains its permissions when reactivated$/m,
+      /^erik@pve, not in any group, disabled: currently has no access; regains its permissions when reactivated$/m,
       [
         ['erik@pve', 'PVEVMAdmin', 'permission on /vms'],
         ['erik@pve!script', 'PVEVMAdmin', 'permission on /vms'],
@@ -36,13 +36,13 @@ describe('review_access', () => {
     ],
     [
       'mcp@pve!scoped',
-      /^mcp@pve!scoped, in no group; read-only$/m,
+      /^mcp@pve!scoped, not in any group; read-only$/m,
       [
         ['mcp@pve!scoped', 'PVEAuditor', 'permission on /pool/prod'],
         ['mcp@pve!scoped', 'PVEAuditor', 'permission on /storage/nas-media'],
       ],
     ],
-    ['hana', /^hana@pve, in no group, disabled: currently has no access; no permissions$/m, []],
+    ['hana', /^hana@pve, not in any group, disabled: currently has no access; no permissions$/m, []],
   ])('shows what %s can do, and through which permission', async (user, headline, rights) => {
     const { text } = await h.call('review_access', { user });
     expect(text).toMatch(headline);
@@ -153,7 +153,7 @@ describe('review_access', () => {
     const of = (who: string) => rows.find((r) => r['who'] === who);
     expect(of('anna@pve!deploy')).toMatchObject({
       level: 'can administer',
-      through: 'all privileges of its user: group admins on /',
+      through: 'inherited from its user: group admins on /',
     });
     expect(of('carla@pve')).toMatchObject({
       level: 'can make changes',
@@ -246,7 +246,7 @@ describe('review_access', () => {
       const { text, isError } = await as(role, args);
       expect(isError).toBe(false);
       expect(text).toMatch(/[Cc]an't (be|show)/);
-      expect(text).not.toMatch(/findings?\b.*high|have permissions on/);
+      expect(text).not.toMatch(/access findings?\b|have permissions on/);
       expect(text).toContain('Hidden: the access control list: needs Sys.Audit on /access');
       expect(text).toContain('Hidden: users, tokens, groups and second factors: needs Sys.Audit on /access/groups');
     }

@@ -147,7 +147,7 @@ function reviewUser(given: string, data: AccessData, gaps: Gaps, call: Call, inv
   const { user, token } = selection;
   const holders = rightsOf(facts, user).filter((h) => matchesUser(h, selection));
   const blocked = blockedUser(user, facts.now);
-  const groups = user.groups.length === 0 ? 'in no group' : `in ${groupsText(user)}`;
+  const groups = user.groups.length === 0 ? 'not in any group' : `in ${groupsText(user)}`;
   const rights =
     holders.length === 0
       ? 'no permissions'

@@ -45,7 +45,7 @@ export function tokenHeadline(access: TokenAccess): string {
   const sees =
     whole === core.length
       ? `sees all ${core.length} areas that PVEAuditor covers`
-      : `has a full view of ${whole} of the ${core.length} areas that PVEAuditor covers`;
+      : `has full visibility in ${whole} of the ${core.length} areas that PVEAuditor covers`;
   const others = access.areas.filter((a) => !isCore(a) && a.sees !== 'all').map((a) => a.area);
   const more = others.length === 0 ? '' : `; ${others.join(' and ')} need more than PVEAuditor`;
   return `${access.identity.id} ${sees}${more}; ${writeText(access)}`;

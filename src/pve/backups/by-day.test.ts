@@ -56,7 +56,7 @@ test('gives the most specific known reason', () => {
   const why = (more: Partial<GuestCoverage>, ...own: readonly GuestRun[]) => reasonOf(guest([], more), 'old', runs(0, ...own));
   expect(why({}, failed(1, 'no space'), failed(2), ok(3))).toBe('failed 2 times: no space');
   expect(why({}, ok(1), failed(2))).toBe('never backed up by nightly');
-  expect(why({ jobs: [] })).toBe('in no job');
+  expect(why({ jobs: [] })).toBe('not in any job');
   expect(why({ issues: ['nas was not asked'] })).toBe('nas was not asked');
   expect(why({ age: 9 * DAY })).toBe('missed by nightly, last backup 9 d ago');
   expect(reasonOf(guest([], { excluded: ['scsi1'] }), 'fresh', runs(0))).toBe('without scsi1');

@@ -47,7 +47,7 @@ export function reasonOf(c: GuestCoverage, today: Restorable, runs: BackupRuns):
     const times = failed.length === 1 ? 'failed' : `failed ${failed.length} times`;
     return last.why === undefined ? times : `${times}: ${last.why}`;
   }
-  if (c.jobs?.length === 0) return 'in no job';
+  if (c.jobs?.length === 0) return 'not in any job';
   if (c.guest.lock !== undefined) return `locked (${c.guest.lock})`;
   const [issue] = c.issues;
   if (issue !== undefined) return issue;

@@ -53,7 +53,7 @@ describe('check_backup_coverage', () => {
     expect(of(100)).toMatchObject({ days: 'b'.repeat(14), reason: 'without scsi1' });
     expect(of(122)?.['days']).toMatch(/^b+o+$/);
     expect(of(122)?.['reason']).toMatch(/^failed \d+ times: not running after/);
-    expect(of(124)).toMatchObject({ days: expect.stringMatching(/n$/), reason: 'in no job' });
+    expect(of(124)).toMatchObject({ days: expect.stringMatching(/n$/), reason: 'not in any job' });
     expect(of(131)?.['days']).toBe('?'.repeat(14));
   });
 

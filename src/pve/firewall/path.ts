@@ -118,7 +118,7 @@ function guestLevel(side: GuestSide, direction: 'in' | 'out', facts: PathFacts):
   const result = guestRules(side, direction, facts);
   const some = direction === 'in' && side.nicFirewall !== false && isPartlyListed(facts);
   if (!some || result.outcome === 'drop' || result.outcome === 'reject') return result;
-  return { ...result, by: `${result.by}; but packets from addresses in the datacenter's blacklist IP set are dropped` };
+  return { ...result, by: `${result.by}, but packets from addresses in the datacenter's blacklist IP set are dropped` };
 }
 
 /** Whether the blacklist may apply, depending on the exact source address. */

@@ -36,12 +36,12 @@ describe('get_guest_network', () => {
   test('a stopped guest shows its configured addresses, and says that it is not running', async () => {
     const { text } = await h.call('get_guest_network', { vmid: 205 });
     expect(addresses(text)).toMatchObject([{ address: '10.20.0.60/24', nic: 'net0', source: 'config' }]);
-    expect(text).toMatch(/^Coverage: unknown - the guest is not running \(stopped\)/m);
+    expect(text).toMatch(/^Coverage: unknown - the guest is not running, so/m);
   });
 
   test('without an agent the addresses are unknown, not "none"', async () => {
     const { text } = await h.call('get_guest_network', { vmid: 121 });
-    expect(text.split('\n')[0]).toContain('no address known');
+    expect(text.split('\n')[0]).toContain('no known IP address');
     expect(text).toContain('the guest agent is not enabled');
   });
 

@@ -49,7 +49,7 @@ export function describeAddresses(network: GuestNetwork): string {
   const configured = network.addresses.length - live;
   if (network.liveSource === undefined) {
     if (configured > 0) return counted(configured, 'configured address', 'configured addresses');
-    return network.nicsKnown && network.nics.length === 0 ? 'no network interface configured' : 'no address known';
+    return network.nicsKnown && network.nics.length === 0 ? 'no network interface configured' : 'no known IP address';
   }
   return `${counted(live, 'address', 'addresses')} (from the ${network.liveSource})${configured === 0 ? '' : `, ${configured} more in its configuration`}`;
 }

@@ -56,7 +56,7 @@ export async function readGuestFileSystems(
       unreadGuestGaps(scan.stoppedAfter, asked),
       scan.gaps,
       right?.held === false ? agentPrivilegeGaps(right.privilege, running.length) : NO_GAPS,
-      unseenGaps('agent is not responding', unseen('silent')),
+      unseenGaps('agent not responding', unseen('silent')),
       unseenGaps('no agent', unseen('none')),
       unseenGaps('paused or suspended', haltedVms),
     ),

@@ -96,7 +96,7 @@ function notLive(guest: Guest): Gaps {
   const running = guest.status === 'running';
   const why = running
     ? 'the guest agent is not enabled, so only configured addresses are known'
-    : `the guest is not running (${guest.status}), so only configured addresses are known`;
+    : `the guest is not running, so only configured addresses are known`;
   return { problems: [], coverage: 'unknown', hidden: [], why };
 }
 

@@ -250,7 +250,7 @@ describe('the embedded cluster', () => {
     const { text } = await auditor.call('check_health');
     expect(text.length).toBeLessThanOrEqual(10_000);
     expect(text.split('\n')[0]).toMatch(
-      /^pve3 is offline, so the state of its 3 guests is unknown; \d+ critical, \d+ warnings, \d+ info; \d+ of \d+ checks run, \d+ of them partly \((?:\d+ )?because pve3 can't be read\)/,
+      /^pve3 is offline, so the state of its 3 guests is unknown\. \d+ critical, \d+ warnings, \d+ info; \d+ of \d+ checks run, \d+ of them only in part \((?:\d+ )?because pve3 can't be read\)/,
     );
     const severities = [...text.matchAll(/^(critical|warning|info)\tPVE-/gm)].map((m) => m[1]);
     expect(severities).toEqual([...severities].sort((a = '', b = '') => SEVERITIES.indexOf(a) - SEVERITIES.indexOf(b)));
@@ -361,7 +361,7 @@ describe('filters', () => {
   test('severity= hides less severe findings, and says so', async () => {
     const answer = await ask(auditor, { severity: 'critical' });
     expect(new Set(answer.findings.map((f) => f.severity))).toEqual(new Set(['critical']));
-    expect(answer.summary).toMatch(/; \d+ critical;/);
+    expect(answer.summary).toMatch(/\. \d+ critical;/);
     const none = await ask(auditor, { severity: 'critical', area: ['access'] });
     expect(none.summary).toMatch(/^Nothing critical or worse found; 17 of 17 checks run/);
   });
@@ -583,7 +583,7 @@ describe('5 nodes and 500 guests', () => {
     // If only some guests were read, F01 can report findings, but can't give the all-clear.
     large.session.forget();
     const off = parsed(await large.call('check_health', { check: ['F01'] }, until(24)));
-    expect(off.summary).toContain('1 of 1 checks run, 1 of them partly');
+    expect(off.summary).toContain('1 of 1 checks run, 1 of them only in part');
     expect(off.incomplete_checks.some((row) => row.run === 'partly' && /^only \d+ of 396 guests/.test(row.why))).toBe(true);
   });
 
@@ -662,7 +662,7 @@ test.each([
   const asked = healthChecks.filter((c) => state.test(c.id) && c.id !== 'PVE-G06' && !isClusterWide(c));
   expect(asked.length).toBeGreaterThan(20);
   expect(asked.filter((c) => !isIn(left.join(', '), c.id)).map((c) => c.id)).toEqual([]);
-  expect(answer.summary).toMatch(/of them partly \((?:\d+ )?because pve3 can't be read\)/);
+  expect(answer.summary).toMatch(/of them only in part \((?:\d+ )?because pve3 can't be read\)/);
   // The rest of the cluster can still report problems with the offline node or guest.
   expect(answer.findings.map((f) => f.id)).toContain('node' in args ? 'PVE-Q02' : 'PVE-R04');
 });

@@ -20,7 +20,9 @@ describe('get_cluster_overview', () => {
     expect(stats.requests).toBeLessThanOrEqual(20);
     expect(text.length).toBeLessThan(3_500);
     expect(text).not.toMatch(/undefined|NaN|\[object/);
-    expect(text.split('\n')[0]).toMatch(/; Cluster demo: quorate, 2 of 3 nodes online; 32 guests, 17 running, and 3 templates; /);
+    expect(text.split('\n')[0]).toMatch(
+      /\. Cluster demo: quorate, 2 of 3 nodes online; 32 guests, 17 running, and 3 templates; /,
+    );
     const findings = tableOf(text, 'findings').map((row) => `${row['what']}: ${row['on']} ${row['evidence']}`);
     const says = (words: RegExp) => expect(findings.filter((finding) => words.test(finding))).toHaveLength(1);
     // Only the findings omitted from this table are counted: check_health finds more.

@@ -156,7 +156,7 @@ function headline(
   grep: string | undefined,
 ): string {
   const from = part.since === undefined ? undefined : isoTime(part.since);
-  const of = `${NAMES[source]}${wantedNode === undefined ? '' : ` of ${wantedNode}`}${from === undefined ? '' : ` since ${from}`}`;
+  const of = `${NAMES[source]}${wantedNode === undefined ? '' : ` for ${wantedNode}`}${from === undefined ? '' : ` since ${from}`}`;
   if (grep !== undefined) {
     const some = shown < found ? `, newest ${shown} shown` : '';
     return `${of}: ${found} of ${part.lines.length} searched lines contain ${JSON.stringify(grep)}${some}${found === 0 ? '' : ', newest first'}`;

@@ -320,7 +320,7 @@ async function rightSizing(call: Call, inventory: Inventory, onNode: string | un
     },
     gaps: mergeGaps(guests, scan.gaps, reportGaps(inventory, onNode === undefined ? undefined : new Set([onNode]))),
     notes: [
-      'Paused and suspended guests count as active. The figures are half-hour averages over a week, so short peaks are missed. VMs without a balloon driver count their caches as used memory.',
+      'Paused and suspended guests count as active. The values are half-hour averages over a week, so short peaks are missed. VMs without a balloon driver count their caches as used memory.',
     ],
   };
 }

@@ -70,7 +70,7 @@ async function storageTarget(
     requireOnlineNode(inventory, node);
     if (!rows.some((s) => s.node === node)) {
       throw new ApiError('bad-argument', `Storage ${storage} is not on node ${node}.`, {
-        hint: `It is on ${rows.map((s) => s.node).join(', ')}.`,
+        hint: `Use a node that has it: ${rows.map((s) => s.node).join(', ')}.`,
       });
     }
     return storageOn(storage, node);

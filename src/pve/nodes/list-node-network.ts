@@ -48,7 +48,7 @@ export const listNodeNetwork = defineTool({
     const { interfaces, pending } = reading.data;
     const down = interfaces.filter((i) => i.autostart && !i.active).length;
     return {
-      headline: `${counted(interfaces.length, `${visiblePrefix(reading)}interface`)} on ${args.node}${kinds(interfaces)}${down === 0 ? '' : `; ${down} down despite autostart`}${pending === undefined ? '' : '; the table shows changes that are not applied yet'}`,
+      headline: `${counted(interfaces.length, `${visiblePrefix(reading)}interface`)} on ${args.node}${kinds(interfaces)}${down === 0 ? '' : `; ${down} down but set to autostart`}${pending === undefined ? '' : '; the table shows changes that are not applied yet'}`,
       sections: {
         interfaces: { rows: interfaces.map(toRow), key: (row) => [row.iface ?? ''] },
         changes: args.changes === true && pending !== undefined ? scrubFreeText(pending.diff).text : undefined,

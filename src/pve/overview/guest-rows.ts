@@ -113,7 +113,7 @@ export function firewallRow({ firewall, config }: Dossier) {
   const policy = policies('guest', firewall);
   const open = config?.nics.filter((nic) => !nic.firewall).map((nic) => nic.key) ?? [];
   return {
-    state: `on, if the datacenter firewall is on${flagged === undefined ? '; per-interface setting unknown' : open.length === 0 ? '' : `; off for ${open.join(', ')}`}`,
+    state: `on, provided the datacenter firewall is on${flagged === undefined ? '; per-interface setting unknown' : open.length === 0 ? '' : `; off for ${open.join(', ')}`}`,
     filtered_nics: flagged,
     policy_in: policy.in,
     policy_out: policy.out,

@@ -243,7 +243,7 @@ describe('the target', () => {
       "unknown unknown unknown: can't see whether bridge a exists there",
     ],
     ['has the VNet', on('c'), 'yes yes yes: '],
-    ['has a broken zone', on('a'), 'risky risky risky: VNet a: zone z is in state error there'],
+    ['has a broken zone', on('a'), 'risky risky risky: VNet a: zone z has status "error" there'],
     ['is not in the zone', on('b'), 'no no no: VNet b: zone only1 is not on this node'],
     ['lacks the shared storage', facts(vm({ scsi1: 'limited:b' })), 'no no no: storage limited is not available there'],
     ["can't reach the shared storage", facts(vm({ scsi1: 'san:b' })), 'no no no: storage san is not available there'],

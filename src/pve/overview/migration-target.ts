@@ -150,7 +150,7 @@ function bridgeAt(
     const state = inventory.networks.find((n) => n.id === zone.id && n.node === target.node)?.status;
     return state === 'available' || state === 'ok'
       ? { verdict: 'yes', remark: '' }
-      : { verdict: 'risky', remark: `VNet ${bridge}: zone ${zone.id} is in state ${state ?? 'unknown'} there` };
+      : { verdict: 'risky', remark: `VNet ${bridge}: zone ${zone.id} has status "${state ?? 'unknown'}" there` };
   }
   const sure = target.interfaces !== undefined && target.allBridgesVisible && vnets !== undefined;
   return sure

@@ -61,7 +61,7 @@ function describeDisk(disk: GuestDisk): string {
 function effectWithoutStorage(guest: Guest, config: GuestConfig, disks: readonly GuestDisk[], files: readonly string[]): string {
   const needed = disks.filter((d) => isNeeded(d) || d.kind === 'bind');
   const boot = bootDisk(config);
-  if (guest.template && needed.length > 0) return 'the template and its linked clones are gone';
+  if (guest.template && needed.length > 0) return 'the template and its linked clones are lost';
   if (needed.length > 0 && isActive(guest)) {
     if (needed.some((d) => d.key === boot))
       return config.type === 'lxc' ? 'stops working: no root file system' : 'stops working: no boot disk';
@@ -134,7 +134,7 @@ function effectWithoutNetwork({ target }: ImpactFacts, guest: Guest, config: Gue
   const up = nics.filter((nic) => !nic.linkDown);
   if (up.length === 0) return 'no effect: link down';
   const rest = config.nics.filter((nic) => !nic.linkDown && !nics.includes(nic));
-  if (rest.length === 0) return 'has no network';
+  if (rest.length === 0) return 'loses network access';
   return `loses ${up.map((nic) => nic.key).join(', ')}, keeps ${rest.map((nic) => nic.key).join(', ')}`;
 }
 
@@ -143,7 +143,11 @@ const HA_IDLE: ReadonlySet<string> = new Set(['disabled', 'stopped', 'error']);
 
 function onNode(facts: ImpactFacts, guest: Guest, config: GuestConfig | undefined): Dependent {
   const why = [
-    guest.status === 'unknown' ? 'belongs to this node' : guest.status === 'running' ? 'runs on this node' : 'is on this node',
+    guest.status === 'unknown'
+      ? 'belongs to this node'
+      : guest.status === 'running'
+        ? 'runs on this node'
+        : 'hosted on this node',
   ];
   if (guest.haState !== undefined) why.push(`HA: ${guest.haState}`);
   const strict = isManaged(guest.haState) ? strictRule(facts, guest) : undefined;

@@ -57,7 +57,7 @@ describe('a storage', () => {
       'template',
       { ...stopped, template: true },
       vm({ scsi0: 'nas:base-100-disk-0' }),
-      'the template and its linked clones are gone',
+      'the template and its linked clones are lost',
     ],
     [
       'ISO, running',
@@ -104,7 +104,7 @@ describe('a storage', () => {
     ]);
     expect(impactNext(nas)).toEqual(['list_storage_content storage=nas content=backup lists the backups on it']);
     expect(impactNotes(facts('storage:lvm'))).toEqual([
-      'Each node has its own storage lvm; if one fails, only guests on that node are affected.',
+      'Each node has its own "lvm" storage; if one fails, only guests on that node are affected.',
     ]);
   });
 });
@@ -285,7 +285,7 @@ describe('a node', () => {
       /^Without n1 the cluster has 1 of 3 votes \(2 needed\): quorum is lost/,
     );
     expect(impactNotes({ ...facts('node:n3'), quorum: quorum(2) })).toEqual([
-      'n3 is offline now, so its guests are already affected.',
+      'n3 is currently offline, so its guests are already affected.',
     ]);
     expect(impactNotes(n1).join()).not.toContain('votes');
   });
@@ -303,7 +303,7 @@ describe('a node', () => {
       const known = { ...n1, quorum: quorum(present), inventory: { ...inventory, guests }, ha: { ...ha, status } };
       return impactNotes(known).join();
     };
-    const fences = 'HA then fences n2, too: all guests there stop.';
+    const fences = 'HA then also fences n2, which stops all guests there.';
     expect(notes(2, 'started')).toContain(fences);
     expect(notes(2, 'started', 'armed')).toContain(fences);
     expect(notes(2, 'started', 'disarmed')).not.toContain('fences');
@@ -345,7 +345,7 @@ describe('networks', () => {
     return found === undefined ? undefined : [...found.why, found.effect];
   };
   test.each<[string, string, GuestConfig, readonly string[] | undefined]>([
-    ['the only interface', 'bridge:vmbr0', vm({ net0: 'virtio=A,bridge=vmbr0' }), ['net0', 'has no network']],
+    ['the only interface', 'bridge:vmbr0', vm({ net0: 'virtio=A,bridge=vmbr0' }), ['net0', 'loses network access']],
     [
       'one of two interfaces',
       'bridge:vmbr0',
@@ -362,14 +362,19 @@ describe('networks', () => {
       'a VNet that uses the bridge',
       'bridge:vmbr0',
       ct({ net0: 'name=eth0,bridge=office' }),
-      ['net0 via VNet office', 'has no network'],
+      ['net0 via VNet office', 'loses network access'],
     ],
     ['a VNet in a tunnel', 'bridge:vmbr0', vm({ net0: 'virtio=A,bridge=far' }), undefined],
-    ['the VNet itself', 'vnet:far', vm({ net0: 'virtio=A,bridge=far' }), ['net0', 'has no network']],
-    ['a VLAN by its tag', 'vlan:20', vm({ net0: 'virtio=A,bridge=vmbr0,tag=20' }), ['net0 on vmbr0', 'has no network']],
-    ['a VLAN by its VNet', 'vlan:20', vm({ net0: 'virtio=A,bridge=office' }), ['net0 via VNet office', 'has no network']],
+    ['the VNet itself', 'vnet:far', vm({ net0: 'virtio=A,bridge=far' }), ['net0', 'loses network access']],
+    ['a VLAN by its tag', 'vlan:20', vm({ net0: 'virtio=A,bridge=vmbr0,tag=20' }), ['net0 on vmbr0', 'loses network access']],
+    ['a VLAN by its VNet', 'vlan:20', vm({ net0: 'virtio=A,bridge=office' }), ['net0 via VNet office', 'loses network access']],
     ['a VXLAN with the same number', 'vlan:20', vm({ net0: 'virtio=A,bridge=far' }), undefined],
-    ['a trunk', 'vlan:20', vm({ net0: 'virtio=A,bridge=vmbr0,trunks=10;15-25' }), ['net0 as a trunk on vmbr0', 'has no network']],
+    [
+      'a trunk',
+      'vlan:20',
+      vm({ net0: 'virtio=A,bridge=vmbr0,trunks=10;15-25' }),
+      ['net0 as a trunk on vmbr0', 'loses network access'],
+    ],
     ['another bridge', 'bridge:vmbr0', vm({ net0: 'virtio=A,bridge=vmbr01' }), undefined],
   ])('%s', (_name, on, config, expected) => {
     expect(why(on, config)).toEqual(expected);

@@ -113,7 +113,9 @@ function replicationOf({ replication, target }: ImpactFacts): Dependent[] {
       : "replication stops, and the replica on this node can't be used";
     const effect = job.disabled ? 'no effect: the job is disabled' : now;
     const status = job.disabled ? 'disabled' : 'enabled';
-    return [{ ...bare, kind: 'replication', id: job.id, status, why: [`copies guest ${job.vmid ?? '?'} to this node`], effect }];
+    return [
+      { ...bare, kind: 'replication', id: job.id, status, why: [`replicates guest ${job.vmid ?? '?'} to this node`], effect },
+    ];
   });
 }
 
@@ -229,7 +231,7 @@ function nodeNotes(facts: ImpactFacts): readonly string[] {
   const status = inventory.nodes.find((n) => n.node === target.id)?.status ?? 'unknown';
   const votes = quorum?.votes;
   const left = quorum === undefined ? undefined : votesWithout(quorum, target.id);
-  if (status !== 'online') notes.push(`${target.id} is ${status} now, so its guests are already affected.`);
+  if (status !== 'online') notes.push(`${target.id} is currently ${status}, so its guests are already affected.`);
   else if (quorum !== undefined && votes !== undefined && left !== undefined) {
     const kept = keepsQuorum(quorum, target.id) === true;
     const end = kept ? 'it keeps its quorum.' : 'quorum is lost, and no guest can be started, not even by HA.';
@@ -242,7 +244,7 @@ function nodeNotes(facts: ImpactFacts): readonly string[] {
 /** Lists the other nodes that HA would fence if losing the target broke quorum. */
 function fencingNotes({ target, inventory, ha }: ImpactFacts): readonly string[] {
   const fenced = fencedWith(target.id, inventory, ha?.status, (inventory.readAt - inventory.clockAhead) * 1000);
-  return fenced.length === 0 ? [] : [`HA then fences ${fenced.join(', ')}, too: all guests there stop.`];
+  return fenced.length === 0 ? [] : [`HA then also fences ${fenced.join(', ')}, which stops all guests there.`];
 }
 
 function storageNotes({ target, inventory, storages }: ImpactFacts): readonly string[] {
@@ -257,7 +259,7 @@ function storageNotes({ target, inventory, storages }: ImpactFacts): readonly st
     );
   const shared = definition?.shared ?? rows[0]?.shared;
   if (shared === false && rows.length > 1)
-    notes.push(`Each node has its own storage ${target.id}; if one fails, only guests on that node are affected.`);
+    notes.push(`Each node has its own "${target.id}" storage; if one fails, only guests on that node are affected.`);
   return notes;
 }
 

@@ -338,7 +338,7 @@ function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: C
   if (scan === undefined) {
     if (count > 0 && !plan.search.inConfigs) return [];
     const machines =
-      HOST_NAME.test(plan.search.text) && !plan.search.inConfigs ? ', then asks running VMs for their host names' : '';
+      HOST_NAME.test(plan.search.text) && !plan.search.inConfigs ? ', then queries running VMs for their host names' : '';
     return [`${call} (reads ${readable.length} guest configurations${machines})`];
   }
   // Guests mostly report their configured MAC addresses, so querying them helps only if no configuration matched.

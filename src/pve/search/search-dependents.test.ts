@@ -41,9 +41,9 @@ describe('search_inventory depends_on', () => {
     const { rows, text } = await ask('storage:local');
     expect(rows.find((r) => r['id'] === '111')?.['why']).toBe('ide2: virtio-win-0.1.271.iso mounted');
     expect(lostOf(rows, '101')).toContain('hookscript');
-    expect(lostOf(rows, '103')).toBe('the template and its linked clones are gone');
+    expect(lostOf(rows, '103')).toBe('the template and its linked clones are lost');
     expect(lostOf(rows, 'backup-lab')).toBe('no effect: the job is disabled');
-    expect(text).toContain('Note: Each node has its own storage local');
+    expect(text).toContain('Note: Each node has its own "local" storage');
     const nas = await ask('storage:nas-backup');
     expect(nas.ids).toEqual(['backup job 6c2f41d0a9c3be17f7d5e0f4a1b2c3d4e5f60718:1', 'backup job backup-weekly-all']);
     expect((await ask('storage:nas-media')).text).toContain("Storage nas-media can't be reached from pve1, pve2 now");
@@ -68,7 +68,7 @@ describe('search_inventory depends_on', () => {
     const { rows, text, requests } = await ask('node:pve3');
     expect(rows.filter((r) => r['kind'] === 'guest').map((r) => r['id'])).toEqual(['130', '131', '230']);
     expect(lostOf(rows, '130')).toContain('is not known');
-    expect(text).toContain('Note: pve3 is offline now');
+    expect(text).toContain('Note: pve3 is currently offline');
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(requests.filter((r) => r.path.startsWith('/nodes/pve3/'))).toEqual([]);
   });
@@ -78,7 +78,7 @@ describe('search_inventory depends_on', () => {
     // The deletion of net1 is still pending, so the guest still has this interface.
     expect(rows.find((r) => r['id'] === '100')).toMatchObject({ why: 'net1 (link down)', effect: 'no effect: link down' });
     expect(lostOf(rows, '112')).toBe('loses net1, keeps net0, net2, net3');
-    expect(lostOf(rows, '115')).toBe('has no network');
+    expect(lostOf(rows, '115')).toBe('loses network access');
     expect(text).toContain('vmbr1 is a bridge on pve1');
     const main = await ask('bridge:vmbr0');
     expect(lostOf(main.rows, 'pve1')).toBe('loses its cluster address');
@@ -100,7 +100,7 @@ describe('search_inventory depends_on', () => {
     const trunk = await ask('bridge:vmbr0');
     expect(trunk.rows.find((r) => r['id'] === '203')).toMatchObject({
       why: 'net0, net1 via VNet voice',
-      effect: 'has no network',
+      effect: 'loses network access',
     });
     const gpu = await ask('mapping:gpu-a');
     expect(gpu.ids).toEqual(['guest 101']);
@@ -132,7 +132,7 @@ describe('search_inventory depends_on', () => {
       expect(isError, text).toBe(false);
       expect(text).toContain('no visible dependents found');
       expect(text).not.toContain('nothing depends');
-      expect(text).not.toContain('none has a bridge');
+      expect(text).not.toContain('No bridge');
       expect(text).toContain('Hidden: guests: needs VM.Audit on /vms');
       expect(rows).toEqual([]);
     }

@@ -194,7 +194,7 @@ async function readLocations(call: Call, args: Filters, inventory: Inventory, st
         problems: dead.map((s) => ({
           where: whereOf(s),
           kind: 'unreachable',
-          message: "Not active, so the content can't be read.",
+          message: "The storage is not active, so its content can't be read.",
         })),
       },
       offlineGaps(inventory, new Set(offline)),
@@ -295,7 +295,7 @@ function choose(
     const storage = candidates.find((s) => s.nodes.includes(wanted));
     if (storage === undefined) {
       throw new ApiError('not-found', `Storage ${id} is not on node ${wanted}.`, {
-        hint: `It is on ${candidates.flatMap((s) => s.nodes).join(', ')}.`,
+        hint: `Use a node that has it: ${candidates.flatMap((s) => s.nodes).join(', ')}.`,
       });
     }
     requireAvailable(storage, id, wanted);
@@ -338,7 +338,7 @@ function notesFor({ storage: { storage: id, content: kinds, namespace } }: Stora
   const notes: string[] = [];
   if (content !== undefined && kinds.length > 0 && !kinds.includes(content))
     notes.push(`${id} is not configured for ${content} content, only for ${kinds.join(', ')}.`);
-  if (namespace !== undefined) notes.push(`Only the namespace ${namespace} of this datastore is visible here.`);
+  if (namespace !== undefined) notes.push(`Only the ${namespace} namespace of this datastore is visible.`);
   return notes;
 }
 

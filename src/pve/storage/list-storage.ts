@@ -80,7 +80,7 @@ export const listStorage = defineTool({
       gaps,
       notes: [
         ...systems.flatMap((group) =>
-          group.length < 2 ? [] : [`${placed(group)} share one file system, so their free space is counted once.`],
+          group.length < 2 ? [] : [`These storages share a file system, so their free space is counted once: ${placed(group)}.`],
         ),
         ...(onRoot.length === 0 ? [] : [`Filling these storages also fills their node's root file system: ${placed(onRoot)}.`]),
         ...(unsure.length === 0

@@ -128,7 +128,7 @@ export const listRecentTasks = defineTool({
       notes: [
         ...unmatched(args, reading),
         ...(args.vmid === undefined || !matchesType('vzdump', args.type) ? [] : [JOBS_NAME_NO_GUEST]),
-        ...(unread === 0 ? [] : [`get_task shows why ${counted(unread, 'more task')} failed.`]),
+        ...(unread === 0 ? [] : [`Failure reasons are omitted for ${counted(unread, 'task')}; get_task shows them.`]),
         ...(from === undefined ? ['Each node keeps only its last 1,000 to 2,000 tasks.'] : []),
       ],
     };

@@ -118,7 +118,7 @@ function notesOf(data: TimelineSources, vmid: number | undefined): readonly stri
     ...(data.moreTasks ? ['More tasks ran in this period than were read. A shorter period shows them all.'] : []),
     ...(vmid === undefined
       ? [
-          'Only the last boot of each node and guest and the last run of each replication job are known. get_node_log has the journal (needs Sys.Syslog).',
+          'Only the latest boot of each node or guest, and the latest run of each replication job, can be shown. get_node_log has the journal (needs Sys.Syslog).',
         ]
       : [JOBS_NAME_NO_GUEST, 'Omit vmid= to include the cluster log.']),
   ];

@@ -36,12 +36,12 @@ const TABLE = {
     broken: { pvedaemon: 'stopped' },
   },
   'pvestatd-stopped': {
-    what: 'pvestatd on pve2 stopped two minutes ago, so its figures are old',
+    what: 'pvestatd on pve2 stopped two minutes ago, so its metrics are stale',
     on: 'pve2',
     broken: { pvestatd: 120 },
   },
   'figures-missing': {
-    what: 'pvestatd on pve2 stopped six minutes ago, so pve2 counts as unknown, though it answers',
+    what: 'pvestatd on pve2 stopped six minutes ago, so pve2 shows as unknown, although it responds',
     on: 'pve2',
     broken: { pvestatd: 360 },
   },
@@ -51,7 +51,7 @@ const TABLE = {
     broken: { pmxcfs: 'stopped' },
   },
   'pmxcfs-restarted': {
-    what: "pmxcfs on pve2 has just started, so pve2 doesn't know any states yet",
+    what: 'pmxcfs on pve2 has just started, so pve2 has no status data yet',
     on: 'pve2',
     broken: { pmxcfs: 'started' },
   },

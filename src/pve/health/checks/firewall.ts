@@ -74,13 +74,13 @@ export const firewallChecks: readonly Check[] = [
         if (levelEnabled('node', f.options)) return [];
         const own = active(f.rules).length;
         const rules = [
-          ...(own === 0 ? [] : [`${counted(own, 'rule')} of its own`]),
+          ...(own === 0 ? [] : [counted(own, 'node rule')]),
           // Even without rules, the datacenter's policy would protect the node.
           ...(clusterFirewall !== undefined && levelEnabled('cluster', clusterFirewall.options)
             ? ["the datacenter's rules and policy"]
             : []),
         ];
-        return rules.length === 0 ? [] : [{ on: onNode(node), evidence: `not applied: ${rules.join(' and ')}` }];
+        return rules.length === 0 ? [] : [{ on: onNode(node), evidence: `not applied: ${rules.join(', plus ')}` }];
       }),
   }),
   defineCheck({

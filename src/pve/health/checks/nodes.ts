@@ -64,7 +64,7 @@ export const nodeChecks: readonly Check[] = [
       figures.map((n) => {
         const use = bytesUsed(onNode(n.node), n.disk, n.maxDisk);
         const here = storages.filter((s) => s.nodes[0] === n.node && isOnRoot(s, figures)).map((s) => s.storage);
-        return here.length === 0 ? use : { ...use, of: `${use.of}, with storage ${here.join(', ')} on it` };
+        return here.length === 0 ? use : { ...use, of: `${use.of}, shared with storage ${here.join(', ')}` };
       }),
   }),
   limitCheck({
