@@ -35,7 +35,7 @@ export default defineConfig({
     testTimeout: 30_000,
     hookTimeout: 30_000,
     pool: 'forks',
-    // The smallest machine's core count plus one, because some tests just wait for timeouts.
+    // One more than the core count of the smallest machine we test on, because some tests spend their time waiting for timeouts.
     maxWorkers: 3,
   },
 });

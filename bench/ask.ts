@@ -25,7 +25,7 @@ const [vmid, node] = [100, 'pve1'];
 type Rounds = readonly (readonly string[])[];
 
 const ALL = '/cluster/resources';
-/** The server reads these paths so that its lists can report what is hidden from the token. */
+/** The server requests these paths so that the list tools can report what is hidden from the token. */
 const RIGHTS = ['/access/permissions', '/access/acl'];
 const GUEST = `/nodes/${node}/qemu/${vmid}`;
 /** Each tool call, with the bare requests that it needs. The requests in each inner list are sent in parallel. */
@@ -45,7 +45,7 @@ const authorization = `PVEAPIToken=${cluster.auditor.id}=${cluster.auditor.secre
 function bare(path: string): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const question = get(`${cluster.url}/api2/json${path}`, { agent, headers: { authorization } }, (response) => {
-      // Keeps the connection open although the first of two `Connection` headers may say `close`, like src/api/get.ts.
+      // As in src/api/get.ts, keep the connection open even if the first of two `Connection` headers says `close`.
       question.shouldKeepAlive = true;
       let text = '';
       response.setEncoding('utf8').on('data', (chunk: string) => {

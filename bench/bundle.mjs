@@ -2,7 +2,7 @@ import { build } from 'tsdown';
 
 const root = new URL('..', import.meta.url).pathname;
 
-/** Bundles a TypeScript file in the same way as the program itself, as `NAME.mjs` in `outDir`. */
+/** Bundles a TypeScript file into `<outDir>/<name>.mjs`, the same way the server is bundled. */
 export async function bundle(name, entry, outDir, { minify = false } = {}) {
   await build({
     config: false,

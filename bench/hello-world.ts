@@ -1,4 +1,4 @@
-/** The SDK's smallest server, bundled like the product: the baseline for the cold start. */
+/** A minimal SDK server, bundled the same way as ours. It is the baseline for cold-start time. */
 import { McpServer } from '@modelcontextprotocol/server';
 import { serveStdio } from '@modelcontextprotocol/server/stdio';
 import { z } from 'zod';

@@ -2,7 +2,7 @@ import type { Plugin } from 'rolldown';
 import { catalog } from '../src/pve/catalog.ts';
 import { describeTool } from '../src/server/tool-handlers.ts';
 
-/** Creates the list of tools at build time, so that the server can return it before it has loaded the tools. */
+/** Generates the tool list at build time, so that the server can respond to `tools/list` before the tools are loaded. */
 export function readyTools(): Plugin {
   return {
     name: 'ready-tools',

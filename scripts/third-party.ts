@@ -10,7 +10,7 @@ interface Package {
 }
 
 /**
- * Lists the bundled packages in THIRD-PARTY-LICENSES for people, and in sbom.cdx.json (CycloneDX) for scanners, which can't detect
+ * Lists the bundled packages in THIRD-PARTY-LICENSES (human-readable) and sbom.cdx.json (CycloneDX), because scanners can't detect
  * dependencies inside a bundle. A package without a licence fails the build.
  */
 export function thirdParty(): Plugin {

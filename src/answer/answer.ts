@@ -4,11 +4,11 @@ import type { OutputSpec, SectionsOf, SortKey } from './spec.ts';
 
 /** A tool's result, before it is rendered as text or structured data. */
 export interface Answer<O extends OutputSpec = OutputSpec> {
-  /** One line with the counts; the renderer adds "N of M shown" if it omits rows. No full stop needed. */
+  /** A one-line summary with counts; the renderer adds "N of M shown" if it omits rows. No full stop needed. */
   readonly headline: string;
   /** In the order the tool declares them. Sections that weren't requested are absent. */
   readonly sections: SectionsOf<O>;
-  /** Missing data, collected from all reads. */
+  /** Records what data is missing and why, across all of the tool's API reads. */
   readonly gaps: Gaps;
   /** Cluster failures, shown before the headline. By default, they are derived from the problems in `gaps`. */
   readonly broken?: readonly Broken[] | undefined;

@@ -3,7 +3,7 @@ import { allocate, buildUpTo, fitToBudget, type Part } from './budget.ts';
 
 const claim = (full: number, min = 0, weight = 1) => ({ full, min, weight });
 
-describe('shareOut', () => {
+describe('allocate', () => {
   it.each([
     ['all fits', 100, [claim(10), claim(20)], [10, 20]],
     ['small claims get everything, big ones share the rest', 100, [claim(1000), claim(10), claim(1000)], [45, 10, 45]],
@@ -33,7 +33,7 @@ describe('fitted', () => {
     more: () => 5,
     ...other,
   });
-  /** Builds dummy text as long as the visible parts plus the surrounding `frame`. */
+  /** Builds dummy text whose length equals that of the visible parts plus the surrounding `frame`. */
   const compose = (parts: readonly Part[], frame: (shown: readonly number[]) => number) => (shown: readonly number[]) => {
     const sizes = parts.map((each, index) => {
       const count = shown[index] ?? 0;

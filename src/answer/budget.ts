@@ -15,7 +15,7 @@ export interface Part {
   more(shown: number): number;
 }
 
-/** Builds units only until `room` is exceeded, so a huge table is never rendered in full. */
+/** Stops building units once their total size exceeds `room`, so a huge table is never rendered in full. */
 export function buildUpTo<T, U>(
   room: number,
   items: readonly T[],
@@ -33,7 +33,7 @@ export function buildUpTo<T, U>(
   return units;
 }
 
-/** Two or three attempts are enough, unless even the required text doesn't fit. */
+/** A safety limit. Two or three attempts are enough unless the required text alone is too long. */
 const MAX_ATTEMPTS = 12;
 
 /**

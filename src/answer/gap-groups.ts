@@ -1,4 +1,4 @@
-/** Groups identical problems from different locations, and does the same for hidden data. */
+/** Groups problems and hidden-data entries that differ only in their location. */
 import type { ErrorKind } from '../api/errors.ts';
 import { byText } from '../api/lenient.ts';
 import type { Gaps, Hidden, Problem, Where } from '../api/reading.ts';

@@ -13,13 +13,13 @@ export interface ClusterAnswer {
   readonly answer: Answer | ApiError;
 }
 
-/** Where a page begins, and its maximum number of rows. A merged key is a row's own key followed by its cluster. */
+/** Where a page begins, and its maximum number of rows. `after` is a merged key: a row's sort key followed by its cluster. */
 export interface PageWindow {
   readonly after?: SortKey | undefined;
   readonly limit?: number | undefined;
 }
 
-/** Default row limit per cluster; more rows than can fit in any answer. */
+/** Default row limit per cluster. No answer has room for this many rows. */
 const MAX_ROWS = 500;
 
 type Row = Readonly<Record<string, Cell>>;
@@ -43,7 +43,7 @@ export function multiClusterOutput(output: OutputSpec): OutputSpec {
   );
 }
 
-/** Renames a tool's own `cluster` column, which has a different meaning. */
+/** Renames a tool's own `cluster` column so that it doesn't clash with the one added by the merge. */
 function ownColumn(key: string): string {
   return key === 'cluster' ? 'cluster_name' : key;
 }
@@ -150,7 +150,7 @@ function ownRow(cluster: string, row: Row): Row {
   return { cluster, ...Object.fromEntries(Object.entries(row).map(([key, value]) => [ownColumn(key), value])) };
 }
 
-/** The last part of a merged key, marked so that it can't be mistaken for a part of the tool's own key. */
+/** The cluster element of a merged key. The `@` prefix distinguishes it from the elements of the tool's own key. */
 function clusterPart(cluster: string): string {
   return `@${cluster}`;
 }
@@ -183,7 +183,7 @@ function mergeUnfinished(own: readonly ClusterData<Paged<Row>>[]): Paged<Row> {
   return {
     rows: [...keys.keys()],
     key: (row) => keys.get(row) ?? [],
-    // The page ends at the earliest point where any cluster's reader stopped, because that cluster's later rows would be missing.
+    // End the page at the earliest key where any cluster's reader stopped. Going further would skip that cluster's unread rows.
     ...(first === undefined ? {} : { unfinished: first }),
   };
 }
@@ -203,7 +203,7 @@ function endOf(cluster: string, { rows, key, unfinished }: Paged<Row>): { after:
 export function resumeAt(after: SortKey | undefined, cluster: string): SortKey | undefined {
   if (after === undefined) return undefined;
   const last = after.at(-1);
-  // Duplicate keys within a cluster end with a sequence number.
+  // If several rows in a cluster have the same key, a sequence number follows the cluster name.
   const at = typeof last === 'number' ? after.length - 2 : after.length - 1;
   const part = after[at];
   if (typeof part !== 'string' || !part.startsWith('@')) return after;

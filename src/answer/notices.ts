@@ -13,7 +13,7 @@ export function truncationNotice(maxChars: number): string {
   return `truncated to ${maxChars} characters; ask for fewer sections or a narrower filter to see the rest`;
 }
 
-/** Builds the notice of how many values were redacted, and explains the marker if the answer contains one. */
+/** Builds a notice saying how many values were redacted. It also explains `[redacted]` if that appears in the answer. */
 export function redactionNotice(count: number, isMarked: boolean): string {
   const hidden = `${counted(count, 'secret value')} hidden`;
   return isMarked ? `${hidden}; [redacted] means a value is set` : hidden;

@@ -5,7 +5,7 @@ import type { Paged, SortKey } from './spec.ts';
 
 export interface PageRow<R> {
   readonly row: R;
-  /** Folded (see `foldKey`) and unique within the table. */
+  /** The sort key, shortened by `foldKey` and unique within the table. */
   readonly key: SortKey;
 }
 
@@ -120,11 +120,11 @@ export interface Progress {
   readonly of: number;
   /** Number of rows up to the end of this page. */
   readonly reached: number;
-  /** Number of the first row, if this isn't the first page. */
+  /** Position of this page's first row, counting from 1. Absent on the first page. */
   readonly from?: number | undefined;
   /** True if the reader stopped early, so that `of` counts only the rows read so far. */
   readonly soFar: boolean;
-  /** The row after which the next page starts; absent if nothing is left. */
+  /** Sort key that the next page starts after; absent on the last page. */
   readonly after?: SortKey | undefined;
 }
 

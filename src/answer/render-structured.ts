@@ -89,7 +89,7 @@ function jsonSize(value: unknown): number {
   return JSON.stringify(value).length;
 }
 
-/** The part of the answer under one key. `value` returns its first `shown` units, such as rows or lines. */
+/** One top-level property of the answer. `value` returns the first `shown` units, such as rows or lines. */
 interface Block extends Part {
   readonly key: string;
   value(shown: number): unknown;

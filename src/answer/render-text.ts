@@ -27,7 +27,7 @@ const LINE_CAPS = [600, ...CELL_CAPS] as const;
 
 /** Maximum lengths in characters, calculated from the budget. */
 interface Limits {
-  /** Not a limit: the current time, for relative times. */
+  /** The current time, used to format ages. */
   readonly now: number;
   readonly total: number;
   readonly headline: number;
@@ -212,7 +212,8 @@ function cursorLine(
 }
 
 /**
- * Handles a budget too small for the required text, by shortening `body` to make room for `end` (the cursor) or by dropping `end`.
+ * Fallback for when even the required text exceeds the budget. Truncates `body` to make room for `end` (the cursor line), or drops
+ * `end` if that would leave too little of `body`.
  */
 function clamp(body: readonly string[], end: readonly string[], maxChars: number): string {
   const last = end.join('\n');

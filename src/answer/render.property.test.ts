@@ -48,7 +48,7 @@ function pick<T>(random: Random, from: readonly T[]): T {
   for (const [index, item] of from.entries()) if (random() < 1 / (from.length - index)) return item;
   throw new Error('nothing to pick from');
 }
-/** Mostly short, sometimes huge. */
+/** A random length: usually short, occasionally as large as `most`. */
 const length = (random: Random, most: number) => (random() < 0.1 ? below(random, most) : below(random, Math.min(most, 12)));
 const words = (random: Random, most: number) => Array.from({ length: length(random, most) }, () => pick(random, BITS)).join('');
 const times = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, index) => make(index));

@@ -5,7 +5,7 @@ export function shellQuoted(word: string): string {
   return `'${word.replaceAll("'", "'\\''")}'`;
 }
 
-/** Quotes a word only if a shell would interpret it. */
+/** Quotes a word only if it contains characters that may be special to the shell. */
 export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : shellQuoted(word);
 }

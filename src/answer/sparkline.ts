@@ -45,7 +45,7 @@ export interface Digest {
   readonly gaps: number;
   readonly min?: number;
   readonly avg?: number;
-  /** Nearest rank: 95% of the known values are at or below it. */
+  /** 95th percentile of the known values (nearest-rank method). */
   readonly p95?: number;
   readonly max?: number;
   readonly first?: number;

@@ -41,7 +41,7 @@ interface ValueOfKind {
 export type Cell = string | number | boolean | readonly string[] | null | undefined;
 
 export type Columns = Readonly<Record<string, Column>>;
-/** Rows are passed on as they were read, and may hold more than the columns show. */
+/** A row may have more properties than there are columns, so tools can return their readers' rows unchanged. */
 export type RowOf<C extends Columns> = { readonly [K in keyof C]?: ValueOfKind[C[K]['kind']] | null | undefined };
 
 const column =
@@ -103,7 +103,7 @@ export function prose(about?: string): ProseSpec {
   return about === undefined ? { form: 'prose' } : { form: 'prose', about };
 }
 
-/** A row's position in a total order, ascending. Negate a number for descending order, and end with something unique. */
+/** A row's sort key, compared in ascending order. Negate a number to sort descending. The last element should be unique. */
 export type SortKey = readonly (string | number)[];
 
 /** A table whose rows have a total order, so that a cursor can page through them. An answer has at most one. */

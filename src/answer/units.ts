@@ -34,7 +34,7 @@ export function formatPercent(fraction: number): string {
   return `${short(fraction * 100 || 0)}%`;
 }
 
-/** Returns `part / whole`, or undefined if either is unknown or `whole` is zero. */
+/** Returns `part / whole`, or undefined if either is unknown or `whole` isn't positive. */
 export function shareOf(part: number | undefined, whole: number | undefined): number | undefined {
   return part === undefined || whole === undefined || whole <= 0 ? undefined : part / whole;
 }

@@ -4,8 +4,8 @@ import { type EndpointPath, isRelayed } from './endpoints.ts';
 import { ApiError } from './errors.ts';
 
 /**
- * How long requests to an unresponsive node or component are blocked. Under 10 s, because answers must be correct again within 10 s
- * of the end of an outage.
+ * How long requests to an unresponsive node or component are blocked. Kept short so that tools recover within 10 s after an outage
+ * ends.
  */
 export const SILENCE_MS = 8_000;
 
@@ -37,7 +37,7 @@ export interface Breaker {
 
 const CLUSTER = 'the cluster';
 
-/** Describes an unresponsive node; undefined if `name` refers to a component of the node or to the whole cluster. */
+/** Returns the outage to report if `name` refers to a node; undefined if it refers to a component or to the whole cluster. */
 export function silentNodeIn(name: string, on: Dependencies): Broken | undefined {
   return name === on.node ? silentNode(name.replace(/^node /, '')) : undefined;
 }

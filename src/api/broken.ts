@@ -1,8 +1,8 @@
 /** An outage that affects more than one read. It is reported at the top of the answer. */
 export interface Broken {
-  /** The node that the outage makes unreadable. */
+  /** The node that can't be queried because of the outage. */
   readonly node?: string | undefined;
-  /** A clause, such as `pve2 does not answer`. */
+  /** A clause, such as `pve2 is not responding`. */
   readonly what: string;
   /** The suggested next step. */
   readonly next: string;

@@ -41,8 +41,8 @@ export interface EndpointSpec {
   /** Locks the cluster file system: without quorum, the request blocks one of the node's few workers for 10 s, then fails. */
   readonly locks?: true;
   /**
-   * The privilege needed for a complete response. Without it, the API silently omits rows or metrics, or rejects the request if
-   * this string ends in `otherwise refused`.
+   * The privilege needed for a complete response. Without it, the API silently omits rows or metrics. The suffix `otherwise
+   * refused` marks endpoints that reject the request instead.
    */
   readonly rows?: string;
 }

@@ -8,7 +8,7 @@ import { TransportError, timeoutError } from './transport-error.ts';
 import { isMajority, nodeVisibility } from './visibility.ts';
 import { TIMED_OUT, within } from './within.ts';
 
-/** After this many milliseconds without a response, the entry node and the node it relays to are checked. */
+/** After this many milliseconds without a response, check whether the entry node and the target node are still responding. */
 const CHECK_AFTER_MS = 3_000;
 /** Timeout for a node check. It allows for the 3 s that a node takes to reject a token. */
 const STATE_MS = 4_000;
@@ -33,7 +33,7 @@ export interface EntryNodeAnswer extends RawAnswer {
 
 export interface Result {
   readonly blame: Blame;
-  /** The cluster's response, or an error if a node or service behind the entry node hangs or no entry node is usable. */
+  /** The cluster's response. An error instead if the target node or service hangs, or if no entry node is usable. */
   readonly answer: EntryNodeAnswer | TransportError | ApiError;
 }
 
@@ -94,7 +94,7 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
               : received.status < 595
                 ? 'accepts'
                 : 'silent',
-        // Rejects only if the program closes its connections.
+        // `send` rejects only if this program closes its connections.
         () => 'silent' as const,
       )
       .finally(() => void setTimeout(() => states.delete(key), KNOWN_MS).unref());
@@ -125,7 +125,8 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
     ]);
     const first = await Promise.race([answer, asked]);
     if (!Array.isArray(first)) {
-      // The entry node timed out: either the whole target node hangs, or only one of its services.
+      // A status above 595 means that the entry node gave up on the target node. The check shows whether the whole node is hanging
+      // or only one of its services.
       const gaveUp = !(first instanceof TransportError) && first.status > 595;
       return { received: first, node: gaveUp ? (await asked)[1] : undefined };
     }
@@ -183,7 +184,7 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
     return { index: NO_INDEX, blame: 'entry', answer: allFailedError(failures) };
   }
 
-  /** An entry node that is cut off from most of the cluster still responds, so prefer whichever sees more nodes. */
+  /** An entry node that is cut off from most of the cluster still responds, so try another and use the one that sees more nodes. */
   async function askBetterConnectedNode(request: ApiRequest, first: Attempt): Promise<Attempt> {
     const visibility = visibilityOf(first);
     const others = targets.order().filter((index) => index !== first.index && !targets.isResting(index));

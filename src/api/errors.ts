@@ -26,11 +26,11 @@ export interface ApiErrorDetail {
   readonly hint?: string | undefined;
   /** Missing privilege, such as `VM.Audit on /vms/100`, if that is the reason. */
   readonly needs?: string | undefined;
-  /** What can't be seen without that privilege, as a noun phrase, if the privilege alone doesn't explain it. */
+  /** A noun phrase for the data that the missing privilege hides. Set only if that isn't obvious from the privilege's name. */
   readonly hides?: string | undefined;
   /** HTTP status of the response, if there was one. */
   readonly status?: number | undefined;
-  /** The cause, if it also affects other reads: `pve2 does not answer`. */
+  /** The underlying outage, if it also affects other reads: `pve2 is not responding`. */
   readonly broken?: Broken | undefined;
   readonly cause?: unknown;
 }

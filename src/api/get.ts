@@ -167,11 +167,11 @@ export function answerTo(question: ClientRequest, stop: AbortSignal): Promise<In
 }
 
 /**
- * Whether the server keeps the connection open. Proxmox VE sends `Connection: close` and `Connection: Keep-Alive`: the `close`
- * comes from the daemon behind its proxy and doesn't concern us.
+ * Whether the server keeps the connection open. Proxmox VE sends both `Connection: close` and `Connection: Keep-Alive`; the `close`
+ * comes from the daemon behind its proxy and doesn't apply to our connection.
  *
- * Node (like undici) obeys the `close`, so more than half of all reads would need a new handshake. Setting `shouldKeepAlive`
- * prevents that in Node 20, 22 and 24; should a later version ignore it, connections are just closed again.
+ * Node (like undici) honours the `close`, so more than half of all requests would need a new handshake. Setting `shouldKeepAlive`
+ * prevents that in Node 20, 22 and 24. If a later version ignores it, the only cost is the extra handshakes.
  */
 function isKept({ headers }: IncomingMessage): boolean {
   return /keep-alive$/i.test(headers.connection ?? '');
@@ -194,7 +194,7 @@ function tooLarge(): ApiError {
   });
 }
 
-/** This program never asks for compression, but the journal is always compressed. */
+/** This program never asks for compression, but the journal endpoint compresses its response regardless. */
 function decode(body: Buffer, encoding: string): string {
   try {
     if (encoding === 'gzip') return gunzipSync(body, { maxOutputLength: MAX_ANSWER_BYTES }).toString('utf8');

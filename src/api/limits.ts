@@ -9,8 +9,7 @@ const PER_CLUSTER = 8;
 /** Maximum concurrent requests to a node that hasn't responded yet, so that a few dead nodes can't take all the slots. */
 const PER_COLD_NODE = 2;
 /**
- * Maximum concurrent requests with tokens that the API hasn't accepted yet. This always leaves one of the entry node's slots for
- * accepted tokens.
+ * Maximum concurrent requests with unverified tokens. At least one of the entry node's slots is always left for verified tokens.
  */
 const MAX_UNVERIFIED = 2;
 const MAX_LANES = 1_000;
@@ -20,8 +19,8 @@ export interface Limits {
   /** Runs `work` once both the node (the entry node, if undefined) and the cluster have a free slot. */
   run<T>(node: string | undefined, work: () => Promise<T>): Promise<T>;
   /**
-   * Runs requests with a token that the API hasn't accepted yet, one at a time per caller. A wrong token blocks a slot for three
-   * seconds, so a caller who sends many of them must not hold up other callers, not even those with new tokens.
+   * Runs requests with an unverified token, one at a time per caller. The API takes three seconds to reject a token, so a caller
+   * that sends many invalid tokens could otherwise hold up everyone else, including callers with valid new tokens.
    */
   runUnverified<T>(caller: string, work: () => Promise<T>): Promise<T>;
   /** Gives a node its full number of slots once it has responded. */

@@ -11,7 +11,7 @@ import { TIMED_OUT, within } from './within.ts';
 
 /** Connection timeout in milliseconds. Short if there is another entry node to try, otherwise long enough for a distant node. */
 const CONNECT_MS = { several: 4_000, only: 12_000 };
-/** A component counts as unresponsive if a call ended after waiting at least this many milliseconds for it. */
+/** If a call gives up on a component after waiting at least this many milliseconds, the component is marked unresponsive. */
 const FAIR_WAIT_MS = 8_000;
 /** Only failures that take longer than this many milliseconds are recorded. Fast failures are cheap to repeat. */
 const SLOW_MS = 1_500;
@@ -20,7 +20,7 @@ const PROBE_MS = 1_000;
 
 export interface WireRequest extends ApiRequest {
   readonly params: Readonly<Record<string, string | number>>;
-  /** The caller who sent this token; undefined once the API has accepted it, and for the server's own tokens. */
+  /** The caller who supplied the token. Undefined once the API has accepted the token, and for the server's own tokens. */
   readonly unverifiedCaller?: string | undefined;
   /** Called when the request leaves the queue; returns an error if it should no longer be sent. */
   refused?(): ApiError | undefined;
@@ -61,7 +61,7 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
       if (request.signal.aborted) throw new ApiError('cancelled', 'The call was cancelled.');
       const refusal = request.refused?.();
       if (refusal !== undefined) throw refusal;
-      // Check only once the request leaves the queue, because the previous request may have just timed out.
+      // Check the breaker after queueing, not before, because a request ahead of this one may have just timed out.
       const probed = breaker.check(on);
       const answer = sendAndTrackFailures(request, on);
       if (probed === undefined) return answer;
@@ -79,7 +79,8 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
     const started = performance.now();
     const waited = (): number => performance.now() - started;
     const { blame, answer } = await entryNodes.ask(request).catch((thrown: unknown) => {
-      // The call ended before the response. If it lasted long enough for the node checks, blame only this component.
+      // The call ended before the response arrived. After a long wait, a dead node would already have been detected, so only this
+      // component is marked unresponsive.
       breaker.releaseProbe(on);
       if (waited() >= fairWaitMs) breaker.trip(on, 'part');
       throw thrown;

@@ -52,7 +52,7 @@ test('if no name is given, a 403 is reported as hidden under its own label, or a
   });
 });
 
-test('nameRefused returns the gaps without the data', () => {
+test('deniedAsHidden returns the gaps without the data', () => {
   const reading = { data: 'x', problems: [], coverage: 'complete' as const, hidden: [] };
   expect(deniedAsHidden(reading, 'y')).not.toHaveProperty('data');
 });

@@ -18,7 +18,7 @@ export interface Problem {
   readonly needs?: string | undefined;
   /** What can't be seen without that privilege, as a noun phrase. */
   readonly hides?: string | undefined;
-  /** The cause, if it also affects other reads: `pve2 does not answer`. */
+  /** The underlying outage, if it also affects other reads: `pve2 is not responding`. */
   readonly broken?: Broken | undefined;
 }
 
@@ -146,7 +146,7 @@ export function isNotApplicable({ kind }: Pick<Problem, 'kind'>): boolean {
   return kind === 'not-configured' || kind === 'unsupported-by-this-release';
 }
 
-/** Like {@link attempt}, but a feature that the cluster doesn't have isn't a gap. */
+/** Like {@link attempt}, but doesn't report a gap if the feature is unsupported or not configured. */
 export async function optional<T>(read: () => Promise<T>): Promise<Reading<T | undefined>> {
   const { data, ...gaps } = await attempt({}, read);
   return withGaps(data, gaps.problems.every(isNotApplicable) ? NO_GAPS : gaps);
@@ -160,7 +160,7 @@ export function truncationGaps(cut: boolean, why: string): Gaps {
 /**
  * Turns a problem into an error, for when there is no data to return.
  *
- * @param what what could not be read: `HA status`
+ * @param what the data that could not be read, such as `HA status`
  */
 export function errorOf({ kind, message, needs }: Problem, what?: string): ApiError {
   // Errors show the missing privilege on a separate line, which makes the "not permitted" message redundant.

@@ -28,7 +28,7 @@ const QUESTIONS = [
   { privilege: 'SDN.Audit', under: '/sdn/zones', below: ['/sdn/zones/z', '/sdn/zones/z/v', '/sdn/zones/other'] },
 ] as const;
 
-/** A seeded generator (mulberry32), so that every run tests the same lists. Failures report their seed. */
+/** A seeded generator (mulberry32), so that every run tests the same ACLs. Failures report their seed. */
 function randomFrom(seed: number): () => number {
   let state = seed;
   return () => {
@@ -106,6 +106,6 @@ test('a list with hidden objects is never reported as complete, whatever the ACL
       expect(closed, `seed ${seed}: ${privilege} under ${under} with ${JSON.stringify(world.acl)}`).toEqual([]);
     }
   }
-  // Otherwise the test would also pass if completeness were never claimed.
+  // Guard against a vacuous pass, in which coverage is never reported as complete.
   expect(complete).toBeGreaterThan(3_000);
 });

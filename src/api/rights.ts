@@ -30,7 +30,7 @@ export interface CoverageQuery {
 export interface Rights {
   /** Exact privileges at one ACL path (`/vms/100`). */
   at(path: string): Promise<HeldPrivileges>;
-  /** Like `at`, for an object that this token can see. Hardly ever needs another request. */
+  /** Like `at`, for an object that the token is known to be able to see. Rarely needs an extra request. */
   atVisible(path: string): Promise<HeldPrivileges>;
   has(privilege: Privilege, path: string): Promise<boolean>;
   /** Whether the token has the privilege on this path, or on any object below it. */

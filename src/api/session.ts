@@ -22,7 +22,7 @@ const TTL_MS: Partial<Record<EndpointPath, number>> = {
   '/cluster/status': 2_000,
   '/cluster/ha/status/current': 2_000,
   '/version': 300_000,
-  // Cached no longer than the privilege-filtered lists, so that answers report hidden data accurately.
+  // Permissions must not be cached longer than the lists they filter, or answers could misreport what is hidden.
   '/access/permissions': 2_000,
   '/storage': 2_000,
   '/access/acl': 10_000,
@@ -39,7 +39,7 @@ const TTL_MS: Partial<Record<EndpointPath, number>> = {
 const CACHE_BYTES = 48 * 1024 * 1024;
 /** How long to wait before resending a request that was denied for a missing privilege, in milliseconds. */
 const DENIED_MS = 2_000;
-/** How long a node that saw most of the cluster is assumed to have quorum, in milliseconds. */
+/** How long quorum is assumed after the entry node has reported most nodes as online, in milliseconds. */
 const VISIBILITY_TTL_MS = 10_000;
 /** How long to wait before retrying a rejected token, in milliseconds. */
 const REFUSED_MS = 8_000;
@@ -81,8 +81,8 @@ export interface Session {
   /** Short hash of cluster, token id and secret. */
   readonly key: string;
   /**
-   * Finds this identity's secret in many encodings, and anything that is unmistakably a secret. Created once, because building it
-   * costs more than using it.
+   * Redacts this identity's token secret in its various encodings, along with any other obvious secrets. Created only once, because
+   * it is expensive to build.
    */
   readonly scrubber: Scrubber;
   /** The administrator's settings for health checks; the same for every cluster and identity. */
@@ -162,7 +162,7 @@ export function createSession(
     if (cached !== undefined) return cached;
     const denial = denied.get(pathAndQuery);
     if (denial !== undefined) throw denial;
-    // A cancelled caller sends nothing.
+    // Don't send a request if the call has been cancelled or is past its deadline.
     if (caller.signal.aborted) throw cancelled();
     if (link.now() >= caller.deadline) throw outOfTime();
     const refusedBefore = refusal();

@@ -1,8 +1,9 @@
-/** Returned instead of a result that takes too long. */
-export const TIMED_OUT = Symbol('late');
+/** Returned by `within` on timeout. */
+export const TIMED_OUT = Symbol('timed out');
 
 /**
- * Resolves to the promise's result, or to LATE after `ms` milliseconds. In that case the work continues, but its result is ignored.
+ * Resolves to the promise's result, or to `TIMED_OUT` after `ms` milliseconds. On timeout the work continues, but its result is
+ * ignored.
  */
 export async function within<T>(ms: number, promise: Promise<T>): Promise<T | typeof TIMED_OUT> {
   let timer: NodeJS.Timeout | undefined;

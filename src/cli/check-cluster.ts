@@ -96,7 +96,7 @@ export async function checkCluster(settings: ClusterSettings, options: CheckOpti
     };
     if (!options.writeProbe) return { ...known, ...access };
     options.progress('checking that writes are denied');
-    // Loaded only on request, because it is the only module that sends the cluster anything but GETs.
+    // Loaded on demand, because it is the only module that sends non-GET requests to the cluster.
     const { probeWrites } = await import('./write-probe.ts');
     const writes = await probeWrites(first, settings, probeTargets(inventory));
     return { ...known, ...access, writes };

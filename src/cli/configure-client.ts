@@ -51,8 +51,8 @@ export function hostEnvironment(): HostEnvironment {
 }
 
 /**
- * `mcp-proxmox client-config <client>`: prints the configuration to stdout, and where to put it to stderr. Needs no settings, and
- * never shows or writes a secret.
+ * `mcp-proxmox client-config <client>`: prints the configuration to stdout and installation instructions to stderr. Needs no
+ * settings, and never shows or writes a secret.
  */
 export async function runClientConfig(id: string, flags: ClientConfigFlags): Promise<ExitCode> {
   const client = clientOf(id);

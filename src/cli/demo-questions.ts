@@ -3,13 +3,13 @@ export interface ToolCall {
   readonly args: Readonly<Record<string, unknown>>;
 }
 
-/** A way to answer a question: one call, or one that takes its argument from another call's answer. */
+/** A tool call that answers a question, optionally taking an argument from an earlier call's answer. */
 export interface Approach extends ToolCall {
   /** A call to make first. The text that `pick` matches in its answer is passed as the argument named by `as`. */
   readonly after?: ToolCall & { readonly pick: RegExp; readonly as: string };
 }
 
-/** A demo question. It is answered using the first entry in `ways` whose tools are enabled. */
+/** A demo question. It is answered using the first entry in `approaches` whose tools are enabled. */
 export interface Question {
   readonly ask: string;
   readonly approaches: readonly Approach[];
@@ -74,7 +74,7 @@ export const QUESTIONS: readonly Question[] = [
   },
 ];
 
-/** Returns the first `Way` whose tools are all enabled, if any. */
+/** Returns the first approach whose tools are all enabled, if any. */
 export function approachFor(question: Question, offered: ReadonlySet<string>): Approach | undefined {
   return question.approaches.find(
     (approach) => offered.has(approach.tool) && (approach.after === undefined || offered.has(approach.after.tool)),

@@ -30,7 +30,7 @@ export function columnsOf(text: string): readonly string[] {
  * shown.
  */
 export function answerForTerminal(text: string, width: number, maxLines: number | undefined): readonly string[] {
-  // The cursor is for the model; a person uses --full.
+  // Drop the cursor line, which is only useful to a model. Terminal users have --full.
   const lines = columnsOf(text).filter((line) => !line.includes('cursor="'));
   const shown = maxLines === undefined || lines.length <= maxLines ? lines : shorten(lines, maxLines);
   return shown.map((line) => clip(line, width));

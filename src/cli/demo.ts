@@ -28,8 +28,8 @@ function printLine(line: string): void {
 }
 
 /**
- * `mcp-proxmox demo`: runs the demo cluster in this process and the real server as a child process, and asks it six questions with
- * the official client. Nothing is staged: the answers travel over HTTPS and MCP.
+ * `mcp-proxmox demo`: runs the demo cluster in this process and the real server as a child process, then asks the server six
+ * questions using the official MCP client. The answers aren't canned: every call goes over MCP and HTTPS.
  */
 export async function runDemo(flags: DemoFlags): Promise<ExitCode> {
   const script = process.argv[1];

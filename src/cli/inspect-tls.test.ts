@@ -149,7 +149,8 @@ describe('inspectTls', () => {
   });
 
   it('gives up on a server that sends its handshake byte by byte', async () => {
-    // Sends a handshake record of 512 bytes byte by byte, so that the connection is never idle and never ready.
+    // Sends a 512-byte handshake record one byte at a time, so that the connection never goes idle but the handshake doesn't
+    // finish.
     const server = createServer((socket) => {
       socket.on('error', () => undefined).resume();
       socket.write(Buffer.from([22, 3, 3, 2, 0]));

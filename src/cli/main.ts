@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * The program's entry point. Without a command it serves over stdio, as every MCP client expects, and loads only what that needs.
- * The other commands are in separate chunks.
+ * The program's entry point. With no command it serves over stdio, as MCP clients expect, and loads only the server code. The other
+ * commands are in separate chunks.
  */
 import module from 'node:module';
 import { join } from 'node:path';

@@ -10,7 +10,7 @@ export interface OpenedSettings {
   close(): Promise<void>;
 }
 
-/** Whether to use the demo cluster instead of the configured ones, and how. */
+/** Options for running against the demo cluster instead of the configured clusters. */
 export interface DemoChoice {
   /** The demo token to use; undefined outside demo mode. */
   readonly role: DemoRole | undefined;
@@ -19,7 +19,7 @@ export interface DemoChoice {
 }
 
 /**
- * The settings of the configured clusters, or of the demo cluster.
+ * Loads the settings for the configured clusters, or for the demo cluster.
  *
  * @param printLine receives messages for the user
  * @throws ConfigErrors

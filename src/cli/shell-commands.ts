@@ -5,7 +5,7 @@ import { EXIT, type ExitCode } from './exit-codes.ts';
 import { SHELLS, type Shell } from './shell/completion-scripts.ts';
 import type { ToolsFlags } from './shell/tools.ts';
 
-/** Adds the commands for shells and clients. Each loads only its own code. */
+/** Registers the commands for shell use and client configuration. Each command's code is loaded on demand. */
 export function addShellCommands(program: Command, done: (code: ExitCode) => void): void {
   // It isn't an error if the pipe is closed early (`| head`).
   process.stdout.once('error', (error: NodeJS.ErrnoException) => {

@@ -2,11 +2,11 @@ import type { DemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { ConfigError, ConfigErrors } from '../config/config-error.ts';
 
 /**
- * Starts the demo cluster. With a simulated outage, it gets a second entry node to fail over to.
+ * Starts the demo cluster. When simulating an outage, adds a second entry node for the client to fail over to.
  *
- * @param fault name of an outage
- * @param printLine receives a line that says what is wrong
- * @throws ConfigErrors if there is no outage of that name
+ * @param fault name of the outage to simulate
+ * @param printLine receives a one-line description of the outage
+ * @throws ConfigErrors if the outage name is unknown
  */
 export async function startDemo(fault: string | undefined, printLine: (line: string) => void): Promise<DemoCluster> {
   const [{ startDemoCluster }, { isOutageName, OUTAGES, outageLines }] = await Promise.all([

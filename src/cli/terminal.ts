@@ -70,7 +70,7 @@ export function wrapWords(text: string, width: number): readonly string[] {
 
 const MIN_LAST_COLUMN = 30;
 
-/** Aligns rows in columns and wraps the last column within the width; returns the lines of each row. */
+/** Aligns rows in columns, wrapping the last column to fit `width`. Returns an array of lines per row. */
 export function hangingColumns(rows: readonly (readonly string[])[], width: number): readonly (readonly string[])[] {
   const lefts = alignColumns(rows.map((row) => row.slice(0, -1)));
   const column = Math.max(0, ...lefts.map((left) => left.length)) + 2;

@@ -41,7 +41,7 @@ function printLine(line: string): void {
   process.stderr.write(`mcp-proxmox view: ${line}\n`);
 }
 
-/** `mcp-proxmox view`: shows the cluster in a browser until it is interrupted. */
+/** `mcp-proxmox view`: shows the cluster in a browser. Runs until interrupted. */
 export async function runView(flags: ViewFlags): Promise<ExitCode> {
   const port = Number(flags.port);
   if (!/^\d{1,5}$/.test(flags.port) || port > 65_535)

@@ -34,7 +34,8 @@ export const clusterSchema = z
     toolsets: toolsets.optional().describe('Toolsets available for this cluster; by default all enabled ones.'),
   })
   .meta({
-    // For editors only. The loader enforces this rule itself and reports the conflicting settings.
+    // Only used by editors that validate against the JSON Schema. The loader enforces this rule itself and reports the conflicting
+    // settings.
     oneOf: [{ required: ['tokenSecretFile'] }, { required: ['tokenSecretEnv'] }, { required: ['tokenSecret'] }],
   });
 

@@ -11,7 +11,7 @@ import { readSecretFile, takeSecret } from './token-secret.ts';
 import { parseToolsets, type ToolsetName } from './toolsets.ts';
 import { FOREIGN_NAMES, type VariableName } from './variables.ts';
 
-/** The values of BEHAVIOUR_VARIABLES and their flags, without defaults. */
+/** Settings read from BEHAVIOUR_VARIABLES and the equivalent flags, before defaults are applied. */
 export interface Behaviour {
   readonly toolsets: readonly ToolsetName[] | undefined;
   readonly output: OutputForm | undefined;
@@ -19,7 +19,7 @@ export interface Behaviour {
   readonly timeoutMs: number | undefined;
 }
 
-/** Reads BEHAVIOUR_VARIABLES and their flags; a flag overrides its variable. Adds errors to `problems`. */
+/** Reads BEHAVIOUR_VARIABLES and the equivalent flags, which take precedence. Adds errors to `problems`. */
 export function behaviourFromEnvironment(sources: Sources, flags: ConfigFlags, problems: Problems): Behaviour {
   return {
     toolsets:

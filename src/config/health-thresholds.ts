@@ -52,7 +52,7 @@ export const HEALTH_THRESHOLDS = {
 
 export type ThresholdName = keyof typeof HEALTH_THRESHOLDS;
 
-// Object.keys returns plain strings, but this constant has only these keys.
+// Object.keys is typed as string[]. The cast is safe because the constant has no extra keys.
 const NAMES = Object.keys(HEALTH_THRESHOLDS) as ThresholdName[];
 
 export const THRESHOLD_NAMES: readonly string[] = NAMES;

@@ -3,9 +3,9 @@
  * and neither contains a secret.
  */
 export interface ValueProblem {
-  /** `"flase" is not a boolean` */
+  /** The problem, e.g. `"flase" is not a boolean`. */
   readonly what: string;
-  /** `true or false`; follows the word "use". */
+  /** The accepted values, e.g. `true or false`. Follows the word "use" in the message. */
   readonly accepts: string;
 }
 

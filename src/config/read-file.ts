@@ -16,7 +16,7 @@ export type ReadFile = (path: string) => FileText;
 /** Ample for any configuration file. Guards against a log file being passed by mistake. */
 const MAX_BYTES = 1024 * 1024;
 
-/** {@link ReadFile} for the file system: files and pipes (`/dev/fd/3`) of up to 1 MiB. */
+/** The real {@link ReadFile}: reads up to 1 MiB from a file or pipe (`/dev/fd/3`), and throws if there is more. */
 export const readFileFromDisk: ReadFile = (path) => {
   const descriptor = openSync(path, 'r');
   try {
@@ -71,7 +71,7 @@ export interface NamedFile extends FileText {
 export function readNamedFile(readFile: ReadFile, given: RawSetting, accepts: string): Parsed<NamedFile> {
   if (given.text.includes('\0')) return { fault: { what: 'the file name contains a NUL character', accepts } };
   const path = resolvePath(given.text, given.base);
-  // A value that doesn't look like a path may be a misplaced secret. This checks the value as given, without the folder.
+  // A value that doesn't look like a path may be a misplaced secret. Check the raw value, not the resolved path.
   const shown = isSafeToShow(given.text) ? `"${path}"` : 'the file';
   try {
     return { value: { ...readFile(path), path, shown } };

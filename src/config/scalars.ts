@@ -20,7 +20,7 @@ export function parseBoolean(text: string): Parsed<boolean> {
   return { value };
 }
 
-/** Parses seconds, with up to three decimals, and returns milliseconds. */
+/** Parses a number of seconds, with up to three decimal places, and returns milliseconds. */
 export function parseTimeout(text: string): Parsed<number> {
   if (!/^\d{1,9}(\.\d{1,3})?$/.test(text)) {
     return { fault: { what: `${quoted(text)} is not a number of seconds`, accepts: timeoutAccepts } };

@@ -68,11 +68,11 @@ export interface Settings {
   /** Maximum answer length in characters (1,000 to 40,000). */
   readonly maxAnswerChars: number;
   readonly health: HealthSettings;
-  /** Warnings for the administrator (on stderr); the program starts anyway. They contain no secrets. */
+  /** Non-fatal warnings, printed to stderr. They never contain secrets. */
   readonly warnings: readonly string[];
 }
 
-/** Name of a cluster that is configured with environment variables. */
+/** The name given to the cluster when it is configured through environment variables. */
 export const ENVIRONMENT_CLUSTER = 'default';
 
 export const TIMEOUT_SECONDS = { default: 10, min: 1, max: 120 } as const;

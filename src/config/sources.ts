@@ -13,7 +13,7 @@ import {
   type VariableName,
 } from './variables.ts';
 
-/** The sources of the settings, with every variable already looked up. */
+/** The raw inputs that settings are built from, with each known variable already looked up. */
 export interface Sources {
   readonly given: ReadonlyMap<VariableName, RawSetting>;
   /** Variables left out of `given` because they are misspelt or have an unusable value. Each is already recorded as a problem. */
@@ -38,9 +38,9 @@ export interface SourceOptions {
 }
 
 /**
- * Looks up every variable. With `--settings`, connection variables come from that file alone, so that its URL is never used with a
- * token from the environment. The others come from the environment first, then from the file. Empty variables count as not set.
- * Records problems, including variables that look like misspellings of ours.
+ * Looks up every known variable. With `--settings`, connection variables come only from that file, so that its URL is never used
+ * with a token from the environment. For other variables, the environment overrides the file. Empty variables count as unset.
+ * Records any problems, including misspelt variable names.
  */
 export function gatherSources(options: SourceOptions, problems: Problems): Sources {
   const { env, flags, readFile, cwd } = options;

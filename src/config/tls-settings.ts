@@ -12,7 +12,7 @@ export interface TlsInput {
   readonly servername: string | undefined;
 }
 
-/** The name of each setting for messages: its variable, or its path in the file. */
+/** How messages refer to each setting: by its variable name, or by its path in the configuration file. */
 export type TlsNames = Readonly<Record<keyof TlsInput, string>>;
 
 /**

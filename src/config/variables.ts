@@ -13,7 +13,7 @@ export const CONNECTION_VARIABLES = [
   'PROXMOX_CONFIG',
 ] as const;
 
-/** The other settings. Some may come from the environment while others come from a file. */
+/** The non-connection variables. These can be split between the environment and a settings file. */
 export const BEHAVIOUR_VARIABLES = ['PROXMOX_TIMEOUT', 'PROXMOX_TOOLSETS', 'PROXMOX_OUTPUT', 'PROXMOX_MAX_ANSWER_CHARS'] as const;
 
 export const VARIABLES = [...CONNECTION_VARIABLES, ...BEHAVIOUR_VARIABLES] as const;
@@ -31,7 +31,7 @@ export interface RawSetting {
 
 const PREFIX = 'PROXMOX_';
 
-/** A variable that is set but unknown, and the one that was probably meant. */
+/** An unrecognised variable, and the name that was probably intended. */
 export interface Misspelt {
   readonly written: string;
   readonly meant: VariableName;
@@ -47,7 +47,7 @@ export function misspeltVariables(env: Environment): Misspelt[] {
     const upper = written.toUpperCase();
     if (value === undefined || !upper.startsWith(PREFIX)) continue;
     const meant = VARIABLES.find((name) => name === upper) ?? nearest(upper);
-    // If the environment has the value under the right name as well, it isn't a mistake (Windows ignores case).
+    // A difference in case isn't a mistake if the correct name is also set (on Windows, names are case-insensitive).
     if (meant === undefined || written === meant || (upper === meant && env[meant] !== undefined)) continue;
     found.push({ written, meant });
   }

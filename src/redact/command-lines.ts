@@ -5,7 +5,7 @@ import { isSecretName } from './secret-names.ts';
 
 /** Redacts passwords in command lines, whether pasted into notes or recorded by logs and `sudo`. */
 
-/** `--password x`, `-cipassword x`. `--password=x` is left to `scrubNamedValues`. */
+/** Matches `--password x` and `-cipassword x`. `scrubNamedValues` handles `--password=x`. */
 const LONG_OPTION = /((?<!\S)--?[A-Za-z][\w-]{1,60}[ \t]+["']?)((?!-)[^\s"']+)/g;
 
 /** Programs that take a password in a short option, each with the pattern that precedes the password. */

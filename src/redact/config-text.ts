@@ -11,17 +11,18 @@ import { scrubUnmistakable } from './unmistakable.ts';
 import { isWorkingDirectory } from './working-directory.ts';
 
 /**
- * Scrubbers for text in a known format. They find more than a scrubber for free text could: in `/etc/network/interfaces` each line
- * is `option value`, in FRR `password` is in the middle of a line, and in ceph.conf a bare `key` is a secret.
+ * Scrubbers for known configuration formats, which catch secrets that the free-text scrubber would miss: in
+ * `/etc/network/interfaces` each line is `option value`, in FRR `password` appears mid-line, and in ceph.conf a bare `key` is a
+ * secret.
  */
 
-/** Where a line's content begins, after any diff marker, indentation and `#`. */
+/** Matches a line's prefix: any diff marker, indentation and `#`. */
 const LINE_LEAD = /^[+-]?[ \t]*#?[ \t]*/;
 
 const STANZA_SECRET =
   /^(?:wpa-(?:psk|password|private-key-passwd\d?|sae-password|identity-passwd)|wireless-key\d?|wep-key\d?|key\d?)$/i;
 
-/** FRR and other routers' configuration: `neighbor x password y`, `md5 y`, `enable password 8 y`. */
+/** Matches secrets in FRR and other router configurations: `neighbor x password y`, `md5 y`, `enable password 8 y`. */
 const ROUTER_SECRET =
   /(\b(?:password|secret|key-string|md5|passphrase|snmp-server community|pre-?shared-key|psk)[ \t]+(?:(?:encrypted|clear|level|\d)[ \t]+)?)([^\s"'=:][^\s"']*|"[^"]*")/gi;
 
@@ -43,7 +44,7 @@ function scrubConfigLine(line: string): Scrubbed {
   ]);
 }
 
-/** Cleans configuration files and their diffs: network stanzas, FRR, ceph.conf. */
+/** Redacts secrets in configuration files and their diffs: network stanzas, FRR, ceph.conf. */
 export function scrubConfigText(text: string): Scrubbed {
   // Private keys span lines, so they are hidden first.
   return applyScrubbers(text, [scrubUnmistakable, (whole) => scrubLines(whole, scrubConfigLine)]);
@@ -81,7 +82,7 @@ export function scrubCloudConfig(text: string): Scrubbed {
   return { text: shortenSshKeys(result.text), redacted: result.redacted };
 }
 
-/** Cleans a raw guest configuration file, as stored in a backup. */
+/** Redacts secrets in a raw guest configuration file, as stored in a backup. */
 export function scrubGuestConfigText(text: string): Scrubbed {
   return applyScrubbers(text, [(all) => scrubLines(all, scrubGuestLine), scrubConfigText]);
 }

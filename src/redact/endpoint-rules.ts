@@ -41,7 +41,7 @@ export interface EndpointRules {
   readonly text?: TextKind;
   /** The response's keys are data (paths, token names), not field names, so rules don't apply to them. */
   readonly keysAreData?: boolean;
-  /** Names of `{name, value}` rows that are secret here, besides the generic ones. */
+  /** Matches the names of `{name, value}` rows that are secret at this endpoint, in addition to the generic secret names. */
   readonly secretRow?: RegExp;
 }
 

@@ -64,7 +64,7 @@ function scrubbedBy(scrub: (text: string) => Scrubbed): FieldRule {
   });
 }
 
-/** Lines of `/etc/network/interfaces`, diffs, FRR and Ceph configuration. */
+/** Redacts secrets in `/etc/network/interfaces` lines, diffs, and FRR and Ceph configuration. */
 export const configText: FieldRule = scrubbedBy(scrubConfigText);
 
 /** QEMU `args`: shows only the option names. */
@@ -91,7 +91,9 @@ export const environment: FieldRule = perString((text, hide) =>
     .join(' '),
 );
 
-/** Raw `lxc.*` lines, `[[key, value], ...]`: shows only the names of variables in `lxc.environment*`, and cleans other values. */
+/**
+ * Raw `lxc.*` lines as `[[key, value], ...]`: shows only the variable names for `lxc.environment*`, and scrubs all other values.
+ */
 export const lxcPairs: FieldRule = (value, hide) =>
   Array.isArray(value) ? mapped(value, (pair) => lxcPair(pair, hide)) : configText(value, hide);
 
@@ -121,7 +123,7 @@ export const sshKeys: FieldRule = (value, hide) => {
   return summary.keys;
 };
 
-/** `smbios1`: hides secrets in each part, plain or base64, such as URL and systemd credentials. */
+/** `smbios1`: hides secrets such as URL tokens and systemd credentials in every property, whether plain or base64-encoded. */
 export const smbios: FieldRule = scrubbedBy(scrubSmbios);
 
 /** A realm's `tfa`: keeps type, digits and step; hides everything else, such as a Yubico API key. */
@@ -159,7 +161,7 @@ export const otelHeaders: FieldRule = perString((text, hide) => {
     const parsed: unknown = JSON.parse(decoded);
     if (typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed)) names = Object.keys(parsed);
   } catch {
-    // Not JSON: there are no names to show, only the marker.
+    // Not JSON, so there are no header names to show. Redact the whole value.
   }
   const shown = names.filter((name) => VARIABLE_NAME.test(name)).map((name) => `${name}=${REDACTED}`);
   hide(Math.max(1, names.length));
@@ -175,7 +177,7 @@ export const webhookHeader: FieldRule = (value, hide) => {
   if (Array.isArray(value)) return mapped(value, (item) => webhookHeader(item, hide));
   if (typeof value === 'string') {
     const name = nameOfHeader(value);
-    if (value === `name=${name}`) return value; // A name without a value, as in the field `secret`.
+    if (value === `name=${name}`) return value; // A name without a value, as returned in the `secret` field.
     hide();
     return name === undefined ? REDACTED : `name=${name},value=${REDACTED}`;
   }
@@ -185,7 +187,7 @@ export const webhookHeader: FieldRule = (value, hide) => {
   return hideAll(value, hide);
 };
 
-/** A webhook's URL: shows scheme and host, because path and query may be the credential. */
+/** A webhook's URL: shows only the scheme and host, because the path or query string may contain a credential. */
 export const webhookUrl: FieldRule = perString((text, hide) => {
   const match = /^([A-Za-z][\w+.-]*:\/\/)([^\s/?#]*)(.*)$/s.exec(text);
   if (match === null) {

@@ -1,6 +1,6 @@
 import { REDACTED } from './marker.ts';
 
-/** Distinguishes secrets from what people write in their place: states, placeholders, sentences. */
+/** Distinguishes secrets from what people write in their place: status words, placeholders and prose. */
 
 const words = (...lines: readonly string[]): ReadonlySet<string> => new Set(lines.join(' ').split(' '));
 
@@ -31,7 +31,7 @@ const MESSAGE =
 const PLACEHOLDER =
   /^(?::?-+:?|\.{2,}|…|\[redacted\]|<[\w .-]{1,24}>|\*{3,}|•{3,}|x{3,}|\{\{[^{}]{0,80}\}\}|\$\{?[A-Z_][A-Z0-9_]*\}?|%\w+%)[.,;:!?)\]"'`]*$/i;
 
-/** A word longer than this is never treated as a mere description of a secret. */
+/** Values longer than this are never considered harmless. */
 const MAX_LENGTH = 256;
 
 /**

@@ -82,7 +82,7 @@ export function hideAfterPrefix(text: string, pattern: RegExp, isSecret: (candid
     const rest = lineFrom(text, start);
     const lead = lineBefore(text, match.index);
     if (!rest.startsWith(REDACTED) && isSecret({ value, rest, before, lead })) found.push({ start, end: start + value.length });
-    // Resumes the search at the harmless value, because a secret can follow it: `Access admin : admin / x`.
+    // Resume the search at the harmless value, because it may be the prefix of a secret: `Access admin : admin / x`.
     else pattern.lastIndex = start;
   }
   return hideSpans(text, found);

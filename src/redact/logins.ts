@@ -64,7 +64,9 @@ const QUOTED = new RegExp(
   'gi',
 );
 
-/** Whether the value in a sentence is a password. After `is` or `set to`, a digit or a well-known password is enough. */
+/**
+ * Whether a word in a sentence is a password. After `is` or `set to`, it only needs to contain a digit or be a well-known password.
+ */
 function isProsePassword({ value, rest, before }: Candidate): boolean {
   const followsVerb = / (?:is|ist|lautet|was|war|est|es|to):?\s+\W*$/i.test(before);
   return (

@@ -1,4 +1,4 @@
-/** Replaces hidden values in answers, messages and logs. */
+/** The placeholder for redacted values in answers, messages and logs. */
 export const REDACTED = '[redacted]';
 
 /** Scrubbed text. `redacted` counts the values replaced by {@link REDACTED}. */

@@ -30,7 +30,7 @@ const TEXTS: readonly string[] = [
   '<td>password</td><td>⟪x1y2⟫</td>',
   'password | ⟪x1y2⟫ | b',
   'password |\n| --- |',
-  // Values that take the rest of the line
+  // Values that extend to the end of the line
   'password: ⟪x1 y2 z3⟫',
   'password: ⟪x1 y2 z3⟫ | b',
   '- root password: ⟪x1 y2⟫\n- b',

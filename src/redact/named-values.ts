@@ -5,8 +5,8 @@ import { REDACTED, type Scrubbed } from './marker.ts';
 import { isWorkingDirectory } from './working-directory.ts';
 
 /**
- * Hides values that are labelled as secrets: `password: x`, `"api_key":"x"`, `DB_PASSWORD=x`, `**Token:** x`. A scanner instead of
- * one big pattern, because the end of a value depends on how it is written.
+ * Hides values that are labelled as secrets: `password: x`, `"api_key":"x"`, `DB_PASSWORD=x`, `**Token:** x`. Uses a scanner
+ * instead of one big regex, because where a value ends depends on its syntax.
  */
 
 /** Suffixes that still refer to the secret itself: `password_hash`, `db_password2`. */
@@ -49,7 +49,7 @@ const FILE_PATH = /^\/(?:[\w.$@+-]+\/)+[\w.$@+-]+[.,;:)]*$/;
 
 const BLOCK_SCALAR = /^[|>][+-]?\d?[+-]?[ \t]*(?:#.*)?$/;
 
-/** Matches the text before a name if it is only punctuation and at most three words. */
+/** A label counts as starting its line if it is preceded only by punctuation and at most three words. */
 const STARTS_LINE = /^[\s>*+#|"'`_-]*(?:[\w.)-]+ ?){0,3}$/;
 
 /** Finds the end of a YAML block scalar, whose lines are indented further than its key. */
@@ -133,7 +133,7 @@ export function scrubNamedValues(text: string): Scrubbed {
     if (name === undefined || isTokenName(text, match.index)) continue;
     const span = valueSpan(text, name, match.index, NAMED.lastIndex);
     if (span === undefined) continue;
-    // A part that was hidden earlier is already counted.
+    // Don't count a value again if part of it was already redacted.
     if (!text.slice(span.start, span.end).includes(REDACTED)) counted += 1;
     spans.push(span);
     NAMED.lastIndex = Math.max(span.end, NAMED.lastIndex);

@@ -9,7 +9,7 @@ const PROPERTY = /(^|[,;&\s\0])(\\?["']?)([A-Za-z][\w.-]{0,119})=("[^"]*"|'[^']*
 const MOUNT_FLAGS =
   /^(?:soft|hard|ro|rw|a?sync|noatime|nodiratime|relatime|nolock|lock|no?exec|exec|nosuid|suid|nodev|dev|bg|fg|intr|nointr|tcp|udp|seal|sign|nounix|noserverino|serverino|nobrl|mfsymlinks|forceuid|forcegid|noperm|cruid|guest|persistenthandles|resilienthandles|ac|noac|cto|nocto|acl|noacl|_netdev|nofail|auto|noauto|users?|defaults|discard)$/;
 
-/** Flags and switches are never secret, whatever their name. */
+/** Whether a value is empty or boolean. Such values are never secret, whatever the field is called. */
 export function isFlag(value: string): boolean {
   return /^(?:|0|1|true|false|yes|no|on|off|none)$/i.test(value.trim());
 }

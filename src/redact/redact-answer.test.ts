@@ -687,7 +687,7 @@ const CASES: Case[] = [
   },
   // Anything else
   {
-    name: 'an unknown endpoint with unknown keys: hidden where it stands',
+    name: 'an unknown endpoint with unknown keys: redacted in place',
     template: '/cluster/brand-new/{thing}',
     ...hides((secret) => ({
       accessToken: secret,

@@ -33,8 +33,8 @@ const MAX_BASE64_LENGTH = 262_144;
 const MAX_PEM_LINES = 200;
 
 /**
- * Fields that hold identifiers, names, states or numbers as text. Short values there are never secret and aren't searched, so that
- * a guest called `password-reset` keeps its name, and large lists stay fast.
+ * Fields that hold identifiers, names, states or numeric strings. Short values in these fields are never secret and aren't scanned,
+ * so a guest called `password-reset` keeps its name and large lists are processed quickly.
  */
 const SAFE_FIELDS: ReadonlySet<string> = new Set(
   (
@@ -93,7 +93,7 @@ const BASE64_WORD = /^[A-Za-z0-9+/_-]{16,}={0,2}$/;
 /** Hides the secrets in a single setting, even if it is percent- or base64-encoded. */
 function scrubValue(text: string): Scrubbed {
   if (text.length < 6) return { text, redacted: 0 };
-  // A plugin may write anything into a setting, even a sentence.
+  // Also apply the free-text rules, because a plugin can store arbitrary text in a setting.
   const result = applyScrubbers(text, [scrubPlainParts, scrubFreeText]);
   if (result.redacted > 0) return result;
   const decoded = decodePercent(text);
@@ -214,7 +214,7 @@ class Redaction {
       const line = lineOf(item);
       let next: unknown;
       if (keyLines > 0 && line !== undefined) {
-        // Inside a private key that a log shows line by line.
+        // This line is part of a private key that spans several log lines.
         keyLines = closesPrivateKey(line) ? 0 : keyLines - 1;
         next = isObject(item) ? { ...item, [typeof item.t === 'string' ? 't' : 'msg']: REDACTED } : REDACTED;
       } else {
@@ -247,8 +247,8 @@ class Redaction {
   }
 
   /**
-   * For a `{key: NAME, value: ...}` row, returns the setting's name if that name determines how to treat the value. `place` is
-   * the label to use in `where`, or undefined if the endpoint treats the name itself as a secret (`key` of a DNS plugin).
+   * For a `{key: NAME, value: ...}` row, returns the setting's name if that name determines how to treat the value. `place` is the
+   * label to use in `where`, or undefined if the field holding the name is itself secret at this endpoint (a DNS plugin's `key`).
    */
   #settingOf(row: JsonObject): { name: string; place: string | undefined } | undefined {
     let hasValue = false;
@@ -268,7 +268,7 @@ class Redaction {
   }
 
   #walkObject(object: JsonObject, outerKind: TextKind, depth: number): JsonObject {
-    // If a free-text field holds an object, its fields are treated as values, which is stricter.
+    // If a free-text field holds an object, scrub its fields with the stricter `value` rules.
     const kind = outerKind === 'free' ? 'value' : outerKind;
     const setting = this.#settingOf(object);
     return mapped(object, (value, field) => {

@@ -141,7 +141,7 @@ function scrubAuthorization(text: string): Scrubbed {
   ]);
 }
 
-/** Control characters as system logs write them: `#010` is a line break, `#027` starts a colour code. */
+/** Matches control characters as escaped in system logs: `#010` is a line break, `#027` starts a colour code. */
 const LOGGED_CONTROL = /#(0[012]\d|03[01]|127)/g;
 
 /**

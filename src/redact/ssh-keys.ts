@@ -12,7 +12,7 @@ export interface SshKeySummary {
 }
 
 const KEY_TYPE = '(?:sk-)?(?:ssh-(?:rsa|dss|ed25519|ed448)|ecdsa-sha2-nistp\\d{3})(?:-cert-v01)?(?:@openssh\\.com)?';
-/** Options may come before the type, and may contain quoted spaces. */
+/** Matches an authorized_keys line. Options may precede the key type and may contain quoted spaces. */
 const PUBLIC_KEY = new RegExp(`(?:^|\\s)(${KEY_TYPE})\\s+([A-Za-z0-9+/]{4,}={0,3})(?:\\s+([^\\r\\n]*))?$`);
 
 function fingerprintOf(body: string): string | null {

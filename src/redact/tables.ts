@@ -9,7 +9,7 @@ const SEPARATORS = [/<\/?t[hd]\b[^<>]*>/gi, /\|/g, /\t/g, /;/g, /,/g, / {2,}/g] 
 /** The delimiter row under a Markdown table's header. */
 const RULE = /^[\s|:-]*-[\s|:-]*$/;
 
-/** A heading is a name, not a sentence. */
+/** Matches a column heading: short, with no digits or sentence punctuation. */
 const HEADING = /^[^\d.:!?]{0,30}$/;
 
 /** A table's password columns. */

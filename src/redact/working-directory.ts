@@ -1,6 +1,7 @@
 /**
- * Matches `PWD=/root` as sudo, `env` and core dumps write it: a path, not a password. In connection strings `PWD` is a password
- * (`UID=sa; PWD=/x;`). There, a semicolon directly follows the value or the word before `PWD`; sudo puts a space before semicolons.
+ * Matches `PWD=/root` as written by sudo, `env` and core dumps, where the value is a path. Doesn't match connection strings
+ * (`UID=sa; PWD=/x;`), where it is a password. The two differ in spacing: sudo puts a space before each semicolon, and connection
+ * strings don't.
  */
 const WORKING_DIRECTORY =
   /(?<![^\s"'`(]|\S;\s{1,4})PWD=(["']?)(?:\/[\w.@+/-]*|~(?:\/[\w.@+/-]*)?)\1(?=["'`)\]]*[.,:]?(?:["'\s]|$))/y;

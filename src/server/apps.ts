@@ -11,7 +11,7 @@ export function showsViews(server: Server): boolean {
   return declared !== undefined && (!Array.isArray(types) || types.includes(MIME));
 }
 
-/** Adds the view's URI to the tools whose answers it shows. */
+/** Adds the view's URI to each tool whose answers the view can display. */
 export function withViews(tools: readonly Tool[]): Tool[] {
   return tools.map((tool) =>
     SHOWN_TOOLS.has(tool.name) ? { ...tool, _meta: { ...tool._meta, ui: { resourceUri: VIEW_URI } } } : tool,

@@ -51,8 +51,8 @@ const MAX_ALL = 100;
 export function auditLine(call: CallRecord, known: Scrubber): string {
   const { outcome, caller } = call;
   const carried = [...(caller.secrets ?? []), ...[...(caller.tokens?.values() ?? [])].map((token) => token.secret)];
-  // A partial secret wouldn't be recognised. So truncating to MAX_READ also drops the last word, and truncating to MAX_TEXT happens
-  // only after redaction.
+  // A partial secret wouldn't be recognised, so drop the last word when truncating to MAX_READ, and truncate to MAX_TEXT only after
+  // redaction.
   const read = (text: string) => (text.length > MAX_READ ? text.slice(0, MAX_READ).replace(/\S{1,300}$/, '') : text);
   const clean = (text: string) => shorten(known.text(scrubFreeText(without(carried, read(text))).text).text, MAX_TEXT);
   return JSON.stringify({
@@ -76,7 +76,10 @@ export function outcomeOf(outcome: Dispatched | undefined): string {
   return outcome.errorKind ?? 'ok';
 }
 
-/** Hides the secrets that came with the request, but only as plain text: trying every encoding would cost more than the call. */
+/**
+ * Redacts the secrets sent with the request. Only matches plain text, because checking every encoding would take longer than the
+ * call itself.
+ */
 function without(secrets: readonly Secret[], text: string): string {
   return secrets.reduce((rest, secret) => rest.replaceAll(secret.reveal(), REDACTED), text);
 }

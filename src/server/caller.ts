@@ -12,7 +12,7 @@ export interface ProxmoxToken {
 
 /** A client, and what it is allowed to use. */
 export interface Caller {
-  /** Identifies the caller in the audit log and for its limits. */
+  /** Identifies the caller for audit logging and rate limiting. */
   readonly name: string;
   /** The clusters that the caller can query. Default: all. */
   readonly clusters?: ReadonlySet<string> | undefined;

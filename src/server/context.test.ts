@@ -123,7 +123,7 @@ describe('resources, prompts, completion', () => {
     h.session.forget();
     await some.listResources();
     off();
-    // There are no completions for releases, so no request is sent.
+    // The `release` argument has no completions, so no API request is sent.
     await some.complete({ ref: { type: 'ref/prompt', name: 'check_before_upgrade' }, argument: { name: 'release', value: '9' } });
     await some.listPrompts();
     await server.close();

@@ -8,7 +8,7 @@ import { guarded } from './guarded.ts';
 import type { QueryOutcome } from './resources.ts';
 import type { Runtime } from './runtime.ts';
 
-/** Capabilities that `registerContext` needs; declared at construction. */
+/** Capabilities that `registerContext` needs. They must be declared when the server is constructed. */
 export const CONTEXT_CAPABILITIES = {
   resources: { listChanged: false, subscribe: false },
   prompts: { listChanged: false },
@@ -22,7 +22,7 @@ export interface ContextParts {
   readonly caller: Caller;
   /** Resources contain tool output and listings reveal guest names, so both are logged like tool calls. */
   readonly audit: Audit | undefined;
-  /** Whether the client shows views. */
+  /** Whether the client can display views (MCP Apps). */
   readonly views: () => boolean;
 }
 
@@ -91,7 +91,7 @@ export function registerContext(server: Server, runtime: () => Promise<Runtime>,
   server.setRequestHandler('completion/complete', ({ method, params: { argument } }, ctx) =>
     guarded(async () => {
       const [{ completeValue, isCompleted }, opened] = await Promise.all([import('./resources.ts'), runtime()]);
-      // Completion reveals the names of nodes or guests, so it needs the toolset whose tools show them.
+      // Completions reveal node or guest names, so the corresponding toolset must be enabled.
       const allowed = opened.settings.toolsets.includes(argument.name === 'node' ? 'nodes' : 'guests');
       const session = allowed && isCompleted(argument.name) ? onlySession(opened) : undefined;
       if (session === undefined) return { completion: { values: [], hasMore: false } };

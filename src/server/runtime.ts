@@ -24,7 +24,10 @@ const MAX_CALLER_SESSIONS = 500;
 const CALLER_IDLE_MS = 5 * 60_000;
 /** Tokens that the API hasn't accepted yet have a separate limit, so that a flood of guesses can't evict valid sessions. */
 const MAX_UNVERIFIED_SESSIONS = 100;
-/** Maximum number of cached characters for callers' own tokens. A large cluster has several megabytes per token. */
+/**
+ * Total cache size, in characters, across all sessions for caller-supplied tokens. On a large cluster, each session caches several
+ * megabytes.
+ */
 const MAX_CALLER_CACHE_CHARS = 64 * 1024 * 1024;
 
 /**

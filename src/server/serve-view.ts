@@ -13,7 +13,7 @@ import type { Runtime } from './runtime.ts';
 const HOST = '127.0.0.1';
 const MAX_TEXT = 1_000;
 
-/** Calls a tool as a client would, but returns its whole answer instead of text. */
+/** Calls a tool as a client would, but returns the complete structured answer instead of text. */
 export async function callForView(runtime: Runtime, { tool: name, args }: Question, signal?: AbortSignal): Promise<Reply> {
   const tool = toolsOf(runtime.settings.toolsets).find((each) => each.name === name);
   if (tool === undefined) return { error: `The tool ${name} is disabled or doesn't exist.` };
@@ -30,7 +30,10 @@ export async function callForView(runtime: Runtime, { tool: name, args }: Questi
 export interface ViewServer {
   /** The address of the view, valid until `close`. */
   readonly url: string;
-  /** A single-use redirect to `url`. It is passed on the browser's command line, which other local users can read. */
+  /**
+   * A URL that redirects to `url`. It works only once, because it is passed on the browser's command line, which other local users
+   * can read.
+   */
   readonly once: string;
   close(): Promise<void>;
 }
@@ -64,7 +67,7 @@ export async function serveView(runtime: Runtime, port: number): Promise<ViewSer
   }
 
   const server = createServer((request, response) => {
-    // This fails, for example, if the browser disconnects before its request is complete.
+    // The handler can fail, for example if the browser disconnects mid-request.
     handle(request, response).catch(() => response.destroy());
   });
   await new Promise<void>((resolve, reject) => {

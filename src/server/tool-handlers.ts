@@ -74,7 +74,7 @@ export interface CallContext {
   readonly signal: AbortSignal;
   readonly progress: ((done: number, total: number, what: string) => void) | undefined;
   readonly audit?: Audit | undefined;
-  /** True if the client can show views. */
+  /** True if the client can display interactive views (MCP Apps). */
   readonly views?: boolean | undefined;
 }
 

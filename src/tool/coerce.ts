@@ -19,7 +19,7 @@ export function coerceArguments({ shape }: z.ZodObject, raw: unknown): unknown {
     const meant = resolveParameter(key, Object.keys(shape).filter(isFree)) ?? key;
     result[meant] = coerce(meant, isKnown(meant) ? shape[meant] : undefined, value);
   }
-  // guest=web-01 means the guest's name, not its vmid.
+  // A non-numeric vmid, such as `web-01`, is treated as the guest's name.
   const [name, another] = [result['vmid']].flat();
   if (typeof name === 'string' && another === undefined && isKnown('name') && isFree('name')) {
     const { vmid: _, ...rest } = result;

@@ -11,7 +11,7 @@ import { badArguments } from './bad-arguments.ts';
 import { coerceArguments } from './coerce.ts';
 import { PAGING_KEYS, paging, vmids } from './params.ts';
 
-/** What a tool needs to know about the requested answer. */
+/** The paging and column options passed to a tool. */
 export interface PageRequest {
   /** Sort key of the last row that was shown; rows up to it need not be read again. */
   readonly after: SortKey | undefined;
@@ -30,7 +30,8 @@ export interface ToolDefinition<S extends z.ZodRawShape, O extends OutputSpec> {
   readonly title: string;
   readonly toolset: ToolsetName;
   /**
-   * What the tool answers, in users' own words, then its options as `name=`. Keep it short: it costs tokens in every conversation.
+   * The questions the tool answers, worded as a user would put them, followed by its options as `name=`. Keep it short: it costs
+   * tokens in every conversation.
    */
   readonly description: string;
   /** Extra keywords for clients that have a tool search; the model doesn't see them. */

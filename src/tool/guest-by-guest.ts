@@ -42,7 +42,7 @@ export function resumePoint(stage: number | string, stoppedAfter: number | undef
   return stoppedAfter === undefined ? undefined : { after: [stage, stoppedAfter], why };
 }
 
-/** Builds the gap for an unpaginated answer, stating which guests were not read and how to query them. */
+/** For tools without paging: builds a gap that states which guests were not read and how to query them. */
 export function unreadGuestGaps(stoppedAfter: number | undefined, guests: readonly Guest[]): Gaps {
   if (stoppedAfter === undefined) return NO_GAPS;
   const rest = guests.filter((g) => g.vmid > stoppedAfter).length;

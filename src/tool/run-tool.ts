@@ -15,7 +15,7 @@ import type { PagePosition, PreparedCall, Tool } from './define-tool.ts';
 export interface ToolOutcome {
   readonly text: string;
   readonly structured: Readonly<Record<string, unknown>> | undefined;
-  /** The whole answer, if it was requested. */
+  /** The full answer as data for the view. Set only if `RunOptions.whole` is true. */
   readonly whole?: Readonly<Record<string, unknown>> | undefined;
   readonly isError: boolean;
   readonly stats: CallStats;
@@ -92,7 +92,7 @@ export async function respond(around: AnswerContext, ask: () => ValidatedCall): 
     const render = (redacted: number) => renderAnswer(declared, answer, { form, maxChars, redacted, ...options });
     const first = render(stats.redacted);
     const late = scrub.text(first.text).redacted;
-    // Secrets that are found only in the finished text are counted, too.
+    // If scrubbing the rendered text finds more secrets, render again so that the redaction count includes them.
     const rendered = late === 0 ? first : render(stats.redacted + late);
     return {
       text: scrub.text(rendered.text).text,

@@ -44,7 +44,7 @@ export const PARAMETER_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   max_age: ['age', 'older_than'],
 };
 
-/** Aliases for each accepted value. An alias is replaced only if the parameter accepts the value. */
+/** Aliases for parameter values. An alias applies only if the parameter accepts the value it maps to. */
 export const VALUE_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   any: ['internet', 'anywhere', 'everywhere', 'all', 'world', 'outside', 'public', '*'],
   qemu: ['vm', 'vms', 'kvm', 'virtual machine'],

@@ -55,7 +55,7 @@ export function backupsBody(place: ViewContext, replies: Replies): Element {
   );
 }
 
-/** The CSS class for each letter that the tool uses for a day. */
+/** Maps each character in the `days` column to its CSS class. */
 const DAYS: Readonly<Record<string, string>> = { b: 'b', f: 'k', o: 's', n: 'x', '?': 'u' };
 
 const KEY = [

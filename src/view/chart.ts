@@ -1,6 +1,4 @@
-/**
- * A line chart that is sharp at any width, with gaps where nothing was measured and a band from the lowest to the highest value.
- */
+/** A line chart that stays sharp at any width. It has gaps where data is missing, and a shaded band between minimum and maximum. */
 import { type Element, h } from './tree.ts';
 
 export interface Chart {

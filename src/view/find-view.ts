@@ -5,7 +5,7 @@ import { guestLink, link, missing, route, type ViewContext } from './parts.ts';
 import { table, used } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
-/** Maximum number of rows shown. The rest can be found by searching or by listing a single node. */
+/** Maximum number of rows shown. The rest can be found by searching or by filtering by node. */
 const MAX_ROWS = 300;
 
 export function findQuestions(query: string): Readonly<Record<string, Question>> {

@@ -18,7 +18,7 @@ export interface MetricsSubject {
   readonly node: string | undefined;
 }
 
-/** Returns the tool calls for a metrics summary and its data points. When sent together, they share one API request. */
+/** Returns the tool calls for a metrics summary and its data points. If the two calls run together, they share one API request. */
 export function seriesQuestions(args: Question['args']): Readonly<Record<string, Question>> {
   return { Figures: { tool: 'get_metrics', args }, Points: { tool: 'get_metrics', args: { ...args, points: true } } };
 }

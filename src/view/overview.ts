@@ -75,9 +75,7 @@ export function counts(findings: readonly Row[]): Element {
 /** Checks that report high usage. */
 const USAGE_CHECKS: ReadonlySet<string> = new Set(['PVE-S03', 'PVE-N01', 'PVE-N02']);
 
-/**
- * Maps each node or storage to the severity reported by the ABOUT_USE checks, so that the usage bars need no separate thresholds.
- */
+/** Maps each node or storage to the severity reported by USAGE_CHECKS, so that the usage bars need no thresholds of their own. */
 function levelsOf(findings: readonly Row[]): ReadonlyMap<string, string> {
   const levels = new Map<string, string>();
 

@@ -31,7 +31,7 @@ export function waiting(name: string): Element {
   return h('i.bar.u.wait', { role: 'img', 'aria-label': `${name} is being read` });
 }
 
-/** Draws a part of a view, or {@link missing} if there is no answer. */
+/** Draws a section of a view, or the {@link missing} placeholder if there is no answer. */
 export function partOf(place: ViewContext, name: string, reply: Reply, draw: (answer: Answer) => Child): Child {
   const answer = answerOf(reply);
   return answer === undefined ? missing(place, name, reply) : draw(answer);

@@ -1,4 +1,4 @@
-/** The morning report: a web page without scripts, and a few lines for an email. */
+/** The daily report: a static HTML page, plus a short plain-text summary for email. */
 import { type Comparison, compareFindings, type KnownFinding } from '../pve/health/compare-findings.ts';
 import { type Answer, answerOf, items, type Replies, type Row, record, rows, text, texts, time } from './answers.ts';
 import { backupQuestions, backupsBody } from './backups-view.ts';
@@ -9,7 +9,7 @@ import { page } from './page.ts';
 import { part, type ViewContext } from './parts.ts';
 import { type Child, type Element, h, toHtml } from './tree.ts';
 
-/** The overview's tool calls, with its backup call replaced by the per-day one, which returns a superset of the data. */
+/** The same tool calls as the overview, except that the backup data also includes the day-by-day history. */
 export const REPORT = { ...OVERVIEW, ...backupQuestions(undefined) };
 
 /** Data stored in the page, so that the next report can show what has changed. */

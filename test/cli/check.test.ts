@@ -40,7 +40,7 @@ async function check(env: Readonly<Record<string, string>>, ...args: string[]): 
   return result;
 }
 
-/** The line of an area under "What it can see", together with its continuation lines. */
+/** Returns an area's entry under "What it can see", including its continuation lines. */
 function area(stdout: string, name: string): string {
   const lines = stdout.slice(stdout.indexOf('\nWhat it can see')).split('\n');
   const start = lines.findIndex((line) => line.startsWith(`  ${name} `));

@@ -50,7 +50,7 @@ async function pinIt(t: TerminalSession): Promise<void> {
 async function giveToken(t: TerminalSession, role: DemoRole): Promise<void> {
   const { id, secret } = demo.token(role);
   await t.expect('API token ID');
-  // Deletes the text that is already there.
+  // Ctrl+U clears the prefilled text.
   t.type(`\u0015${id}${ENTER}`);
   await t.expect("The token's secret");
   t.type(secret + ENTER);

@@ -131,7 +131,7 @@ describe.each<[seed: number, role: DemoRole]>([
       const here = running.filter((g) => g['node'] === node['node']).length;
       expect(node['running'] ?? 0, `running on ${node['node']}`).toBe(here);
       const { status } = await ask('get_node_status', { node: node['node'], sections: ['status'] });
-      // This section is omitted if the token can't see the node's metrics.
+      // The `status` section is omitted if the token can't see the node's metrics.
       if (status === undefined || node['status'] !== 'online') continue;
       const { running: own, cpu_pct } = z.looseObject({}).parse(status);
       expect({ own: own ?? 0, cpu_pct }, `${node['node']}`).toEqual({ own: here, cpu_pct: node['cpu_pct'] });
@@ -149,7 +149,7 @@ describe.each<[seed: number, role: DemoRole]>([
   test('all tools agree on the tasks that failed in the last 24 hours', async () => {
     const overview = await ask('get_cluster_overview');
     const counted = /(\d+) failed tasks? in the last 24 h/.exec(overview.summary)?.[1];
-    // Without the privilege to see everybody's tasks, nothing is counted.
+    // The overview omits the count unless the token can see all users' tasks.
     if (counted === undefined) return expect(role).not.toMatch(/full|auditor/);
     const listed = await ask('list_recent_tasks', { state: 'failed', since: '24h', limit: 500 });
     const failed = rows(listed, 'tasks');

@@ -1,6 +1,6 @@
 /**
- * T1, T29 (test/field-faults.md): checks the allow-list against the schema facts of every supported release. Each endpoint's first
- * release, query keys and required privilege must match the API. Endpoints that must never be called (GETs that have side effects,
+ * T1, T29 (test/field-faults.md): checks the allow-list against the API schema of every supported release. Each endpoint's minimum
+ * version, query keys and required privilege must match the API. Endpoints that must never be called (GETs that have side effects,
  * return secrets or make outbound requests) must not be listed.
  */
 import { describe, expect, it } from 'vitest';
@@ -92,7 +92,9 @@ function typeName(type: unknown): string {
   return typeof type === 'string' && type !== 'text' ? type : 'text';
 }
 
-/** Never requested: consoles, files from guests, outbound requests, images, documents full of secrets, and the like. */
+/**
+ * Endpoints that must never be called: consoles, guest file access, outbound requests, images, responses full of secrets and so on.
+ */
 const BLOCKED = [
   /websocket$/,
   /\/agent\/(?:file-read|exec-status|exec|file-write|get-memory-block)/,
@@ -209,7 +211,7 @@ function holds(expression: unknown, at: (path: string) => ReadonlySet<string>): 
       .some((privilege) => at('/access/groups').has(privilege));
   if (kind === 'perm') {
     const [path, privileges, ...options] = rest;
-    // Needed only if the parameter is present; the readers' tests check the parameters that they send.
+    // This privilege is required only if the parameter is sent, which the readers' own tests cover.
     if (options.includes('require_param')) return true;
     const held = at(z.string().parse(path));
     const list = z.array(z.string()).parse(privileges);

@@ -45,7 +45,7 @@ export function endpointsOf(release: DemoRelease): ReadonlyMap<string, EndpointF
   return facts;
 }
 
-/** One reason for a 400 from the API: the parameter and what is wrong with it. */
+/** A validation error that makes the API return 400: the parameter and what is wrong with it. */
 export interface ParameterProblem {
   readonly param: string;
   readonly problem: string;

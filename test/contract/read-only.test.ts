@@ -26,7 +26,7 @@ function importsOf(file: string): string[] {
   return specifiersIn(sourceOf.get(file) ?? '');
 }
 
-/** Matches imports from network modules that only inspect addresses and certificates. */
+/** Matches harmless imports from `node:net` and `node:tls`: helpers that only inspect addresses and certificates. */
 const HARMLESS_IMPORT =
   /import \{\s*(?:(?:isIP|isIPv4|isIPv6|BlockList|SocketAddress|rootCertificates|checkServerIdentity|createSecureContext|type \w+)(?:,\s*)?)+\s*\} from 'node:(?:net|tls)';/g;
 
@@ -52,8 +52,7 @@ function reachableFrom(entry: string): Set<string> {
 
 const probe = join(SRC, 'cli/write-probe.ts');
 /**
- * The files that run in a server process. Imports of the demo cluster, which is itself a server in a separate package, aren't
- * followed.
+ * The files that run in a server process. The demo cluster is excluded, because it is a separate package and is itself a server.
  */
 const server = [
   ...new Set(['cli/serve.ts', 'server/create-server.ts', 'server/stdio.ts', 'server/http.ts', 'server/tool-handlers.ts']),

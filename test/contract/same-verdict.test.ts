@@ -1,4 +1,4 @@
-/** Sets up states that the demo cluster doesn't normally have, and checks that all the tools that evaluate them agree. */
+/** Puts the demo cluster into unusual states and checks that all tools reach the same conclusion about each one. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Harness, openHarness } from '../support/harness.ts';
 import { tableOf } from '../support/read-answer.ts';

@@ -30,7 +30,7 @@ const SHOWN: Readonly<Record<string, readonly Record<string, unknown>[]>> = {
   list_ceph_osds: [{}],
 };
 
-/** Tools whose page needs more privileges than PVEAuditor to be useful. */
+/** The role to use for tools whose examples need more privileges than PVEAuditor has. */
 const AS: Readonly<Record<string, DemoRole>> = { get_node_log: 'logs' };
 
 let auditor: Harness;

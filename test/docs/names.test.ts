@@ -13,7 +13,7 @@ const FETCHED = new RegExp(
 );
 const ADDRESS = new RegExp(`\\b(?:github|ghcr|npmjs|docker|quay)\\.(?:com|io|\\w+)\\S*${OURS}`);
 
-/** Turns install links and lists of arguments into command lines, in which FETCHED can find a name. */
+/** Converts install links and argument arrays to plain command lines, so that FETCHED can match them. */
 function asCommandLine(text: string): string {
   return text
     .replace(/\beyJ[\w+/]{20,}/g, (base64) => Buffer.from(base64, 'base64').toString('utf8'))

@@ -6,7 +6,7 @@ import { isDeep } from '../../src/pve/health/read-facts.ts';
 
 const NOTE = '<!-- Generated: `npm run docs` writes this page from the checks themselves; a test fails if it is out of date. -->';
 
-/** Generates docs/health-checks.md, which lists every check, the thresholds, and the cost of each group of facts. */
+/** Generates docs/health-checks.md, which lists every check, the thresholds, and the cost of fetching the data. */
 export function healthChecksPage(checks: readonly Check[]): string {
   const lines = [
     NOTE,
@@ -92,7 +92,7 @@ export function healthChecksPage(checks: readonly Check[]): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Describes a check's requirements beyond the facts that every call reads. */
+/** Describes what a check needs beyond the data that every call fetches. */
 function readWith(check: Check): string {
   const facts: readonly FactName[] = check.needs;
   const words = [

@@ -59,7 +59,7 @@ async function attempt(tool: Tool, args: Args, harness: Harness): Promise<Attemp
  * learned about a fault
  */
 async function attemptAll(tools: readonly Tool[], shared: boolean): Promise<Attempt[]> {
-  // Unresponsive nodes are remembered for a few seconds. The clock is frozen, so that this doesn't expire between calls.
+  // Unresponsive nodes are remembered for only a few seconds, so freeze the clock to keep them marked between calls.
   const now = Date.now();
   const open = (): Promise<Harness> => openHarness({ demo, cluster: { timeoutMs: TIMEOUT_MS }, clock: () => now });
   const common = await open();
@@ -132,15 +132,15 @@ function toolsOn(on: DependencyName): readonly Tool[] {
 }
 
 /**
- * Most tools need the inventory and a node, so those two are tested with many fault types. Other dependencies get only a 500 and a
- * hang.
+ * Most tools depend on the inventory and on a node, so those two dependencies are tested with many fault types. The others get only
+ * a 500 and a hang.
  */
 const SCENARIOS: readonly (readonly [kind: FaultKind, on: DependencyName])[] = [
   ...(['status-500', 'hang', 'html', 'status-595', 'status-596'] as const).map((kind) => [kind, 'inventory'] as const),
   ...(['status-500', 'hang', 'broken-json', 'status-595', 'status-596'] as const).map((kind) => [kind, 'a node'] as const),
   ...(['own rights', 'storages', 'agents'] as const).flatMap((on) => [['status-500', on] as const, ['hang', on] as const]),
 ];
-/** Faults that are remembered, so that the next call doesn't wait for them again. */
+/** Faults that mark the target as unresponsive, so that the next call doesn't wait for it again. */
 const SILENT: ReadonlySet<FaultKind> = new Set(['hang', 'status-596']);
 
 describe('T14 every fault on every dependency', () => {
@@ -233,7 +233,7 @@ describe('T14 connection faults', () => {
   });
   afterAll(() => wired.close());
 
-  // Tools treat all of these like any other error, so testing two tools is enough.
+  // Tools have no special handling for these faults, so testing two tools is enough.
   it.each([
     ['reset', 'unreachable', 10_000],
     ['cut', 'unreachable', 10_000],

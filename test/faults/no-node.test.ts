@@ -1,6 +1,6 @@
 /**
- * If only cluster-wide lists can be read, answers must not report the unread per-node data as zero. The first line is what gets
- * quoted, so any zero in it needs a caveat that the data is incomplete.
+ * If only cluster-wide lists can be read, answers must not report the missing per-node data as zero. Models tend to quote an
+ * answer's first line, so any zero there needs a caveat that the data is incomplete.
  */
 
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';

@@ -28,7 +28,7 @@ function fieldsOf(value: unknown, kind: string, known: Set<string>, at: Place = 
   if (Array.isArray(value)) return value.flatMap((item, i) => fieldsOf(item, `${kind}[]`, known, [...at, i]));
   if (typeof value !== 'object' || value === null) return [];
   return Object.entries(value).flatMap(([key, inner]) => {
-    // Numbered keys, such as net0 and net1, count as one field, and so do keys that are paths.
+    // Numbered keys (net0, net1) count as a single field. The same goes for keys that are paths.
     const name = `${kind}.${key.replace(/\d+$/, 'N').replace(/^\/.*/, '/')}`;
     const below = fieldsOf(inner, name, known, [...at, key]);
     if (known.has(name)) return below;

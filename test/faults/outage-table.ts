@@ -200,7 +200,7 @@ export const TABLE: readonly Row[] = [
     culprit: /No quorum|pve2.*offline/i,
     lines: [[...REPLICATION, /^No quorum/]],
   },
-  // pve2 still claims to have quorum; only its HA status shows the loss.
+  // pve2 still claims to be quorate; only its HA status reveals that quorum is lost.
   { outage: 'corosync-stopped', entries: ['pve2'], culprit: /No quorum/, lines: [[...OVERVIEW, NO_QUORUM, /: quorate/]] },
   {
     outage: 'rights-withdrawn',

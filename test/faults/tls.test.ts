@@ -1,7 +1,7 @@
 /**
- * T15, T16, T20, T23 (test/field-faults.md): server trust. A pin matches only the leaf certificate. If the certificate is wrong, no
- * part of the request is sent, including the token. Disabling verification for one cluster doesn't affect other clusters or the
- * rest of the process. No message suggests disabling it.
+ * T15, T16, T20, T23 (test/field-faults.md): certificate verification. A pinned fingerprint matches only the leaf certificate. If
+ * the certificate is wrong, nothing is sent, so the token can't leak. Disabling verification for one cluster doesn't affect other
+ * clusters or the rest of the process, and no error message suggests disabling it.
  */
 
 import { X509Certificate } from 'node:crypto';
@@ -119,7 +119,7 @@ describe('T15 pins', () => {
     const pinned = await createServerIdentity('pinned');
     const received: Buffer[] = [];
     const connected: TLSSocket[] = [];
-    // With TLS 1.2 the server sends the last handshake message, so it sees every client that got this far.
+    // With TLS 1.2 the server sends the last handshake message, so it sees the connection even if the client closes it immediately.
     const identity = { key: stranger.key, cert: `${stranger.cert}\n${pinned.cert}`, maxVersion: 'TLSv1.2' as const };
     const server = createServer(identity, (socket) => {
       connected.push(socket);

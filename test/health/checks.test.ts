@@ -39,7 +39,7 @@ describe.each(healthChecks.map((check) => [check.id, check] as const))('%s', (id
     const findings = judge(check, found.fires) ?? [];
     // A call for one node or guest skips cluster-wide checks, so their findings must not refer to a node or guest.
     if (isClusterWide(check)) expect(findings.flatMap((f) => f.on.node ?? f.on.nodes ?? f.on.vmid ?? [])).toEqual([]);
-    // A call for one guest runs only the checks that can report guests.
+    // A call for one guest runs only the checks whose findings can refer to a guest.
     expect(findings.some(({ on }) => on.vmid !== undefined || (on.vmids ?? []).length > 0)).toBe(canConcernGuest(check));
     const on = findings.map((f) =>
       f.severity === undefined || f.severity === check.severity ? f.on.name : `${f.on.name}:${f.severity}`,

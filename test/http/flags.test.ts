@@ -6,7 +6,7 @@ import { type HttpFlags, httpOptions } from '../../src/server/http/options.ts';
 import { settingsFor } from '../support/harness.ts';
 import { openHttp } from '../support/http.ts';
 
-/** A cluster that gets no requests in these tests. */
+/** These tests never connect to this cluster. */
 const offline = settingsFor({
   name: 'lab',
   urls: ['https://127.0.0.1:1'],

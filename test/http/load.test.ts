@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 const BENCH = fileURLToPath(new URL('../../bench/http-load.mjs', import.meta.url));
 
-/** A short run of bench/http-load.mjs, which compares every answer with the data set. */
+/** A short run of bench/http-load.mjs, which checks every answer against the demo cluster's data. */
 it('many concurrent callers all get correct answers', async () => {
   const child = spawn(process.execPath, [BENCH, '--seconds', '4', '--callers', '60', '--nodes', '8', '--guests', '600'], {
     stdio: ['ignore', 'pipe', 'pipe'],

@@ -155,7 +155,7 @@ describe('the HTTP endpoint', () => {
     const refused = await callTool(server.url, 'list_guests', {}, storage.headers);
     expect(refused).toMatchObject({ status: 200, isError: true });
     expect(refused.text).toMatch(/^Error \(forbidden\)/);
-    // Resources need the toolset, too.
+    // Toolset restrictions also apply to resources.
     const read = await post(
       server.url,
       { jsonrpc: '2.0', id: 1, method: 'resources/read', params: { uri: 'proxmox://guests/100/config' } },

@@ -2,7 +2,10 @@ import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect, test } from 'vitest';
 import questions from './questions.json' with { type: 'json' };
 
-/** Verifies an expected answer: `gives` holds the rows at `get` that match `where`, or just their count. */
+/**
+ * An API query that verifies an expected answer. `get` is the path, `where` filters the rows, and `gives` is the expected rows or
+ * row count.
+ */
 interface Proof {
   /** `{upid}` is replaced with the `upid` field of the previously matched row. */
   readonly get: string;

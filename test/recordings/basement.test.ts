@@ -1,6 +1,7 @@
 /**
- * A recorded cluster with known facts: pve3 is down, storage `usbdisk` is not mounted, guest 302 has had no good backup for nine
- * days, and a disk of 305 is missing. Tools are called with three different tokens, and the answers must match these facts.
+ * A recorded cluster with known problems: pve3 is down, storage `usbdisk` is not mounted, guest 302 has had no good backup for nine
+ * days, and guest 305 is missing a disk. Tools are called with three different tokens, and their answers must reflect these
+ * problems.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { catalog } from '../../src/pve/catalog.ts';

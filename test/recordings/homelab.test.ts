@@ -29,14 +29,14 @@ it.each(RECORDED_ROLES)('as %s every answer agrees with the raw data', (role) =>
 
 it('a job fails only if one of its guests would use the missing storage', () => {
   const asked = answers.get('full')?.find(({ tool }) => tool === 'list_backup_jobs');
-  // `backup-dir` is unavailable on pve2, but the guests of its job are on pve1.
+  // `backup-dir` is unavailable on pve2, but the guests that are backed up to it are all on pve1.
   expect(asked?.text).toContain('\tbackup-dir\tguests 100, 200\t');
   expect(asked?.text).not.toContain("can't be reached");
 });
 
 it("a storage that is unreachable from only one node affects that node's guests", () => {
   const asked = answers.get('full')?.find(({ args }) => args['depends_on'] === 'storage:ceph-rbd');
-  // The storage's only guest is on pve1, so no guest is listed here.
+  // The only guest that uses this storage is on pve1, so the warning about pve2 names no guests.
   expect(asked?.text).toContain("can't be reached from pve2 now: guests there that use it are already affected");
 });
 

@@ -1,4 +1,4 @@
-/** Uses real recordings to test administrators' questions that other MCP servers got wrong. */
+/** Questions from administrators that other MCP servers answered incorrectly, tested against recordings of a real cluster. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { recordOf, tableOf } from '../support/read-answer.ts';
 import { loadRecordings, RECORDED_AT, type RecordedRole, rowsOf } from './recording-set.ts';

@@ -50,7 +50,7 @@ export function compareWithRaw(role: RecordedRole, answers: readonly Asked[]): C
       const shown = column in (tableIn(whole, section) ?? {}) ? tableIn(whole, section)?.[column] : undefined;
       if (expected === undefined || !Array.isArray(shown)) continue;
       const names = new Set(expected.filter((r) => keep?.(r) !== false).map((r) => String(r[key])));
-      // The API's list may hide backups that the tool finds in another way, so only volumes in the list are compared.
+      // The tool can find backups that the API's content list hides, so compare only the volumes in that list.
       const rest = tool === 'list_storage_content' ? shown.map(String).filter((name) => names.has(name)) : shown.map(String);
       compare(where, { [column]: [...new Set(rest)].sort() }, { [column]: [...names].sort() });
     }
@@ -185,7 +185,7 @@ function storageTruth(row: Row, { storages, free, nodes }: Raw, asked: unknown):
     state: best !== undefined ? 'available' : online ? 'inactive' : 'unknown',
     total_bytes: best?.['maxdisk'],
     used_pct: percent(best?.['disk'], best?.['maxdisk']),
-    // Each node measures a shared storage at a different moment, and the answer may have any node's value.
+    // Each node measures a shared storage at a different moment, so accept the value from any node.
     free_bytes: avail.find((bytes) => bytes === row['free_bytes']) ?? avail[0],
   };
 }

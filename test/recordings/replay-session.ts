@@ -11,7 +11,7 @@ import { type ReplayServer, startReplayServer } from './replay-server.ts';
 /** The recorded cluster, and a session for each of its tokens. */
 export interface ReplaySessions {
   readonly server: ReplayServer;
-  /** Calls a tool with the role's token, and checks that its text contains no planted secret in any form. */
+  /** Calls a tool with the role's token, and checks that the answer contains no planted secret in any encoding. */
   ask(role: RecordedRole, tool: string, args?: Readonly<Record<string, unknown>>): Promise<ToolOutcome>;
   close(): Promise<void>;
 }

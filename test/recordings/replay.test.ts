@@ -162,7 +162,7 @@ describe('storage', () => {
       reason: 'error pruning backups - check log',
     });
     expect(prune('zfs-tank', {})?.reason).toBe("storage 'zfs-tank' does not support backups");
-    // No recording shows which backups this retention would remove.
+    // No recording shows which backups this retention policy would remove.
     expect(prune('local', { 'prune-backups': 'keep-last=1' })).toBeUndefined();
   });
 
@@ -211,7 +211,7 @@ describe('nodes and guests', () => {
     for (const path of ['/nodes/pve2/qemu/104/status/current', '/nodes/pve3/network', '/nodes/pve2/storage/local/content'])
       expect(askAs('readonly', path), path).toMatchObject({ status: 595, reason: 'Connection refused', body: null });
     expect(askAs('noacl', '/nodes/pve2/network')?.status).toBe(595);
-    // The entry node serves this request from its local data on the other nodes, but no such response was recorded.
+    // The entry node serves this from its own copy of pve2's RRD data, but no such response was recorded.
     expect(askAs('readonly', '/nodes/pve2/rrddata', { timeframe: 'hour' })).toBeUndefined();
   });
 

@@ -162,8 +162,8 @@ function noCloudInit(set: RecordingSet, { path, query }: ReplayRequest): Recordi
 const CLOUD_INIT = /^(?:ci(?:custom|password|type|upgrade|user)|ipconfig\d+|nameserver|searchdomain|sshkeys)$/;
 
 /**
- * Derives the privileges for a path that wasn't recorded. These tokens have no ACL entries below the recorded paths, so a listed
- * path uses its listed privileges and any other path inherits the propagated ones.
+ * Derives the privileges for a path that wasn't recorded. These tokens have no ACL entries below the recorded paths, so a path
+ * either appears in the full permission list or inherits its privileges from an ancestor.
  */
 function permissionsAtPath(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   const asked = query.path;
@@ -214,8 +214,8 @@ function poolMembers(set: RecordingSet, { query }: ReplayRequest): Recording | u
 }
 
 /**
- * The node that receives a request checks privileges first. So if every recording for an endpoint is the same 403, names aside,
- * that 403 is returned for other guests, nodes and storages too.
+ * Privileges are checked before a request is forwarded or handled. So if every recording of an endpoint is the same 403 (apart from
+ * object names), that 403 also applies to other guests, nodes and storages.
  */
 function refusal(set: RecordingSet, { path, query, template, params }: ReplayRequest): Recording | undefined {
   const siblings = siblingsOf(set, template);

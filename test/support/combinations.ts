@@ -13,8 +13,8 @@ const Property = z.looseObject({
 const MANY = 12;
 
 /**
- * Returns calls that exercise all of a tool's parameters: every example, plus one example of each shape combined with every
- * variation of every parameter.
+ * Returns calls that exercise all of a tool's parameters: every example, plus every parameter variation applied to one example of
+ * each shape (set of parameter names).
  */
 export function everyCall(tool: Tool, examples: readonly Args[]): Args[] {
   const variations = variationsOf(tool).flat();
@@ -23,8 +23,8 @@ export function everyCall(tool: Tool, examples: readonly Args[]): Args[] {
 }
 
 /**
- * Returns one example of each shape, plus one call per variation. Each variation is applied to an example that already has its
- * parameter, or else to the first example.
+ * Returns one example of each shape (set of parameter names), plus one call per variation. Each variation is applied to an example
+ * that already uses that parameter, or else to the first example.
  */
 export function someCalls(tool: Tool, examples: readonly Args[]): Args[] {
   const shapes = representatives(examples, 1);

@@ -4,6 +4,6 @@ import type { DemoWorld } from 'fake-proxmox/world/types.ts';
 /** Returns a demo cluster's full data set, for tests to compare answers against. */
 export function worldOf({ world }: Pick<DemoData, 'world'>): DemoWorld {
   if (!('areas' in world) || !('guests' in world)) throw new Error('this cluster was not made by startDemoCluster');
-  // Only createWorld creates data sets with areas.
+  // The cast is safe because only createWorld returns objects with an `areas` property.
   return world as DemoWorld;
 }

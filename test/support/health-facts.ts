@@ -328,7 +328,9 @@ export function iface(name: string, type: string, part: Partial<NodeInterface> =
   };
 }
 
-/** Access facts with the given overrides. In ACL paths, only guest 100, storage `store`, node `n1` and pool `p` exist. */
+/**
+ * Builds access facts with the given overrides. The only objects that exist are guest 100, storage `store`, node `n1` and pool `p`.
+ */
 export function access(part: Partial<AccessData>): FactData['access'] {
   const roles = [
     {

@@ -3,14 +3,14 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 setFlagsFromString('--expose-gc');
-// Compiled code keeps growing for hours, and would hide a leak.
+// Disable the JIT compilers, because compiled code keeps growing for hours and would mask a leak.
 for (const compiler of ['opt', 'sparkplug']) setFlagsFromString(`--no-${compiler}`);
 const collect = runInNewContext('gc');
 
 process.on('SIGUSR2', () => {
   collect();
   const { heapUsed, external } = process.memoryUsage();
-  // The report also lists idle connections, which don't count as active resources.
+  // Uses the diagnostic report, because `getActiveResourcesInfo` omits idle connections.
   const handles = process.report.getReport().libuv;
   const sockets = handles.filter(({ type }) => type === 'tcp').length;
   const timers = process.getActiveResourcesInfo().filter((name) => name === 'Timeout').length;

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { type EndpointPath, isEndpoint } from '../../src/api/endpoints.ts';
 import type { Tool } from '../../src/tool/define-tool.ts';
 
-/** The endpoints that each tool reads. test/sweep checks that they are up to date; `npm run docs` updates them. */
+/** The file that lists the endpoints each tool reads. test/sweep checks that it is up to date; `npm run docs` regenerates it. */
 export const READS_FILE = 'test/golden/tool-reads.json';
 
 const recorded = z.record(z.string(), z.array(z.string())).parse(JSON.parse(readFileSync(READS_FILE, 'utf8')));

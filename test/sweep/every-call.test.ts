@@ -61,7 +61,7 @@ const ROUNDS: readonly Round[] = [
   { release: '7.4', role: 'noacl', form: 'structured', calls: few },
 ];
 const LESS: readonly DemoRole[] = ['noacl', 'scoped', 'blind-one', 'auditor', 'backup-one', 'logs'];
-/** This tool describes the token itself, so fewer rows for a less privileged token don't mean that any are hidden. */
+/** Exempt from the check for hidden rows: this tool describes the token itself, so its rows naturally differ between tokens. */
 const ABOUT_ITSELF = 'check_token_access';
 
 /** Ignore one finding, so that answers have an accepted finding to list. */
@@ -107,8 +107,8 @@ const pageOf = (tool: Tool, args: Args): Args => (tool.paged ? { limit: 1000, ..
 /** The endpoints that each tool requested in any of its calls. */
 const recorded = new Map(catalog.map(({ name }) => [name, new Set<EndpointPath>()]));
 /**
- * Columns that had a value in at least one answer. The release is added up front, because whether the overview shows it depends on
- * the cache.
+ * Columns that had a value in at least one answer. `cluster.release` is added up front, because it may or may not appear in the
+ * overview, depending on what is cached.
  */
 const filled = new Set(['get_cluster_overview cluster.release']);
 /** Progress messages from all calls. */

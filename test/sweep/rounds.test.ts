@@ -9,7 +9,7 @@ afterAll(async () => {
   for (const harness of opened) await harness.close();
 });
 
-/** Sequential round trips to the cluster per call: on a process's first call, and after a minute of inactivity. */
+/** The expected number of sequential round trips to the cluster, on a cold start and again after a minute of inactivity. */
 test.each([
   ['list_nodes', {}, 2, 1],
   ['list_guests', {}, 2, 1],

@@ -11,7 +11,10 @@ const strictList = (era) => ['--method', 'tools/list', '--strict', '--protocol-e
 /** With --strict, the Inspector exits with an error if a schema isn't portable across clients. */
 const isPortable = ({ tools }, exit) => exit === 0 && tools.length > golden.default.length;
 
-/** Each check has flags for the server, flags for the Inspector, and a test of the Inspector's output (a result or an error). */
+/**
+ * Each check consists of the server's flags, the Inspector's flags, and a predicate for the Inspector's output (a result or an
+ * error).
+ */
 const CHECKS = {
   'the default tools, all of them read-only': [
     [],

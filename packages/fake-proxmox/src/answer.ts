@@ -72,7 +72,7 @@ const PENALTY_MS = 3000;
 
 export type Engine = (request: ParsedRequest) => Reply;
 
-/** Builds the engine and compiles the schema facts once. */
+/** Builds the request engine. The API schema is compiled once, up front. */
 export function createEngine(options: EngineOptions): Engine {
   const tables = new Map<string, EndpointTable>([...compileWrites(), ['GET', compileEndpoints(options.facts)]]);
   return function ask(request) {

@@ -1,4 +1,4 @@
-/** Compiles the schema facts into permission and parameter checks for the engine. */
+/** Compiles the API schema into permission and parameter checks for the engine. */
 import type { EndpointFacts, ReleaseFacts } from './facts.ts';
 import { compilePermission, type PermissionTest } from './permission-check.ts';
 import { createRouter, type Route } from './route.ts';
@@ -20,7 +20,7 @@ export interface EndpointTable {
   get(template: string): Endpoint | undefined;
 }
 
-/** Compiles all endpoints for one HTTP method. Throws on unrecognised schema facts. */
+/** Compiles all endpoints for one HTTP method. Throws if the schema contains anything unrecognised. */
 export function compileEndpoints(facts: ReleaseFacts): EndpointTable {
   const endpoints = new Map(Object.entries(facts).map(([template, entry]) => [template, compileEndpoint(entry)]));
   const match = createRouter(endpoints.keys());

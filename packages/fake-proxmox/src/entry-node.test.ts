@@ -67,7 +67,7 @@ test('entry-node-dies: one entry node goes down on the next request while the ot
   await expect(ask('pve1', '/nodes')).rejects.toThrow(/hang up|ECONNRESET/);
   expect(cluster.requests.at(-1)).toMatchObject({ node: 'pve1', path: '/nodes', status: 0 });
   await expect(ask('pve1', '/nodes')).rejects.toThrow('ECONNREFUSED');
-  // Another outage doesn't bring the node back.
+  // Adding another fault doesn't bring the node back.
   cluster.faults.add('guest-moved');
   await expect(ask('pve1', '/nodes')).rejects.toThrow('ECONNREFUSED');
   expect(await ask('pve2', '/nodes/pve1/status')).toMatchObject({ status: 595, reason: 'Connection refused' });

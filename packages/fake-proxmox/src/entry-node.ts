@@ -36,10 +36,10 @@ export interface EntryNode {
 const MAX_HEADER_LINES = 64;
 const MAX_HEADER_BYTES = 8 * 1024;
 const MAX_BODY_BYTES = 512 * 1024;
-/** Node.js counts the request line towards this limit, and the real API accepts very long ones. */
+/** Node.js counts the request line towards this limit, and the real API accepts very long request lines. */
 const MAX_HEAD_BYTES = 256 * 1024;
 
-/** Starts the server; it listens once the promise resolves. */
+/** Starts the server and resolves once it is listening. */
 export async function startEntryNode({ node, responder, authority, port, idleTimeoutMs }: EntryOptions): Promise<EntryNode> {
   const connections = createRequestCounter();
   /** The current failure mode of the node's pveproxy, if any. */
@@ -121,8 +121,8 @@ export async function startEntryNode({ node, responder, authority, port, idleTim
   );
   // Drops connections that send nothing or send garbage, without responding.
   server.on('clientError', (_error, socket) => socket.destroy());
-  // Node.js starts checking for idle connections on this event. It is emitted manually because this server never listens itself:
-  // `openDoor` hands it the connections.
+  // Node.js starts checking for idle connections on this event. It is emitted manually because this server never calls `listen`:
+  // its connections come from `openNodeListener`.
   server.emit('listening');
 
   // New connections wait until the current certificate is in place.

@@ -1,4 +1,4 @@
-/** Schema facts of release 9.0. A separate module, because the bundler rewrites dynamic imports of modules but not of JSON. */
+/** API schema data for release 9.0. Wrapped in a module because the bundler doesn't rewrite dynamic imports of JSON. */
 import facts from './facts/pve-9.0.json' with { type: 'json' };
 
 export const unparsedFacts: unknown = facts;

@@ -1,4 +1,4 @@
-/** The schema facts of a release: its GET endpoints with their parameters, permissions and forwarding. */
+/** Data extracted from a release's API schema: the GET endpoints with their parameters, permissions and forwarding rules. */
 import { z } from 'zod';
 import type { DemoRelease } from './types.ts';
 
@@ -39,7 +39,7 @@ export type EndpointFacts = z.infer<typeof endpointFacts>;
 /** The endpoints of one HTTP method, by path template. */
 export type ReleaseFacts = Readonly<Record<string, EndpointFacts>>;
 
-/** Reads the facts of one release. Each release's facts are a separate chunk of the bundle, loaded on demand. */
+/** Loads a release's API schema data on demand. Each release has its own chunk in the bundle. */
 export async function loadFacts(release: DemoRelease): Promise<ReleaseFacts> {
   return releaseFacts.parse(await importFacts(release));
 }

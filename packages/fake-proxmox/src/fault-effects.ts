@@ -9,7 +9,7 @@ const DEFAULT_DRIP_MS = 1000;
 const DRIP_BYTES = 86_400;
 
 /**
- * Returns a fault's replacement for the normal reply, which `truth` produces. Returns undefined if the fault leaves the reply
+ * Returns the faulty reply to send instead of the normal one from `truth()`. Returns undefined if the fault leaves the reply
  * unchanged (`slow`) or acts on the connection itself (`hang`, `reset`, `drip`, `cut`, `huge`).
  */
 export function faultReply(fault: Fault, release: DemoRelease, truth: () => Reply): Reply | undefined {

@@ -13,7 +13,10 @@ export interface FaultSwitch {
 
 /** The `FaultSwitch` that tests use, plus methods that let the engine read the active faults. */
 export interface FaultBoard extends FaultSwitch {
-  /** The fault, if any, for a request to this path (decoded, relative to /api2/json). Uses up one of the fault's `times`. */
+  /**
+   * Returns the fault, if any, for this path (decoded, relative to /api2/json). Each match counts towards the fault's `times`
+   * limit.
+   */
   take(path: string): Fault | undefined;
   /** The active outages. Every change creates a new array. */
   outages(): readonly ActiveOutage[];

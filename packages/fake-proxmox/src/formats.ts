@@ -44,7 +44,7 @@ function listOf(test: FormatTest): FormatTest {
 const configId = pattern(CONFIG_ID, (value) => `invalid configuration ID '${value}'\n`);
 const contentType: FormatTest = (value) => (CONTENT_TYPES.has(value) ? undefined : `invalid content type '${value}'\n`);
 
-/** `keep-last=3,keep-daily=7`; `keep-all=1` allows no other option. */
+/** Validates retention options such as `keep-last=3,keep-daily=7`. `keep-all` can't be combined with other options. */
 function pruneBackups(value: string): string | undefined {
   const keys = new Set<string>();
   for (const part of value.split(',')) {

@@ -1,4 +1,4 @@
-/** An in-process cluster that returns the same responses through function calls, with no network. */
+/** An in-process cluster: the same responses as the HTTPS server, but through function calls instead of the network. */
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { localNode } from './answer.ts';
 import type { OutageName } from './outages/outages.ts';

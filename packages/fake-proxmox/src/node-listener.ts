@@ -12,7 +12,7 @@ export interface NodeListener {
   close(): Promise<void>;
 }
 
-/** Listens on 127.0.0.1 once the promise resolves; `accept` gets each connection before anything is read from it. */
+/** Opens a port on 127.0.0.1 and resolves once it is listening. Each connection is passed to `accept` before any data is read. */
 export async function openNodeListener(wanted: number, accept: (socket: Socket) => void): Promise<NodeListener> {
   const sockets = new Set<Socket>();
   let state: ListenerFault | undefined;

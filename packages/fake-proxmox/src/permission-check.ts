@@ -108,7 +108,10 @@ function compileOr(tests: readonly PermissionTest[]): PermissionTest {
   return (context) => (tests.some((test) => test(context) === undefined) ? undefined : refusal());
 }
 
-/** `["userid-group", [privileges]]`: requires any of the privileges on all groups, or on one of the target user's groups. */
+/**
+ * `["userid-group", [privileges]]`: requires at least one of the privileges, either on /access/groups or on one of the target
+ * user's groups.
+ */
 function compileUserGroup([list]: readonly unknown[]): PermissionTest {
   const privileges = stringsOf(list);
   return ({ world, params, rights }) => {
@@ -129,7 +132,7 @@ function compileUserParam([what]: readonly unknown[]): PermissionTest {
   return ({ identity, params }) => (identity !== undefined && identity === params.userid ? undefined : refusal());
 }
 
-/** The placeholder of a missing parameter is replaced with an empty string. */
+/** Fills in a path template. Missing parameters become empty strings. */
 function fillPath(template: string, params: Readonly<Record<string, string>>): string {
   return template.replace(/\{([^}]+)\}/g, (_, name: string) => params[name] ?? '');
 }

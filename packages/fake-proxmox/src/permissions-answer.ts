@@ -10,7 +10,7 @@ export interface PermissionsWorld extends World {
   readonly pools?: readonly { readonly poolid: string; readonly storages: readonly string[] }[];
 }
 
-/** Privileges by ACL path, each with its propagate flag (0 = held there, not inherited below). */
+/** Privileges by ACL path, each with its propagate flag (0 = applies to that path only). */
 export type PermissionsAnswer = Record<string, Record<string, 0 | 1>>;
 
 /**

@@ -9,7 +9,7 @@ export interface Reply extends ChangeableAnswer {
   readonly relayed?: string;
   /** How long the real API takes to send this response, in milliseconds. */
   readonly afterMs?: number;
-  /** Always compressed, and without Content-Length: the body ends when the connection closes. */
+  /** If true, the body is always compressed and has no Content-Length; it ends when the connection closes. */
   readonly streamed?: boolean;
 }
 

@@ -23,7 +23,7 @@ export interface ResponderOptions {
   readonly frozenClock?: boolean | undefined;
 }
 
-/** A reply and its delay, or the fault that affects the connection instead. */
+/** Either a reply and its delay, or a connection-level fault. */
 export type Outcome = { readonly reply: Reply; readonly delayMs: number } | { readonly reply: undefined; readonly fault: Fault };
 
 export interface Responder {

@@ -59,7 +59,7 @@ function everything(world: World): RightsAt {
   return () => all;
 }
 
-/** A privilege applies only if both the token and the user have it, and propagates only if it does for both. */
+/** A privilege applies only if both the token and the user have it. The same goes for its propagate flag. */
 function intersect(token: Rights, user: Rights): Rights {
   if (token.size === 0 || user.size === 0) return NO_RIGHTS;
   const both = new Map<string, 0 | 1>();

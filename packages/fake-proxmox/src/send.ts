@@ -54,7 +54,7 @@ export function writeHead(response: ServerResponse, status: number, reason: stri
   response.writeHead(status, Buffer.from(shownReason(reason), 'utf8').toString('latin1'), headers);
 }
 
-/** Strips control characters from a reason phrase. */
+/** Replaces control characters in a reason phrase with spaces. */
 export function shownReason(reason: string): string {
   return reason.replace(/[\u0000-\u001f\u007f]/g, ' ').trim();
 }

@@ -31,7 +31,7 @@ export interface DemoServer {
   close(): Promise<void>;
 }
 
-/** Starts the servers; they listen once the promise resolves. */
+/** Starts the servers and resolves once they are listening. */
 export async function createDemoServer(options: DemoServerOptions): Promise<DemoServer> {
   const { entryNodes: names = [localNode(options.world)], port = 0, idleTimeoutMs = 5000 } = options;
   const responder = createResponder(options);

@@ -24,8 +24,8 @@ export interface DemoCluster extends DemoServer, DemoData {}
 export interface LocalCluster extends InProcess, DemoData {}
 
 /**
- * Starts a cluster: the data set, its handlers and the HTTPS server. It listens on 127.0.0.1 once the promise resolves; `close()`
- * stops it and closes all connections.
+ * Starts a cluster (data set, handlers and HTTPS server) and resolves once it is listening on 127.0.0.1. `close()` stops it and
+ * closes all connections.
  */
 export async function startDemoCluster(options: DemoOptions = {}): Promise<DemoCluster> {
   const { data, parts } = await load(options);

@@ -66,7 +66,7 @@ function wholeNumber(flag: string, value: string): number {
   return Number(value);
 }
 
-/** The file is named after the port, so the next start on the same port replaces it. */
+/** Writes the CA certificate to a file named after the port, so restarting on the same port overwrites it. */
 async function writeCa({ url, ca }: DemoCluster, folder: string): Promise<string> {
   await mkdir(folder, { recursive: true });
   const file = join(folder, `ca-${new URL(url).port}.pem`);

@@ -3,7 +3,7 @@
  * handlers (`handlers/`).
  */
 
-/** The releases whose schema facts ship in `facts/`; the engine validates requests against the chosen one. */
+/** The releases with API schema data in `facts/`. The engine validates requests against the selected release's schema. */
 export type DemoRelease = '7.4' | '8.4' | '9.0' | '9.2.11';
 
 /**
@@ -128,15 +128,15 @@ export interface World {
   poolsOfStorage(storage: string): readonly string[];
 }
 
-/** Privileges with their propagate flags (1 = inherited below, 0 = held here only). */
+/** Privileges with their propagate flags (1 = inherited by subpaths, 0 = this path only). */
 export type Rights = ReadonlyMap<string, 0 | 1>;
 
 export interface HandlerRequest {
-  /** Path template as in the schema facts, e.g. `/nodes/{node}/qemu/{vmid}/config`. */
+  /** The path template from the API schema, e.g. `/nodes/{node}/qemu/{vmid}/config`. */
   readonly template: string;
   /** Path parameters, decoded and already validated. */
   readonly params: Readonly<Record<string, string>>;
-  /** Query parameters, validated against the facts. */
+  /** Query parameters, already validated against the API schema. */
   readonly query: Readonly<Record<string, string>>;
   readonly release: DemoRelease;
   /** `user@realm!token` of the caller. */
@@ -165,7 +165,7 @@ export class HandlerReply {
   }
 }
 
-/** An error in the API's style: status, reason phrase (first line), whole message, `errors` map. */
+/** An API error with a status, a message and an optional `errors` map. The message's first line becomes the reason phrase. */
 export class DemoHttpError extends Error {
   override readonly name = 'DemoHttpError';
   readonly status: number;
@@ -183,7 +183,7 @@ export class DemoHttpError extends Error {
 /** Handlers by path template, combined from the files in `handlers/`. */
 export type HandlerTable = Readonly<Record<string, Handler>>;
 
-/** Users, ACL entries and roles that other parts refer to; the access data must contain them. */
+/** The users, ACL entries and roles that the rest of the data set depends on. */
 export interface BaseAccessData {
   readonly users: WorldUser[];
   readonly acl: AclEntry[];

@@ -1,4 +1,4 @@
-/** Validates parameters against the schema facts, with the API's own error messages. */
+/** Validates parameters against the API schema, using the same error messages as the real API. */
 import type { ParameterFacts } from './facts.ts';
 import { checkFormat } from './formats.ts';
 import type { ParamValue, ParamValues } from './request-target.ts';

@@ -5,7 +5,7 @@ import { whyUnreadable } from '../../config/read-file.ts';
 
 export class UnusableFile extends Error {
   override readonly name = 'UnusableFile';
-  /** The rest of a sentence that starts with the path: `is a directory`. */
+  /** The error message without the leading path, such as `is a directory`. */
   readonly why: string;
 
   constructor(path: string, why: string) {

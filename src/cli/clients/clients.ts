@@ -33,7 +33,7 @@ export interface ClientDefinition {
   /** The client's syntax for referencing an environment variable. Only applies if `secretBy` includes `env`. */
   readonly reference?: (variable: string) => string;
   readonly file: (place: HostEnvironment) => string;
-  /** What to do after the file has changed. */
+  /** Tells the user what to do for the change to take effect. */
   readonly after: string;
 }
 

@@ -39,7 +39,7 @@ export interface PromptInput {
   readonly password?: true;
 }
 
-/** The entry for a client's file. */
+/** The snippet to add to a client's configuration file. */
 export interface ClientSnippet {
   readonly name: string;
   readonly entry: ServerEntry;

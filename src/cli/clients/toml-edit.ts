@@ -69,13 +69,13 @@ function stringAfter(line: string, inside: '"""' | "'''" | undefined): '"""' | "
   let open = inside;
   for (;;) {
     if (open !== undefined) {
-      // Only double quotes can be escaped.
+      // Backslash escapes apply only in double-quoted strings.
       const end = (open === "'''" ? /'''/ : /^(?:\\.|[^\\])*?"""/).exec(rest);
       if (end === null) return open;
       rest = rest.slice(end.index + end[0].length);
       open = undefined;
     }
-    // The pattern tries triple quotes before single ones, and matches one-line strings and comments as a whole.
+    // Try triple quotes first. Single-line strings and comments are consumed whole, so that quotes inside them are ignored.
     const next = /"""|'''|"(?:[^"\\]|\\.)*"|'[^']*'|#.*/.exec(rest);
     if (next === null) return undefined;
     const [token] = next;

@@ -7,7 +7,7 @@ import { absolute } from '../configure-client.ts';
 import { inspectTls, type Leaf, type TlsState } from '../inspect-tls.ts';
 import type { Dialog } from './dialog.ts';
 
-/** The variables for the cluster's address and TLS trust. */
+/** The environment variables that set the cluster's address and how its certificate is verified. */
 export interface ConnectionAnswers {
   readonly PROXMOX_URL: string;
   readonly PROXMOX_CA_FILE?: string;

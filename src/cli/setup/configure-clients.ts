@@ -5,7 +5,7 @@ import { renderFile } from '../clients/render.ts';
 import { hostEnvironment, ownLaunch } from '../configure-client.ts';
 import type { Dialog } from './dialog.ts';
 
-/** Lets the user configure one client after another: prints its entry, or adds the entry to the client's file. */
+/** Configures MCP clients one at a time, by printing the config entry or adding it to the client's config file. */
 export async function configureClients(ui: Dialog, envFile: string): Promise<void> {
   for (let count = 0; ; count += 1) {
     const id = await ui.choose(count === 0 ? 'Configure a client?' : 'Another one?', [

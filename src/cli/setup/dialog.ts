@@ -75,6 +75,6 @@ export function terminalDialog(): Dialog {
 
 function answered<T>(answer: T | symbol): Exclude<T, symbol> {
   if (clack.isCancel(answer) || typeof answer === 'symbol') throw new Cancelled('cancelled');
-  // The check above leaves only this type; the compiler can't narrow a type parameter.
+  // Safe after the check above. The cast is needed because the compiler can't narrow a type parameter.
   return answer as Exclude<T, symbol>;
 }

@@ -27,7 +27,7 @@ function variableOf(line: string): string | undefined {
   return /^\s*(?:export\s+)?([A-Z][A-Z0-9_]*)\s*=/.exec(line)?.[1];
 }
 
-/** Quotes a value only if it has white space, `#`, a backslash or a quotation mark. */
+/** Quotes a value only if it contains whitespace, `#`, a backslash or a quotation mark. */
 function quote(value: string): string {
   if (/^[^\s#"'`\\]*$/.test(value)) return value;
   const mark = ["'", '"', '`'].find((candidate) => !value.includes(candidate) && !(candidate === '"' && value.includes('\\')));

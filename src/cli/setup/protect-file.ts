@@ -8,8 +8,8 @@ export type RunProgram = (program: string, args: readonly string[]) => Promise<u
 const runProgram: RunProgram = (program, args) => promisify(execFile)(program, [...args], { windowsHide: true });
 
 /**
- * Makes a file readable only by its owner. Uses mode 0600, or a single-entry ACL with no inheritance on Windows, which ignores
- * modes.
+ * Makes a file readable only by its owner (mode 0600). Windows ignores modes, so there the file gets a single-entry ACL with
+ * inheritance disabled.
  */
 export async function ownerOnly(path: string, platform: NodeJS.Platform = process.platform, run = runProgram): Promise<void> {
   if (platform !== 'win32') {

@@ -4,7 +4,7 @@ import { catalog } from '../../pve/catalog.ts';
 import { SERVE_FLAGS } from '../server-flags.ts';
 import { CALL_FLAGS, flagOf, parametersOf } from './tool-words.ts';
 
-/** Makes the shell complete file names. */
+/** Special candidate that makes the shell complete file names. */
 export const FILES = ':file';
 
 /** Flags after which file names are completed. */
@@ -19,7 +19,7 @@ const PATHS = new Set([
   '--tls-cert',
   '--tls-key',
 ]);
-/** Flags with a fixed set of values that commander doesn't know. */
+/** Accepted values for flags whose choices aren't declared to Commander. */
 const VALUES: Readonly<Record<string, readonly string[]>> = {
   '--toolsets': [...TOOLSET_WORDS, ...OPT_IN_TOOLSETS.map((name) => `default,${name}`)],
   '--output': ['text', 'structured'],

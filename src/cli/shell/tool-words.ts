@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { closest } from '../../config/suggest.ts';
 import type { Tool } from '../../tool/define-tool.ts';
 
-/** A tool's parameter as a flag. */
+/** A tool parameter, exposed as a command-line flag. */
 export interface Parameter {
   /** The name in the tool's schema: `guest_type`. */
   readonly name: string;
@@ -15,7 +15,7 @@ export interface Parameter {
   readonly description: string;
 }
 
-/** Flags of `call` itself. A test makes sure that no tool has a parameter of the same name. */
+/** The `call` command's own flags. A test ensures that none of them clashes with a tool parameter. */
 export const CALL_FLAGS = {
   json: 'value',
   demo: 'boolean',

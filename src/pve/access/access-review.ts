@@ -127,8 +127,8 @@ function pathsOf(facts: AccessFacts, user: AccessUser, token?: AccessToken): rea
 const FULL_CONTROL_PATHS = /^\/(?:$|access(?:\/|$)|nodes(?:\/|$))/;
 
 /**
- * Returns the highest access level on any path. Outside REACHES_ALL, for example on a pool, `can administer` counts as `can make
- * changes`.
+ * Returns the highest access level on any path. Outside FULL_CONTROL_PATHS, for example on a pool, `can administer` is downgraded
+ * to `can make changes`.
  */
 function levelIn(facts: AccessFacts, resolution: Resolution, user: AccessUser, token?: AccessToken): Level | undefined {
   const levels = pathsOf(facts, user, token).flatMap((path) => {

@@ -89,7 +89,7 @@ function areaRow(area: AreaAccess) {
   };
 }
 
-/** Omits discouraged grants, and also the per-area core grants if a single grant covers them all. */
+/** Omits discouraged grants. Also omits the per-area core grants if a single grant covers them all. */
 function grantsToShow(grants: readonly Grant[]): readonly Grant[] {
   const everything = grants.some((g) => g.everything);
   return grants.filter((g) => g.everything || g.kind === 'optional' || (g.kind === 'core' && !everything));

@@ -11,7 +11,7 @@ const row = (path: string, type: string, ugid: string, role: string, propagate =
 });
 const USER = { type: 'user', id: 'mcp@pve', groups: ['ops'] } as const;
 
-describe('rolesInEffect', () => {
+describe('effectiveRoles', () => {
   const acl = [
     row('/', 'user', 'mcp@pve', 'PVEAuditor'),
     row('/', 'user', 'mcp@pve', 'LogReader'),

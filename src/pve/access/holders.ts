@@ -123,7 +123,7 @@ function holderAt(resolution: Resolution, who: Principal, path: string, privileg
   };
 }
 
-/** Up to this many missing privileges are listed as `everything but: ...`. */
+/** Maximum number of missing privileges to list as `everything except: ...`. */
 const MAX_EXCEPTIONS = 2;
 
 function describeAbilities(held: readonly string[], all: readonly string[]): readonly string[] {

@@ -22,7 +22,7 @@ export interface AccessUser {
   /** Epoch seconds. */
   readonly expires: number | 'never' | undefined;
   readonly groups: readonly string[];
-  /** A second factor in the old format: a TOTP seed or Yubikey id in the user list itself. */
+  /** True if the user has a legacy second factor: a TOTP seed or YubiKey id in the `keys` field. */
   readonly legacyKeys: boolean;
   readonly tokens: readonly AccessToken[];
 }

@@ -18,6 +18,6 @@ export async function knownObjects(call: Call, inventory: Inventory): Promise<Re
     nodes: new Set(inventory.nodes.map((n) => n.node)),
     pools: pools.coverage === 'complete' ? new Set(inventory.pools) : undefined,
   };
-  // Permissions on deleted objects can't be found if some objects may be hidden, so the answer must report these gaps.
+  // Hidden objects look like deleted ones, so stale permissions may go undetected. The answer must report these gaps.
   return withGaps(known, guests, storages, storages.data ?? NO_GAPS, pools);
 }

@@ -115,7 +115,7 @@ function matchesUser({ principal }: Holder, { user, token }: UserSelection): boo
   return token === undefined ? principal === user.user || principal.startsWith(`${user.user}!`) : principal === token;
 }
 
-/** Finds the user or token for `erik@pve!script` or `Erik`: the realm is optional, and case is ignored. */
+/** Looks up a user (`Erik`) or token (`erik@pve!script`). The realm is optional, and case is ignored. */
 function resolveUser(given: string, users: readonly AccessUser[]): UserSelection {
   const wanted = given.trim().toLowerCase();
   const [name = ''] = wanted.split('!');

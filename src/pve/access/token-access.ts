@@ -15,7 +15,7 @@ import {
 } from './token-areas.ts';
 import { type Grant, grantsFor } from './token-grants.ts';
 
-/** A privilege that isn't an audit privilege. */
+/** A privilege that the token holds beyond the `*.Audit` ones. */
 export interface Excess {
   readonly privilege: string;
   readonly effect: Effect;
@@ -23,7 +23,7 @@ export interface Excess {
   readonly paths: readonly string[];
   /** What this program can read with the privilege. */
   readonly opens: readonly string[];
-  /** False if no tool needs it, or if its risk far outweighs its benefit. */
+  /** False if no tool needs the privilege, or if the risk far outweighs the benefit. */
   readonly justified: boolean;
 }
 

@@ -15,7 +15,7 @@ export interface Read {
   /**
    * - `core`: part of PVEAuditor on `/`
    * - `optional`: beyond PVEAuditor, but may be worth granting
-   * - `discouraged`: the privilege allows too much for what it shows
+   * - `discouraged`: the privilege is too powerful to grant just for this data
    */
   readonly kind: 'core' | 'optional' | 'discouraged';
 }
@@ -179,7 +179,7 @@ export interface TokenFacts {
   readonly release: Release;
   /** The token's own privileges, from /access/permissions. */
   readonly permissions: ReadonlyMap<string, HeldPrivileges>;
-  /** The paths on which the token has the privileges that a read needs. */
+  /** Returns where the token holds the privileges required for the given `Read`. */
   readonly reach: (read: Read) => Reach;
   readonly owner: OwnerFacts | undefined;
   readonly ownerPermissions: ReadonlyMap<string, HeldPrivileges> | undefined;
@@ -193,11 +193,11 @@ export interface ReadAccess extends Reach {
 
 export interface AreaAccess {
   readonly area: string;
-  /** How much of this area the token can see. Counts only the reads that PVEAuditor allows, or all reads if it allows none. */
+  /** How much of this area the token can see, based on its `core` (PVEAuditor) reads, or on all its reads if none are `core`. */
   readonly sees: Reach['held'];
   readonly reads: readonly ReadAccess[];
-  /** Reads allowed by PVEAuditor that are missing or incomplete. */
+  /** Data covered by PVEAuditor that the token can't fully read. */
   readonly lacks: readonly ReadAccess[];
-  /** Reads beyond PVEAuditor that are missing or incomplete. */
+  /** Data beyond PVEAuditor that the token can't fully read. */
   readonly couldSee: readonly ReadAccess[];
 }

@@ -13,7 +13,7 @@ export interface Grant {
   readonly areas: readonly string[];
   /** What the token can then read. */
   readonly opens: readonly string[];
-  /** `Privilege on path`; all of them are needed. */
+  /** The required privileges, each formatted like `VM.Audit on /vms`. */
   readonly needs: readonly string[];
   readonly kind: 'core' | 'optional' | 'discouraged';
   /** Commands to run as root on any node. */
@@ -49,7 +49,7 @@ const ROLES: readonly { readonly role: string; readonly privileges: readonly str
   ];
 
 const AUDITOR = 'PVEAuditor';
-/** If this many areas are incomplete, one grant on `/` is offered for all of them. */
+/** If at least this many areas aren't fully visible, a single grant on `/` is offered to cover them all. */
 const MANY_AREAS = 3;
 const MAX_PATHS = 4;
 

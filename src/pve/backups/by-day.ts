@@ -4,7 +4,10 @@ import type { BackupRuns } from './read-backup-runs.ts';
 
 const DAY = 86_400;
 const DAYS = 14;
-/** How far back to read runs. A backup made before the first day may still be fresh on that day. */
+/**
+ * How many seconds of backup history to read. Longer than DAYS, because an earlier backup may still be fresh on the first day
+ * shown.
+ */
 export const RUNS_SPAN = DAYS * DAY + UNKNOWN_SCHEDULE;
 
 /** Describes the `days` column, which has one letter per day. */

@@ -179,8 +179,8 @@ describe('check_backup_coverage', () => {
     expect(asked.filter((p) => p.includes('pbs-main'))).toHaveLength(
       [...world.guests.values()].filter((g) => !g.template).length,
     );
-    // 32 requests go to the backup server. The rest read jobs, their volumes, inventory, storage definitions, six backup storages,
-    // privileges, and the runs of each node with their last ten logs.
+    // 32 requests go to the backup server. The rest read the jobs and their volumes, the inventory, storage definitions, six backup
+    // storages, privileges, each node's backup tasks and the last ten task logs.
     expect(stats.requests - 32).toBeLessThanOrEqual(36);
     expect(asked.every((p) => !p.startsWith('/nodes/pve3'))).toBe(true);
   });

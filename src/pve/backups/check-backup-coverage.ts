@@ -38,7 +38,7 @@ import {
 
 /** Maximum number of per-guest requests to backup servers in one call; each starts a program on a node. */
 const MAX_SERVER_READS = 120;
-/** Maximum number of backup logs to read if the answer shows each day. */
+/** Maximum number of backup logs to read for the day-by-day history. */
 const MAX_LOGS = 60;
 /** Maximum number of backup logs to read if only each guest's last run matters. */
 const MAX_LAST_LOGS = 10;
@@ -200,7 +200,7 @@ function ageOf(given: string): number {
 /** One page of results from backup servers that can only be queried per guest. */
 interface Scan {
   readonly server: ServerBackups;
-  /** True if the rows are sorted by vmid, because they need more than one page. */
+  /** True if the rows are sorted by vmid, which happens when the scan spans several pages. */
   readonly byNumber: boolean;
   readonly continued: boolean;
   readonly unfinished: ReturnType<typeof resumePoint>;
@@ -282,7 +282,7 @@ function headlineOf({ covered, visible, asked, soFar, orphans }: HeadlineFacts):
 function guestRow(c: GuestCoverage): RowOf<typeof guestColumns> {
   const { guest, last } = c;
   return {
-    // ...guest comes last: Node 20 is slow at adding properties to a copied object.
+    // Spread `guest` last, because Node 20 is slow to add properties after a spread.
     state: c.state,
     last_backup: last?.time,
     max_age: c.allowed,

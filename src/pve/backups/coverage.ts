@@ -196,7 +196,8 @@ function verdictOn(
   good: readonly Backup[],
   { now, maxAge, unasked }: CoverageOptions & { readonly unasked: boolean },
 ): Verdict {
-  // A manual backup doesn't prove that a job works; a requested max_age applies to any backup.
+  // Prefer backups on the jobs' storages, since a manual backup doesn't prove that a job works. With an explicit max_age, any
+  // backup counts.
   const byJobs = maxAge === undefined ? good.find((b) => targets?.some(({ storage }) => storage === b.storage)) : undefined;
   const judged = byJobs ?? good[0];
   const age = judged?.time === undefined ? undefined : now - judged.time;
@@ -209,7 +210,7 @@ function verdictOn(
   });
   if (guest.template) return verdict('template');
   if (targets === undefined) {
-    // Without the schedules, there is only the requested max_age to compare with.
+    // The schedules are unknown, so the age can only be checked against an explicit max_age.
     const state = maxAge === undefined || age === undefined ? 'hidden' : age <= maxAge ? 'covered' : 'stale';
     return { ...verdict(state), allowed: maxAge };
   }
@@ -277,7 +278,7 @@ export function coverageRank(c: GuestCoverage): number {
   return c.state === 'covered' && c.issues.length + c.excluded.length === 0 ? rank + 5 : rank;
 }
 
-/** Backups without a visible guest. */
+/** A group of backups that don't belong to any visible guest. */
 export interface OrphanGroup {
   readonly vmid: number | undefined;
   readonly type: GuestType | undefined;

@@ -12,7 +12,7 @@ function isGood({ state }: Task): boolean {
   return state === 'ok' || state === 'warning';
 }
 
-/** What happened to one guest in one run. */
+/** The result of a backup run for one guest. */
 export interface GuestRun {
   /** Seconds since the epoch. */
   readonly time: number;

@@ -63,7 +63,7 @@ export async function readFailedRuns(
     const job = jobForCommand(lines[0]?.text ?? '', node, jobs);
     if (job === undefined) return [];
     const row = consecutiveFailures(scheduled, last, job);
-    // The job has run again since, was changed, or no longer runs, so this failure is outdated.
+    // Ignore outdated failures: the job has since run again, been changed, or stopped running.
     if (row.length === 0 || call.now() / 1000 - (last.start ?? 0) > allowedAge(job)) return [];
     const guests = backupOutcomes(lines).filter(({ result }) => result !== 'ok');
     return [{ job, last, count: row.length, since: row.at(-1)?.start ?? 0, guests, isWhole: lines.length >= total }];

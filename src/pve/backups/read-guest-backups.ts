@@ -72,7 +72,7 @@ export async function readGuestBackups(
     ),
     query.thorough ? storageCoverage(call) : undefined,
   ]);
-  // A storage that could not be read would appear to have no backups.
+  // Leave out storages that couldn't be read, which would otherwise appear to have no backups.
   const read = out.results.filter(({ data }) => data.data.length > 0 || data.problems.length === 0);
   const storages = read.map(({ item, data }) => summarize(item, data.data));
   storages.sort(

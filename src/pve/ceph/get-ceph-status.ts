@@ -152,7 +152,10 @@ function likelyNodes(monitors: readonly string[], inventory: Inventory): readonl
   return [...online.filter((n) => monitors.includes(n)), ...online.filter((n) => !monitors.includes(n))];
 }
 
-/** Ceph is known to exist here, so a section that no node could report is missing, not empty. */
+/**
+ * Reads one section. Ceph is known to be in use by this point, so if no node returns the section, it is reported as a gap rather
+ * than as empty.
+ */
 async function present<T>(section: Section, read: () => Promise<CephReading<T>>): Promise<Reading<T | undefined>> {
   const { data, ...gaps } = await optional(read);
   const unread = truncationGaps(data?.state === 'absent', `${section} not read, because none of the nodes checked has Ceph`);

@@ -108,7 +108,7 @@ async function sourceOf(given: string, call: Call, inventory: Inventory): Promis
   return { guest: found };
 }
 
-/** Whether `any`, `internet` or a similar word means every address. A guest with that name takes precedence. */
+/** Whether `wanted` is a word that means every address, such as `any` or `internet`. A guest with that name takes precedence. */
 function isAnywhere(wanted: string, { guests }: Inventory): boolean {
   return resolveValue(wanted, ['any']) !== undefined && !guests.some((g) => g.name === wanted);
 }
@@ -160,7 +160,7 @@ function nicRow(t: TracedNic) {
   };
 }
 
-/** Levels that apply to several interfaces are shown once. */
+/** Removes duplicates, so that a firewall level shared by several interfaces is shown only once. */
 function uniqueLevels(traces: readonly TracedNic[]): readonly LevelResult[] {
   const seen = new Map<string, LevelResult>();
   for (const level of traces.flatMap((t) => t.result.levels)) seen.set(JSON.stringify(level), level);

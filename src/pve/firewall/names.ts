@@ -129,7 +129,7 @@ export interface LoadedNames extends AliasesAndSets {
   readonly contents: SetContents;
 }
 
-/** Looks up aliases and IP sets by scope. */
+/** Creates a resolver that looks up aliases and IP sets by scope. */
 export function namesOf(datacenter: LoadedNames, guest: LoadedNames | undefined): FirewallNames {
   const of = (scope: Scope): LoadedNames => (scope === 'dc' ? datacenter : (guest ?? { ...NO_NAMES, contents: new Map() }));
   return {

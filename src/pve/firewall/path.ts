@@ -121,7 +121,7 @@ function guestLevel(side: GuestSide, direction: 'in' | 'out', facts: PathFacts):
   return { ...result, by: `${result.by}, but packets from addresses in the datacenter's blacklist IP set are dropped` };
 }
 
-/** Whether the blacklist may apply, depending on the exact source address. */
+/** Whether the blacklist is readable but it is uncertain if the source is on it, e.g. because only some of its addresses are. */
 function isPartlyListed({ packet, names }: PathFacts): boolean {
   const content = names.set('dc', 'blacklist');
   return Array.isArray(content) && sourceInSet(packet, 'dc', 'blacklist', names) === 'unknown';
@@ -211,10 +211,10 @@ interface Chain {
   readonly names: FirewallNames;
 }
 
-/** What an undecidable rule would do; `any` for the rules of a group that can't be read. */
+/** A rule that may or may not match, and its outcome if it does. The outcome is `any` for an unreadable security group. */
 type UncertainRule = { readonly outcome: 'accept' | 'block' | 'any'; readonly step: PathStep };
 
-/** The first matching rule wins; otherwise the policy applies. An undecidable rule matters only if it could change the result. */
+/** The first matching rule wins; otherwise the policy applies. An uncertain rule matters only if it could change the result. */
 function walk(chain: Chain, facts: PathFacts): LevelResult {
   const steps: PathStep[] = [];
   const uncertainRules: UncertainRule[] = [];

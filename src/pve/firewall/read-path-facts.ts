@@ -199,7 +199,7 @@ async function readVnets(call: Call, guests: readonly GuestFirewall[]): Promise<
   for (const { vnet, node } of bridges.values()) {
     const label = `VNet ${vnet}`;
     if (list.data?.has(vnet) !== true) {
-      // If the list of VNets is complete, a bridge that isn't in it belongs to the node.
+      // If the VNet list is complete, any bridge not on it is an ordinary node bridge.
       if (list.data !== undefined && coverage.coverage === 'complete') continue;
       gaps.push(coverage);
       sides.push({ vnet, node, label, options: undefined, rules: undefined, nftables: undefined });

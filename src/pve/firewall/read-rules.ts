@@ -37,7 +37,7 @@ export interface FirewallAlias {
 export interface IpSet {
   readonly name: string;
   readonly comment: string | undefined;
-  /** CIDRs or aliases; a leading `!` means "no match". Undefined if they could not be read. */
+  /** CIDRs or aliases; a leading `!` marks a `nomatch` entry. Undefined if the entries couldn't be read. */
   readonly entries: readonly string[] | undefined;
 }
 
@@ -159,7 +159,9 @@ export interface FirewallMacro {
   readonly description: string | undefined;
 }
 
-/** Lists this release's macros. The API doesn't report their ports. Source: GET /cluster/firewall/macros. */
+/**
+ * Lists the macros available in this Proxmox VE release. The API doesn't report their ports. Source: GET /cluster/firewall/macros.
+ */
 export async function readFirewallMacros(call: Call): Promise<readonly FirewallMacro[]> {
   return parseFirewallMacros((await call.get('/cluster/firewall/macros', {})).data);
 }

@@ -171,7 +171,8 @@ function sideOf(
 }
 
 /**
- * Whether a guest's IP filter lets it send from its address. An IP set such as `ipfilter-net0` applies even if the option is off.
+ * Whether a guest's IP filter lets it send from its address. An IP set such as `ipfilter-net0` applies even if the `ipfilter`
+ * option is off.
  */
 function ipFilter(firewall: GuestFirewall, nic: GuestNic, packet: Packet, names: FirewallNames): GuestSide['ipfilter'] {
   const found = sourceInSet(packet, 'guest', `ipfilter-${nic.key}`, names);

@@ -13,7 +13,7 @@ export interface ConfigScan {
   readonly stoppedAfter: number | undefined;
 }
 
-/** Returns the guests on online nodes, sorted by vmid. Only their configurations can be read. */
+/** Returns the guests on online nodes, sorted by vmid. Configurations on offline nodes can't be read. */
 export function readableGuests(inventory: Inventory): readonly Guest[] {
   const online = new Set(onlineNodes(inventory));
   return inventory.guests.filter((g) => online.has(g.node));

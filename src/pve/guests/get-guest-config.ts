@@ -139,7 +139,7 @@ export const getGuestConfig = defineTool({
     return {
       headline: `${guestTitle(target)}${state === '' ? '' : `, ${state}`}: ${counted(disks, 'disk')}, ${counted(config.nics.length, 'network interface')}${waiting.length === 0 ? '' : `; ${counted(waiting.length, 'pending change')}${args.current === true ? '' : ' (shown as if applied)'}`}`,
       sections: {
-        // The API leaves out tags with unexpected characters; the inventory has them.
+        // The config endpoint omits tags with unexpected characters, so take the tags from the inventory.
         config: summaryRow(config, args.snapshot === undefined ? target.tags : []),
         disks: config.disks.length === 0 ? undefined : config.disks.map(diskRow),
         nics: config.nics.length === 0 ? undefined : config.nics.map(nicRow),

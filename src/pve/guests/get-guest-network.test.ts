@@ -110,7 +110,7 @@ describe('get_guest_network', () => {
       const { text } = await old.call('get_guest_network', { vmid: 100 });
       expect(text).toMatch(/^Hidden: .*needs VM\.Monitor on \/vms\/100/m);
       expect(addresses(text).map((a) => [a['address'], a['source']])).toContainEqual(['192.0.2.10/24', 'config']);
-      // These releases report only one address per family.
+      // Older releases report only one address per family.
       const container = await old.call('get_guest_network', { vmid: 203 });
       expect(addresses(container.text).length).toBeGreaterThan(0);
     } finally {

@@ -41,8 +41,8 @@ export const getGuestNetwork = defineTool({
 });
 
 /**
- * Summarises the addresses, e.g. `3 addresses (from the agent), 1 more in its configuration`. Never returns "none" if the guest
- * couldn't be queried.
+ * Summarises the addresses, e.g. `3 addresses (from the agent), 1 more in its configuration`. Never claims that a guest has no
+ * addresses just because it couldn't be queried.
  */
 export function describeAddresses(network: GuestNetwork): string {
   const live = network.addresses.filter((a) => a.source !== 'config').length;

@@ -136,8 +136,8 @@ function statusRow(status: GuestStatus, guest: Guest) {
   return {
     ...status,
     status: stateOf(status),
-    // Use the inventory's value. The node measures CPU usage between two requests to the same API worker, so each worker reports 0
-    // the first time.
+    // Use the inventory's value. The status endpoint measures CPU usage between two requests to the same API worker, so each worker
+    // reports 0 the first time.
     cpu: guest.cpu,
     mem: shareOf(status.mem, status.maxMem),
     mem_used: status.mem,

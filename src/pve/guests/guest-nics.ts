@@ -2,7 +2,7 @@ import { boolOf, intOf, numberOf, propertiesOf, textOf } from '../../api/lenient
 import type { GuestType } from '../inventory/read-inventory.ts';
 import { compareKeys } from './guest-disks.ts';
 
-/** A guest's configured addresses, or `dhcp`, `auto` or `manual` instead of an address. */
+/** A guest's configured addresses. An address can also be `dhcp`, `auto` or `manual`. */
 export interface StaticAddresses {
   /** `192.0.2.10/24`, `dhcp`, `manual` */
   readonly ip: string | undefined;
@@ -21,7 +21,7 @@ export interface GuestNic extends StaticAddresses {
   readonly mac: string | undefined;
   readonly bridge: string | undefined;
   readonly vlan: number | undefined;
-  /** Allowed VLANs, `10;20-30`. */
+  /** Allowed VLANs, e.g. `10;20-30`. */
   readonly trunks: string | undefined;
   /** The interface's firewall flag. Without it, the guest's firewall ignores this interface. */
   readonly firewall: boolean;
@@ -29,7 +29,7 @@ export interface GuestNic extends StaticAddresses {
   readonly rate: number | undefined;
   readonly linkDown: boolean;
   readonly mtu: number | undefined;
-  /** Name inside a container. */
+  /** The interface's name inside the container. */
   readonly name: string | undefined;
 }
 

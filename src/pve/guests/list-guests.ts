@@ -22,7 +22,7 @@ import {
 import { namelessNote, requireNode } from '../inventory/resolve.ts';
 import { readGuestFileSystems } from './read-guest-file-systems.ts';
 
-/** Values of `status`. A guest in any of the other states can also be `locked`. */
+/** Accepted values for the `status` filter. `locked` can overlap with any of the others. */
 const STATUSES = ['running', 'stopped', 'paused', 'suspended', 'prelaunch', 'unknown', 'template', 'locked'];
 
 const SORTS = ['vmid', 'name', 'cpu', 'mem', 'uptime'] as const;
@@ -197,7 +197,9 @@ function nodesOf(found: readonly Listed[]): ReadonlySet<string> {
   return new Set(found.map(({ guest }) => guest.node));
 }
 
-/** Nodes report uptimes about every ten seconds. Rounded to the minute, the start time hardly ever changes between two reads. */
+/**
+ * Start times are rounded to the minute to keep them stable between reads, since nodes only report uptimes about every ten seconds.
+ */
 const STEADY_S = 60;
 
 type Row = ReturnType<typeof toRow>;
@@ -209,7 +211,7 @@ interface Listed {
   readonly words: string;
 }
 
-/** Cached per inventory, because this is slow with thousands of guests. */
+/** Builds each guest's row and search text. This is slow with thousands of guests, so the result is cached per inventory. */
 function listedGuests({ guests, readAt }: Inventory): readonly Listed[] {
   return guests.map((guest) => ({
     guest,

@@ -107,7 +107,7 @@ async function listAllSnapshots(
   };
 }
 
-/** `3 snapshots, the oldest 52 d old; 1 UNFINISHED (half-done: prepare)` */
+/** Summarises the snapshots, e.g. `3 snapshots, the oldest 52 d old; 1 UNFINISHED (half-done: prepare)`. */
 export function describeSnapshots(tree: Pick<SnapshotTree, 'snapshots'>, nowMs: number): string {
   const { snapshots } = tree;
   if (snapshots.length === 0) return 'no snapshots';

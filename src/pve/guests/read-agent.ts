@@ -13,7 +13,7 @@ import { normalMac } from './guest-nics.ts';
 /** Maximum length of an interface name. Linux allows only 15 characters, but Windows uses names like "Ethernet adapter 2". */
 export const INTERFACE_CHARS = 32;
 
-/** The guest controls this text, which could even be a page of instructions to the AI, so only one short line is kept. */
+/** The guest controls this text and could use it for prompt injection, so keep only one short line. */
 const agentText = (value: unknown): string | undefined => oneLineOf(value, 100);
 
 /** An interface as reported by the guest OS. */
@@ -137,7 +137,7 @@ export async function readAgentTimezone(call: Call, guest: Guest): Promise<strin
 }
 
 /**
- * Returns how many seconds the guest's clock is ahead of the entry node's, or undefined if either time is unavailable.
+ * Returns how many seconds the guest's clock is ahead of the node serving the API, or undefined if either time is unavailable.
  *
  * Source: GET /nodes/{node}/qemu/{vmid}/agent/get-time.
  */
@@ -231,7 +231,7 @@ export function parseAgentClock(data: unknown, nowMs: number, tookMs: number): n
   return nanoseconds === undefined ? undefined : clockDifference(nanoseconds / 1e9 - nowMs / 1000, tookMs);
 }
 
-/** Windows and old agents don't report `online`. Every CPU that they list counts as online. */
+/** Windows and old agents don't report `online`, so it defaults to true. */
 export function parseAgentCpus(data: unknown): GuestCpus | undefined {
   const rows = rowsOf(rawOf(data)['result']);
   return rows.length === 0

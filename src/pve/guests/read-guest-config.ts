@@ -35,9 +35,10 @@ export interface ConfigQuery {
 }
 
 /**
- * Reads a guest's configuration. Snapshots are read from the same endpoint, because the snapshot endpoint returns secrets.
+ * Reads a guest's configuration. A snapshot's configuration also comes from this endpoint, because the dedicated snapshot endpoint
+ * exposes secrets.
  *
- * Source: GET /nodes/{node}/{qemu|lxc}/{vmid}/config (VM.Audit). Auditors can't read a container with `env`.
+ * Source: GET /nodes/{node}/{qemu|lxc}/{vmid}/config (VM.Audit, which isn't enough for a container that has `env` set).
  */
 export async function readGuestConfig(call: Call, guest: Guest, query: ConfigQuery = {}): Promise<GuestConfig> {
   const where = { node: guest.node, vmid: guest.vmid };
@@ -47,7 +48,7 @@ export async function readGuestConfig(call: Call, guest: Guest, query: ConfigQue
 }
 
 /**
- * Reads the configuration and explains the permission error that an auditor gets for a container with environment variables.
+ * Runs `read` and adds an explanation to the permission error that read-only tokens get for a container with environment variables.
  * Proxmox VE requires VM.Config.Options for the whole response instead of just omitting `env`.
  */
 export async function withPermissionHint<T>(guest: Guest, read: () => Promise<T>): Promise<T> {
@@ -130,9 +131,9 @@ function toLine(match: RegExpExecArray | null): { key: string; value: string }[]
 export interface ConfigSummary {
   /** Virtual CPUs; undefined for an unrestricted container, which can use all of the node's cores. */
   readonly cpus: number | undefined;
-  /** `2 sockets x 4 cores`; `all of the node's cores` */
+  /** For example, `2 sockets x 4 cores` or `all of the node's cores`. */
   readonly topology: string | undefined;
-  /** Limit in CPUs; may be fractional. */
+  /** CPU limit in cores; may be fractional. */
   readonly cpuLimit: number | undefined;
   /** Bytes. */
   readonly memory: number | undefined;

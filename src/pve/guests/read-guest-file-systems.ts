@@ -81,7 +81,7 @@ function systemOf(
     : [{ guest, mount, used: share, free: total - used }];
 }
 
-/** Maximum number of guests to list for each reason. */
+/** Maximum number of unread guests to list per failure reason. */
 const MAX_NAMED = 20;
 
 function unseenGaps(why: string, vmids: readonly number[]): Gaps {

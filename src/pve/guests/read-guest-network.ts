@@ -16,11 +16,14 @@ import { agentEnabled, type GuestConfig, readGuestConfig } from './read-guest-co
 export type AddressSource = 'agent' | 'container' | 'config';
 
 export interface GuestAddress {
-  /** `192.0.2.10/24`; without a prefix if none is reported. */
+  /** For example, `192.0.2.10/24`. The prefix length is omitted if it wasn't reported. */
   readonly address: string;
   /** The interface name inside the guest; undefined for a VM address known only from the configuration. */
   readonly interface: string | undefined;
-  /** `net0`, matched by MAC address, name or address; undefined for interfaces created inside the guest (bridges, tunnels). */
+  /**
+   * The configured interface, e.g. `net0`, matched by MAC address, name or IP address. Undefined for interfaces created inside the
+   * guest (bridges, tunnels).
+   */
   readonly nic: string | undefined;
   readonly mac: string | undefined;
   readonly source: AddressSource;

@@ -62,14 +62,14 @@ export async function readCloudInitChanges(call: Call, guest: Guest): Promise<re
   return parsePending(data).changes;
 }
 
-/** Redacted values look alike but may differ, so they count as changed. */
+/** Two redacted values look identical but may differ, so they count as changed. */
 function isSame(now: unknown, after: unknown): boolean {
   const written = textOf(after);
   const text = written ?? JSON.stringify(after);
   return !text.includes(REDACTED) && text === (written === undefined ? JSON.stringify(now) : textOf(now));
 }
 
-/** Notes and lists are summarised instead of shown. */
+/** Formats a value for display. The guest's notes and list values are replaced with a placeholder. */
 function shown(key: string, value: unknown): string | undefined {
   if (value === undefined || value === null) return undefined;
   if (key === 'description') return `(${String(value).length} characters)`;

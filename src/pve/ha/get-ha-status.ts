@@ -153,7 +153,7 @@ function resourceProblem(resource: HaResource, inventory: Inventory | undefined)
   const where = inventory?.nodes.find((n) => n.node === node);
   if (where !== undefined && where.status !== 'online') return `node ${where.status}`;
   if (state === 'ignored' || (requested !== undefined && REQUESTED_DOWN.has(requested))) return undefined;
-  // The manager's state and the guest's can differ, for example if somebody shut the guest down by hand or it is still starting.
+  // The HA state can differ from the guest's actual state, e.g. if the guest was shut down manually or is still starting.
   const guest = inventory?.guests.find((g) => g.vmid === resource.vmid);
   if (state === 'started' && guest !== undefined && !['running', 'unknown'].includes(guest.status))
     return `guest is ${guest.status}`;

@@ -29,7 +29,10 @@ export function isNeeded(disk: GuestDisk): boolean {
   return NEEDED.has(disk.kind);
 }
 
-/** Groups required disks and bind mounts by what ties them to the node: a local storage, a path or a hidden storage. */
+/**
+ * Groups required disks and bind mounts by what ties them to the node: local storage, a host path, or a storage that the token
+ * can't see.
+ */
 export function diskDependencies(
   config: GuestConfig,
   definitions: readonly StorageDefinition[] | undefined,

@@ -20,7 +20,7 @@ export interface HaResource {
   readonly requested: string | undefined;
   /** Undefined if the manager can't find the resource's guest. */
   readonly node: string | undefined;
-  /** The resource's group, from before groups were replaced by rules. */
+  /** The resource's HA group (replaced by rules in 9.0). */
   readonly group: string | undefined;
   readonly maxRestart: number | undefined;
   readonly maxRelocate: number | undefined;
@@ -47,7 +47,7 @@ export interface HaStatus {
   /** `armed`, `standby`, `disarmed`, ... (9.2 and later). */
   readonly armed: string | undefined;
   readonly armedText: string | undefined;
-  /** Server's clock minus ours, in milliseconds. */
+  /** The cluster's clock minus ours, in milliseconds. */
   readonly clockOffset: number;
 }
 
@@ -63,9 +63,9 @@ export interface HaRule {
   readonly resources: readonly string[];
   /** Preferred nodes, with priority where given: `pve1:2`. */
   readonly nodes: readonly string[];
-  /** `together` or `apart`, for rules between resources. */
+  /** `together` or `apart`, for resource affinity rules. */
   readonly affinity: string | undefined;
-  /** For node rules: true if the resources are restricted to these nodes. */
+  /** For node affinity rules: true if the resources are restricted to the listed nodes. */
   readonly strict: boolean | undefined;
   readonly enabled: boolean;
   readonly comment: string | undefined;

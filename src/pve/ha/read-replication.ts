@@ -54,7 +54,7 @@ export interface Replication {
 
 export interface ReplicationReading {
   readonly jobs: readonly Replication[];
-  /** Server's clock minus ours, in milliseconds. */
+  /** The cluster's clock minus ours, in milliseconds. */
   readonly clockOffset: number;
 }
 

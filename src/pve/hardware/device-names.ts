@@ -10,8 +10,8 @@ export interface KnownDevices {
 }
 
 /**
- * Looks up a passed-through device by address, ids or mapping and returns its product name, e.g. `NVIDIA Corporation AD102 [GeForce
- * RTX 4090]`. Falls back to `not found on pve1`, the mapping's comment, or undefined.
+ * Looks up a passed-through device by address, vendor/product id or mapping and returns its name, e.g. `NVIDIA Corporation AD102
+ * [GeForce RTX 4090]`. Falls back to `not found on pve1`, the mapping's comment, or undefined.
  */
 export function deviceName({ key, device, mapping }: ClaimedDevice, node: string, known: KnownDevices): string | undefined {
   const entries = known.mappings.filter((m) => m.id === mapping && m.node === node);
@@ -25,7 +25,7 @@ export function deviceName({ key, device, mapping }: ClaimedDevice, node: string
       : [];
   const names = found.map((parts) => parts.filter((part) => part !== undefined).join(' '));
   if (names.length > 0) return [...new Set(names)].join(', ');
-  // The node has no device at the address in the guest's configuration.
+  // Report "not found" only if the guest uses a raw PCI address and the node's PCI devices are known.
   return key.startsWith('hostpci') && mapping === undefined && known.pci.length > 0
     ? `not found on ${node}`
     : entries[0]?.comment;

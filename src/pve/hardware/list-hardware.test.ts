@@ -39,7 +39,7 @@ describe('list_hardware', () => {
         .map((r) => r.path)
         .sort(),
     ).toEqual(['/nodes/pve1/hardware/pci', '/nodes/pve2/hardware/pci']);
-    // It takes one request per guest to find out which devices it uses.
+    // Finding out which devices are in use takes one request per guest.
     const readable = [...worldOf(h.demo).guests.values()].filter((g) => g.node !== 'pve3');
     expect(h.demo.requests.filter((r) => r.path.endsWith('/config'))).toHaveLength(readable.length);
   });

@@ -13,9 +13,9 @@ export interface PciDevice {
   readonly device: string | undefined;
   /** `10de:2684`, as in resource mappings. */
   readonly ids: string | undefined;
-  /** All devices in a group must be passed through to the same guest. Undefined if the IOMMU is off. */
+  /** All devices in an IOMMU group must be passed through to the same guest. Undefined if the IOMMU is off. */
   readonly iommuGroup: number | undefined;
-  /** Can be split into virtual devices. */
+  /** Whether the device supports mediated devices (mdev), such as vGPUs. */
   readonly mediated: boolean;
 }
 

@@ -11,7 +11,7 @@ import { healthChecks } from './catalog.ts';
 import { checkHealth } from './check-health.ts';
 import { isClusterWide } from './select-checks.ts';
 
-/** All findings that an auditor gets in the embedded cluster with deep=true. See create-areas.ts for the data behind them. */
+/** Expected findings for the auditor role in the demo cluster with deep=true. See create-areas.ts for the underlying data. */
 const AUDITOR: Readonly<Record<string, readonly string[]>> = {
   'PVE-Q02 critical': ['pve3'],
   'PVE-Q03 warning': ['cluster'],
@@ -663,7 +663,7 @@ test.each([
   expect(asked.length).toBeGreaterThan(20);
   expect(asked.filter((c) => !isIn(left.join(', '), c.id)).map((c) => c.id)).toEqual([]);
   expect(answer.summary).toMatch(/of them only in part \((?:\d+ )?because pve3 can't be read\)/);
-  // The rest of the cluster can still report problems with the offline node or guest.
+  // Problems with an offline node or its guests can still be detected from the other nodes.
   expect(answer.findings.map((f) => f.id)).toContain('node' in args ? 'PVE-Q02' : 'PVE-R04');
 });
 

@@ -97,7 +97,7 @@ export const checkHealth = defineTool({
     const deep = args.deep === true || args.vmid !== undefined || namesChecks(args);
     const checks = from === 0 ? asked : asked.filter(isPerGuestCheck);
     const guests = guestsToScan({ base, node: onNode, vmid: args.vmid });
-    // If an answer is truncated, the next page must cover the same guests, or the omitted rows would never be shown.
+    // If a page is truncated, the next one must cover the same guests, or the omitted rows would never be shown.
     const end = segment.end ?? OPEN_END;
     const upTo = end === OPEN_END || end >= (guests.at(-1)?.vmid ?? 0) ? undefined : end;
     const { facts, scan } = await readHealthFacts(call, factsOf(checks), {
@@ -113,7 +113,7 @@ export const checkHealth = defineTool({
     const { health } = call.session;
     const scope = { minimum: args.severity ?? 'info', node: args.node, vmid: args.vmid, inventory: base.inventory };
     const verdict = judgeHealth(checks, facts, checkContext(call.now(), health.thresholds), scope, health.ignore);
-    // Only per-guest checks are paginated, so there is no next page unless one was requested.
+    // Only per-guest checks can continue with more guests on the next page.
     const unfinished = asked.some(isPerGuestCheck) ? (scan?.stoppedAfter ?? upTo) : undefined;
     // When continuing a truncated page, keep its guest range, even if this call managed to read fewer guests.
     const mark = segment.end ?? unfinished ?? OPEN_END;
@@ -199,7 +199,7 @@ const OPEN_END = 0;
 /** A range of guests: vmids after `from`, up to `end`. Its findings fill one page, or several if they don't fit. */
 interface Segment {
   readonly from: number;
-  /** `WHOLE`, or the last vmid; undefined on the first page of a segment, where the end is not known yet. */
+  /** The last vmid, or `OPEN_END`. Undefined on the first page of a segment, where the end is not known yet. */
   readonly end: number | undefined;
 }
 
@@ -253,7 +253,7 @@ function missingNodes({ unchecked }: Verdict, partly: ReadonlySet<Check>): strin
   return ` (${checks.size === partly.size ? '' : `${checks.size} `}because ${shortList(nodes)} can't be read)`;
 }
 
-/** The note lists skipped checks only if there are no more than this many. */
+/** Skipped checks are listed in the `deep=true` note only if there are no more than this many. */
 const MAX_NAMED_SKIPPED = 6;
 
 interface NoteFacts {

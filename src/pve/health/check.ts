@@ -33,7 +33,7 @@ export type Area = (typeof AREAS)[number];
 export interface Target {
   /** Display name, e.g. `pve2`, `110`, `pve2/local`, `pve1 /dev/sdb` or `matcher backup-failures`. */
   readonly name: string;
-  /** The bare name for commands, if different: `/dev/sdb`. */
+  /** The name to use in commands, if it differs from `name`, e.g. `/dev/sdb`. */
   readonly object?: string | undefined;
   readonly node?: string | undefined;
   /** Set if the finding concerns several nodes. */
@@ -85,7 +85,7 @@ export interface Finding {
 export interface CheckContext {
   /** Seconds since the epoch. */
   readonly now: number;
-  /** The limit to compare with, in the threshold's unit. */
+  /** Returns the configured value of a threshold, in that threshold's unit. */
   threshold(name: ThresholdName): number;
 }
 
@@ -200,7 +200,7 @@ export function limitCheck<const N extends FactName, const U extends FactName = 
   });
 }
 
-/** `92%` */
+/** Formats a fraction as a percentage, e.g. `92%`. */
 function percentText(share: number): string {
   return `${Math.round(share * 100)}%`;
 }
@@ -221,7 +221,7 @@ export function commandFor(check: Pick<Check, 'command'>, { on, command = check.
   );
 }
 
-/** `a, b, c and 4 more` */
+/** Formats a truncated list, e.g. `a, b, c and 4 more`. */
 export function shortList(items: readonly (string | number)[], most = 4): string {
   const shown = items.slice(0, most).join(', ');
   return items.length > most ? `${shown} and ${items.length - most} more` : shown;

@@ -3,7 +3,7 @@ export interface KnownFinding {
   readonly check: string;
   readonly severity: string;
   readonly what: string;
-  /** Name of the affected node, guest or other object: `pve2`. */
+  /** Name of the affected node, guest or other object, e.g. `pve2`. */
   readonly on: string;
 }
 

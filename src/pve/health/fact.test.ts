@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { omissionsOf } from './fact.ts';
 
-describe('lacksOf', () => {
+describe('omissionsOf', () => {
   test('reports missing privileges, failed nodes and unavailable storages', () => {
     const omissions = omissionsOf({
       problems: [

@@ -12,13 +12,13 @@ import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 
 /** Why all or part of a fact is missing. */
 export interface Omission {
-  /** One clause: `pve3 is offline`, `needs Sys.Audit on /`. */
+  /** The reason as a single clause, e.g. `pve3 is offline` or `needs Sys.Audit on /`. */
   readonly why: string;
   /** Nodes for which the fact is missing; undefined means everywhere. */
   readonly nodes?: readonly string[] | undefined;
-  /** `Sys.Audit on /`, if a privilege is missing. */
+  /** The missing privilege, if any, e.g. `Sys.Audit on /`. */
   readonly needs?: string | undefined;
-  /** How the read failed, unless a privilege was missing. */
+  /** The kind of error, if the read failed for a reason other than a missing privilege. */
   readonly kind?: ErrorKind | undefined;
   readonly broken?: Broken | undefined;
   /**
@@ -29,9 +29,9 @@ export interface Omission {
 }
 
 export interface Fact<T> {
-  /** Undefined means not read at all. */
+  /** Undefined if none of the data could be read, or if the fact was skipped. */
   readonly data: T | undefined;
-  /** Empty means read completely. */
+  /** Empty if the data is complete. */
   readonly omissions: readonly Omission[];
 }
 
@@ -77,14 +77,14 @@ export interface ReadContext extends Scope {
 }
 
 export interface FactEntry<T> {
-  /** Human-readable description: `SMART and wear of disks`. */
+  /** Human-readable description, e.g. `SMART and wear of disks`. */
   readonly what?: string | undefined;
   /** Maximum number of requests: `cluster` for the whole cluster, `node` for each node, `guest` for each guest. */
   readonly cluster?: number | undefined;
   readonly node?: number | undefined;
   readonly guest?: number | undefined;
   readonly deep?: boolean | undefined;
-  /** Needs Sys.Audit on /. Without it, nothing is requested. */
+  /** Whether the fact needs Sys.Audit on /. If the token lacks it, no request is sent. */
   readonly audited?: boolean | undefined;
   /** The facts that this one is derived from. They are read along with it, and count towards its request cost. */
   readonly from?: readonly FactEntry<unknown>[] | undefined;
@@ -152,7 +152,7 @@ export async function askNodes<T>(
   });
 }
 
-/** Returns a gap for each node that is not online. */
+/** Returns an omission for each node in scope that is not online. */
 export function offlineOmissions({ base, node }: Scope, among?: ReadonlySet<string>): readonly Omission[] {
   return base.inventory.nodes
     .filter((n) => n.status !== 'online' && (node === undefined || n.node === node) && among?.has(n.node) !== false)
@@ -165,7 +165,7 @@ export function seen<T>({ data, omissions }: Fact<T>): Fact<T> {
   return { data: isEmpty && omissions.length > 0 ? undefined : data, omissions };
 }
 
-/** Turns the gaps of a reading into reasons why its fact is incomplete. */
+/** Converts a reader's `Gaps` to omissions. */
 export function omissionsOf(gaps: Gaps): readonly Omission[] {
   const omissions: Omission[] = [
     ...gaps.problems.map(omissionOf),

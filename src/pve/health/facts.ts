@@ -152,7 +152,7 @@ export const FACTS = {
   /** Only set if the token is known to see every storage. */
   allStorages: completeOnly(definitions),
   jobs,
-  /** Two requests instead of three, because `membership` already sends the first one. */
+  /** Budgeted at two requests instead of three, because one is shared with `membership`. */
   ha: audited(
     'HA status and rules',
     2,
@@ -261,7 +261,7 @@ export const FACTS = {
   guestFirewalls,
   /** Only set if one call could read all guests of the cluster, or of the requested node. */
   fullScan: { from: [details], read: readFullScan },
-  /** Only set if the firewall of every guest on an online node could be read; lists the guests on offline nodes. */
+  /** Only set if the firewall of every guest on an online node could be read. Its data is the list of guests on offline nodes. */
   everyFirewall: { from: [guestFirewalls], read: (context: ReadContext) => readEveryFirewall(context, guestFirewalls) },
 } as const satisfies Readonly<Record<string, FactEntry<unknown>>>;
 

@@ -25,7 +25,7 @@ describe('get_cluster_overview', () => {
     );
     const findings = tableOf(text, 'findings').map((row) => `${row['what']}: ${row['on']} ${row['evidence']}`);
     const says = (words: RegExp) => expect(findings.filter((finding) => words.test(finding))).toHaveLength(1);
-    // Only the findings omitted from this table are counted: check_health finds more.
+    // The count covers only the findings omitted from this table; a full check_health run finds more.
     expect(text).toMatch(/^Note: check_health lists \d+ findings omitted here, and also covers /m);
     // Failures, and when they started.
     says(/^Node offline: pve3 .*HA last heard from it .*1\.1 d ago/);

@@ -116,7 +116,7 @@ export const getClusterOverview = defineTool({
   },
 });
 
-/** Returns as many findings as fit in `room`. */
+/** Returns as many findings as fit in `room` characters. */
 function findingsThatFit(groups: readonly FindingGroup[], room: number) {
   const rows = groups.map(({ check, severity, targets, on, evidence, command }) => {
     return { ...check, severity, names: targets.map((t) => t.name), on: firstOf(on) ?? [], evidence, command };
@@ -193,7 +193,7 @@ function quorumText(status: ClusterStatus | undefined, quorum: Quorum | undefine
   return votes === undefined ? state : `${state}, ${votes.present} of ${votes.expected} votes present, ${votes.needed} needed`;
 }
 
-/** `Connected, 1 vote, Fifty-Fifty split, tiebreaker.example` */
+/** Describes the QDevice, e.g. `Connected, 1 vote, Fifty-Fifty split, tiebreaker.example`. */
 function qdeviceText(device: QDevice, quorum: Quorum): string {
   const votes = quorum.votes?.qdevice;
   return [

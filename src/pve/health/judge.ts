@@ -22,14 +22,17 @@ export interface FindingGroup {
   readonly severity: Severity;
   /** In natural order, without duplicates. */
   readonly targets: readonly Target[];
-  /** Target labels with guest names, plus each target's evidence if it varies by target and fits: `110 mail (backup)`. */
+  /**
+   * One label per target, including the guest's name. Evidence that differs between targets is appended if it fits, e.g. `110 mail
+   * (backup)`.
+   */
   readonly on: readonly string[];
   /** The evidence shared by all targets, or the per-target evidence if it is too long for `on`. */
   readonly evidence: string | undefined;
   readonly command: string | undefined;
 }
 
-/** Findings that the administrator has accepted. */
+/** Findings that the administrator has chosen to ignore. */
 export interface IgnoredGroup {
   readonly check: Check;
   readonly severity: Severity;
@@ -44,9 +47,9 @@ export interface Unchecked {
   readonly whole: boolean;
   readonly nodes: readonly string[];
   readonly why: string;
-  /** Missing privileges: `Sys.Audit on /`. */
+  /** Missing privileges, e.g. `Sys.Audit on /`. */
   readonly needs: readonly string[];
-  /** How the read failed, if it did. */
+  /** The kind of error, if the read failed. */
   readonly kind: ErrorKind | undefined;
   readonly skipped: Omission['skipped'];
   /** True if the reason is a node that is not online. */

@@ -63,7 +63,7 @@ function unknown(count: number): readonly string[] {
   return count === 0 ? [] : [`${counted(count, 'guest')} in an unknown state`];
 }
 
-/** Describes which guests HA would restart elsewhere, memory permitting, and which would stay down. */
+/** Describes how many guests HA would restart elsewhere, memory permitting, and how many would stay down. */
 function moved(active: readonly Guest[], leftOut: readonly Guest[]): readonly string[] {
   const managed = active.filter((guest) => isManaged(guest.haState));
   if (managed.length === 0) return down(active.length);

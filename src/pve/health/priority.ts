@@ -12,7 +12,7 @@ export function priorityOf({ area }: Pick<Check, 'area'>): number {
   return place < 0 ? AREA_ORDER.length : place;
 }
 
-/** Sentences for findings that don't read well as `what: on`. The names of the affected objects replace `<on>`. */
+/** Templates for findings that don't read well in the default format. `<on>` is replaced with the names of the affected objects. */
 const SENTENCES: Readonly<Record<string, string>> = {
   'PVE-S01': "Can't be reached: <on>",
   'PVE-S03': 'Nearly full: <on>',

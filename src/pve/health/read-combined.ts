@@ -44,7 +44,7 @@ export const FEW_NODES = 3;
 const MAX_LOGS = 3;
 /** Maximum number of VNets whose firewall is read. */
 const MAX_VNETS = 24;
-/** Maximum number of nodes to query if the entry node doesn't run Ceph. */
+/** Maximum number of nodes to try if the node serving the API doesn't run Ceph. */
 const MAX_CEPH_NODES = 2;
 
 export interface CephFacts {
@@ -58,7 +58,7 @@ export async function readCeph(context: ReadContext): Promise<Reading<CephFacts 
   const { call } = context;
   const { inventory, storages } = context.base;
   const nodes = askedNodes(context);
-  // If there is no Ceph storage, query only the entry node, unless some storages may be hidden from the token.
+  // If there is no Ceph storage, query only the node serving the API, unless some storages may be hidden from the token.
   const hidden = storages.coverage !== 'complete';
   const used = hidden || inventory.storages.some((s) => s.plugin === 'rbd' || s.plugin === 'cephfs');
   const status = await attempt({}, () => readCephStatus(call, used ? nodes.slice(0, MAX_CEPH_NODES) : []));
@@ -160,15 +160,15 @@ export async function readUpdateLists(context: ReadContext): Promise<Fact<PerNod
 
 /** Only the guest agent knows how full the file systems inside a running VM are. */
 export async function readVmFileSystems(call: Call, { guest, config, agent }: GuestDetail): Promise<Partial<GuestDetail>> {
-  // An unreadable configuration has already been reported, and leaves the agent's state unknown.
+  // Without the configuration, the agent's state is unknown. The failure to read it has already been reported.
   if (guest.type !== 'qemu' || guest.status !== 'running' || config === undefined) return {};
   if (agent !== 'answers') throw new ApiError('not-configured', 'No response from a guest agent');
   return { fileSystems: await readFileSystems(call, guest) };
 }
 
 /**
- * Selects the nodes to read backup runs from: every node in a small cluster or a thorough check, otherwise the first {@link
- * MAX_FAILING} nodes with a failed run in the last day.
+ * Selects the nodes to read backup runs from: every node in a small cluster or a thorough check, otherwise the first `MAX_FAILING`
+ * nodes with a failed run in the last day.
  */
 export function nodesWithRuns(scope: Scope, day: LastDayTasks | undefined): readonly string[] {
   const asked = askedNodes(scope);

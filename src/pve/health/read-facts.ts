@@ -84,7 +84,7 @@ export async function readHealthFacts(
   const facts = new Map<string, Fact<unknown>>(
     FACT_NAMES.map((name) => [name, { data: undefined, omissions: [{ why: '', skipped: isDeep(name) ? 'deep' : 'area' }] }]),
   );
-  // Guests come last and use the remaining time.
+  // Per-guest facts are read last, in whatever time remains.
   for (const guests of [false, true]) {
     const names = plan.filter((name) => isPerGuestFact(name) === guests);
     await Promise.all(names.map(async (name) => facts.set(name, await context.once(entryOf(name).read))));

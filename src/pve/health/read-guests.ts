@@ -33,15 +33,15 @@ export interface GuestDetail {
   readonly fileSystems?: readonly FileSystem[] | undefined;
 }
 
-/** By vmid; templates and guests on offline nodes are left out. */
+/** Keyed by vmid. Excludes templates and guests on offline nodes. */
 type Details = ReadonlyMap<number, GuestDetail>;
 
 /** One kind of per-guest data, such as snapshots. */
 interface GuestFact extends FactEntry<Details> {
   readonly from: readonly GuestFact[];
-  /** The privilege required for this part. Without it, no guests are queried. */
+  /** Checks for the privilege that this fact requires. If the token lacks it, no guests are queried. */
   readonly right: typeof agentPrivilege | undefined;
-  /** @param known the guest with the parts listed in `from` */
+  /** @param known the guest, plus the data already read for the facts in `from` */
   readPart(call: Call, known: GuestDetail): Promise<Partial<GuestDetail>>;
 }
 
@@ -82,9 +82,9 @@ export interface GuestScan {
   readonly details: Details;
   /** The last vmid that was read, if time ran out. */
   readonly stoppedAfter: number | undefined;
-  /** Set if the scan covers only some of the guests: `only 24 of 400 guests could be read in one call`. */
+  /** Why the scan is incomplete, if it is, e.g. `only 24 of 400 guests could be read in one call`. */
   readonly cut: string | undefined;
-  /** Parts that the token can't read. */
+  /** Facts that the token lacks the privilege to read. */
   readonly denied: ReadonlyMap<GuestFact, Omission>;
   problemsOf(fact: GuestFact): readonly Problem[];
 }
@@ -129,7 +129,7 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
     denied,
     problemsOf: (fact) => [
       ...withSources(fact).flatMap((part) => (isGuestFact(part) && parts.get(part)) || []),
-      // If a guest could not be read at all, every part of it is missing.
+      // A guest that couldn't be read at all is missing from every fact.
       ...gaps.problems,
     ],
   };
@@ -200,7 +200,7 @@ function lacking(...omissions: readonly Omission[]): Fact<never> {
   return { data: undefined, omissions };
 }
 
-/** Returns a gap for each offline node that has guests in scope. */
+/** Returns an omission for each offline node that has guests in scope. */
 function offlineGuestOmissions(scope: Scope): readonly Omission[] {
   const homes = new Set(scope.base.inventory.guests.filter((g) => isAbout(g, scope)).map((g) => g.node));
   return offlineOmissions(scope, homes);
@@ -215,7 +215,7 @@ export function statesOf(scope: Scope): Fact<readonly Guest[]> {
   };
 }
 
-/** Guests with the same problem are combined into one gap. */
+/** Guests with the same problem are combined into one omission. */
 function problemOmissions(problems: readonly Problem[]): readonly Omission[] {
   const groups = new Map<string, { problem: Problem; vmids: Set<number> }>();
   for (const problem of problems) {

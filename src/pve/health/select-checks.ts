@@ -6,7 +6,7 @@ import type { Area, Check } from './check.ts';
 import type { Scope } from './fact.ts';
 import type { FactName } from './facts.ts';
 import { factsOf, idRanges } from './judge.ts';
-import { isPerGuestFact as isReadByGuest, requestsPerGuest } from './read-facts.ts';
+import { isPerGuestFact, requestsPerGuest } from './read-facts.ts';
 
 /** The check_health arguments that select what to check. */
 export interface CheckSelection {
@@ -21,7 +21,7 @@ const GUEST_AREAS: ReadonlySet<Area> = new Set<Area>(['guests', 'backups', 'ha',
 
 /** Areas whose checks are all cluster-wide. */
 const CLUSTER_WIDE_AREAS: ReadonlySet<Area> = new Set<Area>(['access', 'notifications', 'ceph']);
-/** Cluster-wide checks outside WHOLE_AREAS. */
+/** Cluster-wide checks outside CLUSTER_WIDE_AREAS. */
 const CLUSTER_WIDE_CHECKS = new Set(
   'Q01 Q03 Q04 Q05 Q08 Q09 V04 C03 S04 H06 H07 H08 H09 H12 B02 B06 F01 F07 F11 W02'.split(' ').map((id) => `PVE-${id}`),
 );
@@ -93,12 +93,12 @@ function compares(check: Check): boolean {
 
 /** Whether a check continues on the next page if one page can't cover all guests. */
 export function isPerGuestCheck(check: Check): boolean {
-  return check.needs.some(isReadByGuest) && !compares(check);
+  return check.needs.some(isPerGuestFact) && !compares(check);
 }
 
 /** The per-guest facts that these checks need. */
 export function guestFacts(checks: readonly Check[]): readonly FactName[] {
-  return [...factsOf(checks)].filter(isReadByGuest);
+  return [...factsOf(checks)].filter(isPerGuestFact);
 }
 
 /** Formats the ids of the checks that compare all guests as a `check` argument, e.g. `S07,G20`. */

@@ -33,8 +33,8 @@ export function gapsOf(unchecked: readonly Unchecked[]): Gaps {
 }
 
 /**
- * Omits checks that were only partly run because of a down node, a missing privilege or a failed read: those causes are reported
- * elsewhere in the answer.
+ * Builds the rows for incomplete checks. Omits checks that were only partly run because of an offline node, a missing privilege or
+ * a failed read, as those causes are reported elsewhere in the answer.
  */
 export function uncheckedRows(unchecked: readonly Unchecked[], checks: readonly Check[]) {
   const rows = unchecked

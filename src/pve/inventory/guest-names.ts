@@ -1,11 +1,11 @@
 import type { Guest } from './read-inventory.ts';
 
-/** `122 dc01` */
+/** Formats a guest as `122 dc01`. */
 export function labelOf({ vmid, name }: Pick<Guest, 'vmid' | 'name'>): string {
   return name === undefined ? String(vmid) : `${vmid} ${name}`;
 }
 
-/** `122 dc01`, or just `122` if the guest isn't in the list. */
+/** Formats a VMID as `122 dc01`, or just `122` if the guest isn't in the list. */
 export function labelled(vmid: number, guests: readonly Guest[]): string {
   return labelOf(guests.find((guest) => guest.vmid === vmid) ?? { vmid, name: undefined });
 }

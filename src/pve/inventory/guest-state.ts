@@ -11,7 +11,7 @@ export const HALTED: ReadonlySet<string> = new Set([
   'guest-panicked',
 ]);
 
-/** Whether a guest is running, starting, paused or suspended. An active guest uses host memory and goes down with its node. */
+/** Whether a guest is running or in a `HALTED` state. An active guest uses host memory and goes down with its node. */
 export function isActive(guest: Pick<Guest, 'status' | 'template'>): boolean {
   return !guest.template && (guest.status === 'running' || HALTED.has(guest.status));
 }
@@ -31,16 +31,16 @@ export function isFencedWithoutQuorum(node: string, guests: readonly Guest[]): b
   return guests.some((guest) => guest.node === node && isActive(guest) && isManaged(guest.haState));
 }
 
-/** `17 running`; if no guest's state is known, `state unknown` instead of `0 running`. */
+/** Formats a count such as `17 running`. If no guest's state is known, returns `state unknown` instead of `0 running`. */
 export function runningText(guests: readonly { readonly status?: string | undefined }[]): string {
   const unknown = guests.length > 0 && guests.every(({ status }) => status === 'unknown');
   return unknown ? 'state unknown' : `${guests.filter(({ status }) => status === 'running').length} running`;
 }
 
 export interface GuestCount {
-  /** Undefined if no guests are visible on the node but the token might not see them all. */
+  /** Undefined instead of 0 if the node may have guests that the token can't see. */
   readonly guests: number | undefined;
-  /** Also undefined if the node is offline or doesn't report its guests' states. */
+  /** Like `guests`, but also undefined if the node is offline or doesn't report its guests' states. */
   readonly running: number | undefined;
 }
 

@@ -6,7 +6,7 @@ export interface UptimeSample {
   readonly at: number;
 }
 
-/** Metrics are normally up to this old, because nodes send them every 10 s and they take a few seconds to propagate. */
+/** Metrics up to this age count as fresh, because nodes send them every 10 s and they take a few seconds to propagate. */
 const NORMAL_AGE_S = 30;
 /** The API never returns metrics older than this. */
 const OLDEST_S = 300 + NORMAL_AGE_S;

@@ -20,8 +20,8 @@ export function nodeState(status: string | undefined): NodeState {
 }
 
 /**
- * Interprets a storage's status in the resource list. If the node is reporting, any status other than `available` means that it
- * can't reach the storage.
+ * Interprets a storage's status in the resource list. If the node is reporting, any status other than `available` means that the
+ * node can't reach the storage.
  */
 export function storageStatus(status: string | undefined, { reports }: NodeState): 'available' | 'inactive' | 'unknown' {
   if (!reports) return 'unknown';

@@ -26,8 +26,8 @@ export async function askNodes(call: Call, inventory: Inventory, most: number): 
 }
 
 /**
- * What is broken in the cluster, and what that affects. A lost quorum comes first, then the causes of failed reads. Offline nodes
- * come last, because they may have been offline for days.
+ * Lists the cluster's outages and their impact. Loss of quorum comes first, then the causes of failed reads. Offline nodes come
+ * last, because they may have been offline for days.
  *
  * @param quorate undefined if unknown or not needed
  * @param observedOutages causes of failed reads

@@ -39,7 +39,7 @@ export interface Guest {
   readonly pool: string | undefined;
   readonly tags: readonly string[];
   readonly haState: string | undefined;
-  /** Fraction 0..1 of the assigned CPUs. */
+  /** Usage as a fraction (0..1) of the assigned CPUs. */
   readonly cpu: number | undefined;
   readonly maxCpu: number | undefined;
   /** Bytes. */
@@ -54,7 +54,7 @@ export interface Guest {
 
 export interface Node extends NodeState {
   readonly node: string;
-  /** Seconds since the node's last report, and so the age of its metrics and guest states. Only set if a report is overdue. */
+  /** Age in seconds of the node's last report, which contains its metrics and guest states. Only set if a report is overdue. */
   readonly reportedAgo?: number;
   /** False if the node reports no metrics or the token can't see them. */
   readonly hasMetrics: boolean;
@@ -70,7 +70,7 @@ export interface Node extends NodeState {
   readonly haState: string | undefined;
 }
 
-/** One storage as one node sees it. */
+/** A storage as seen from one node. */
 export interface StorageRow {
   readonly storage: string;
   readonly node: string;
@@ -105,7 +105,7 @@ export interface Inventory {
  * Source: GET /cluster/resources.
  */
 export async function readInventory(call: Call): Promise<Inventory> {
-  // With thousands of guests, parsing is most of a call's work, so calls that get the same response share the parsed inventory.
+  // With thousands of guests, parsing takes most of the time, so calls that get the same response share the parsed inventory.
   const response = await call.get('/cluster/resources', {});
   const inventory = withAges(call.session, call.session.derive(response, inventoryIn));
   // Every token can see the nodes, so a list with no nodes must be incomplete.
@@ -238,7 +238,7 @@ export async function readGuestFromNode(call: Call, known: Guest): Promise<Guest
   return guest === undefined ? known : { ...guest, pool: known.pool, haState: known.haState };
 }
 
-/** Clears a guest's state and metrics, because the cluster keeps serving a lost node's last report for several minutes. */
+/** Clears a guest's state and metrics, because the cluster keeps serving an offline node's last report for several minutes. */
 function withoutState(guest: Guest): Guest {
   return { ...guest, status: 'unknown', cpu: undefined, mem: undefined, disk: undefined, uptime: undefined };
 }

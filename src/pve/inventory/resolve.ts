@@ -140,7 +140,7 @@ const MAX_LOOKED_UP = 10;
 /** Why a referenced guest is missing from the inventory. */
 export type Absence = '(no such guest)' | '(hidden from this token)' | '(deleted or hidden)';
 
-/** Distinguishes hidden guests from deleted ones by checking whether their vmids are in use (the first MAX_LOOKED_UP only). */
+/** Distinguishes hidden guests from deleted ones by checking whether their vmids are in use. Checks at most MAX_LOOKED_UP vmids. */
 export async function absenceOf(call: Call, vmids: readonly number[], seen: Gaps): Promise<(vmid?: number) => Absence> {
   if (seen.coverage === 'complete') return () => '(no such guest)';
   const looked = [...new Set(vmids)].slice(0, MAX_LOOKED_UP);

@@ -9,7 +9,7 @@ import type { Guest } from '../inventory/read-inventory.ts';
 /** Maximum number of lines that a search reads, newest first. */
 export const MAX_SEARCHED = 5_000;
 const MAX_LINE = 500;
-/** Default time range if `since` is missing. The API always reads the whole range, so keep it short. */
+/** Default time range if `since` is missing. Kept short because the API always reads the whole range. */
 const DEFAULT_SPAN_S = 86_400;
 
 /** What to read from a log. Times are seconds since the epoch. */
@@ -155,7 +155,7 @@ function spanStart(call: Call, { since, until }: LogQuery): number {
   return since ?? Math.floor((until ?? call.now() / 1000) - DEFAULT_SPAN_S);
 }
 
-/** Formats seconds, already shifted into the node's time zone, as `2026-11-30 07:00:00`. */
+/** Formats a timestamp that has already been shifted into the node's time zone as `2026-11-30 07:00:00`. */
 function localText(shiftedSeconds: number): string {
   return new Date(shiftedSeconds * 1000).toISOString().slice(0, 19).replace('T', ' ');
 }

@@ -218,7 +218,7 @@ async function readCorosync(call: Call): Promise<Reading<Corosync | 'standalone'
         encrypted: totem.encrypted,
         link_mode: totem.linkMode,
         ip_version: totem.ipVersion,
-        // The totem section may leave out links, so the nodes' links are counted.
+        // The totem section may omit links, so count them from the node entries.
         links: new Set(nodes.flatMap((n) => [...n.links.keys()])).size,
         qdevice: device === undefined ? 'none' : parts.join(', '),
       },
@@ -251,7 +251,7 @@ interface Acme {
   readonly plugins: readonly AcmePlugin[] | undefined;
 }
 
-/** Reading ACME plugins needs Sys.Modify, so they are requested only with that privilege. */
+/** Reading ACME plugins requires Sys.Modify, so they are skipped if the token lacks it. */
 async function readAcme(call: Call, detailed: boolean): Promise<Reading<Acme>> {
   const [accounts, directories, may] = await Promise.all([
     attempt({}, () => readAcmeAccounts(call)),

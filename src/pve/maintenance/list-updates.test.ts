@@ -23,7 +23,7 @@ describe('list_updates', () => {
     expect(text).toContain('there may be more updates');
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(tableOf(text, 'nodes')[0]).not.toHaveProperty('updates');
-    // No requests are sent that the token lacks privileges for.
+    // Requests that would be denied are never sent.
     expect(h.demo.requests.filter((r) => r.path.endsWith('/apt/update'))).toEqual([]);
     expect(
       h.demo.requests

@@ -62,7 +62,7 @@ export const listUpdates = defineTool({
       args.repositories === true ? eachNode(call, nodes, readRepositories) : undefined,
     ]);
     const whole = new Map(updates.results.map((r) => [r.item, r.data]));
-    // Every node has some `pve-` packages installed; if it reports none, its versions are not known.
+    // Every node has `pve-` packages installed, so if a node reports none, treat its versions as unknown.
     const known = versions.results
       .filter((r) => r.data.packages.some((p) => p.name.startsWith('pve-') && p.installed !== undefined))
       .map((r) => ({ node: r.item, versions: r.data }));
@@ -144,7 +144,7 @@ function updateRows(perNode: readonly { readonly node: string; readonly updates:
       const key = JSON.stringify([update.name, update.installed, update.available]);
       const group = groups.get(key) ?? { update, nodes: [] };
       group.nodes.push(n);
-      // One node may report the origin while another hides it.
+      // Not every node reports the package's origin, so prefer an entry that has it.
       groups.set(key, { update: update.origin === undefined ? group.update : update, nodes: group.nodes });
     }
   }
@@ -177,7 +177,7 @@ function headline(
 ): string {
   const fixes = rows.filter(isDebianFix).length;
   const waiting = known.filter((k) => kernelPending(k.versions.runningKernel, k.versions.newestKernel) === true).length;
-  // If a node's update list is hidden, it may have updates even though none are visible.
+  // A node whose update list is hidden may have pending updates even if none are shown.
   const parts = [
     hiddenOn === 0
       ? `${counted(rows.length, 'package')} to update on ${counted(nodes, 'node')}${fixes === 0 ? '' : `, ${fixes === rows.length ? 'all' : `${fixes} of them`} from Debian (security or important bug fixes)`}`

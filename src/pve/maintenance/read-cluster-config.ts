@@ -6,13 +6,13 @@ import { cleanText, oneLine } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
 
 export interface DatacenterOptions {
-  /** Each setting's value on one line, such as `network=10.0.0.0/24,type=secure` for `migration`; secrets hidden. */
+  /** Each setting's value on one line, such as `network=10.0.0.0/24,type=secure` for `migration`. Secrets are redacted. */
   readonly values: ReadonlyMap<string, string>;
   /** The datacenter notes, with line breaks preserved. */
   readonly notes: string | undefined;
 }
 
-/** Source: GET /cluster/options (any user, but without Sys.Audit on / only what the web interface needs). */
+/** Source: GET /cluster/options (any user; without Sys.Audit on /, it returns only the options that the web interface needs). */
 export async function readDatacenterOptions(call: Call): Promise<DatacenterOptions> {
   return parseDatacenterOptions((await call.get('/cluster/options', {})).data);
 }
@@ -54,7 +54,7 @@ export interface MetricServer {
   readonly server: string | undefined;
   readonly port: number | undefined;
   readonly enabled: boolean;
-  /** Other settings, without secrets; only on request. */
+  /** Other settings, without secrets. Only fetched on request. */
   readonly details: string | undefined;
 }
 

@@ -77,7 +77,7 @@ export function findDrift(nodes: readonly { readonly node: string; readonly vers
 }
 
 export interface Repository {
-  /** `http://download.proxmox.com/debian/pve trixie pve-no-subscription`, secrets hidden. */
+  /** The source line with secrets redacted, such as `http://download.proxmox.com/debian/pve trixie pve-no-subscription`. */
   readonly source: string;
   readonly enabled: boolean;
   readonly file: string | undefined;

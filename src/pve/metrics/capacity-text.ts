@@ -10,7 +10,7 @@ export interface NodeOutlook extends NodeCapacity {
   readonly down: Failover | undefined;
   /** Whether the other nodes keep quorum without this one; undefined if unknown or on a standalone node. */
   readonly keeps: boolean | undefined;
-  /** True if no guests are visible on the node but the token might not see them all. */
+  /** True if the node appears to have no guests, but some may be hidden from the token. */
   readonly blind: boolean;
 }
 

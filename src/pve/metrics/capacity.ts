@@ -1,7 +1,7 @@
 import { isActive, isManaged } from '../inventory/guest-state.ts';
 import type { Guest, Node } from '../inventory/read-inventory.ts';
 
-/** A node's resources, and how much of them is allocated and used. Undefined if not reported. */
+/** A node's total, allocated and used resources. A field is undefined if the node doesn't report it. */
 export interface NodeCapacity {
   readonly node: string;
   readonly status: string;

@@ -27,11 +27,11 @@ import { forecastStorages, type StorageForecast } from './forecast.ts';
 import { readGuestHistories, readStorageHistories, readThinPoolUse, type ThinPoolUse } from './read-capacity.ts';
 import { sizingOf } from './right-sizing.ts';
 
-/** Maximum number of guests for which one call reads a week of history. */
+/** Maximum number of guests to right-size per call, since a week of history is read for each. */
 const MAX_SIZED = 150;
 /** First part of the sort key for rows of the right-sizing table. */
 const SIZING = 0;
-/** Maximum number of guests listed by name as not fitting on any other node. */
+/** Maximum number of names to show when listing the guests that don't fit on any other node. */
 const MAX_NAMED = 6;
 
 const nodeColumns = {

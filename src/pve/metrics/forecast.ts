@@ -42,7 +42,7 @@ const MIN_DAYS = 4;
 const FLAT_SHARE = 0.005;
 /** If the line fits worse than this, the trend is `noisy`. */
 const MIN_FIT = 0.5;
-/** If it would take more days than this to fill up, the trend is `flat`. */
+/** If a storage would take more than this many days to fill up, its trend is `flat`. */
 const HORIZON_DAYS = 3_650;
 
 /**

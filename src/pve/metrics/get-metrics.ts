@@ -259,7 +259,7 @@ function notesFor(
     );
   const empty = wanted.filter((s) => !digests.some((d) => d.series === s)).map((s) => s.name);
   if (empty.length > 0 && digests.length > 0) notes.push(`Nothing was recorded for ${empty.join(', ')} in this period.`);
-  // For a stopped guest, Proxmox VE records only how many CPUs and how much memory and disk space it has.
+  // For a stopped guest, Proxmox VE records only the configured CPU count, memory size and disk size.
   const stopped = measured.filter(({ values }) => values.size > 0 && !values.has('cpu')).length;
   if (target.kind === 'guest' && stopped > measured.length / 100)
     notes.push('While a guest is stopped, nothing is recorded: those times are gaps, not zeros.');

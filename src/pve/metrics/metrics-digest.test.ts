@@ -8,7 +8,7 @@ const HALF = 1_800;
 const DAY = 86_400;
 
 describe('a series whose interval changes', () => {
-  // Twelve hours at 100%, then three half hours at 0%.
+  // One 12-hour step at 100%, then three 30-minute steps at 0%.
   const mixed = [
     point(0, { cpu: 1 }),
     point(DAY / 2, { cpu: 0 }),

@@ -28,8 +28,8 @@ export interface Grid {
 const MAX_SLOTS = 20_000;
 
 /**
- * Puts points on a grid spaced at their smallest step. The step can change within a series, where measurements from before and
- * after an upgrade meet; a low-resolution point then fills every slot up to the next point.
+ * Puts points on an even grid, using the smallest step between them. A series that spans an upgrade can have more than one step
+ * size; a low-resolution point then fills every slot up to the next point.
  */
 export function gridOf(points: readonly Point[]): Grid {
   const steps = points.slice(1).map((point, index) => point.time - (points[index]?.time ?? point.time));
@@ -57,7 +57,7 @@ function joined(resolutions: readonly Resolution[]): readonly Resolution[] {
   return real.length === 0 ? resolutions : real;
 }
 
-/** Gaps: runs of points with no value in any of the given series (default: all series). */
+/** Finds the gaps: consecutive points with no value in any of the given series (default: all series). */
 export function holesOf(points: readonly Point[], series?: readonly SeriesSpec[]): readonly Hole[] {
   const holes: { from: number; to: number }[] = [];
   let open = false;
@@ -115,8 +115,8 @@ function latest(points: readonly Point[], name: string): number | undefined {
 }
 
 /**
- * Combines slots into at most `max` points. Each has the time of its first slot, the average, and the lowest and highest value,
- * named like `cpu_low` and `cpu_high`.
+ * Downsamples the grid to at most `max` points. Each point has the time of its first slot, plus the average, minimum and maximum of
+ * each series (e.g. `cpu`, `cpu_low` and `cpu_high`).
  */
 export function thinned(
   grid: Grid,

@@ -13,14 +13,14 @@ export type MetricsTarget =
   | { readonly kind: 'guest'; readonly node: string; readonly vmid: number; readonly type: GuestType }
   | { readonly kind: 'storage'; readonly node: string; readonly storage: string };
 
-/** Unit of a series; rates are bytes per second, shares are fractions of 1. */
+/** The unit of a series. `rate` is bytes per second, and `share` is a fraction from 0 to 1. */
 export type Unit = 'share' | 'bytes' | 'rate' | 'number';
 
 export interface SeriesSpec {
   /** The series name in the API. */
   readonly name: string;
   readonly unit: Unit;
-  /** Name of the series that holds its upper limit. */
+  /** Name of the series that holds this one's upper limit, such as `memtotal` for `memused`. */
   readonly limit?: string;
   readonly byDefault?: true;
   /** Set if the API returns a percentage, which we convert to a fraction. */
@@ -91,7 +91,7 @@ export async function readMetrics(call: Call, target: MetricsTarget, timeframe: 
     try {
       return parsePoints((await call.get('/nodes/{node}/storage/{storage}/rrddata', { node, storage }, query)).data);
     } catch (thrown) {
-      // A node creates the RRD file when it first reaches the storage.
+      // The RRD file doesn't exist until the node has connected to the storage at least once.
       if (!/^RRD error: opening .*No such file/.test(toApiError(thrown).message)) throw thrown;
       throw new ApiError('not-found', `No metrics have been recorded for storage ${storage} on ${node}.`, {
         hint: 'list_storage shows whether the node can reach it.',
@@ -123,7 +123,7 @@ export function parsePoints(data: unknown): readonly Point[] {
       const number = key === 'time' ? undefined : numberOf(value);
       if (number !== undefined) values.set(key, number);
     }
-    // Where the old and the new RRD format meet, a timestamp can appear twice.
+    // A timestamp can appear twice at the boundary between the old and new RRD formats.
     if (values.size > 0 || !points.has(time)) points.set(time, { time, values });
   }
   const sorted = [...points.values()].sort((a, b) => a.time - b.time);

@@ -24,7 +24,7 @@ describe('list_node_disks', () => {
     expect(tableOf(text, 'zfs_faults')[0]).toMatchObject({ pool: 'tank', state: 'FAULTED', checksum_errors: '217' });
     expect(tableOf(text, 'directories')[0]?.['path']).toBe('/mnt/backup');
     expect(text.split('\n')[0]).toBe('Node pve1: 6 disks; thin pool pve/data 96% full (metadata); ZFS pool tank DEGRADED');
-    // The inventory, five lists, and the details of the pool.
+    // One request for the inventory, five for the lists and one for the ZFS pool's details.
     expect(stats.requests).toBe(7);
   });
 

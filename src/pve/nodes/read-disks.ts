@@ -9,7 +9,7 @@ export interface Disk {
   readonly path: string;
   readonly model: string | undefined;
   readonly serial: string | undefined;
-  /** Last part of its persistent name: `ata-MODEL_SERIAL`. */
+  /** The disk's name under /dev/disk/by-id, such as `ata-MODEL_SERIAL`. */
   readonly byId: string | undefined;
   /** Bytes. */
   readonly size: number | undefined;
@@ -114,7 +114,7 @@ export interface Smart {
   readonly lifeLeft: number | undefined;
   /** The table that SATA and most other disks report. */
   readonly attributes: readonly SmartAttribute[];
-  /** The text that NVMe and SAS disks report instead. */
+  /** The plain-text report that NVMe and SAS disks return instead of an attribute table. */
   readonly text: string | undefined;
 }
 
@@ -319,7 +319,7 @@ const MAX_DEPTH = 8;
 function leaves(row: Raw, depth: number): readonly ZfsFault[] {
   const children = rowsOf(row['children']);
   if (children.length > 0) return depth >= MAX_DEPTH ? [] : children.flatMap((child) => leaves(child, depth + 1));
-  // An entry without children that isn't marked as a leaf is a heading (`spares`) or the pool itself.
+  // A non-leaf entry without children is either a heading, such as `spares`, or the pool itself.
   if (boolOf(row['leaf']) === false) return [];
   const name = cleaned(row['name']);
   const state = cleaned(row['state']);

@@ -9,7 +9,7 @@ export interface MappingEntry {
   readonly kind: 'pci' | 'usb' | 'dir';
   readonly id: string;
   readonly node: string;
-  /** PCI address, USB port, directory. */
+  /** The PCI address, USB port or directory path, depending on `kind`. */
   readonly path: string | undefined;
   /** Vendor and device ID, such as `10de:2684`. */
   readonly ids: string | undefined;

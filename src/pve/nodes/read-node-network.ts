@@ -18,7 +18,7 @@ export interface NodeInterface {
   /** `static`, `dhcp`, `manual`, ... */
   readonly method: string | undefined;
   readonly method6: string | undefined;
-  /** With prefix lengths, IPv4 first. */
+  /** Addresses in CIDR notation, IPv4 first. */
   readonly addresses: readonly string[];
   readonly gateways: readonly string[];
   /** Ports of a bridge or members of a bond. */
@@ -33,7 +33,7 @@ export interface NodeInterface {
   readonly vids: string | undefined;
   readonly mtu: number | undefined;
   readonly comment: string | undefined;
-  /** Additional configuration lines (`post-up ...`), secrets hidden. */
+  /** Additional configuration lines (`post-up ...`), with secrets redacted. */
   readonly options: readonly string[];
   readonly altNames: readonly string[];
 }
@@ -42,7 +42,7 @@ export interface NodeInterface {
 export interface PendingNetwork {
   readonly added: number;
   readonly removed: number;
-  /** A unified diff, secrets hidden. */
+  /** A unified diff, with secrets redacted. */
   readonly diff: string;
 }
 
@@ -65,7 +65,7 @@ export async function readNodeNetwork(call: Call, node: string): Promise<Reading
 const LOCAL_ZONE = '/sdn/zones/localnetwork';
 
 async function bridgeCoverage(call: Call): Promise<Gaps> {
-  // Before 8.0, everybody could see bridges.
+  // Before 8.0, bridges are visible to all users.
   if (!atLeast(await call.release(), '8.0')) return NO_GAPS;
   const gaps = await call.rights.over({ privilege: 'SDN.Audit', under: LOCAL_ZONE, what: 'bridges' });
   if (gaps.hidden.some((h) => h.path === LOCAL_ZONE) && (await call.rights.has('SDN.Use', LOCAL_ZONE))) return NO_GAPS;
@@ -116,7 +116,7 @@ function ovsTag(row: Raw): string | undefined {
   return textOf(row['ovs_tag']) ?? /(?:^|[\s,])tag=(\d{1,4})\b/.exec(lines(row['ovs_options']).join(' '))?.[1];
 }
 
-/** A VLAN named `eno1.50` has its id in the name. */
+/** Extracts the VLAN ID from an interface name such as `eno1.50`. */
 function vlanSuffix(name: string, type: string): string | undefined {
   return type === 'vlan' ? /\.(\d{1,4})$/.exec(name)?.[1] : undefined;
 }

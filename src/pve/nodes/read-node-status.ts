@@ -29,7 +29,7 @@ export interface NodeStatus {
   readonly kernel: string | undefined;
   /** Version of pve-manager, e.g. `9.2.11`. */
   readonly manager: string | undefined;
-  /** `efi`, `legacy-bios`; 8.0 and later. */
+  /** Boot mode: `efi` or `legacy-bios`. Reported by 8.0 and later. */
   readonly boot: string | undefined;
   readonly secureBoot: boolean | undefined;
   /** Seconds. */
@@ -148,7 +148,7 @@ export interface Subscription {
   /** Dates in the Proxmox shop's format (`2026-06-01`). */
   readonly registered: string | undefined;
   readonly due: string | undefined;
-  /** Epoch seconds of the last check with the shop. */
+  /** When the subscription was last verified with the Proxmox shop, in epoch seconds. */
   readonly checked: number | undefined;
   readonly message: string | undefined;
 }
@@ -233,7 +233,7 @@ export function parseNodeClock(data: unknown, askedMs: number, tookMs: number, e
 
 /** Pressure stall information: the fraction (0..1) of the last minute that tasks spent waiting for each resource. */
 export interface Pressure {
-  /** Epoch seconds of the sample. */
+  /** When the sample was taken, in epoch seconds. */
   readonly time: number | undefined;
   readonly cpuSome: number | undefined;
   readonly memorySome: number | undefined;
@@ -289,7 +289,7 @@ export function parseNodeConfig(data: unknown): NodeConfig {
   const values = new Map<string, string>();
   for (const key of Object.keys(row).sort(byText)) {
     const value = cleaned(row[key]);
-    // The digest is only needed for updates.
+    // The digest is only needed when writing the configuration.
     if (value !== undefined && key !== 'description' && key !== 'digest') values.set(cleanText(key), value);
   }
   return { notes: textOf(row['description']), values };
@@ -304,7 +304,7 @@ export async function readHosts(call: Call, node: string): Promise<string> {
 export interface Traffic {
   readonly vmid: number | undefined;
   readonly device: string | undefined;
-  /** From the guest's point of view: received and sent. */
+  /** `received` and `sent` are from the guest's point of view. */
   readonly received: number | undefined;
   readonly sent: number | undefined;
 }

@@ -1,6 +1,6 @@
 import type { Smart } from './read-disks.ts';
 
-/** Error counters that usually rise before a disk fails, by their names in SMART tables and text output. */
+/** Error counters that usually rise before a disk fails. The patterns match their names in SMART tables and text output. */
 const COUNTERS: readonly { readonly named: RegExp; readonly what: string }[] = [
   { named: /^Reallocated_Sector_Ct$/i, what: 'reallocated sectors' },
   { named: /^Current_Pending_Sector$/i, what: 'pending sectors' },

@@ -206,7 +206,7 @@ describe('get_guest', () => {
   });
 
   test("an agent that the token can't query is shown as enabled, not as unresponsive", async () => {
-    // An auditor lacks VM.Monitor, without which 8.4 refuses queries to the agent.
+    // On 8.4, querying the guest agent requires VM.Monitor, which an auditor lacks.
     const old = await openHarness({ release: '8.4' });
     const { text } = await old.call('get_guest', { vmid: 100 });
     await old.close();

@@ -181,7 +181,8 @@ export const getGuest = defineTool({
     return {
       headline,
       sections: {
-        // If the caller selects sections, this record is included only with `agent`; other sections need only the headline.
+        // If the caller selects sections, include the guest record only if `agent` is one of them. Otherwise the headline is
+        // enough.
         guest: wants('agent') ? guestRow(target, dossier) : undefined,
         disks: wants('disks') ? more.cut(config?.disks.map(diskCells), MAX_ROWS.disks, 'disks', 'get_guest_config') : undefined,
         filesystems: more.cut(
@@ -280,7 +281,7 @@ class More {
     this.#vmid = vmid;
   }
 
-  /** Undefined if the list was not read or is empty. */
+  /** Returns the first `most` rows, or undefined if the list was not read or is empty. */
   cut<T>(rows: readonly T[] | undefined, most: number, what: string, tool?: string): readonly T[] | undefined {
     if (rows === undefined || rows.length === 0) return undefined;
     const rest = rows.length - most;
@@ -338,8 +339,8 @@ function plainAddresses(network: Dossier['network']): readonly string[] {
 }
 
 /**
- * Text such as `newest backup found: 14 h old, on pbs-main (1 storage not read)`. Never says "none" about storages that were not
- * checked.
+ * Summarises the backups, e.g. `newest backup found: 14 h old, on pbs-main (1 storage not read)`. Never claims that an unchecked
+ * storage has no backups.
  */
 function describeBackups({ backups }: Dossier, nowMs: number): string {
   if (backups === undefined || backups.storages.length === 0) return 'backups unknown';

@@ -103,7 +103,7 @@ describe('get_node_status', () => {
       `; ${guests.length} guests on it, 1 managed by HA; no backup or replica of 230 found on the storages that could be read; 131 may have a replica, but no backup was found`,
     );
     const lost = tableOf(text, 'guests_on_node');
-    // Guests without any backup or copy come first.
+    // Guests with no backup or replica come first.
     expect(lost.map((r) => r['vmid'])).toEqual(['230', '130', '131']);
     expect(lost[1]).toMatchObject({
       vmid: '130',
@@ -136,7 +136,7 @@ describe('get_node_status', () => {
     expect(text.split('\n')[0]).toBe("Node pve1 is online, but this token can't read its status");
     expect(text).toContain('needs Sys.Audit on /nodes/pve1');
     expect(text).not.toContain('## status');
-    // Guests that the token can't see are not counted for an offline node, either.
+    // As with an online node, no guest count is shown if the token can't see the guests.
     expect((await blind.call('get_node_status', { node: 'pve3' })).text).not.toMatch(/guests? on it/);
     await blind.close();
   });

@@ -139,7 +139,7 @@ function isOpen({ state }: Task): boolean {
   return state !== 'ok' && state !== 'closed';
 }
 
-/** Returns running tasks, and problem tasks with no later successful task of the same type. */
+/** Returns running tasks, plus tasks that ended with a problem and haven't been followed by a successful task of the same type. */
 export function openTasks(tasks: readonly Task[]): readonly Task[] {
   const worked = ({ type, start = 0 }: Task): boolean =>
     tasks.some((t) => t.type === type && (t.state === 'ok' || t.state === 'warning') && (t.start ?? 0) > start);

@@ -9,7 +9,7 @@ export interface MigrationReadiness {
   readonly findings: readonly MigrationFinding[];
   /** Best first. */
   readonly targets: readonly TargetVerdict[];
-  /** Bytes on local storages that are copied over the network. */
+  /** Bytes of local disk data that a migration would copy over the network. */
   readonly copies: number;
   /** Best verdict for a live migration to any checked node. */
   readonly live: Verdict;
@@ -82,7 +82,7 @@ export function judgeMigration(facts: MigrationFacts): MigrationReadiness {
 
 const EFFECTS: readonly Effect[] = ['blocks', 'blocks live', 'unknown', 'copies', 'note'];
 
-/** HA has to start the guest on another node without the lost node's disks and devices. */
+/** The HA recovery verdict, regardless of target. The guest must be able to start without the failed node's disks and devices. */
 function baseRecoveryVerdict(facts: MigrationFacts, findings: readonly MigrationFinding[]): Verdict {
   const fatal = ['host paths', 'linked clone', 'host devices', 'devices', 'local ISO', 'host drive'];
   if (findings.some((f) => fatal.includes(f.what))) return 'no';

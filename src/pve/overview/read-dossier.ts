@@ -26,7 +26,7 @@ import { type GuestReplication, readGuestReplication } from '../ha/read-guest-re
 import { type Guest, type Inventory, offlineGaps, onlineNodes } from '../inventory/read-inventory.ts';
 import { parseTasks, type Task } from '../tasks/read-tasks.ts';
 
-/** Parts of a dossier, in display order. */
+/** The sections of a dossier (the full report on one guest), in display order. */
 export const DOSSIER_SECTIONS = [
   'disks',
   'network',
@@ -78,16 +78,16 @@ export const DOSSIER_REQUESTS = 12;
 const MAX_STORAGES = 20;
 const TASKS = 8;
 
-/** Parts that need the configuration, for example to know whether the agent is enabled. */
+/** Sections that need the guest's configuration, for example to check whether the agent is enabled. */
 const NEED_CONFIG: readonly DossierSection[] = ['disks', 'network', 'agent', 'firewall', 'pending', 'cloudinit'];
 
 /**
- * Reads a dossier, in parallel where possible. If one part fails, the others are still read.
+ * Reads a guest's dossier, in parallel where possible. If one section fails, the others are still read.
  *
- * By default this takes at most 12 requests, because expensive parts are abridged (backups only from the likeliest storages; no
- * users, time zone, clock or CPUs from the agent). Explicitly requested parts are read in full.
+ * By default this takes at most 12 requests: only the likeliest storages are searched for backups, and the agent isn't queried for
+ * users, time zone, clock or CPUs. Explicitly requested sections are read in full.
  *
- * @param asked the requested parts; undefined for all
+ * @param asked the requested sections; undefined for all
  */
 export async function readDossier(
   call: Call,
@@ -114,7 +114,7 @@ export async function readDossier(
   const featuresRead = plan(named('snapshots'), 3, () => readGuestFeatures(call, guest));
   const replicationRead = plan(wants('replication'), 1, () => attempt(where, () => readGuestReplication(call, guest)));
   const tasksRead = plan(wants('tasks'), 1, () => readGuestTasks(call, guest, inventory));
-  // Two requests, because reading the interfaces needs the release first.
+  // Two requests: one for the Proxmox VE version, then one for the interfaces.
   const containerRead = plan(isContainer && wants('network'), 2, () => readContainerAddresses(call, guest));
   const pending = await plan(asked === undefined || NEED_CONFIG.some(named), 1, () =>
     attempt(where, () => readPending(call, guest)),

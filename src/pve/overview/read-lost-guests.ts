@@ -13,7 +13,7 @@ export interface LostGuest {
   readonly guest: Guest;
   /** The newest good backup that is currently reachable. */
   readonly backup: Backup | undefined;
-  /** True if a backup server was not queried for this guest, so it may hold a backup, possibly newer than `backup`. */
+  /** True if a backup server was skipped for this guest. That server may hold a backup newer than `backup`. */
   readonly unasked: boolean;
   /** Locations of the guest's disks or their copies; undefined if hidden from the token. */
   readonly disks: ReturnType<GuestVolumes['of']> | undefined;

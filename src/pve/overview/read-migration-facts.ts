@@ -18,7 +18,7 @@ import { readStorageDefinitions, type StorageDefinition } from '../storage/read-
 
 /** Maximum number of target nodes. Each one costs one to three requests. */
 export const MAX_TARGETS = 8;
-/** Maximum number of snapshots whose configuration is read, to see their volumes and where their memory is saved. */
+/** Maximum number of snapshot configurations to read when looking for snapshot volumes and saved RAM state. */
 export const MAX_SNAPSHOT_READS = 5;
 
 /**
@@ -42,7 +42,7 @@ export interface MigrationFacts {
   readonly zones: readonly SdnObject[] | undefined;
   /** Read only if the guest uses mapped devices. */
   readonly mappings: readonly MappingEntry[] | undefined;
-  /** Jobs that completed at least once. */
+  /** Replication jobs that have completed at least once. */
   readonly replication: readonly ReplicationJob[] | undefined;
   /** Read only if the guest is managed by HA. */
   readonly ha: HaOverview | undefined;

@@ -134,6 +134,6 @@ function addressesOf(
 ): readonly string[] {
   const paths =
     mapping === undefined ? [device.split(',')[0] ?? ''] : entries.flatMap((m) => (m.id === mapping ? (m.path ?? []) : []));
-  // Several devices behind one mapping are alternatives: any free one will do.
+  // If a mapping lists several devices, the guest can use any free one, so no conflict is reported.
   return paths.length > 1 ? [] : paths.flatMap((path) => pciDevicesAt(path, pci).flatMap((found) => found.map((d) => d.address)));
 }

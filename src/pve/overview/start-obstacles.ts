@@ -6,7 +6,9 @@ import type { Guest, Node } from '../inventory/read-inventory.ts';
 import type { Storage, StorageDefinition } from '../storage/read-storage.ts';
 import { unusableStorage } from '../storage/unusable-storage.ts';
 
-/** Facts that show whether a stopped guest can start. A fact that wasn't read or doesn't matter is undefined or empty. */
+/**
+ * The data needed to check whether a stopped guest can start. A field is undefined or empty if it wasn't read or isn't relevant.
+ */
 export interface StartFacts {
   readonly guest: Guest;
   readonly node: Node | undefined;

@@ -148,7 +148,7 @@ function statusOn(zone: SdnObject, inventory: Inventory): readonly string[] {
     .map((n) => `${n.node}${n.status === OUTDATED ? ': latest configuration not loaded' : ` ${n.status}`}`);
 }
 
-/** A zone's status on a node that has yet to load the latest configuration: not an error. */
+/** The status of a zone whose node hasn't loaded the latest configuration yet. This is not an error. */
 const OUTDATED = 'pending';
 
 function isHealthy(status: string): boolean {

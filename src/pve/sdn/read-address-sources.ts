@@ -114,7 +114,7 @@ export interface Ipam {
 export async function readIpam(call: Call): Promise<Reading<Ipam>> {
   if (!atLeast(await call.release(), '8.1')) return { data: { entries: [], foreign: [] }, ...NO_GAPS };
   const [listed, status, visible] = await Promise.all([
-    // Without the SDN packages there is no IPAM, so nothing is missing.
+    // Without the SDN packages there is no IPAM, which doesn't count as a gap.
     optional(async () => listOf((await call.get('/cluster/sdn/ipams', {})).data, 'IPAMs')),
     optional(async () => parseIpamStatus((await call.get('/cluster/sdn/ipams/{ipam}/status', { ipam: 'pve' })).data)),
     call.rights.over({ privilege: 'SDN.Audit', under: '/sdn/zones', what: 'addresses in the SDN IPAM' }),

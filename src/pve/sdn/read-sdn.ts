@@ -44,7 +44,7 @@ export interface Sdn {
   readonly zones?: readonly SdnObject[] | undefined;
   readonly vnets?: readonly SdnObject[] | undefined;
   readonly subnets?: readonly SdnSubnet[] | undefined;
-  /** Number of VNets beyond `MAX_SUBNET_READS`, whose subnets were not read. */
+  /** Number of VNets whose subnets were not read because of `MAX_SUBNET_READS`. */
   readonly vnetsLeft: number;
   readonly controllers?: readonly SdnObject[] | undefined;
   readonly ipams?: readonly SdnObject[] | undefined;
@@ -158,10 +158,10 @@ function bySubnet(a: SdnSubnet, b: SdnSubnet): number {
 const HEAD_KEYS: ReadonlySet<string> = new Set(['type', 'digest', 'state', 'pending', 'zone-type']);
 
 /**
- * Parses a list of SDN objects, requested with or without `pending=1`. If a change is pending, the row has the running state,
- * and its `pending` field has the new settings.
+ * Parses a list of SDN objects, requested with or without `pending=1`. If a change is pending, the row has the running state, and
+ * its `pending` field has the new settings.
  *
- * @param idKey the key with the name: `zone`, `vnet`, `subnet`, ...
+ * @param idKey the field that holds the object's name: `zone`, `vnet`, `subnet`, ...
  */
 export function parseSdnObjects(data: unknown, idKey: string): readonly SdnObject[] {
   return listOf(data, 'SDN objects')

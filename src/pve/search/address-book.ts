@@ -42,11 +42,11 @@ function hexOf(text: string): string {
 export type AddressOrigin =
   'agent' | 'container' | 'cloud-init' | 'config' | 'SDN' | 'SDN IPAM' | 'node network' | 'cluster membership' | 'cluster link';
 
-/** One address of one owner, from one source. */
+/** An address, together with its owner and the source that reported it. */
 export interface AddressEntry {
   readonly holder: Holder;
   readonly what: 'ip' | 'mac' | 'vlan' | 'host name';
-  /** Such as `192.0.2.10/24` or `BC:24:11:00:00:01`; VLANs as `20` or `10;20-30`. */
+  /** An address such as `192.0.2.10/24` or `BC:24:11:00:00:01`, or VLAN IDs such as `20` or `10;20-30`. */
   readonly value: string;
   /** Interface: `net0`, `eth0`, `vmbr0`. */
   readonly at: string | undefined;
@@ -108,7 +108,7 @@ export function entriesOfLive(vmid: number, config: GuestConfig | undefined, liv
   return live.interfaces.flatMap(({ name, mac, addresses }): AddressEntry[] => {
     if (name === 'lo') return [];
     const nic = config?.nics.find((n) => (mac !== undefined && n.mac === mac) || (n.name !== undefined && n.name === name));
-    // Without the configuration, assume that an interface named like a network card was not created inside the guest.
+    // If the configuration couldn't be read, assume that `eth*`, `ens*` and `enp*` are the guest's configured NICs.
     const unique = nic !== undefined || (config === undefined && /^(?:eth|ens|enp)\d/.test(name));
     const known = addresses
       .map(({ ip, prefix }) => ({ ip: ip.replace(/%.*$/, ''), prefix }))
@@ -176,7 +176,7 @@ function isMatch(entry: AddressEntry, query: AddressQuery): boolean {
   return entry.what === 'vlan' && holdsVlan(entry.value, query.vlan);
 }
 
-/** Whether `20` or a trunk such as `10;20-30` carries a VLAN. */
+/** Whether a tag (`20`) or trunk list (`10;20-30`) includes the given VLAN. */
 export function holdsVlan(vlans: string, vlan: number): boolean {
   return vlans.split(/[;,\s]+/).some((part) => {
     const [low, high = low] = part.split('-').map(Number);

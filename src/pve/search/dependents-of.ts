@@ -12,12 +12,12 @@ import { dependentGuest } from './dependent-guests.ts';
 import { type Dependent, dependentObjects, impactNext, impactNotes } from './impact.ts';
 import { candidateGuests, type ImpactFacts, parseTarget, readImpactFacts, type Target } from './read-impact-facts.ts';
 
-/** Sort order: running guests, other guests, then jobs, rules and so on. The order is stable, so a cursor can resume it. */
+/** Sort order: running guests, other guests, then jobs, rules and so on. The order is stable, as cursor paging requires. */
 const RUNNING = 1;
 const NOT_RUNNING = 2;
 const OBJECTS = 3;
 
-/** The objects that depend on a target, with the headline and remarks for the answer. */
+/** The objects that depend on a target, with the headline and notes for the answer. */
 export interface Dependents {
   readonly headline: string;
   readonly rows: Paged<ReturnType<typeof toRow>>;

@@ -241,7 +241,7 @@ function nodeNotes(facts: ImpactFacts): readonly string[] {
   return notes;
 }
 
-/** Lists the other nodes that HA would fence if losing the target broke quorum. */
+/** Lists the other nodes that HA would fence if the target went down and the cluster lost quorum. */
 function fencingNotes({ target, inventory, ha }: ImpactFacts): readonly string[] {
   const fenced = fencedWith(target.id, inventory, ha?.status, (inventory.readAt - inventory.clockAhead) * 1000);
   return fenced.length === 0 ? [] : [`HA then also fences ${fenced.join(', ')}, which stops all guests there.`];

@@ -32,7 +32,7 @@ export interface LiveScan {
   readonly stoppedAfter: number | undefined;
 }
 
-/** Up to this many agents are queried without first checking whether the token has the privilege. */
+/** With this many VMs or fewer, their agents are queried without checking the token's privileges first. */
 const FEW = 24;
 /** Guests per chunk: only slightly above the number of concurrent requests, so that results arrive almost in order. */
 const CHUNK = 16;
@@ -46,11 +46,11 @@ export function queryableGuests(guests: readonly Guest[], query: LiveQuery): rea
  * Queries running guests for their addresses or host names: containers through their node, VMs through their agent if it is
  * enabled. An unresponsive agent takes seconds to time out, so this scan runs last, stops at the deadline, and can be resumed.
  *
- * @param guests the result of `askable`, sorted by vmid
+ * @param guests the result of `queryableGuests`, sorted by vmid
  * @param configs configurations already read (undefined if the read failed); others are read on demand
  *
  * Source: GET /nodes/{node}/lxc/{vmid}/interfaces (8.1+, VM.Audit), .../qemu/{vmid}/agent/{network-get-interfaces,get-host-name}
- * (VM.GuestAgent.Audit; up to 8.4 VM.Monitor), .../qemu/{vmid}/config.
+ * (VM.GuestAgent.Audit, or VM.Monitor up to 8.4), .../qemu/{vmid}/config.
  */
 export async function scanLive(
   call: Call,

@@ -26,7 +26,10 @@ export interface Target {
 const HINT = `Use kind:id, e.g. storage:local-lvm; kinds: ${TARGET_KINDS.join(', ')}.`;
 const NAME = /^[A-Za-z][\w.-]{0,99}$/;
 
-/** Parses `storage:nas-media`, `node:pve2`, `bridge:vmbr1`, `vnet:lan1`, `vlan:20`, `mapping:gpu-a`. Throws `bad-argument`. */
+/**
+ * Parses a target such as `storage:nas-media`, `node:pve2`, `bridge:vmbr1`, `vnet:lan1`, `vlan:20` or `mapping:gpu-a`. Throws
+ * `bad-argument` if it is invalid.
+ */
 export function parseTarget(text: string): Target {
   const [, word = '', id = ''] = /^\s*(\w+)\s*[:=]\s*(\S+)\s*$/.exec(text) ?? [];
   const kind = TARGET_KINDS.find((k) => k === word.toLowerCase());
@@ -64,8 +67,8 @@ export interface ImpactFacts {
 }
 
 /**
- * Reads everything that can depend on the target except the guests' configurations: a few requests for the cluster, and one for
- * each online node if interfaces or replicas matter. Throws if the target doesn't exist; bridges and VLANs aren't checked here.
+ * Reads everything that can depend on the target, except guest configurations. Takes a few cluster-wide requests, plus one per
+ * online node if network or replication data is needed. Throws if the target doesn't exist, unless it is a bridge or VLAN.
  */
 export async function readImpactFacts(call: Call, target: Target, inventory: Inventory): Promise<Reading<ImpactFacts>> {
   if (target.kind === 'node') return readNodeFacts(call, target, inventory);
@@ -178,7 +181,7 @@ function othersOffline(inventory: Inventory): Gaps {
   return holding.size === 0 ? NO_GAPS : offlineGaps(inventory, holding);
 }
 
-/** Throws if the list is complete and the name isn't in it. An incomplete list proves nothing. */
+/** Throws if the target isn't in `names`, but only if that list is known to be complete. */
 function requireKnown(target: Target, names: readonly string[], list: Gaps): void {
   if (list.coverage === 'complete' && !names.includes(target.id)) throw noSuch(target.kind, target.id, names);
 }

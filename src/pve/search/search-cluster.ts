@@ -276,7 +276,7 @@ function matchesByConfig(
   return hit || searchConfig(config, plan.search).length > 0;
 }
 
-/** Whether a configuration line only repeats an address entry. */
+/** Whether a matching configuration line is redundant because the address entry covers the same interface. */
 function repeats(line: string, { at }: AddressEntry): boolean {
   const nic = /^net(\d+)\b/.exec(at ?? '')?.[1];
   return nic !== undefined && (line.startsWith(`net${nic}: `) || line.startsWith(`ipconfig${nic}: `));
@@ -286,7 +286,7 @@ function liveEntries(plan: Plan, { guest, config, live }: LiveAnswer): readonly 
   return live === undefined || plan.address === undefined ? [] : entriesOfLive(guest.vmid, config, live);
 }
 
-/** A host name gets a row only if the guest's own name didn't match already. */
+/** Matches the host name reported by the agent, unless the guest has already matched by name. */
 function hostNameHits(vmid: number, hostName: string | undefined, search: Search, known: boolean): readonly AddressEntry[] {
   if (known || hostName === undefined || !hostName.toLowerCase().includes(search.text)) return [];
   return [{ holder: { kind: 'guest', vmid }, what: 'host name', value: hostName, at: undefined, origin: 'agent', unique: false }];
@@ -331,7 +331,7 @@ function plainNotes(search: Search, count: number): readonly string[] {
   return ['Only names, vmids, tags and pools were searched; volumes, notes and host names inside guests were not.'];
 }
 
-/** Suggests a deep search and states its cost. */
+/** Suggests a deep search, and says how many guests it would query. */
 function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: ConfigScan | undefined): readonly string[] {
   const call = `search_inventory query=${JSON.stringify(plan.text)} deep=true`;
   if (plan.live !== undefined || readable.length === 0) return [];
@@ -341,7 +341,7 @@ function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: C
       HOST_NAME.test(plan.search.text) && !plan.search.inConfigs ? ', then queries running VMs for their host names' : '';
     return [`${call} (reads ${readable.length} guest configurations${machines})`];
   }
-  // Guests mostly report their configured MAC addresses, so querying them helps only if no configuration matched.
+  // Guests usually report the same MAC addresses as their configuration, so querying them only helps if nothing has matched yet.
   if (plan.address === undefined || plan.address.kind === 'vlan' || (plan.address.kind === 'mac' && count > 0)) return [];
   const running = scan.configs.filter(({ guest }) => guest.status === 'running');
   const agents = running.filter(({ config }) => config.type === 'qemu' && agentEnabled(config.values.get('agent'))).length;

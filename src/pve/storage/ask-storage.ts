@@ -11,7 +11,7 @@ interface Where {
   readonly storage: string;
 }
 
-/** Queries a node about a storage. If the node is broken and the storage is shared, retries on another node. */
+/** Queries a storage through a node. If that node has an outage and the storage is shared, retries on another node. */
 export async function askStorage<T>(call: Call, where: Where, ask: (where: Where) => Promise<T>): Promise<T> {
   try {
     return await ask(where);

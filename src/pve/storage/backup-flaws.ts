@@ -2,8 +2,8 @@ import { counted, isoTime } from '../../answer/units.ts';
 import type { Backup } from './read-backups.ts';
 
 /**
- * Backups below this size count as empty. The backup of a VM without disks contains little more than its configuration; a
- * container backup always includes the container's files.
+ * Backups below this size count as empty. The VM threshold is lower because a diskless VM's backup holds little more than its
+ * configuration, whereas a container backup always includes its files.
  */
 const MIN_BYTES = { qemu: 1_024, lxc: 65_536 };
 

@@ -8,8 +8,8 @@ interface SpaceUsage {
 }
 
 /**
- * Tolerance for the used space of two storages on one file system, as a fraction of the total size: they are measured at different
- * moments, and something may be written in between.
+ * How much the reported usage of two storages on the same file system may differ, as a fraction of the total size. They are
+ * measured at different times, so data may be written in between.
  */
 const DRIFT = 0.01;
 /** Relative tolerance when comparing the free space of two storages on one ZFS pool. */
@@ -31,7 +31,7 @@ export function isOnRoot(storage: Storage, nodes: readonly Node[]): boolean {
   return storage.plugin === 'dir' && node !== undefined && isSameFileSystem({ used: node.disk, total: node.maxDisk }, storage);
 }
 
-/** Datasets of a ZFS pool contain different data but share its free space. */
+/** Whether two storages are on the same ZFS pool. Compares their free space, which all datasets in a pool share. */
 function isSamePool(a: Storage, b: Storage): boolean {
   const kinds = [a.plugin, b.plugin];
   if (!kinds.includes('zfspool') || !kinds.every((kind) => kind === 'zfspool' || kind === 'dir')) return false;

@@ -100,7 +100,7 @@ interface Filters {
   readonly node?: string | undefined;
   readonly content?: string | undefined;
   readonly vmid?: number | undefined;
-  /** Show one row per guest instead of each backup, because there may be hundreds. */
+  /** Shows one row per guest instead of one per backup, because there may be hundreds of backups. */
   readonly summed?: boolean;
 }
 

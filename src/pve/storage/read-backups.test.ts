@@ -6,7 +6,7 @@ import { readStorageBackups } from './read-backups.ts';
 const NAMED = 'nas:backup/vzdump-qemu-100-2026_01_01-00_00_00.vma.zst';
 const RENAMED = 'nas:backup/vzdump-before-upgrade.vma.zst';
 
-/** A storage whose content list, as in the real API, silently omits backups that the token can't see. */
+/** Stubs a storage whose content list, like the real API, silently omits backups that the token can't see. */
 function callWith(storageRights: Readonly<Record<string, number>>, dryRun: unknown = [{ volid: NAMED }, { volid: RENAMED }]) {
   const asked: string[] = [];
   const rights = { '/access': { 'Sys.Audit': 1 }, '/vms': { 'VM.Backup': 1 }, '/vms/100': { 'VM.Backup': 1 } };

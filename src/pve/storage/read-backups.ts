@@ -110,7 +110,10 @@ export function filterByGuest(backups: readonly Backup[], guest: Pick<Guest, 'vm
   );
 }
 
-/** Reports the privileges needed for the details that the dry run omits. The backups themselves are listed regardless. */
+/**
+ * Reports which privileges the token lacks to see backup details such as size and notes. The backups themselves are listed
+ * regardless.
+ */
 export async function hiddenDetails(call: Call, backups: readonly Backup[]): Promise<Gaps> {
   // Reading the backups may exhaust the time budget, so a failed privilege lookup is reported as a gap rather than thrown.
   const { data, ...failure } = await attempt({}, () => missingForDetails(call, backups));
@@ -157,7 +160,7 @@ async function backupRights(call: Call, { storage, vmid, type }: BackupQuery): P
 async function backupOfGuests(call: Call, vmid: number | undefined, type: GuestType | undefined): Promise<Gaps> {
   if (vmid === undefined) return call.rights.over({ privilege: 'VM.Backup', under: '/vms', what: 'backups' });
   const path = `/vms/${vmid}`;
-  // A known type means that the token sees the guest, so `atSeen` is enough.
+  // If the guest's type is known, the token can see the guest, so `atVisible` is enough.
   const held = await (type === undefined ? call.rights.at(path) : call.rights.atVisible(path));
   return held.has('VM.Backup') ? NO_GAPS : { ...NO_GAPS, coverage: 'partial' };
 }

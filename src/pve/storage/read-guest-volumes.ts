@@ -8,7 +8,7 @@ import { parseVolumes } from './read-storage-content.ts';
 export interface GuestVolumes {
   /** Whether a guest's volume exists; undefined if its storage was not read. */
   has(volid: string, guest: { readonly node: string; readonly type: GuestType }): boolean | undefined;
-  /** Where a guest's volumes are, including replicas; `node` is set only for local storages. */
+  /** The storages that hold a guest's volumes, including replicas. `node` is set only for local storages. */
   of(vmid: number): readonly { readonly storage: string; readonly node: string | undefined }[];
 }
 

@@ -7,7 +7,7 @@ import { type Backup, type BackupQuery, readStorageBackups } from './read-backup
 
 export const CONTENT_KINDS = ['images', 'rootdir', 'iso', 'vztmpl', 'backup', 'snippets', 'import'] as const;
 
-/** One volume on a storage; `backup` has the details of a backup. */
+/** One volume on a storage. If the volume is a backup, `backup` holds its details. */
 export interface Volume {
   readonly volid: string;
   /** Usually one of `CONTENT_KINDS`. */
@@ -19,7 +19,7 @@ export interface Volume {
   readonly format: string | undefined;
   /** Seconds since the epoch. */
   readonly time: number | undefined;
-  /** The volume it was cloned from. */
+  /** The base volume of a linked clone. */
   readonly parent: string | undefined;
   readonly backup: Backup | undefined;
 }

@@ -118,7 +118,10 @@ export interface Storage {
   readonly namespace: string | undefined;
 }
 
-/** Combines live rows and definitions; a definition without rows (disabled or hidden) counts as a storage, too. */
+/**
+ * Combines the cluster resource list with the storage definitions. Includes storages that have only a definition (disabled or
+ * hidden).
+ */
 export function mergeStorages(inventory: Inventory, definitions: readonly StorageDefinition[]): readonly Storage[] {
   const defined = new Map(definitions.map((d) => [d.storage, d]));
   const groups = new Map<string, StorageRow[]>();

@@ -3,12 +3,12 @@ import type { NotificationMatcher, Notifications } from './read-notifications.ts
 
 export interface FailingJob {
   readonly id: string;
-  /** `vzdump`, `replication` */
+  /** The job type: `vzdump` or `replication`. */
   readonly type: string;
   readonly schedule: string | undefined;
 }
 
-/** Who is notified: `mail-relay; chat only mon..fri 06:00-20:00; pager is disabled`. */
+/** Describes who is notified when the job fails, e.g. `mail-relay; chat only mon..fri 06:00-20:00; pager is disabled`. */
 export function failureRecipients(job: FailingJob, { targets, matchers }: Notifications): string {
   const isOff = (name: string): boolean => targets.some((target) => target.name === name && !target.enabled);
   const answers = matchers.filter(({ enabled }) => enabled).map((matcher) => ({ matcher, sends: sendsFor(matcher, job) }));
@@ -18,7 +18,7 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
   const anyHour = { ...job, schedule: undefined };
   const conditional = answers.flatMap(({ matcher, sends }) => {
     const others = matcher.targets.filter((name) => !always.has(name) && !isOff(name));
-    // Also list targets that aren't notified at the time this job runs, because administrators rarely expect that.
+    // Also list targets whose calendar excludes the time this job runs, because that is easy to overlook.
     const depends = sends === 'sometimes' || (sends === 'never' && sendsFor(matcher, anyHour) !== 'never');
     return depends && others.length > 0 ? [{ sends, text: `${others.join(', ')} ${conditionText(matcher, anyHour)}` }] : [];
   });
@@ -31,8 +31,8 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
 }
 
 /**
- * Describes the conditions that can't be evaluated from the job's id and type alone, such as `only mon..fri 08:00-17:00` or
- * `unless regex:hostname=^lab`.
+ * Describes the conditions that can't be evaluated from the job's id and type alone, such as `only mon..fri 08:00-17:00` or `except
+ * regex:hostname=^lab`.
  */
 function conditionText({ conditions, mode, inverted }: NotificationMatcher, job: FailingJob): string {
   const open = conditions.filter((condition) => holds(condition, job) === 'sometimes');

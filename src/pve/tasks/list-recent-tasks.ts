@@ -24,7 +24,7 @@ import {
 import { type Streak, taskStreaks } from './streaks.ts';
 import { isVague } from './task-failure.ts';
 
-/** Higher than the number of tasks a node keeps, so all are counted. The node scans its whole list whatever the limit. */
+/** Exceeds the number of tasks a node keeps, so every task is counted. The node scans its whole list regardless of the limit. */
 const MAX_TASKS_PER_NODE = 5_000;
 /** How far back to look for consecutive failures, in seconds. */
 const ROW_SPAN = 30 * 86_400;
@@ -85,7 +85,7 @@ export const listRecentTasks = defineTool({
       throw new ApiError('bad-argument', 'since must be before until, so no task can match.', {
         hint: 'since= is the earlier time, for example since=48h until=24h.',
       });
-    // Repeated failures often began before the requested time span.
+    // Look further back for problems, because a run of failures may have begun before the requested time span.
     const since = from === undefined || !isTrouble(args.state) ? from : from - ROW_SPAN;
     const reading = await readTasks(call, inventory, { node: args.node, since, until: to, perNode: MAX_TASKS_PER_NODE });
     if (reading.data.answered === 0) throw noneAnswered(reading, inventory);
@@ -93,7 +93,7 @@ export const listRecentTasks = defineTool({
     const alike = reading.data.tasks.filter(filterOf(others));
     const isInSpan = (task: Task): boolean => from === undefined || ranSince(task, from);
     const tasks = alike.filter(filterOf(args)).filter(isInSpan);
-    // A list of problems collapses repeats, whereas a history has a row for every task.
+    // When listing problems, collapse repeated failures into one row. Otherwise, show one row per task.
     const rows = isTrouble(state)
       ? taskStreaks(alike, statesOf(state) ?? []).filter(({ last }) => isInSpan(last))
       : tasks.map((last): Streak => ({ last, count: 1, since: undefined }));

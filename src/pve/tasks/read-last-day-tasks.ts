@@ -13,13 +13,13 @@ import {
 } from './read-tasks.ts';
 
 const DAY = 86_400;
-/** Number of tasks per node in the cluster's list. */
+/** Number of tasks per node in the cluster task list. */
 const RECENT = 25;
 /** Maximum number of busy nodes to query for more tasks. */
 const MAX_BUSY = 4;
 /** Maximum number of tasks to read from each busy node. */
 const PER_NODE = 500;
-/** Results worth reporting. */
+/** Task states that count as a problem. */
 const TROUBLE: readonly TaskState[] = ['failed', 'warning', 'unknown'];
 
 /** Running tasks and recent problems, newest first. */
@@ -32,8 +32,8 @@ export interface LastDayTasks {
 }
 
 /**
- * Reads the running tasks and any problems from the last 24 hours. Shared by all tools that report them. The cluster task list
- * holds the newest 25 tasks per node, so only busier nodes are queried directly.
+ * Reads the running tasks and any problems from the last 24 hours. The cluster task list holds the newest 25 tasks per node, so a
+ * node is queried directly only if those don't go back far enough.
  *
  * Source: GET /cluster/tasks (empty without Sys.Audit on /), and GET /nodes/{node}/tasks for busy nodes.
  *

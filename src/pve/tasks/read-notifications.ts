@@ -58,7 +58,7 @@ async function readPlaces(call: Call): Promise<Reading<ReadonlyMap<string, strin
         try {
           return parsePlaces((await call.get(`/cluster/notifications/endpoints/${kind}`, {})).data);
         } catch (thrown) {
-          // A release without webhooks has no such targets, so nothing is missing.
+          // Older releases don't support webhook targets, so this is not a gap.
           if (toApiError(thrown).kind === 'unsupported-by-this-release') return undefined;
           throw thrown;
         }

@@ -7,8 +7,8 @@ import { scrubFreeText } from '../../redact/scrub-text.ts';
 import { type Inventory, offlineGaps, onlineNodes } from '../inventory/read-inventory.ts';
 
 /**
- * A task's normalised state; the raw status is stored separately. `closed` is for console sessions, which rarely end with "OK", so
- * their result is meaningless.
+ * A task's normalised state; the raw status is stored separately. `closed` is for console sessions, which rarely end with "OK" even
+ * when nothing went wrong.
  */
 export type TaskState = 'running' | 'ok' | 'warning' | 'failed' | 'unknown' | 'closed';
 
@@ -96,7 +96,7 @@ export function parseTasks(data: unknown): readonly Task[] {
   });
 }
 
-/** Redacts a task status and collapses it to one line, since it can be the last error line of any program. */
+/** Redacts a task status and collapses it to one line, since it can contain error output from any program. */
 export function statusText(raw: string): string {
   return oneLine(scrubFreeText(cleanText(repairMojibake(raw))).text, 200);
 }

@@ -1,7 +1,10 @@
 import type { Task, TaskState } from './read-tasks.ts';
 
 const DAY = 86_400;
-/** How late a job may start, in seconds. The scheduler takes up to a minute, and starts jobs sequentially. */
+/**
+ * Maximum delay between a job's scheduled and actual start, in seconds. The scheduler runs once a minute and starts jobs
+ * sequentially.
+ */
 export const MAX_START_DELAY_S = 120;
 
 /** A streak of consecutive failed runs of the same task. */
@@ -20,7 +23,7 @@ export interface Streak {
  */
 export function taskStreaks(tasks: readonly Task[], states: readonly TaskState[]): readonly Streak[] {
   const streaks: Streak[] = [];
-  /** The newest task of each streak that may still grow, with the streak's index in `rows`. */
+  /** Maps the newest task of each open streak to the streak's index in `streaks`. */
   const open = new Map<Task, number>();
   for (const task of tasks) {
     const newest = [...open.keys()].find((one) => isRepeat(task, one));
@@ -39,7 +42,7 @@ function isRepeat(a: Task, b: Task): boolean {
   return a.node === b.node && a.type === b.type && a.id === b.id && (a.id !== undefined || isSameTimeOfDay(a, b));
 }
 
-/** Whether two tasks started at the same time of day, give or take LATE, like the runs of a daily job. */
+/** Whether two tasks started at the same time of day (within `MAX_START_DELAY_S`), like the runs of a daily job. */
 export function isSameTimeOfDay({ start: a = 0 }: Task, { start: b = 0 }: Task): boolean {
   const apart = Math.abs(a - b) % DAY;
   return Math.min(apart, DAY - apart) <= MAX_START_DELAY_S;

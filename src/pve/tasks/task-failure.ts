@@ -13,7 +13,7 @@ export interface GuestOutcome {
 export interface FailureReading {
   /** Up to `MAX_RELEVANT` relevant lines, in log order. */
   readonly relevant: readonly LogLine[];
-  /** Known causes that match the text; at most three. */
+  /** Up to three known causes that match the log or exit status. */
   readonly causes: readonly string[];
   /** For a backup task: each guest's result. */
   readonly guests: readonly GuestOutcome[];

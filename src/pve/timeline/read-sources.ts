@@ -27,7 +27,7 @@ export interface TimelineQuery {
 /** The timeline's data sources. A source is undefined if it was not read. */
 export interface TimelineSources {
   readonly tasks: readonly Task[] | undefined;
-  /** Whether older tasks match as well but were not read. */
+  /** True if there may be older matching tasks that were not read. */
   readonly moreTasks: boolean;
   readonly log: readonly ClusterLogEntry[] | undefined;
   readonly ha: HaStatus | undefined;
@@ -36,8 +36,8 @@ export interface TimelineSources {
 }
 
 /**
- * Reads all event sources for a time range: two requests per node (tasks, metrics), and one each for the cluster log, HA, the
- * replication jobs and their source nodes.
+ * Reads all event sources for a time range: two requests per node (tasks, metrics), one per replication source node, and one each
+ * for the cluster log, HA status and replication jobs.
  *
  * Source: GET /nodes/{node}/tasks, /cluster/log, /cluster/ha/status/current, /cluster/replication, /nodes/{node}/replication,
  * /nodes/{node}/rrddata or the guest's rrddata.
@@ -132,7 +132,7 @@ async function readAllMetrics(
   const data = out.results.map(({ item, data: points }) => ({
     node: item.node,
     vmid: item.kind === 'guest' ? item.vmid : undefined,
-    // Points before the span are kept, because they show what changed at its start.
+    // Keep the points before the time range as a baseline for detecting jumps at its start.
     points: points.filter((p) => p.time <= query.to),
   }));
   return { data, ...mergeGaps(out.gaps, more) };

@@ -26,7 +26,7 @@ export interface TimelineEvent {
   readonly upid?: string;
 }
 
-/** Seconds since the epoch, both inclusive. */
+/** An inclusive time range, in seconds since the epoch. */
 export interface Span {
   readonly from: number;
   readonly to: number;
@@ -252,7 +252,7 @@ const BEFORE = 5;
 const AFTER = 3;
 /** Minimum number of points between two jumps in the same series. */
 const MIN_JUMP_DISTANCE = 8;
-/** Gaps of fewer points than this are normal. */
+/** Gaps shorter than this many points are normal and aren't reported. */
 const MIN_HOLE_POINTS = 3;
 
 /** Detects jumps and gaps in metrics. A gap that began before the span is placed at the start of the span. */

@@ -37,7 +37,7 @@ export function isLoopback(host: string): boolean {
   return plain === 'localhost' || plain === '::1' || (isIP(plain) === 4 && plain.startsWith('127.'));
 }
 
-/** Whether an address means "every interface". Clients can't use such an address as a host name. */
+/** Whether an address is a wildcard (listens on all interfaces). Clients can't use it as a host name. */
 export function isWildcard(host: string): boolean {
   return host === '0.0.0.0' || host === '::' || host === '';
 }

@@ -79,10 +79,10 @@ export interface AuthFileOptions {
 const POLL_MS = 1_000;
 
 /**
- * Reads the file and watches it. If a new version is invalid, the old callers are kept and the reason is reported. A list that
- * becomes empty locks everybody out.
+ * Reads the auth file and watches it for changes. If a new version is invalid, the old callers are kept and the error is reported.
+ * Emptying the caller list locks everybody out.
  *
- * @throws ConfigErrors if the first version is invalid or lists no callers
+ * @throws ConfigErrors if the file is invalid or lists no callers at startup
  */
 export function openAuthFile(options: AuthFileOptions): AuthFile {
   const first = readNamed(options);
@@ -220,7 +220,7 @@ export function timeOf(text: string): number {
   return Date.parse(`${day}T${clock}${zone}`);
 }
 
-/** Leaves out the parser's own message, which quotes the file. */
+/** Discards the JSON parser's error message, because it quotes the file's contents. */
 function parse(text: string): Parsed<unknown> {
   try {
     const value: unknown = JSON.parse(text);

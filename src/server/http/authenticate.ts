@@ -16,7 +16,7 @@ export interface AuthenticatedCaller {
 export type Authentication =
   { readonly who: AuthenticatedCaller; readonly refusal?: undefined } | { readonly who?: undefined; readonly refusal: Refusal };
 
-/** Tokens created by `http-token` have 48 characters; a much shorter one could be guessed from its hash. */
+/** Tokens created by `http-token` have 48 characters; a much shorter one could be brute-forced from its hash. */
 export const MIN_TOKEN_CHARS = 32;
 const MAX_TOKEN_CHARS = 512;
 const PROXY_NAME = /^[\w.@+:\\/-]{1,128}$/;
@@ -35,7 +35,7 @@ export function authenticate(
     case 'bearer':
       return byToken(request, file, limits, now);
     case 'proxy': {
-      // Someone who reaches this port without the proxy could claim any name.
+      // A client that bypasses the proxy could claim to be anyone.
       if (!isPeer(mode.peers, request.socket.remoteAddress)) return unknown('Requests must come through the proxy.');
       // If the proxy appends to the client's own header instead of replacing it, the first value may be forged.
       const [value = '', another] = request.headersDistinct[mode.header] ?? [];

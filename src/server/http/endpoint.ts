@@ -26,7 +26,7 @@ import type { HttpOptions } from './options.ts';
 import { type Refusal, sendRefusal } from './refusal.ts';
 import { createStartQueue } from './start-queue.ts';
 
-/** Maximum number of streams that only wait for change notifications. This server never sends any. */
+/** Maximum number of streams subscribed to change notifications, which this server never sends. */
 const MAX_SUBSCRIPTIONS = 256;
 
 export interface EndpointParts {

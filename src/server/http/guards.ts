@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type HttpOptions, hostName, LOCAL_HOSTS } from './options.ts';
 import type { Refusal } from './refusal.ts';
 
-/** Headers that a request must not repeat, because a proxy and this server may use different values. */
+/** Headers that must appear at most once, because a proxy and this server might disagree on which value to use. */
 const ONCE = ['host', 'origin', 'authorization', 'content-type'] as const;
 
 export function checkRepeated(request: IncomingMessage): Refusal | undefined {

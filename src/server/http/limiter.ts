@@ -19,7 +19,7 @@ export type Admission = Admitted | Overload;
 
 /** Limits each caller's message rate and concurrency. */
 export interface Limiter {
-  /** Called before the body is read, since bodies take memory too. Counts one message until `add` reports more. */
+  /** Call this before reading the body, which also consumes memory. The request counts as one message until `add` is called. */
   admit(caller: string, limits: CallerLimits): Admission;
 }
 

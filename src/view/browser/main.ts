@@ -10,7 +10,7 @@ import { askServer } from './source.ts';
 
 const main = document.querySelector('main') ?? document.body;
 const card = main.classList.contains('card');
-/** The cluster's name from the settings, otherwise from an answer. */
+/** The cluster's name, taken from the settings or, failing that, from an answer. */
 let cluster = document.body.dataset['cluster'] ?? '';
 const replies = new Map<string, Reply>();
 /** The URL fragment. In a chat, it is undefined until the client reports which tool call opened the view. */

@@ -74,7 +74,7 @@ export function seconds(request: HandlerRequest): number {
   return Math.floor(request.now() / 1000);
 }
 
-/** True for releases with HA rules, separate agent privileges and fabrics. */
+/** True for PVE 9, which added HA rules, guest agent privileges and SDN fabrics. */
 export function isPve9(request: Pick<HandlerRequest, 'release'>): boolean {
   return request.release !== '7.4' && request.release !== '8.4';
 }

@@ -28,7 +28,7 @@ const VALUES: Readonly<Record<string, readonly string[]>> = {
   'pci-id-or-mapping': ['gpu-a'],
 };
 
-/** Values for placeholders that mean something different below each of these paths, such as `{id}` and `{name}`. */
+/** Values for placeholders such as `{id}` and `{name}`, whose meaning depends on the path prefix. */
 const IDS: readonly (readonly [prefix: string, values: readonly string[]])[] = [
   ['/access/tfa/', ['recovery']],
   ['/cluster/firewall/aliases/', ['monitoring']],

@@ -29,7 +29,7 @@ function jobOf(world: DemoWorld, request: HandlerRequest): DemoBackupJob {
   throw badParameter('id', `No such job '${id}'`);
 }
 
-/** Keys that release 7.4 doesn't have yet. */
+/** Keys that don't exist in release 7.4. */
 const SINCE_8 = ['fleecing', 'notification-mode', 'notes-template', 'repeat-missed', 'pbs-change-detection-mode', 'performance'];
 
 function jobRow(request: HandlerRequest, job: DemoBackupJob): Row {

@@ -4,7 +4,7 @@ import { createHandlerClient } from './area-request.fixture.ts';
 const asker = createHandlerClient();
 const { ask, reply, rows, row, world } = asker;
 
-/** All `osd` leaves of a tree. */
+/** Collects all OSDs in a CRUSH tree. */
 function osds(tree: unknown): Record<string, unknown>[] {
   if (typeof tree !== 'object' || tree === null) return [];
   const children = 'children' in tree && Array.isArray(tree.children) ? tree.children.flatMap(osds) : [];

@@ -20,7 +20,7 @@ export function cloudinitRows(request: HandlerRequest, guest: DemoGuest): Row[] 
   }));
 }
 
-/** The generated cloud-init documents as text. Before 9.1, they showed the password to everybody. */
+/** Returns the generated cloud-init config as text. Releases before 9.1 don't mask the password. */
 export function cloudinitDump(request: HandlerRequest, guest: DemoGuest): string {
   const config = withChanges(guest.detail.config, guest.detail.changes);
   switch (request.query.type) {

@@ -257,7 +257,7 @@ function cpuModelHandlers(world: DemoWorld): HandlerTable {
   };
 }
 
-/** CPU flags that guests can have, and the nodes that support them. */
+/** Lists the CPU flags available to guests, optionally with the nodes that support them. */
 export function cpuFlags(world: DemoWorld, withNodes: boolean): Row[] {
   const online = world.nodes.filter((node) => node.online);
   const vendor = (name: string) => online.filter((node) => node.cpuModel.startsWith(name)).map((node) => node.node);

@@ -4,7 +4,7 @@ import { directory, isSet, nodeOf, parameter } from './answers.ts';
 import { unordered } from './guest-lookup.ts';
 import type { Row } from './resource-rows.ts';
 
-/** /nodes/{node}/disks and everything below it. */
+/** Handlers for /nodes/{node}/disks and its subpaths. */
 export function disksHandlers(world: DemoWorld): HandlerTable {
   const disks = (request: HandlerRequest) => world.disks(nodeOf(world, request).node);
   const root = '/nodes/{node}/disks';

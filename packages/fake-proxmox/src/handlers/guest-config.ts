@@ -57,7 +57,7 @@ export function configDigest(guest: DemoGuest): string {
   return digestOf(Object.keys(config).length === 0 ? '' : [config, snapshots]);
 }
 
-/** Formats VM configuration values as the release does, omitting keys that it doesn't support. */
+/** Formats VM configuration values for the emulated release, omitting unsupported keys. */
 export function vmValues(request: HandlerRequest): ValueRule {
   return (key, value) => {
     if (key === 'cipassword') return MASK;
@@ -69,7 +69,7 @@ export function vmValues(request: HandlerRequest): ValueRule {
   };
 }
 
-/** If a container has an `env`, 9.2.11 refuses the whole request without VM.Config.Options (a bug). */
+/** Reproduces a bug in 9.2.11: if a container has `env` set, the whole request fails unless the caller has VM.Config.Options. */
 export function requireEnvPrivilege(request: HandlerRequest, guest: DemoGuest, config: GuestConfig): void {
   if (config.env !== undefined && request.release === '9.2.11')
     requirePrivilege(request, `/vms/${guest.vmid}`, 'VM.Config.Options');

@@ -59,7 +59,7 @@ export function vmRow(request: HandlerRequest, guest: DemoGuest, full: boolean):
   };
 }
 
-/** Guests that have been running for longer than this still use the QEMU from before the last upgrade. */
+/** Seconds since the last QEMU upgrade. Guests with a longer uptime still run the old version. */
 const QEMU_UPGRADED_AGO = 20 * 86_400;
 
 /** Returns a guest's running QEMU version, which is whichever was installed when the guest started. */

@@ -5,7 +5,7 @@ import type { DemoGuest, DemoWorld, GuestConfig } from '../world/types.ts';
 export interface GuestVolume {
   readonly volid: string;
   readonly storage: string;
-  /** Part of the volume id after the storage. */
+  /** The part of the volume id after the storage name. */
   readonly name: string;
   readonly guest: DemoGuest;
   /** Bytes. */

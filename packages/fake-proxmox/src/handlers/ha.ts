@@ -86,7 +86,7 @@ function ruleRow(ha: HaArea, rule: HaRule, index: number): Row {
   return { ...rule, digest: digestOf(ha.rules), order: index + 1, resources: rule.resources.join(',') };
 }
 
-/** Returns the time a manager last wrote its state: `ago` seconds ago, but no later than the loss of quorum. */
+/** Returns when an HA manager last wrote its state: `ago` seconds before now, or when quorum was lost if that is earlier. */
 function lastWrite(world: DemoWorld, request: HandlerRequest, ago: number): number {
   return Math.min(seconds(request) - ago, world.quorumLostAt ?? Number.POSITIVE_INFINITY);
 }

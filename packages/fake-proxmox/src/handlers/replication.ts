@@ -32,7 +32,7 @@ export function replicationHandlers(world: DemoWorld): HandlerTable {
         .filter((job) => request.query.guest === undefined || String(job.guest) === request.query.guest)
         .map((job) => {
           const row = status(job, request);
-          // Known quirk: the list returns the comment as it is in the file; a single job returns it decoded.
+          // API quirk: the comment is percent-encoded in the job list, but decoded when a single job is requested.
           return typeof row.comment === 'string' ? { ...row, comment: percentEncoded(row.comment) } : row;
         });
     },

@@ -33,7 +33,7 @@ const OLD_GRID: Readonly<Record<string, Grid>> = {
   year: { step: 7 * DAY, count: 70 },
 };
 
-/** On 9.0, the nodes were upgraded this long ago: older points have the old resolution and keys. */
+/** Seconds since the simulated 9.0 cluster was upgraded. Points from before the upgrade use the old resolution and keys. */
 const UPGRADED_AGO = 10 * DAY;
 
 /** Handlers for node, guest and storage RRD data. */
@@ -63,7 +63,7 @@ export function rrdHandlers(world: DemoWorld): HandlerTable {
 type Point = (time: number, modern: boolean) => Row;
 type Series = (request: HandlerRequest, point: Point) => Row[];
 
-/** Caches the last response to each request until the next point is due, because a series has thousands of values. */
+/** Caches each request's response for the current minute, because a series has thousands of values. */
 function lastOfEach(make: Series): Series {
   const last = new Map<string, { readonly minute: number; readonly rows: Row[] }>();
   return (request, point) => {
@@ -97,7 +97,7 @@ function moments(release: DemoRelease, timeframe: string, now: number): [number,
   ];
 }
 
-/** The newest bucket is still empty; 9.2 leaves it out. */
+/** Builds an RRD series. The latest interval has no data yet, so its row has only a timestamp; 9.2 omits that row. */
 function makeSeries(request: HandlerRequest, point: Point): Row[] {
   const now = seconds(request);
   const peak = request.query.cf === 'MAX' ? 1.18 : 1;
@@ -116,7 +116,7 @@ function noise(name: string, time: number): number {
   return (hash(`${name}/${time}`) / 0xffffffff) * 2 - 1;
 }
 
-/** A daily cycle that varies around 1, with noise. It peaks in the afternoon. */
+/** Returns a noisy multiplier around 1 that follows a daily cycle and peaks in the afternoon. */
 function wave(name: string, time: number): number {
   const day = Math.sin(((time % DAY) / DAY) * 2 * Math.PI - 2.2);
   return Math.max(0.05, 1 + 0.35 * day + 0.18 * noise(name, time));

@@ -41,8 +41,8 @@ function snapshotList(guest: DemoGuest): Row[] {
 }
 
 /**
- * The raw section of a snapshot. Nothing is masked: anybody with VM.Audit sees cloud-init passwords, `args` and a container's
- * `env` in plain text; only the list of raw LXC lines is left out.
+ * Returns a snapshot's raw configuration. Nothing is masked: anyone with VM.Audit sees cloud-init passwords, `args` and a
+ * container's `env` in plain text. Only the raw `lxc.*` entries are omitted.
  */
 function snapshotConfig(guest: DemoGuest, request: HandlerRequest): Row {
   const { lxc: _lines, ...section } = snapshotSection(snapshotOf(guest, parameter(request, 'snapname')));

@@ -19,7 +19,7 @@ const STORAGE_DIRECTORY = [
   'status',
   'upload',
 ];
-/** Types that store volumes as files. */
+/** File-based storage types. */
 const FILE_KINDS: ReadonlySet<string> = new Set(['dir', 'nfs', 'cifs', 'cephfs', 'btrfs']);
 
 /** Handlers for /storage and /nodes/{node}/storage: storages and their content. RRD data is handled elsewhere. */
@@ -220,7 +220,7 @@ function content(world: DemoWorld, request: HandlerRequest): Row[] {
   }
   for (const volume of world.volumes(storage.storage, node)) {
     if (!kinds(volume.content) || !seen(volume.content, volume.vmid)) continue;
-    // With a vmid, ISO images and container templates are left out, but other volumes without an owner aren't.
+    // Filtering by vmid excludes ISO images and container templates, but keeps other volumes that have no owner.
     const listed =
       vmid === undefined ||
       (volume.vmid === undefined ? volume.content !== 'iso' && volume.content !== 'vztmpl' : owner(volume.vmid));

@@ -17,9 +17,7 @@ const { id, secret } = world.areas.access.tokens.auditor;
 
 const Rows = z.object({ data: z.array(z.looseObject({})) });
 
-/**
- * Summarises responses from the cluster state endpoints. Other responses are summarised as `200 OK`, or as the error and its delay.
- */
+/** Summary functions for the cluster state endpoints. Any other response is reduced to `200 OK`, or to its error and delay. */
 const SHORT: Readonly<Record<string, (rows: Record<string, unknown>[]) => string>> = {
   '/nodes': (rows) => list(rows, (row) => `${row.node} ${row.status}`),
   '/cluster/status': (rows) =>

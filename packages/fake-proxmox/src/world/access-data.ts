@@ -98,8 +98,8 @@ function createRealms(core: WorldCore): Realm[] {
 }
 
 /**
- * Creates the users, tokens, groups, ACL, realms and second factors, including the findings listed in create-areas.ts and the demo
- * tokens' privileges. Each owner has at least the privileges of their privilege-separated tokens.
+ * Creates the users, tokens, groups, ACL, realms and second factors. This includes the demo tokens' privileges and the deliberate
+ * problems listed in create-areas.ts. Each user has at least the privileges of their privilege-separated tokens.
  */
 export function createAccess(core: WorldCore): AccessArea {
   const now = Math.floor(core.now / 1000);

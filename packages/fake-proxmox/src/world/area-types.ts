@@ -34,15 +34,15 @@ export interface TfaUser {
 
 /** The pool, storages and guests that the demo tokens' ACL entries refer to. */
 export interface AccessScenario {
-  /** The pool that `scoped` sees. */
+  /** The pool visible to the `scoped` token. */
   readonly scopedPool: string | undefined;
-  /** The storage that `scoped` sees. */
+  /** The storage visible to the `scoped` token. */
   readonly scopedStorage: string;
-  /** The guest whose backups `backup-one` can read. */
+  /** The guest whose backups the `backup-one` token can read. */
   readonly backupVmid: number;
-  /** The storage on which `backup-one` can read backups. */
+  /** The storage on which the `backup-one` token can read backups. */
   readonly backupStorage: string;
-  /** The guest hidden from `blind-one`. */
+  /** The guest hidden from the `blind-one` token. */
   readonly blindVmid: number;
 }
 
@@ -173,7 +173,7 @@ export interface ReplicationArea {
   readonly jobs: readonly ReplicationJob[];
 }
 
-/** An SDN object as configured, as running, or both. */
+/** An SDN object with its configured and running state, either of which may be missing. */
 export interface SdnObject {
   readonly id: string;
   readonly type: string;
@@ -284,7 +284,7 @@ export interface CephPool {
 }
 
 export interface CephArea {
-  /** Tests can change it before they send requests. */
+  /** Mutable, so that tests can set the state before sending requests. */
   state: CephState;
   readonly fsid: string;
   /** Nodes with monitors and managers. The first hosts the leader monitor and the active manager. */

@@ -127,7 +127,7 @@ function createCorosync(core: WorldCore): ConfigArea['corosync'] {
       secauth: 'on',
       version: '2',
     },
-    // The third node never got the second link.
+    // The third node is missing its second corosync link.
     nodes: core.nodes.map((node) => ({
       name: node.node,
       nodeid: String(node.nodeid),

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { createHandlerClient, type HandlerClient, NOW } from '../handlers/area-request.fixture.ts';
 import { collectCanaries } from './canaries.ts';
 
-/** Concatenates the responses that contain the areas' secrets. */
+/** Concatenates the responses that contain secrets planted by create-areas.ts. */
 function everythingLeaky(asker: HandlerClient): string {
   const identity = asker.world.areas.access.tokens.full.id;
   const get = (path: string, query: Record<string, string> = {}) => JSON.stringify(asker.reply(path, { identity, query }));

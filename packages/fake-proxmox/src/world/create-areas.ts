@@ -19,7 +19,7 @@
  * F-guest-off           VM 104: rules, but the guest's firewall is not on         CT 204: off as well, but no rules
  * F-nic-off             VM 111: on, rules, but net0 has firewall=0                VM 112: one NIC of four is filtered
  * F-node-off            pve2: rules, but enable 0                                 pve1: on; pve3: no options at all (= on)
- * F-vnet-inert          labnet: forward rules, but no node has nftables           (no vnet without rules on it is inert)
+ * F-vnet-inert          labnet: forward rules, but no node has nftables           (VNets without rules)
  * F-open-policy         VM 120: policy_in ACCEPT                                  VM 112: ACCEPT, with a DROP rule
  * F-open-rdp            VM 122: RDP from anywhere                                 VM 111: RDP from an IP set
  * F-dead-reference      VM 101: alias reporting_net, VM 116: set partners         VM 100: alias office, its own

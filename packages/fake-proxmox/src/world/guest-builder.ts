@@ -18,7 +18,7 @@ export interface GuestSpec {
   readonly pool?: string;
   readonly power: PowerState;
   readonly hastate?: string;
-  /** Name and tags in the cluster index, if they differ from the configuration. */
+  /** The name and tags shown in /cluster/resources, if they differ from the configuration. */
   readonly indexName?: string;
   readonly indexTags?: string;
   /** Seconds since the last start. */

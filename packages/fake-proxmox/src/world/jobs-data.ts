@@ -28,7 +28,10 @@ export function handMadePools(): DemoPool[] {
   ];
 }
 
-/** vzdump jobs: enabled, disabled, by pool, all with exclusions, by node, by list, and an old one with a hash as its id. */
+/**
+ * Sample vzdump jobs, both enabled and disabled. They select guests by pool, by node, by vmid, or all guests with exclusions. One
+ * legacy job has a hash as its id.
+ */
 export function handMadeBackupJobs(): DemoBackupJob[] {
   return [
     {

@@ -1,8 +1,8 @@
 import { DAY, HOUR } from './units.ts';
 
 /**
- * Returns the epoch seconds for `hour:minute` in the nodes' local time, `days` nights ago (0 = the last completed night). A night
- * counts as completed two hours after `hour`, when its jobs are done.
+ * Returns the timestamp (epoch seconds) of a nightly job that runs at `hour:minute` local time, `days` nights before its latest
+ * finished run. A run counts as finished two hours after `hour`.
  */
 export function night(now: number, days: number, hour: number, minute: number): number {
   const ahead = localOffset(now);

@@ -107,7 +107,7 @@ export function managerVersion(release: DemoRelease, node: string): string {
   return node === 'pve2' ? LINES[release].managerOld : LINES[release].manager;
 }
 
-/** Repository id of a release, as in /version. */
+/** The `repoid` that /version reports for a release. */
 function repoIdOf(release: DemoRelease): string {
   return hex(`repo/${release}`, 16);
 }

@@ -117,7 +117,7 @@ export function createSdn(core: WorldCore): SdnArea {
   };
 }
 
-/** Addresses assigned in the lab zone: the gateway, and the first guests. */
+/** Addresses assigned in the lab zone: one for the gateway and one for each of the first three guests. */
 function createLeases(core: WorldCore): Row[] {
   const common = { subnet: '10.30.0.0/24', vnet: 'labnet', zone: 'lab' };
   const guests = [...core.guests.values()].filter((guest) => !guest.template).slice(0, 3);

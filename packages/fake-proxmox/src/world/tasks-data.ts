@@ -418,7 +418,7 @@ function pve2Tasks(sink: CanarySink, now: number): DemoTask[] {
   return list.sorted();
 }
 
-/** Creates the nightly runs and routine tasks for one node in a generated cluster. */
+/** Creates the nightly backup runs and routine tasks for one node in a generated cluster. */
 export function generatedTasks(
   node: string,
   vms: readonly number[],

@@ -51,7 +51,7 @@ export interface AgentInterface {
 export interface AgentFacts {
   readonly hostName: string;
   readonly osinfo: Readonly<Record<string, string>>;
-  /** Undefined if the agent has no network command. */
+  /** Undefined if the agent doesn't support listing network interfaces. */
   readonly interfaces?: readonly AgentInterface[];
   readonly fsinfo: readonly Readonly<Record<string, unknown>>[];
   readonly users: readonly Readonly<Record<string, unknown>>[];

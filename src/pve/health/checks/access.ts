@@ -125,7 +125,7 @@ const WITHOUT_USERS: ReadonlySet<string> = new Set(['unused-role']);
 /** Facts that list the existing objects. Permissions on deleted objects can only be detected if every object is visible. */
 const OBJECTS = ['guests', 'definitions', 'pools'] as const;
 
-/** Paths that usually have nothing below them that could inherit a permission. */
+/** ACL paths that normally have no children for a permission to propagate to. */
 const LEAF =
   /^\/(?:vms|storage|nodes|pool|access\/(?:groups|realm)|mapping\/\w+|sdn\/(?:controllers|ipams|dns|fabrics|zones\/[^/]+))\/[^/]+$/;
 
@@ -199,7 +199,7 @@ export const accessChecks: readonly Check[] = [
   }),
 ].sort((a, b) => byText(a.id, b.id));
 
-/** Builds one finding per user, token or group in `rows`. The suggested command covers only its first permission. */
+/** Builds one finding per user, token or group in `rows`. The suggested command covers only the first ACL entry in each finding. */
 function entries(
   rows: readonly AclRow[],
   describe: (row: AclRow) => string,

@@ -265,8 +265,7 @@ export const backupChecks: readonly Check[] = [
         const first = new Date(since * 1000).toISOString().slice(0, 10);
         const failureText = count === 1 ? 'last run failed' : `${count} failures in a row since ${first}`;
         const lost = guests.map((g) => g.vmid);
-        // If the log doesn't mention a guest, the run failed before reaching the first one, so all of the job's guests are
-        // affected.
+        // If the log mentions no guests, the run failed before reaching the first one, so all of the job's guests are affected.
         const on = onJob(job, known);
         return {
           on: { ...on, node: last.node, vmids: lost.length === 0 ? on.vmids : lost },

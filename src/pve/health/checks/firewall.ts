@@ -294,7 +294,7 @@ function dead(on: Target, rules: readonly FirewallRule[]): readonly Finding[] {
   return found.length === 0 ? [] : [{ on, evidence: shortList(found, 2) }];
 }
 
-/** Returns the admin services that an incoming rule exposes to any source, or reports that it exposes everything. */
+/** Returns the admin services that an incoming rule opens to any source, or `everything` if the rule accepts all traffic. */
 function openPorts(r: FirewallRule): readonly string[] {
   if (r.type !== 'in' || r.action !== 'ACCEPT' || (r.source !== undefined && !/^(?:0\.0\.0\.0\/0|::\/0)$/.test(r.source)))
     return [];
