@@ -98,3 +98,22 @@ test.each([
   const { text } = await h.as('full').call('check_health', { vmid: 100, check: ['G14'] });
   expect(text.includes('Guest agent enabled but not responding')).toBe(blamed);
 });
+
+test.each([
+  [{ proto: 'tcp', dport: '22' }, true],
+  [{ proto: 'tcp', dport: 'ssh' }, true],
+  [{ proto: '6', dport: '1:1024' }, true],
+  [{ proto: 'tcp' }, true],
+  [{ proto: 'tcp', dport: '80:443' }, false],
+  [{ proto: 'udp', dport: '1:500' }, false],
+])('a rule that accepts %j opens SSH to everyone: %s', async (ports, open) => {
+  change(/\/100\/firewall\/rules$/, () => [{ pos: 0, enable: 1, type: 'in', action: 'ACCEPT', ...ports }]);
+  const path = await ask('explain_firewall_path', { vmid: 100, source: '198.18.0.1', port: 22 });
+  expect(path).toContain(`tcp/22: ${open ? 'allowed' : 'blocked'}`);
+  expect((await ask('check_health', { vmid: 100, check: ['F12'] })).includes('PVE-F12')).toBe(open);
+});
+
+test('IPMI counts as an admin service over UDP', async () => {
+  change(/\/100\/firewall\/rules$/, () => [{ pos: 0, enable: 1, type: 'in', action: 'ACCEPT', proto: 'udp', dport: '600:700' }]);
+  expect(await ask('check_health', { vmid: 100, check: ['F12'] })).toContain('port 623 from anywhere');
+});

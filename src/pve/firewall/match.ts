@@ -198,7 +198,7 @@ const SERVICES: Readonly<Record<string, number>> = {
  * Compares a port range with a rule's ports, such as `22`, `80,443`, `8000:8100` or `https`. An unknown service name could be any
  * port.
  */
-function portsRelation(spec: string, low: number, high: number): Relation {
+export function portsRelation(spec: string, low: number, high: number): Relation {
   let touched = false;
   for (const part of spec.split(',')) {
     const [from = '', to = from] = part.trim().split(':');

@@ -1,5 +1,6 @@
 import { counted } from '../../../answer/units.ts';
 import { boolOf } from '../../../api/lenient.ts';
+import { portsRelation, protoName } from '../../firewall/match.ts';
 import { type FirewallOptions, type FirewallRule, levelEnabled, policies } from '../../firewall/read-rules.ts';
 import { type Check, CLUSTER, defineCheck, type Finding, onGuest, onNode, onObject, shortList, type Target } from '../check.ts';
 import type { FactData } from '../facts.ts';
@@ -19,19 +20,9 @@ const ADMIN_MACROS: ReadonlySet<string> = new Set([
   'Redis',
   'IPMI',
 ]);
-const ADMIN_PORTS: ReadonlySet<string> = new Set([
-  '22',
-  '23',
-  '445',
-  '3389',
-  '5900',
-  '8006',
-  '3128',
-  '3306',
-  '5432',
-  '6379',
-  '27017',
-  '623',
+const ADMIN_PORTS: ReadonlyMap<string, readonly number[]> = new Map([
+  ['tcp', [22, 23, 445, 623, 3128, 3306, 3389, 5432, 5900, 6379, 8006, 27017]],
+  ['udp', [623, 3389]],
 ]);
 
 /** Checks for disabled firewalls, ineffective rules and groups, and overly permissive rules. */
@@ -299,11 +290,13 @@ function openPorts(r: FirewallRule): readonly string[] {
   if (r.type !== 'in' || r.action !== 'ACCEPT' || (r.source !== undefined && !/^(?:0\.0\.0\.0\/0|::\/0)$/.test(r.source)))
     return [];
   if (r.macro !== undefined) return ADMIN_MACROS.has(r.macro) ? [r.macro] : [];
-  if (r.dport === undefined) return r.proto === undefined && r.iface === undefined ? ['everything'] : [];
-  return r.dport
-    .split(',')
-    .filter((port) => ADMIN_PORTS.has(port))
-    .map((port) => `port ${port}`);
+  const { proto, dport } = r;
+  const ports = ADMIN_PORTS.get(protoName(proto ?? 'tcp'));
+  if (ports === undefined) return [];
+  if (dport !== undefined)
+    return ports.filter((port) => portsRelation(dport, port, port) === 'inside').map((port) => `port ${port}`);
+  if (r.iface !== undefined) return [];
+  return [proto === undefined ? 'everything' : `all ${protoName(proto)} ports`];
 }
 
 /**
