@@ -117,3 +117,14 @@ test('IPMI counts as an admin service over UDP', async () => {
   change(/\/100\/firewall\/rules$/, () => [{ pos: 0, enable: 1, type: 'in', action: 'ACCEPT', proto: 'udp', dport: '600:700' }]);
   expect(await ask('check_health', { vmid: 100, check: ['F12'] })).toContain('port 623 from anywhere');
 });
+
+test.each([
+  ['get_metrics', { storage: 'old-smb' }],
+  ['check_capacity', { storage: 'old-smb' }],
+  ['list_storage_content', { storage: 'old-smb' }],
+  ['search_inventory', { depends_on: 'storage:old-smb' }],
+  ['search_inventory', { query: 'old-smb' }],
+  ['review_access', { on: 'old-smb' }],
+])('%s %j knows that a disabled storage exists', async (tool, args) => {
+  expect(await ask(tool, args)).toMatch(/old-smb.*disabled|permissions on \/storage\/old-smb/);
+});

@@ -8,6 +8,7 @@ import { defineTool } from '../../tool/define-tool.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { labelOf } from '../inventory/guest-names.ts';
 import { guestCoverage, type Inventory, readInventory } from '../inventory/read-inventory.ts';
+import { readDisabledStorages } from '../storage/read-storage.ts';
 import { ACCESS_LISTS, ACCESS_TABLES, type AccessList, accessList } from './access-lists.ts';
 import { accessFindings, administrators, factorOf, groupsText, type KnownObjects } from './access-review.ts';
 import { describeUseLevel } from './access-verbs.ts';
@@ -73,7 +74,7 @@ export const reviewAccess = defineTool({
     if (args.on === undefined && args.user === undefined && args.privilege === undefined)
       return review(call, data, gaps, inventory);
     if (args.user !== undefined && args.on === undefined) return reviewUser(args.user, data, gaps, call, inventory);
-    const path = objectPath(args.on ?? '/', inventory);
+    const path = await objectPath(call, args.on ?? '/', inventory);
     const guests = path.startsWith('/vms/') ? await guestCoverageAt(call, path, inventory) : NO_GAPS;
     const pools = await poolsOf(call, path, inventory);
     const all = mergeGaps(gaps, guests, pools.gaps);
@@ -265,7 +266,7 @@ function lacking(data: AccessData): string {
 }
 
 /** Resolves a vmid, an exact name or a path to an ACL path. */
-export function objectPath(on: string, inventory: Inventory): string {
+async function objectPath(call: Call, on: string, inventory: Inventory): Promise<string> {
   const given = on.trim();
   if (given.startsWith('/')) {
     const path = normalAclPath(given);
@@ -274,10 +275,11 @@ export function objectPath(on: string, inventory: Inventory): string {
   }
   const vmid = /^(?:(?:qemu|lxc|vm|ct)[/:])?(\d{3,9})$/i.exec(given)?.[1];
   if (vmid !== undefined) return `/vms/${vmid}`;
+  const storages = new Set([...inventory.storages.map((s) => s.storage), ...(await readDisabledStorages(call)).data]);
   const candidates = [
     ...inventory.guests.filter((g) => g.name === given).map((g) => `/vms/${g.vmid}`),
     ...inventory.nodes.filter((n) => n.node === given).map((n) => `/nodes/${n.node}`),
-    ...new Set(inventory.storages.filter((s) => s.storage === given).map((s) => `/storage/${s.storage}`)),
+    ...(storages.has(given) ? [`/storage/${given}`] : []),
     ...inventory.pools.filter((p) => p === given).map((p) => `/pool/${p}`),
   ];
   const [only, ...others] = candidates;
@@ -289,7 +291,7 @@ export function objectPath(on: string, inventory: Inventory): string {
   const names = [
     ...inventory.guests.flatMap((g) => g.name ?? []),
     ...inventory.nodes.map((n) => n.node),
-    ...inventory.storages.map((s) => s.storage),
+    ...storages,
     ...inventory.pools,
   ];
   throw noSuch('guest, node, storage or pool named', given, names, { coverage: 'unknown' });

@@ -2,8 +2,9 @@ import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { checkSegment } from '../../api/segments.ts';
 import { noSuch } from '../../tool/no-such.ts';
-import { type Inventory, isOnline, readInventory, storageCoverage } from '../inventory/read-inventory.ts';
+import { type Inventory, isOnline, readInventory } from '../inventory/read-inventory.ts';
 import { type GuestQuery, requireNode, requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';
+import { readDisabledStorages } from '../storage/read-storage.ts';
 import type { MetricsTarget } from './read-metrics.ts';
 
 /** Parameters that identify the guest, storage or node to measure. */
@@ -63,8 +64,13 @@ async function storageTarget(
   checkSegment('storage', storage);
   const rows = inventory.storages.filter((s) => s.storage === storage);
   if (rows.length === 0) {
+    const disabled = await readDisabledStorages(call);
+    if (disabled.data.includes(storage))
+      throw new ApiError('not-configured', `Storage ${storage} is disabled, so no metrics are recorded for it.`, {
+        hint: 'list_storage shows the state of all storages.',
+      });
     const names = inventory.storages.map((s) => s.storage);
-    throw noSuch('storage', storage, names, await storageCoverage(call));
+    throw noSuch('storage', storage, names, disabled);
   }
   if (node !== undefined) {
     requireOnlineNode(inventory, node);

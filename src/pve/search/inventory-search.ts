@@ -34,6 +34,7 @@ export interface Search {
   readonly inConfigs: boolean;
 }
 
+const NO_GUEST_FIELDS = { name: undefined, pool: undefined, tags: [] };
 const MAC = /^[0-9a-f]{2}(?:[:-][0-9a-f]{2}){2,5}$/;
 const VOLUME = /^[a-z][\w.-]*:\S|(?:vm|base|subvol)-\d+-/;
 
@@ -75,16 +76,29 @@ export function searchInventory(inventory: Inventory, search: Search): readonly 
       ...g.tags.map((tag) => [`tag ${tag}`, tag] as const),
     ]);
   }
-  const bare = { name: undefined, pool: undefined, tags: [] };
   for (const n of inventory.nodes)
-    add({ ...bare, kind: 'node', id: n.node, node: undefined, status: n.status }, [['name', n.node]]);
+    add({ ...NO_GUEST_FIELDS, kind: 'node', id: n.node, node: undefined, status: n.status }, [['name', n.node]]);
   for (const s of mergedStorages(inventory))
-    add({ ...bare, kind: 'storage', id: s.storage, node: s.nodes, status: s.status }, [['name', s.storage]]);
+    add({ ...NO_GUEST_FIELDS, kind: 'storage', id: s.storage, node: s.nodes, status: s.status }, [['name', s.storage]]);
   for (const pool of inventory.pools)
-    add({ ...bare, kind: 'pool', id: pool, node: undefined, status: undefined }, [['name', pool]]);
+    add({ ...NO_GUEST_FIELDS, kind: 'pool', id: pool, node: undefined, status: undefined }, [['name', pool]]);
   for (const [id, network] of mergedNetworks(inventory))
-    add({ ...bare, kind: 'network', id, node: network.nodes, status: network.status }, [['name', id]]);
+    add({ ...NO_GUEST_FIELDS, kind: 'network', id, node: network.nodes, status: network.status }, [['name', id]]);
   return findings;
+}
+
+export function searchDisabledStorages(names: readonly string[], { text }: Search): readonly Finding[] {
+  return names
+    .filter((id) => id.toLowerCase().includes(text))
+    .map((id) => ({
+      ...NO_GUEST_FIELDS,
+      kind: 'storage',
+      id,
+      node: undefined,
+      status: 'disabled',
+      match: ['name'],
+      rank: rankOf(id, text),
+    }));
 }
 
 function rankOf(value: string, text: string): 0 | 1 | 2 {

@@ -16,6 +16,7 @@ import {
 } from '../inventory/read-inventory.ts';
 import { namelessNote } from '../inventory/resolve.ts';
 import { type AddressSources, readAddressSources } from '../sdn/read-address-sources.ts';
+import { readDisabledStorages } from '../storage/read-storage.ts';
 import {
   type AddressEntry,
   type AddressQuery,
@@ -29,7 +30,15 @@ import {
   matchEntries,
   parseAddressQuery,
 } from './address-book.ts';
-import { type Finding, foundGuest, parseSearch, type Search, searchConfig, searchInventory } from './inventory-search.ts';
+import {
+  type Finding,
+  foundGuest,
+  parseSearch,
+  type Search,
+  searchConfig,
+  searchDisabledStorages,
+  searchInventory,
+} from './inventory-search.ts';
 import { type LiveAnswer, type LiveQuery, type LiveScan, queryableGuests, scanLive } from './live-scan.ts';
 
 /**
@@ -112,8 +121,13 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
     matched.push(...hits);
     return hits;
   };
+  const listed = searchInventory(inventory, search);
+  // Reading the disabled storages costs a round trip, so skip it if the search is evidently for something else.
+  const mayBeStorage = address === undefined && (listed.length === 0 || listed.some((f) => f.kind === 'storage'));
+  const disabled = mayBeStorage ? await readDisabledStorages(call) : undefined;
   const first = [
-    ...searchInventory(inventory, search),
+    ...listed,
+    ...searchDisabledStorages(disabled?.data ?? [], search),
     ...(sources === undefined ? [] : sourceFindings(match(entriesOfSources(sources.data)), inventory)),
   ];
   const named = new Set(first.map((f) => (f.kind === 'guest' ? f.id : '')));
@@ -138,6 +152,7 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
     gaps: mergeGaps(
       guests,
       storages,
+      disabled ?? NO_GAPS,
       // Guests on offline nodes have no name or state in the inventory, and their configurations and live data can't be read.
       readable.length < inventory.guests.length ? reportGaps(inventory) : NO_GAPS,
       sources ?? NO_GAPS,

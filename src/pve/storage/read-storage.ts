@@ -1,6 +1,6 @@
 import type { Call } from '../../api/call.ts';
 import { boolOf, byText, commaList, isRaw, listOf, propertiesOf, type Raw, textOf } from '../../api/lenient.ts';
-import type { Reading } from '../../api/reading.ts';
+import { type Reading, whole } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { type Inventory, type StorageRow, storageCoverage } from '../inventory/read-inventory.ts';
 
@@ -36,6 +36,12 @@ const ALWAYS_SHARED = new Set(['nfs', 'cifs', 'cephfs', 'rbd', 'pbs', 'iscsi', '
 export async function readStorageDefinitions(call: Call): Promise<Reading<readonly StorageDefinition[]>> {
   const [{ data }, coverage] = await Promise.all([call.get('/storage', {}), storageCoverage(call)]);
   return { data: parseStorageDefinitions(data), ...coverage };
+}
+
+/** Reads the names of disabled storages, which the inventory omits. If the read fails, the gaps say so. */
+export async function readDisabledStorages(call: Call): Promise<Reading<readonly string[]>> {
+  const { data = [], ...gaps } = await whole(() => readStorageDefinitions(call));
+  return { data: data.filter((s) => !s.enabled).map((s) => s.storage), ...gaps };
 }
 
 export function parseStorageDefinitions(data: unknown): readonly StorageDefinition[] {
