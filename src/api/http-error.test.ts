@@ -81,7 +81,7 @@ describe('interpreting error responses', () => {
       '/nodes/{node}/qemu/{vmid}/status/current',
       answer(595, 'Connection refused'),
       'node-unreachable',
-      /^Node pve1 refuses connections: its pveproxy is down/,
+      /^Node pve1 is refusing connections: its pveproxy is down/,
     ],
     [
       '596 of a node without TLS',

@@ -34,7 +34,7 @@ export function errorFromAnswer(
     const needs = missingPrivilege(apiMessage, path, params, release);
     return new ApiError(
       'forbidden',
-      needs === undefined ? `Not allowed: ${apiMessage || 'permission denied'}.` : 'This token lacks a privilege.',
+      needs === undefined ? `Not allowed: ${apiMessage || 'permission denied'}.` : 'This token lacks a required privilege.',
       {
         ...detail,
         needs,
@@ -135,7 +135,7 @@ function proxyError(
   if (/\bSSL\b/.test(apiMessage))
     return unreachable(`Node ${node} does not speak TLS on its API port${why}.`, restartProxyHint(node));
   if (/refused/i.test(apiMessage))
-    return unreachable(`Node ${node} refuses connections: its pveproxy is down${why}.`, restartProxyHint(node));
+    return unreachable(`Node ${node} is refusing connections: its pveproxy is down${why}.`, restartProxyHint(node));
   if (detail.status === 595) return unreachable(`Node ${node} can't be reached from ${host}${why}.`);
   return new ApiError('timeout', `Node ${node} did not respond in time (via ${host})${why}.`, detail);
 }

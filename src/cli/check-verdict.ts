@@ -28,7 +28,7 @@ export function verdictOf(report: ClusterReport): Verdict {
   if (report.access === undefined) reasons.push("the token's privileges could not be read");
   const lacking = report.access?.areas.filter((a) => a.lacks.length > 0).map((a) => a.area) ?? [];
   if (lacking.length > 0) reasons.push(`the token can't see all of: ${lacking.join(', ')}`);
-  const unneeded = report.access?.excess.filter((e) => e.effect === 'changes' && !e.justified) ?? [];
+  const unneeded = report.access?.excess.filter((e) => e.effect === 'write' && !e.justified) ?? [];
   if (unneeded.length > 0) {
     reasons.push(`the token holds ${unneeded.length} ${unneeded.length === 1 ? 'privilege' : 'privileges'} that no tool needs`);
   }

@@ -30,7 +30,7 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
     .option('--config <path>', 'JSON file with one or more clusters')
     .option('--cluster <name>', 'only this configured cluster')
     .addOption(new Option('--demo [token]', 'check the demo cluster, with one of its tokens').choices(ROLES).preset('auditor'))
-    .option('--fault <name>', 'with --demo: simulate an outage; --fault list shows all names')
+    .option('--fault <name>', 'with --demo: simulate an outage; --fault list shows the choices')
     .addHelpText(
       'after',
       '\nExit codes: 0 all good; 1 the token sees too little or can do too much, or a request failed; 2 invalid settings; 3 no answer, or the token was refused.',
@@ -44,7 +44,7 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
     .command('demo')
     .description('Start the demo cluster, ask the real server six questions about it, and show the answers.')
     .option('--full', 'show whole answers, not just their first lines')
-    .option('--fault <name>', 'simulate an outage; --fault list shows all names')
+    .option('--fault <name>', 'simulate an outage; --fault list shows the choices')
     .action(async (flags: DemoFlags) => {
       const { runDemo } = await import('./demo.ts');
       code = await runDemo(flags);

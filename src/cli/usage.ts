@@ -10,16 +10,16 @@ Flags:
   --settings FILE     read the settings from this file (also: --env-file); without it, no settings file is read
   --config FILE       JSON file with one or more clusters
   --toolsets LIST     tools to offer: default, all, or names separated by commas
-  --output FORM       text (default) or structured; --structured is short for the latter
+  --output FORMAT     text (default) or structured; --structured is short for the latter
   --audit-log FILE    write one JSON line per call; - is standard error, the default with --http
   --demo              use the demo cluster; needs no settings
-  --fault NAME        with --demo: simulate an outage; --fault list shows all names
+  --fault NAME        with --demo: simulate an outage; --fault list shows the choices
   --version, --help
 
-With --http [HOST:PORT] (default 127.0.0.1:8765), served at /mcp, one of these sets who can connect:
+--http [HOST:PORT] (default 127.0.0.1:8765) serves at /mcp. Choose who can connect with one of these:
   --auth-file FILE            callers and the hashes of their tokens (see mcp-proxmox http-token)
   --trust-proxy-header NAME   take the caller's name from this header, set by a proxy at --trusted-proxy ADDRESS
-  --no-auth                   anybody; on a loopback address only
+  --no-auth                   no authentication; loopback addresses only
 and, if needed:
   --allowed-host NAME, --allowed-origin ORIGIN, --tls-cert FILE --tls-key FILE
   --caller-proxmox-token      callers can send their own Proxmox token (X-Proxmox-Token)

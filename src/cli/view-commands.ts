@@ -6,7 +6,7 @@ import type { ViewFlags } from './view.ts';
 function withClusterOptions(command: Command): Command {
   return command
     .option('--demo', 'use the demo cluster; needs no settings')
-    .option('--fault <name>', 'with --demo: simulate an outage; --fault list shows all names')
+    .option('--fault <name>', 'with --demo: simulate an outage; --fault list shows the choices')
     .option('--settings <path>', 'read the settings from this file')
     .option('--config <path>', 'JSON file with one or more clusters')
     .option('--cluster <name>', 'which cluster, if several are configured');

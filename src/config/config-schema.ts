@@ -31,7 +31,7 @@ export const clusterSchema = z
       .max(TIMEOUT_SECONDS.max)
       .optional()
       .describe(`Timeout per request in seconds; ${TIMEOUT_SECONDS.default} by default.`),
-    toolsets: toolsets.optional().describe('Toolsets available for this cluster; by default all enabled ones.'),
+    toolsets: toolsets.optional().describe('Toolsets available for this cluster; defaults to all enabled toolsets.'),
   })
   .meta({
     // Only used by editors that validate against the JSON Schema. The loader enforces this rule itself and reports the conflicting

@@ -21,7 +21,7 @@ export const guest = {
 };
 
 /** Replaces `vmid` in tools that accept several guests. */
-export const vmids = z.array(guestId).min(1).max(30).describe('One or more ids').optional();
+export const vmids = z.array(guestId).min(1).max(30).describe('One or more VMIDs').optional();
 
 /** Paging parameters shared by all list tools. */
 export const paging = {

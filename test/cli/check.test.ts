@@ -135,7 +135,7 @@ describe("check, with each of the embedded cluster's tokens", () => {
   it('backup-one: lists the extra privileges, their paths and what they reveal', async () => {
     const { code, stdout } = await check(envOf('backup-one'));
     expect(area(stdout, 'backups')).toMatch(/^backups all only \/vms\/\d+; only \/storage\/\S+; optional: VM\.Backup/);
-    expect(stdout).toMatch(/changes +on \/storage\/\S+, \/vms\/\d+ +Datastore\.AllocateSpace, VM\.Backup \(shows/);
+    expect(stdout).toMatch(/write +on \/storage\/\S+, \/vms\/\d+ +Datastore\.AllocateSpace, VM\.Backup \(shows/);
     expect(code).toBe(0);
   });
 
@@ -144,7 +144,7 @@ describe("check, with each of the embedded cluster's tokens", () => {
     expect(area(stdout, 'logs')).toBe('logs all');
     expect(area(stdout, 'backups')).toBe('backups all');
     expect(stdout).not.toContain('MCPLogView');
-    expect(stdout).toMatch(/reads +on \/ +Sys\.Syslog \(shows/);
+    expect(stdout).toMatch(/read +on \/ +Sys\.Syslog \(shows/);
     expect(code).toBe(0);
   });
 

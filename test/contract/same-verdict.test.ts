@@ -64,7 +64,7 @@ test('a certificate with 29.8 days left expires within 30 days', async () => {
   const notafter = Math.round(h.demo.world.now / 1000 + 29.8 * 86_400);
   change(/\/certificates\/info$/, (rows) => rows.map((row) => ({ ...row, notafter })));
   expect(await findings('C01')).toContain('PVE-C01');
-  expect(await ask('list_certificates')).toMatch(/; \d+ with at most 30 days left/);
+  expect(await ask('list_certificates')).toMatch(/; \d+ expiring within 30 days/);
 });
 
 test('HA needs no master if all its resources are ignored', async () => {
@@ -84,7 +84,7 @@ test.each([
   const own = await openHarness({ demo: h.demo, settings: { health } });
   expect((await own.call('check_health', { check: ['C01'] })).text.includes('PVE-C01')).toBe(soon);
   expect((await own.call('list_certificates')).text).toContain(
-    soon ? `at most ${days} days left` : `none expires within ${days} days`,
+    soon ? `expiring within ${days} days` : `none expires within ${days} days`,
   );
   await own.close();
 });

@@ -20,11 +20,11 @@ afterAll(() => auditor.close());
 
 it('docs/recipes.md shows questions, calls and real answers', async () => {
   const page = [
-    '<!-- Generated: `npm run docs` writes this page, and a test compares it with what the embedded cluster answers. -->',
+    '<!-- Generated: `npm run docs` writes this page, and a test compares it with answers from the demo cluster. -->',
     '# Questions and answers',
     '',
     'What to ask, the call that answers it, and the first lines of a real answer. An assistant picks the calls itself; to try one in a',
-    'shell, add `--demo`. The demo cluster has a dead node and other problems on purpose.',
+    'shell, add `--demo`. The demo cluster deliberately has a dead node and other problems.',
   ];
   for (const [chapter, list] of Object.entries(recipes(failed))) {
     page.push('', `## ${chapter}`);

@@ -36,7 +36,7 @@ export function toolPage(tool: Tool, shown: readonly Shown[]): string {
     '| --- | --- | --- |',
     ...readsOf(tool).map((path) => {
       const { needs, needsBefore9: before, since, rows } = endpointSpec(path);
-      const releases = before ? ` (before 9.0: ${privileges(before)})` : since === undefined ? '' : ` (from ${since})`;
+      const releases = before ? ` (before 9.0: ${privileges(before)})` : since === undefined ? '' : ` (${since} and later)`;
       const refused = /^(.*), otherwise refused$/.exec(rows ?? '')?.[1];
       // A requirement such as `Sys.Audit on /access for other users` applies only to some requests.
       const needed = refused === undefined || refused.includes(' for ') ? [needText(needs), refused] : [refused];

@@ -40,14 +40,14 @@ export function healthChecksPage(checks: readonly Check[]): string {
     '',
     '`on` is the node, guest, storage or other name that the finding shows; without it, the check is ignored everywhere.',
     '',
-    'The file replaces the connection lines of your settings file. Only the secret stays there, together with the path of the new file:',
+    'This file now defines the connection, so your settings file only needs its path and the token secret:',
     '',
     '```ini',
     'PROXMOX_CONFIG=mcp-proxmox.json',
-    'PROXMOX_TOKEN_SECRET=the UUID of the token',
+    'PROXMOX_TOKEN_SECRET=the token secret (a UUID)',
     '```',
     '',
-    '[All fields](settings.md#the-configuration-file), including fingerprints instead of the CA.',
+    '[All fields](settings.md#the-configuration-file), including how to use fingerprints instead of a CA.',
     '',
     'The first line of the answer counts accepted findings; `ignored=true` shows them with their reasons. An unknown threshold name stops the server from starting.',
     '',
@@ -56,7 +56,7 @@ export function healthChecksPage(checks: readonly Check[]): string {
     lines.push(
       `## ${area}`,
       '',
-      '| id | severity | finding | why it matters | limits | needs |',
+      '| id | severity | finding | why it matters | thresholds | needs |',
       '| --- | --- | --- | --- | --- | --- |',
     );
     for (const c of checks.filter((check) => check.area === area)) {
@@ -65,7 +65,7 @@ export function healthChecksPage(checks: readonly Check[]): string {
     }
     lines.push('');
   }
-  lines.push('## Limits', '', '| name | default | about |', '| --- | --- | --- |');
+  lines.push('## Thresholds', '', '| name | default | applies to |', '| --- | --- | --- |');
   for (const [name, threshold] of Object.entries(HEALTH_THRESHOLDS)) {
     lines.push(
       `| \`${name}\` | ${threshold.default}${threshold.unit === '%' ? '%' : threshold.unit === '' ? '' : ` ${threshold.unit}`} | ${threshold.about} |`,
@@ -82,13 +82,12 @@ export function healthChecksPage(checks: readonly Check[]): string {
     "A deep check of many guests spans several pages. Checks that need `all guests` compare guests with each other, so they can't run on",
     'one page of guests; the answer says how to run them with `check=`. Checks that need `all nodes` are skipped if you pass `node` or `vmid`.',
     '',
-    '| facts | requests per cluster | per node | per guest | |',
+    '| data | requests per cluster | per node | per guest | |',
     '| --- | --- | --- | --- | --- |',
   );
   for (const { what, cluster, node, guest, deep } of new Set(FACT_NAMES.flatMap((name) => withSources(entryOf(name)))))
     if (what !== undefined)
       lines.push(`| ${what} | ${cluster ?? ''} | ${node ?? ''} | ${guest ?? ''} | ${deep === true ? 'deep' : ''} |`);
-  lines.push('', 'Each unusual replication schedule costs one more request, up to five in total.');
   return `${lines.join('\n')}\n`;
 }
 

@@ -25,7 +25,7 @@ export function settingsPage(envExample: string): string {
     '## The configuration file',
     '',
     'Use a configuration file for [several clusters](clusters.md), or to [accept findings](health-checks.md#accepting-findings-changing-thresholds) from the health check.',
-    'Editors can check it against [its schema](schema/config.json).',
+    'Your editor can validate it against [its schema](schema/config.json).',
     '',
     '| field | meaning |',
     '| --- | --- |',

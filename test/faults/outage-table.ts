@@ -92,7 +92,7 @@ export const TABLE: readonly Row[] = [
     outage: 'node-refuses',
     entries: ['pve1'],
     culprit: SILENT,
-    lines: [[...STATUS, /^pve2 is not responding\. .*Node pve2 refuses connections/s]],
+    lines: [[...STATUS, /^pve2 is not responding\. .*Node pve2 is refusing connections/s]],
   },
   {
     outage: 'node-without-tls',

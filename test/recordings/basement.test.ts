@@ -256,7 +256,7 @@ it("answers to a token that sees two guests don't claim to cover all guests", ()
 
 describe('as saver, who can see two guests and a storage', () => {
   it('checks that could not be run are not reported as passed', () => {
-    expect(answer('saver', 'check_health', { area: ['backups'] })).toMatch(/^None of 14 checks could be run$/m);
+    expect(answer('saver', 'check_health', { area: ['backups'] })).toMatch(/^None of the 14 checks could be run$/m);
   });
 
   it('data that needs another privilege is reported as hidden', () => {
@@ -268,8 +268,8 @@ describe('as saver, who can see two guests and a storage', () => {
 
 describe('data that only an administrator can see is reported as hidden for an auditor', () => {
   it.each([
-    ['check_health', { deep: true }, /PVE-B11.*only 1041 B/, /^Hidden: data for checks B09-B11: needs VM\.Backup/m],
-    ['get_guest', { vmid: 401 }, /only 1041 B/, /newest backup found: [^;]*size and verification hidden/],
+    ['check_health', { deep: true }, /PVE-B11.*only 1041 bytes/, /^Hidden: data for checks B09-B11: needs VM\.Backup/m],
+    ['get_guest', { vmid: 401 }, /only 1041 bytes/, /newest backup found: [^;]*size and verification hidden/],
     ['get_guest', { vmid: 305 }, /CAN'T START/, /^Hidden: whether its disks exist: needs VM\.Config\.Disk on \/vms\/305/m],
   ])('%s %j', (tool, args, found, hidden) => {
     expect(answer('admin', tool, args)).toMatch(found);
@@ -290,7 +290,7 @@ describe('a token with privileges on individual guests', () => {
   });
 
   it('does not see backups of hidden guests as orphans', () => {
-    expect(answer('saver', 'check_backup_coverage')).toContain('backups of 2 VMIDs without a guest');
+    expect(answer('saver', 'check_backup_coverage')).toContain('backups of 2 VMIDs with no matching guest');
     expect(
       tableOf(answer('saver', 'check_backup_coverage'), 'orphans')
         .map((row) => row['vmid'])

@@ -68,7 +68,7 @@ it('the timeline includes failed tasks that appear only in the cluster log', () 
 });
 
 it('a guest agent is not blamed when its node is unreachable', () => {
-  expect(answer('full', 'check_health', { deep: true })).not.toMatch(/104.*guest agent/);
+  expect(answer('full', 'check_health', { deep: true })).not.toMatch(/104.*guest agent/i);
 });
 
 it("a guest on an offline node isn't reported as lost if the backup server can't be read", () => {

@@ -52,7 +52,7 @@ describe('questions about the recorded cluster', () => {
     }
     // The answer must show that this storage is reachable from pve2 but not from pve1.
     expect(rows.find((r) => r['storage'] === 'nfs-media')).toMatchObject({ state: 'available', unreachable_from: 'pve1' });
-    expect(text).toContain('not reachable from every node');
+    expect(text).toContain('unreachable from some nodes');
     expect(rows.filter((r) => r['storage'] === 'ceph-rbd')).toHaveLength(1);
     expect(new Set(rows.filter((r) => r['storage'] === 'smb-share').map((r) => r['state']))).toEqual(new Set(['disabled']));
   });

@@ -50,8 +50,8 @@ mcp-proxmox call <tool> --help  shows a tool's parameters
 Flags:
   --json JSON        all parameters as one JSON object; - reads it from standard input
   --demo             use the demo cluster; needs no settings
-  --fault NAME       with --demo: simulate an outage; --fault list shows all names
-  --output FORM      text (default) or json
+  --fault NAME       with --demo: simulate an outage; --fault list shows the choices
+  --output FORMAT    text (default) or json
   --toolsets LIST    default, all, or names separated by commas
   --settings PATH    read the settings from this file (also: --env-file)
   --config PATH      JSON file with one or more clusters

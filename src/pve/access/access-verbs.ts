@@ -85,9 +85,9 @@ export function levelOf(privileges: Iterable<string>): Level | undefined {
   let level: Level | undefined;
   for (const privilege of privileges) {
     if (ADMINISTERS.has(privilege)) return 'can administer';
-    const effect = privilege.endsWith('.Audit') ? 'reads' : effectOf(privilege);
-    if (effect === 'changes') level = 'can make changes';
-    else if (effect === 'uses' && level !== 'can make changes') level = 'can use';
+    const effect = privilege.endsWith('.Audit') ? 'read' : effectOf(privilege);
+    if (effect === 'write') level = 'can make changes';
+    else if (effect === 'use' && level !== 'can make changes') level = 'can use';
     else level ??= 'read-only';
   }
   return level;
@@ -102,5 +102,5 @@ export const LEVEL_RANK: Readonly<Record<Level, number>> = {
 
 /** Spells out the `can use` level: `can use mappings and use networks`. */
 export function describeUseLevel(privileges: Iterable<string>): string {
-  return `can ${verbsOf([...privileges].filter((p) => effectOf(p) === 'uses')).join(' and ')}`;
+  return `can ${verbsOf([...privileges].filter((p) => effectOf(p) === 'use')).join(' and ')}`;
 }

@@ -58,14 +58,14 @@ describe('check_token_access', () => {
   it('noacl: sees no areas, and is shown the commands to grant them all', async () => {
     const { text, requests } = await as('noacl');
     expect(text.split('\n')[0]).toBe(
-      'mcp@pve!noacl has full visibility in 0 of the 11 areas that PVEAuditor covers; logs and updates need more than PVEAuditor; it has no privileges',
+      'mcp@pve!noacl has full visibility into 0 of the 11 areas that PVEAuditor covers; logs and updates need more than PVEAuditor; it has no privileges',
     );
     expect(row(text, 'guests')).toEqual(expect.arrayContaining(['guests', 'none', 'VM.Audit on /vms']));
     expect(text).toContain(
       "everything that PVEAuditor shows\tcore\tpveum acl modify / --tokens 'mcp@pve!noacl' --roles PVEAuditor",
     );
     expect(text).toContain("everything that PVEAuditor shows\tcore\tpveum acl modify / --users 'mcp@pve' --roles PVEAuditor");
-    expect(text).toContain("The token can't read its own expiry and privilege separation");
+    expect(text).toContain("The token can't read its own expiry date or privilege separation setting");
     expect(requests).toBeLessThanOrEqual(15);
   });
 

@@ -33,7 +33,7 @@ export const checkTokenAccess = defineTool({
     }),
     excess: table({
       privilege: text(),
-      allows: text('reads, uses (only together with other privileges) or changes'),
+      allows: text('read, write, or use (only together with other privileges)'),
       paths: list(),
       needed_for: list(),
     }),
@@ -106,7 +106,9 @@ function notesOf(access: TokenAccess, grants: readonly Grant[]): readonly string
       'This token sees only part of the cluster, which may be intended. A role on / or /vms would let it see every guest.',
     );
   if (access.owner === undefined)
-    notes.push("The token can't read its own expiry and privilege separation: that needs Sys.Audit on /access/groups.");
+    notes.push(
+      "The token can't read its own expiry date or privilege separation setting: that needs Sys.Audit on /access/groups.",
+    );
   if (grants.length > 0) notes.push('The commands are for an administrator to run. This server changes nothing.');
   return [...new Set(notes)];
 }

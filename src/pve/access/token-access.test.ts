@@ -112,9 +112,9 @@ describe('excessOf', () => {
   });
 
   it('treats an unknown privilege as one that allows changes', () => {
-    expect(effectOf('VM.Teleport')).toBe('changes');
+    expect(effectOf('VM.Teleport')).toBe('write');
     expect(excessOf(parsePermissions({ '/': { 'VM.Teleport': 1 } }), NINE)).toMatchObject([
-      { effect: 'changes', justified: false },
+      { effect: 'write', justified: false },
     ]);
   });
 });

@@ -47,7 +47,7 @@ export function assessToken(facts: TokenFacts): TokenAccess {
   const [user = facts.identity, name = ''] = facts.identity.split('!');
   const areas = areasOf(facts.release).map((area) => areaAccess(area, facts));
   const excess = excessOf(facts.permissions, facts.release);
-  const unneeded = excess.some((e) => e.effect === 'changes' && !e.justified);
+  const unneeded = excess.some((e) => e.effect === 'write' && !e.justified);
   return {
     identity: { id: facts.identity, user, name },
     release: facts.release,
@@ -55,7 +55,7 @@ export function assessToken(facts: TokenFacts): TokenAccess {
     areas,
     excess,
     holdsAny: [...facts.permissions.values()].some((held) => held.size > 0),
-    canWrite: excess.some((e) => e.effect === 'changes'),
+    canWrite: excess.some((e) => e.effect === 'write'),
     grants: grantsFor(areas, facts),
     good: !unneeded && areas.every((a) => a.lacks.length === 0),
   };
@@ -105,7 +105,7 @@ export function excessOf(permissions: ReadonlyMap<string, HeldPrivileges>, relea
       justified: opened.some((r) => r.kind === 'optional'),
     };
   });
-  const rank: Readonly<Record<Effect, number>> = { changes: 0, uses: 1, reads: 2 };
+  const rank: Readonly<Record<Effect, number>> = { write: 0, use: 1, read: 2 };
   return found.sort((a, b) => rank[a.effect] - rank[b.effect] || byText(a.privilege, b.privilege));
 }
 

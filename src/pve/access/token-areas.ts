@@ -88,8 +88,8 @@ export function areasOf(release: Release): readonly Area[] {
       reads: [
         core('backups and their age', 'Datastore.Audit', '/storage'),
         core('backup jobs and guests without one', 'Sys.Audit', '/', 'path'),
-        further('optional', 'size, notes and verification of backups', 'VM.Backup', '/vms'),
-        further('optional', 'size, notes and verification of backups', 'Datastore.AllocateSpace', '/storage'),
+        further('optional', 'backup size, notes and verification state', 'VM.Backup', '/vms'),
+        further('optional', 'backup size, notes and verification state', 'Datastore.AllocateSpace', '/storage'),
       ],
     },
     {
@@ -132,14 +132,14 @@ const READ_ONLY_PRIVILEGES: ReadonlySet<string> = new Set(['Sys.Syslog', 'VM.Gue
 const DEPENDENT_PRIVILEGES: ReadonlySet<string> = new Set(['SDN.Use', 'Mapping.Use']);
 
 /**
- * What a non-audit privilege allows: `reads` reveals more than configuration and state, `uses` allows changes only in combination
- * with another privilege, and `changes` is everything else. Unknown privileges from later releases count as `changes`.
+ * What a non-audit privilege allows: `read` reveals more than configuration and state, `use` allows changes only in combination
+ * with another privilege, and `write` is everything else. Unknown privileges from later releases count as `write`.
  */
-export type Effect = 'reads' | 'uses' | 'changes';
+export type Effect = 'read' | 'use' | 'write';
 
 export function effectOf(privilege: string): Effect {
-  if (READ_ONLY_PRIVILEGES.has(privilege)) return 'reads';
-  return DEPENDENT_PRIVILEGES.has(privilege) ? 'uses' : 'changes';
+  if (READ_ONLY_PRIVILEGES.has(privilege)) return 'read';
+  return DEPENDENT_PRIVILEGES.has(privilege) ? 'use' : 'write';
 }
 
 /**

@@ -45,7 +45,7 @@ export function tokenHeadline(access: TokenAccess): string {
   const sees =
     whole === core.length
       ? `sees all ${core.length} areas that PVEAuditor covers`
-      : `has full visibility in ${whole} of the ${core.length} areas that PVEAuditor covers`;
+      : `has full visibility into ${whole} of the ${core.length} areas that PVEAuditor covers`;
   const others = access.areas.filter((a) => !isCore(a) && a.sees !== 'all').map((a) => a.area);
   const more = others.length === 0 ? '' : `; ${others.join(' and ')} need more than PVEAuditor`;
   return `${access.identity.id} ${sees}${more}; ${writeText(access)}`;
@@ -53,7 +53,7 @@ export function tokenHeadline(access: TokenAccess): string {
 
 /** Describes whether the token's privileges allow changes. */
 export function writeText(access: TokenAccess): string {
-  const changing = access.excess.filter((e) => e.effect === 'changes');
+  const changing = access.excess.filter((e) => e.effect === 'write');
   if (changing.length > 0) return `${changing.length} of its privileges ${changing.length === 1 ? 'allows' : 'allow'} changes`;
   if (access.excess.length > 0) return "it can't write";
   return access.holdsAny ? "it holds only audit privileges and can't write" : 'it has no privileges';

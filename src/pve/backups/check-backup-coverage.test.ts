@@ -83,7 +83,7 @@ describe('check_backup_coverage', () => {
     expect(full.rows.find((r) => r['vmid'] === '220')).toMatchObject({
       state: 'stale',
       backup_on: 'local',
-      issues: expect.stringMatching(/^newest backup unusable: only 161 B \(backup-dir, \d{4}-\d\d-\d\dT\d\d:\d\dZ\)$/),
+      issues: expect.stringMatching(/^newest backup unusable: only 161 bytes \(backup-dir, \d{4}-\d\d-\d\dT\d\d:\d\dZ\)$/),
     });
     expect(full.rows.find((r) => r['vmid'] === '200')?.['issues']).toContain('failed verification');
     const auditor = await as('auditor');
@@ -140,7 +140,7 @@ describe('check_backup_coverage', () => {
       const { text } = await other.call('check_backup_coverage', { vmid: 122 });
       expect(guestsOf(text)[0]).toMatchObject({
         state: 'unreachable',
-        issues: expect.stringMatching(/^backup storage pbs-main can't be read for guests on pve2/),
+        issues: expect.stringMatching(/^backup storage pbs-main can't be read from pve2/),
       });
       expect(text).toContain('Problem:');
     } finally {

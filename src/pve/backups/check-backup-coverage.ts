@@ -72,7 +72,7 @@ export const checkBackupCoverage = defineTool({
   title: 'Backup coverage',
   toolset: 'backups',
   description:
-    'Is everything backed up? Shows which VMs are not backed up, or have only an old or incomplete backup: in no backup job, last backup failed or too old, disks left out. Worst first. Also finds backups of deleted guests.',
+    'Is everything backed up? Shows which VMs are not backed up, or have only an old or incomplete backup: no backup job, last backup failed or too old, disks left out. Worst first. Also finds backups of deleted guests.',
   searchHint: 'backups backed up last recent missing not without restore unprotected failed old pbs vzdump vm vms guests',
   params: {
     state: z.enum(COVERAGE_STATES).optional(),
@@ -273,7 +273,7 @@ function headlineOf({ covered, visible, asked, soFar, orphans }: HeadlineFacts):
   const vmids = new Set(orphans.map(({ vmid }) => vmid)).size;
   const orphanClause = orphans.some(({ label }) => label === '(deleted or hidden)')
     ? 'whose guest is deleted or hidden'
-    : 'without a guest';
+    : 'with no matching guest';
   const left = vmids === 0 ? '' : `; backups of ${counted(vmids, 'VMID')} ${orphanClause}`;
   const states = counts.length === 0 ? '' : `: ${counts.join(', ')}`;
   return `${soFar ? 'On this page: ' : ''}${counted(judged.length, `${visible}guest`)}${states}${disks}${left}`;
@@ -333,7 +333,7 @@ function notesOf({ templates, everywhere, scan, orphans, maxAge }: NoteFacts): r
   if (servers !== '' && !scan.continued)
     notes.push(`On ${servers}, this token sees only the backups of visible guests, not those of deleted guests.`);
   const shared = orphans.some((o) => everywhere.places.some((p) => p.storage === o.storage && p.node === undefined));
-  if (shared) notes.push('On shared storage, backups without a guest may belong to another cluster.');
+  if (shared) notes.push('On shared storage, backups with no matching guest may belong to another cluster.');
   if (orphans.some(({ label }) => label === '(deleted or hidden)'))
     notes.push("Guests that this token can't see look like deleted guests.");
   return notes;

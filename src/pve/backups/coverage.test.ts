@@ -207,7 +207,7 @@ describe('details', () => {
       ],
     });
     expect(c.issues).toEqual([
-      'newest backup unusable: only 161 B (dir, 2033-05-18T02:33Z)',
+      'newest backup unusable: only 161 bytes (dir, 2033-05-18T02:33Z)',
       '2 older backups unusable: failed verification (pbs, 2033-05-18T01:33Z)',
     ]);
     expect(c).toMatchObject({ state: 'covered', count: 4, last: { time: NOW - 5 * H } });
@@ -280,7 +280,7 @@ test('a backup is bad if it failed verification or is too small', () => {
   expect(flawOf(backup(1, { verification: 'none' }))).toBeUndefined();
   expect(flawOf(backup(1, { verification: 'failed' }))).toBe('failed verification');
   expect(flawOf(backup(1, { type: 'qemu', size: 2_000 }))).toBeUndefined();
-  expect(flawOf(backup(1, { type: 'lxc', size: 2_000 }))).toBe('only 2000 B');
+  expect(flawOf(backup(1, { type: 'lxc', size: 2_000 }))).toBe('only 2000 bytes');
 });
 
 describe('orphans', () => {

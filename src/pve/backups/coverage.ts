@@ -264,7 +264,7 @@ function isAllRead(guest: Guest, { allStorages, server, everywhere }: BackupFact
 
 function targetIssue({ storage, state, needs }: Target, { node }: Guest): readonly string[] {
   if (state === 'hidden') return [`backups on ${storage} not visible${needs === undefined ? '' : `: needs ${needs}`}`];
-  if (state === 'unreachable') return [`backup storage ${storage} can't be read for guests on ${node}`];
+  if (state === 'unreachable') return [`backup storage ${storage} can't be read from ${node}`];
   if (state === 'unasked') return [`${storage} was not checked`];
   if (state === 'disabled') return [`backup storage ${storage} is disabled`];
   return state === 'missing' ? [`backup storage ${storage} does not exist`] : [];

@@ -95,7 +95,7 @@ export const getCephStatus = defineTool({
     const [problem] = status.problems;
     // If nothing could be read, this must be an error: an empty answer would look as if all were well.
     if (data === undefined && flags.data === undefined && versions.data === undefined && problem !== undefined)
-      throw errorOf(problem, 'Ceph');
+      throw errorOf(problem, 'Ceph status');
     const nodes = likelyNodes(data?.monitors ?? [], inventory);
     const read = <T>(section: Section, reader: (c: Call, n: readonly string[]) => Promise<CephReading<T>>) =>
       wants(section) ? present(section, () => reader(call, nodes)) : NOTHING;

@@ -77,7 +77,7 @@ describe('explain_firewall_path', () => {
       ['0.2', 'off', ''],
       ['1', 'match', 'yes'],
     ]);
-    expect(text).toContain('Ignored, because link_down is set: net1.');
+    expect(text).toContain('Disconnected interfaces (link_down) were ignored: net1.');
     expect(text).toContain('Not checked: firewalls inside guests');
   });
 
@@ -91,8 +91,7 @@ describe('explain_firewall_path', () => {
   });
 
   test('a scoped token gets a verdict only where the datacenter firewall does not matter', async () => {
-    const hidden =
-      'Hidden: the datacenter firewall: whether it is on, security groups, aliases and IP sets: needs Sys.Audit on /';
+    const hidden = "Hidden: the datacenter firewall's status, security groups, aliases and IP sets: needs Sys.Audit on /";
     const group = await ask({ source: '203.0.113.9', vmid: 100, port: 443 }, 'scoped');
     expect(recordOf(group.text, 'verdict')).toMatchObject({
       verdict: 'unknown',

@@ -183,8 +183,8 @@ function notesOf(question: PathQuestion, path: TracedPath): readonly string[] {
   ];
   if (question.proto === 'icmp') notes.push('For ICMP, only ping (echo request) is checked.');
   if (question.target.status !== 'running')
-    notes.push(`The guest's status is ${question.target.status}; the verdict applies while it is running.`);
-  if (path.unplugged.length > 0) notes.push(`Ignored, because link_down is set: ${path.unplugged.join(', ')}.`);
+    notes.push(`The guest's status is ${question.target.status}; the verdict applies once it is running.`);
+  if (path.unplugged.length > 0) notes.push(`Disconnected interfaces (link_down) were ignored: ${path.unplugged.join(', ')}.`);
   if (path.family === 4 && 'guest' in question.source)
     notes.push('Only IPv4 was checked. For IPv6, give an IPv6 address as source.');
   return notes;

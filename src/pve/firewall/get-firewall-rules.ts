@@ -55,7 +55,7 @@ export const getFirewallRules = defineTool({
   params: {
     scope: z
       .enum(['cluster', 'node', 'guest', 'vnet'])
-      .describe('Default: the guest, VNet or node given, else cluster')
+      .describe('Default: the given guest, VNet or node; otherwise cluster')
       .optional(),
     ...guest,
     node: node.optional(),

@@ -110,7 +110,7 @@ function patternOf(pattern: Partial<MacroPattern>, packet: Packet): RuleMatch {
       ? MATCH
       : { result: 'ignored', why: 'the firewall skips it: ports without a protocol' };
   }
-  if (protoName(proto) !== packet.proto) return { result: 'no-match', why: `only ${protoName(proto)}` };
+  if (protoName(proto) !== packet.proto) return { result: 'no-match', why: `only matches ${protoName(proto)}` };
   const port =
     dport === undefined || packet.port === undefined
       ? dport === undefined

@@ -328,7 +328,7 @@ function settle(
   return {
     level: chain.level,
     outcome: 'unknown',
-    by: `${why}; if ${against.length === 1 ? "that rule doesn't" : "those rules don't"} match, ${where} decides`,
+    by: `${why}; if ${against.length === 1 ? "that rule doesn't" : "those rules don't"} match, ${where} applies`,
     steps: all.map((s) => ({ ...s, decides: false })),
   };
 }

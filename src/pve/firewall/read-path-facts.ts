@@ -92,7 +92,7 @@ async function readDatacenter(call: Call): Promise<Reading<Datacenter>> {
   if (!(await call.rights.has('Sys.Audit', '/'))) {
     const hidden = [
       {
-        what: 'the datacenter firewall: whether it is on, security groups, aliases and IP sets',
+        what: "the datacenter firewall's status, security groups, aliases and IP sets",
         privilege: 'Sys.Audit',
         path: '/',
       },

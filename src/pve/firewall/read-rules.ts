@@ -75,7 +75,7 @@ export async function readFirewallRules(call: Call, level: FirewallLevel): Promi
   return parseFirewallRules((await getOf(call, level, 'rules')).data);
 }
 
-/** The rules of a level, and the options that decide whether they apply. */
+/** The firewall rules of the datacenter, a node, a guest or a VNet, and the options that determine whether they apply. */
 export interface LevelRules {
   readonly options: FirewallOptions;
   readonly rules: readonly FirewallRule[];

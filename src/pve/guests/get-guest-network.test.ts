@@ -36,13 +36,13 @@ describe('get_guest_network', () => {
   test('a stopped guest shows its configured addresses, and says that it is not running', async () => {
     const { text } = await h.call('get_guest_network', { vmid: 205 });
     expect(addresses(text)).toMatchObject([{ address: '10.20.0.60/24', nic: 'net0', source: 'config' }]);
-    expect(text).toMatch(/^Coverage: unknown - the guest is not running, so/m);
+    expect(text).toMatch(/^Coverage: unknown - while a guest is not running/m);
   });
 
   test('without an agent the addresses are unknown, not "none"', async () => {
     const { text } = await h.call('get_guest_network', { vmid: 121 });
     expect(text.split('\n')[0]).toContain('no known IP address');
-    expect(text).toContain('the guest agent is not enabled');
+    expect(text).toContain('without a guest agent');
   });
 
   test('does not report missing addresses for a guest with no interfaces', async () => {
@@ -59,7 +59,7 @@ describe('get_guest_network', () => {
     });
     try {
       const { text } = await callAs(h.demo, 'auditor', 'get_guest_network', { vmid: 103 });
-      expect(text).toMatch(/^Coverage: unknown - the guest is not running/m);
+      expect(text).toMatch(/^Coverage: unknown - while a guest is not running/m);
     } finally {
       off();
     }

@@ -110,7 +110,7 @@ async function fullestFirst(call: Call, guests: readonly Guest[], inventory: Inv
   const rows = inside.data.map(({ guest: { vmid, name, node }, ...system }) => ({ vmid, name, node, ...system }));
   const seen = new Set(rows.map(({ vmid }) => vmid)).size;
   return {
-    headline: `File systems inside ${seen} of ${counted(guests.filter((g) => g.status === 'running').length, `${visiblePrefix(coverage)}running guest`)}`,
+    headline: `File system usage for ${seen} of ${counted(guests.filter((g) => g.status === 'running').length, `${visiblePrefix(coverage)}running guest`)}`,
     sections: {
       filesystems: {
         rows,

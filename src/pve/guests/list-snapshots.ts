@@ -29,7 +29,7 @@ export const listSnapshots = defineTool({
   title: 'Snapshots',
   toolset: 'guests',
   description:
-    'Snapshots of all VMs and containers, oldest first, so that those you forgot to delete stand out. Stuck ones are flagged. For one guest, they are shown as a tree.',
+    "Snapshots of all VMs and containers, oldest first, so any you forgot to delete stand out. Stuck ones are flagged. A single guest's snapshots appear as a tree.",
   searchHint: 'snapshot old forgotten rollback checkpoint vm',
   params: guest,
   severalGuests: true,
@@ -59,7 +59,7 @@ export const listSnapshots = defineTool({
             ]),
         ...(unfinished.length > 0
           ? [
-              `Creating or deleting snapshot ${unfinished.map((s) => s.name).join(', ')} was interrupted or is still running${target.lock === undefined ? '' : `; the guest is locked (${target.lock})`}.`,
+              `Snapshot creation or deletion for ${unfinished.map((s) => s.name).join(', ')} was interrupted or is still running${target.lock === undefined ? '' : `; the guest is locked (${target.lock})`}.`,
             ]
           : []),
       ],

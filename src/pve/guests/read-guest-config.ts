@@ -73,7 +73,7 @@ export async function withPermissionHint<T>(guest: Guest, read: () => Promise<T>
 
 /** Advice for a container whose configuration can't be read because of its environment variables. */
 export const ENVIRONMENT_HINT =
-  'VM.Config.Options shows the configuration and its pending changes, but also allows changing them. get_guest_status, get_guest_network and list_snapshots work without it.';
+  'VM.Config.Options allows reading the configuration and pending changes, but also editing them. get_guest_status, get_guest_network and list_snapshots work without it.';
 
 /** True if access to a container's configuration was denied because of its environment variables. */
 export function isEnvironmentBug(error: { readonly kind: string; readonly needs?: string | undefined }, guest: Guest): boolean {

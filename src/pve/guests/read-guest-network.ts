@@ -98,8 +98,8 @@ function isIsolated(config: GuestConfig): boolean {
 function notLive(guest: Guest): Gaps {
   const running = guest.status === 'running';
   const why = running
-    ? 'the guest agent is not enabled, so only configured addresses are known'
-    : `the guest is not running, so only configured addresses are known`;
+    ? 'without a guest agent, only configured addresses are known'
+    : 'while a guest is not running, only its configured addresses are known';
   return { problems: [], coverage: 'unknown', hidden: [], why };
 }
 

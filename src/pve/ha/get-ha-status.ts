@@ -26,7 +26,7 @@ export const getHaStatus = defineTool({
   title: 'High availability (HA)',
   toolset: 'ha',
   description:
-    'High availability: which VMs restart on another node when a host dies, which are in error or on a node being fenced, and the affinity rules or groups.',
+    'High availability: which VMs restart on another node when a host dies, which are in the error state or on a node being fenced, and the affinity rules or groups.',
   searchHint: 'high availability failover fencing fenced quorum affinity groups rules crm lrm watchdog restart',
   params: {},
   paged: true,
@@ -145,7 +145,7 @@ function resourceRow(resource: HaResource, { rules, groups }: HaOverview, invent
 /** Describes what is wrong with a resource, or returns undefined if it is fine. */
 function resourceProblem(resource: HaResource, inventory: Inventory | undefined): string | undefined {
   const { state, requested, node } = resource;
-  if (state === 'error') return 'in error: HA ignores it until you set it to disabled, then to started';
+  if (state === 'error') return 'error state: HA ignores it until you set it to disabled, then to started';
   if (state === 'fence') return 'its node is being fenced';
   if (state === 'recovery') return 'waiting for a node to recover to';
   if (BAD_STATES.has(state)) return `state ${state}`;

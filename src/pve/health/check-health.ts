@@ -67,7 +67,7 @@ export const checkHealth = defineTool({
   title: 'Health check',
   toolset: 'cluster',
   description:
-    'Anything wrong or worth worrying about? Full diagnostics against best practice: problems and misconfigurations, most severe first, with the fix. area= and check= narrow it; deep=true also looks inside every guest (up to 6 requests per guest).',
+    'Anything wrong or worth worrying about? Full diagnostics and best-practice checks: problems and misconfigurations, most severe first, with the fix. area= and check= limit the scope; deep=true also looks inside every guest (up to 6 requests per guest).',
   searchHint:
     'health problems issues errors warnings diagnose diagnostics audit best practice misconfigured broken worry alerts recommendations',
   params: {
@@ -221,7 +221,7 @@ function severityWord(word: string | null | undefined): Severity {
 
 function headlineOf(verdict: Verdict, minimum: Severity, soFar: boolean): string {
   if (verdict.made === 0)
-    return verdict.total === 1 ? 'The check could not be run' : `None of ${verdict.total} checks could be run`;
+    return verdict.total === 1 ? 'The check could not be run' : `None of the ${verdict.total} checks could be run`;
   const shown = SEVERITIES.slice(0, SEVERITIES.indexOf(minimum) + 1);
   const counts = shown.map((severity) => {
     const count = verdict.groups.filter((group) => group.severity === severity).length;
@@ -236,7 +236,7 @@ function headlineOf(verdict: Verdict, minimum: Severity, soFar: boolean): string
       .flatMap((u) => u.checks)
       .filter((c) => !whole.has(c)),
   );
-  const checks = `${verdict.made} of ${verdict.total} checks run${partly.size === 0 ? '' : `, ${partly.size} of them only in part${missingNodes(verdict, partly)}`}`;
+  const checks = `${verdict.made} of ${verdict.total} checks run${partly.size === 0 ? '' : `, ${partly.size} of them only partially${missingNodes(verdict, partly)}`}`;
   const accepted = verdict.ignored.reduce((sum, g) => sum + g.targets.length, 0);
   return `${soFar ? 'On this page: ' : ''}${what}; ${checks}${accepted === 0 ? '' : `; ${accepted} accepted, not shown`}`;
 }

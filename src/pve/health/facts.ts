@@ -336,7 +336,7 @@ function poolFact<T>(what: string, plugin: string, read: (call: Call, node: stri
     async read(context) {
       const asked = nodes(context);
       const left = askedNodes(context).filter((n) => !asked.includes(n));
-      const why = `${what} skipped where no storage uses them`;
+      const why = `skipped ${what} on nodes where no storage uses them`;
       const skipped = left.length === 0 ? [] : [{ why, nodes: left, skipped: 'asked' as const }];
       if (asked.length === 0 && left.length > 0)
         return { data: new Map(), omissions: [...offlineOmissions(context), ...skipped] };

@@ -162,7 +162,7 @@ export async function readUpdateLists(context: ReadContext): Promise<Fact<PerNod
 export async function readVmFileSystems(call: Call, { guest, config, agent }: GuestDetail): Promise<Partial<GuestDetail>> {
   // Without the configuration, the agent's state is unknown. The failure to read it has already been reported.
   if (guest.type !== 'qemu' || guest.status !== 'running' || config === undefined) return {};
-  if (agent !== 'answers') throw new ApiError('not-configured', 'No response from a guest agent');
+  if (agent !== 'answers') throw new ApiError('not-configured', 'Guest agent not enabled or not responding');
   return { fileSystems: await readFileSystems(call, guest) };
 }
 

@@ -93,6 +93,8 @@ test('disk usage inside a VM is read if its agent responds, and reported as miss
     ['silent', undefined],
     [undefined, undefined],
   ]);
-  expect(facts.fileSystems.omissions).toEqual([{ why: 'guests 101 and 102: No response from a guest agent', skipped: 'asked' }]);
+  expect(facts.fileSystems.omissions).toEqual([
+    { why: 'guests 101 and 102: Guest agent not enabled or not responding', skipped: 'asked' },
+  ]);
   expect(facts.agents.omissions).toEqual([]);
 });

@@ -229,7 +229,12 @@ function problemOmissions(problems: readonly Problem[]): readonly Omission[] {
     const [first, ...others] = [...vmids].sort((a, b) => a - b);
     const [second, third] = others;
     const rest = third === undefined ? second : `${others.length} more`;
-    const who = first === undefined ? '' : rest === undefined ? `guest ${first}: ` : `guests ${first} and ${rest}: `;
+    const who =
+      first === undefined
+        ? ''
+        : rest === undefined
+          ? `guest ${first}: `
+          : `${third === undefined ? 'guests' : 'guest'} ${first} and ${rest}: `;
     const what = problem.needs === undefined ? problem.message.replace(/\.$/, '') : `needs ${problem.needs}`;
     if (isNotApplicable(problem)) return { why: `${who}${what}`, skipped: 'asked' };
     return { why: `${who}${what}`, needs: problem.needs, kind: problem.needs === undefined ? problem.kind : undefined };

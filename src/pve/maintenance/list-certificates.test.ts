@@ -22,7 +22,7 @@ describe('list_certificates', () => {
     ]);
     const own = world.areas.maintenance.node('pve2').certificates.find((c) => c.filename === 'pveproxy-ssl.pem');
     expect(rows[0]).toMatchObject({ days_left: '9', fingerprint: own?.fingerprint, issuer: 'R11' });
-    expect(text.split('\n')[0]).toBe('4 certificates on 2 nodes; 1 with at most 30 days left (pveproxy-ssl.pem on pve2: 9 d)');
+    expect(text.split('\n')[0]).toBe('4 certificates on 2 nodes; 1 expiring within 30 days (pveproxy-ssl.pem on pve2: 9 d)');
     expect(text).not.toContain('BEGIN CERTIFICATE');
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(stats.requests).toBe(3);

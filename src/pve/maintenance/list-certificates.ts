@@ -108,7 +108,7 @@ function headline(rows: readonly Row[], nodes: number, now: number, warnDays: nu
   if (expired.length > 0) parts.push(`${expired.length} EXPIRED (${expired.slice(0, 3).map(name).join('; ')})`);
   if (soon.length > 0)
     parts.push(
-      `${soon.length} with at most ${warnDays} days left (${soon
+      `${soon.length} expiring within ${warnDays} days (${soon
         .slice(0, 3)
         .map((r) => `${name(r)}: ${r.days_left} d`)
         .join('; ')})`,

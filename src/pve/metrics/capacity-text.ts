@@ -54,7 +54,8 @@ function describeNodeLoss(online: readonly NodeOutlook[], onNode: string | undef
   const [bad, tight] = [of('does-not-fit'), of('fits-by-use')];
   const subject = `the ${visible}guests of ${onNode ?? 'any one node'}`;
   const words: string[] = [];
-  if (bad.length > 0) words.push(`if ${bad.join(' or ')} fails, the other nodes have too little memory for its ${visible}guests`);
+  if (bad.length > 0)
+    words.push(`if ${bad.join(' or ')} fails, the other nodes won't have enough memory for its ${visible}guests`);
   if (tight.length > 0)
     words.push(`if ${tight.join(' or ')} fails, its ${visible}guests fit elsewhere only if they use no more memory than now`);
   const fatal = online.filter((n) => n.keeps === false).map((n) => n.node);

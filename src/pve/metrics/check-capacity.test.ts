@@ -39,7 +39,7 @@ describe('check_capacity', () => {
     const rows = tableOf(text, 'nodes');
     expect(rows.find((r) => r['node'] === 'pve1')).toMatchObject({ if_node_fails: 'does-not-fit', quorum_if_node_fails: 'lost' });
     expect(rows.find((r) => r['node'] === 'pve3')).toMatchObject({ status: 'offline', if_node_fails: '' });
-    expect(text.split('\n')[0]).toContain('if pve1 or pve2 fails, the other nodes have too little memory for its guests');
+    expect(text.split('\n')[0]).toContain("if pve1 or pve2 fails, the other nodes won't have enough memory for its guests");
     expect(text.split('\n')[0]).toContain('if one more node fails, quorum is lost and no guest can start');
   });
 
@@ -192,7 +192,7 @@ describe('check_capacity', () => {
       expect(text).toMatch(/Problem: pve1\/tank/);
       other.demo.faults.add({ kind: 'status-500', match: /rrddata/ });
       const { text: sizes } = await other.call('check_capacity', { deep: true });
-      expect(sizes).toMatch(/^None of \d\d active guests could be assessed$/m);
+      expect(sizes).toMatch(/^None of the \d\d active guests could be assessed$/m);
     } finally {
       await other.close();
     }

@@ -307,7 +307,7 @@ async function rightSizing(call: Call, inventory: Inventory, onNode: string | un
   const active = `${visiblePrefix(guests)}active guests`;
   const found =
     looked.length === tooNew && rest.length > 0
-      ? `None of ${rest.length} ${active} could be assessed`
+      ? `None of the ${rest.length} ${active} could be assessed`
       : `${wrong.length} of ${looked.length} ${active} look oversized or undersized${tooNew === 0 ? '' : `; ${tooNew} have too little history`}`;
   return {
     headline: `${scan.stoppedAfter !== undefined || continued ? 'On this page: ' : ''}${found}`,

@@ -67,7 +67,7 @@ export const getMetrics = defineTool({
     storage: storage.optional(),
     timeframe: z.enum(TIMEFRAMES).describe('Default day').optional(),
     series: z.array(z.string().min(1).max(40)).max(20).describe('Names such as cpu, or "all"').optional(),
-    points: z.boolean().describe('Raw points instead of a summary').optional(),
+    points: z.boolean().describe('Raw data points, not a summary').optional(),
   },
   output: {
     span: record({

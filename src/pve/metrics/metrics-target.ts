@@ -90,7 +90,7 @@ async function storageTarget(
     );
   }
   const chosen = reachable.find((s) => s.status === 'available') ?? first;
-  const others = rows.flatMap((s) => (s.node === chosen.node ? [] : [s.node]));
+  const others = reachable.flatMap((s) => (s.node === chosen.node ? [] : [s.node]));
   const notes =
     chosen.shared || others.length === 0
       ? []

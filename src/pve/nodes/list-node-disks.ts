@@ -38,7 +38,7 @@ export const listNodeDisks = defineTool({
   params: {
     node: node.describe('Default: all').optional(),
     sections: z.array(z.enum(DISK_SECTIONS)).max(8).optional(),
-    health: z.boolean().describe('May wake sleeping disks').optional(),
+    health: z.boolean().describe('Read SMART status; may wake disks').optional(),
     smart: z.string().min(1).max(80).describe('/dev/sda').optional(),
   },
   output: {

@@ -63,12 +63,14 @@ export const listNodeNetwork = defineTool({
 function kinds(interfaces: readonly NodeInterface[]): string {
   const counts = new Map<string, number>();
   for (const { type } of interfaces) counts.set(type, (counts.get(type) ?? 0) + 1);
-  const parts = [...counts].sort(([a], [b]) => (a < b ? -1 : 1)).map(([type, n]) => counted(n, type === 'eth' ? 'NIC' : type));
+  const parts = [...counts]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([type, n]) => counted(n, type === 'eth' ? 'NIC' : type === 'vlan' ? 'VLAN' : type));
   return parts.length === 0 ? '' : `: ${parts.join(', ')}`;
 }
 
 function pendingNote(pending: PendingNetwork, shown: boolean): string {
-  return `The table shows the edited configuration (lines added: ${pending.added}, removed: ${pending.removed}); until the next reload or reboot, the node uses the old one.${shown ? '' : ' changes=true shows what differs.'}`;
+  return `The table shows the edited configuration (lines added: ${pending.added}, removed: ${pending.removed}); until the next reload or reboot, the node uses the old one.${shown ? '' : ' changes=true shows the diff.'}`;
 }
 
 function toRow(i: NodeInterface) {

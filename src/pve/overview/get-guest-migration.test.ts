@@ -37,7 +37,7 @@ describe('get_guest, section migration', () => {
     [
       101,
       "can't migrate (host devices, host paths)",
-      ['blocks: host devices', 'blocks: host paths', 'blocks live: mapped devices', 'blocks live: saved memory'],
+      ['blocks: host devices', 'blocks: host paths', 'blocks live: RAM state', 'blocks live: mapped devices'],
     ],
     [104, "can't migrate (linked clone)", ['blocks: linked clone']],
     [109, "can't migrate (lock)", ['blocks: lock', 'blocks live: snapshots']],
@@ -59,7 +59,7 @@ describe('get_guest, section migration', () => {
       'storage nas-media is not available',
       'no bridge vmbr1',
       'HA rule three-apart keeps it apart from vm:120',
-      'is free on local-lvm',
+      'local-lvm storage has only',
     ])
       expect(remarks).toContain(words);
     expect((await ask(101)).targets.get('pve2')?.['remarks']).toContain('different CPU (Intel Xeon E-2288G)');

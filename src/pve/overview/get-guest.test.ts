@@ -58,7 +58,7 @@ describe('get_guest', () => {
     expect(await first(h, 106)).toContain("stopped; CAN'T START: scsi0 is on nosuchstore, which is not defined;");
     expect(await first(h, 110)).toContain("stopped; CAN'T START: locked (backup);");
     // An auditor can't see the disks, so only the log of the last start shows the reason.
-    expect(await first(h, 107)).toMatch(/CAN'T START: .*Could not open: No such file or directory \(last start 2 d ago\);/);
+    expect(await first(h, 107)).toMatch(/CAN'T START: .*Could not open: No such file or directory \(last attempt 2 d ago\);/);
     expect(await first(h, 108)).not.toMatch(/start/i);
     const full = h.as('full');
     expect(await first(full, 107)).toContain("CAN'T START: scsi0 local:107/vm-107-disk-0.qcow2 does not exist;");
@@ -177,7 +177,7 @@ describe('get_guest', () => {
     const { text } = await callAs(h.demo, 'full', 'get_guest', { vmid: 220 });
     const [newest] = tableOf(text, 'backups');
     expect([newest?.['newest'], newest?.['storage']]).toEqual([coverage?.['last_backup'], coverage?.['backup_on']]);
-    expect(text).toMatch(/^Note: Newest backup unusable: only 161 B \(backup-dir, \d{4}-\d\d-\d\dT[\d:]+Z\)\.$/m);
+    expect(text).toMatch(/^Note: Newest backup unusable: only 161 bytes \(backup-dir, \d{4}-\d\d-\d\dT[\d:]+Z\)\.$/m);
   });
 
   test('size and verification of backups are shown with the privilege', async () => {

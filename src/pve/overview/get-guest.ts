@@ -269,7 +269,7 @@ function migrationSections(guest: Guest, migration: MigrationReadiness | undefin
 function migrationNotes(migration: MigrationReadiness | undefined): readonly string[] {
   if (migration === undefined || migration.findings.some((f) => f.what === 'configuration')) return [];
   const left = migration.left === 0 ? [] : [`${counted(migration.left, 'more online node')} not checked.`];
-  return ['Based on the configuration, not on a test migration: "yes" means that no obstacle is known.', ...left];
+  return ['Based on the configuration, not on a test migration: "yes" means no known blockers.', ...left];
 }
 
 /** Truncates lists and records what was omitted. */

@@ -21,7 +21,8 @@ export function findingsOf(facts: MigrationFacts): MigrationFinding[] {
   const { config, guest } = facts;
   const found: MigrationFinding[] = [];
   const add = (effect: Effect, what: string, detail: string) => found.push({ effect, what, detail });
-  if (guest.lock !== undefined) add('blocks', 'lock', `locked (${guest.lock}): no migration until it is unlocked`);
+  if (guest.lock === 'suspended') add('blocks', 'lock', 'hibernated: resume it first');
+  else if (guest.lock !== undefined) add('blocks', 'lock', `locked (${guest.lock}): can't migrate until the lock is released`);
   if (config === undefined) {
     add('unknown', 'configuration', 'could not be read');
     return found;
@@ -32,7 +33,7 @@ export function findingsOf(facts: MigrationFacts): MigrationFinding[] {
   snapshotFindings(facts, config, add);
   deviceFindings(config, add);
   driveFindings(facts, config, add);
-  if (usesHostCpu(config)) add('note', 'processor', 'CPU type "host": live migration only to a node with the same CPU');
+  if (usesHostCpu(config)) add('note', 'CPU type', 'CPU type "host": live migration only to a node with the same CPU');
   const files = ['hookscript', 'cicustom'].filter((key) => isLocalFile(facts, config.values.get(key)));
   if (files.length > 0) add('note', 'snippets', `${files.join(', ')} on a local storage: must exist on the target, too`);
   if (config.values.has('args'))
@@ -105,11 +106,11 @@ function snapshotFindings(facts: MigrationFacts, config: GuestConfig, add: Add):
   const states = facts.stateStorages.filter((s) => localityOf(s, storages, inventory) === 'local');
   const withMemory = snapshots.filter((s) => s.vmState === true);
   if (states.length > 0)
-    add('blocks live', 'saved memory', `the RAM state of its snapshots is on ${states.join(', ')}, a local storage`);
+    add('blocks live', 'RAM state', `the RAM state of its snapshots is on ${states.join(', ')}, a local storage`);
   else if (withMemory.length > 0)
     add(
       'note',
-      'saved memory',
+      'RAM state',
       `${withMemory
         .map((s) => s.name)
         .slice(0, 4)

@@ -180,13 +180,13 @@ describe('snapshots', () => {
       'with memory on a local storage',
       facts(vm({}), { snapshots: memory, stateStorages: ['lvm'] }),
       'no yes yes',
-      ['blocks live: saved memory'],
+      ['blocks live: RAM state'],
     ],
     [
       'with memory on a shared storage',
       facts(vm({}), { snapshots: memory, stateStorages: ['nas'] }),
       'yes yes yes',
-      ['note: saved memory'],
+      ['note: RAM state'],
     ],
   ])('%s', (_name, given, expected, findings) => {
     const result = judged(given);
@@ -251,7 +251,7 @@ describe('the target', () => {
     [
       'is too full',
       facts(vm({ scsi1: 'lvm:b,size=95G' })),
-      'risky risky no: 95 GiB to copy, but only 80 GiB is free on lvm there',
+      "risky risky no: 95 GiB to copy, but the target's lvm storage has only 80 GiB free",
     ],
     [
       'has a replica',

@@ -109,7 +109,7 @@ export function describeMigration({ findings, targets, live, off }: MigrationRea
   const how = stopped ? '' : guest.type === 'lxc' ? ' in restart mode' : ' offline';
   const risky = !stopped && live === 'risky' ? `; live migration to ${to('live', 'risky')} is risky` : '';
   if (off === 'yes') return `can migrate${how} to ${to('off', 'yes')}${risky}`;
-  if (off === 'risky') return `migrating${how} to ${to('off', 'risky')} is risky${risky}`;
+  if (off === 'risky') return `migrating to ${to('off', 'risky')}${how} is risky${risky}`;
   if (off === 'unknown' || live === 'unknown') return "can't tell whether it can migrate";
   return targets.length === 0 ? "can't migrate: there is no other node" : "can't migrate: no other node can run it";
 }

@@ -125,7 +125,12 @@ function roomFor(target: TargetFacts, storage: string, size: number, judged: Jud
   const free = target.free?.get(storage);
   if (free === undefined || size <= free) return;
   // This is only a risk, because thin volumes may need less than their full size.
-  rule(judged, 'risky', `${formatBytes(size)} to copy, but only ${formatBytes(free)} is free on ${storage} there`, 'moves');
+  rule(
+    judged,
+    'risky',
+    `${formatBytes(size)} to copy, but the target's ${storage} storage has only ${formatBytes(free)} free`,
+    'moves',
+  );
 }
 
 function judgeBridges(facts: MigrationFacts, config: GuestConfig, target: TargetFacts, judged: Judgement): void {

@@ -48,17 +48,21 @@ test.each<[string, Partial<StartFacts>, string | undefined]>([
     { taken: [{ device: { key: 'hostpci0', device: '0000:01:00,pcie=1', mapping: undefined }, by: other }] },
     "CAN'T START: hostpci0 (0000:01:00) is in use by 101",
   ],
-  ['more memory than installed', { guest: { ...guest, maxMem: 64 * GIB } }, "CAN'T START: needs 64 GiB of memory, a has 32 GiB"],
+  [
+    'more memory than installed',
+    { guest: { ...guest, maxMem: 64 * GIB } },
+    "CAN'T START: needs 64 GiB of memory but a has only 32 GiB",
+  ],
   [
     'more memory than is free',
     { guest: { ...guest, maxMem: 16 * GIB } },
-    'may not start: needs 16 GiB of memory, a has 12 GiB free',
+    'may not start: needs 16 GiB of memory but a has only 12 GiB free',
   ],
   ['a container takes memory as it needs it', { guest: { ...guest, type: 'lxc', maxMem: 64 * GIB } }, undefined],
   [
     'only the last start shows the reason',
     { failure: { start: NOW - 7_200, why: 'Could not open: No such file' } },
-    "CAN'T START: Could not open: No such file (last start 2 h ago)",
+    "CAN'T START: Could not open: No such file (last attempt 2 h ago)",
   ],
   [
     'the last start failed for a reason that may be gone',

@@ -50,7 +50,7 @@ export function startObstacles(facts: StartFacts): readonly string[] {
     ...lost.map(({ key, volume }) => `${key} ${volume} does not exist`),
     ...taken.map(({ device, by }) => `${device.key} (${device.mapping ?? device.device.split(',')[0]}) is in use by ${by.vmid}`),
     ...(memory !== undefined && node?.maxMem !== undefined && memory > node.maxMem
-      ? [`needs ${formatBytes(memory)} of memory, ${node.node} has ${formatBytes(node.maxMem)}`]
+      ? [`needs ${formatBytes(memory)} of memory but ${node.node} has only ${formatBytes(node.maxMem)}`]
       : []),
   ];
 }
@@ -67,10 +67,10 @@ export function describeStartObstacles(facts: StartFacts, nowMs: number): string
     const ago = failure.start === undefined ? '' : ` ${formatDuration(Math.max(0, nowMs / 1000 - failure.start))} ago`;
     const why = oneLine((failure.why ?? 'no reason given').replace(/^kvm: -drive file=/, ''), 160);
     // The file will still be missing, so the next start would fail too.
-    return GONE.test(why) ? `CAN'T START: ${why} (last start${ago})` : `its last start failed${ago}: ${why}`;
+    return GONE.test(why) ? `CAN'T START: ${why} (last attempt${ago})` : `its last start failed${ago}: ${why}`;
   }
   const free = node?.maxMem === undefined || node.mem === undefined ? undefined : node.maxMem - node.mem;
   return guest.type === 'qemu' && free !== undefined && (guest.maxMem ?? 0) > free
-    ? `may not start: needs ${formatBytes(guest.maxMem ?? 0)} of memory, ${node?.node} has ${formatBytes(free)} free`
+    ? `may not start: needs ${formatBytes(guest.maxMem ?? 0)} of memory but ${node?.node} has only ${formatBytes(free)} free`
     : undefined;
 }

@@ -72,7 +72,7 @@ function effectWithoutStorage(guest: Guest, config: GuestConfig, disks: readonly
   const drive = disks.find((d) => d.kind === 'cdrom' || d.kind === 'cloud-init');
   if (drive !== undefined || files.length > 0) {
     const what = drive === undefined ? files.join(', ') : drive.key;
-    return isActive(guest) ? `keeps running, but can't start again without ${what}` : `can't start without ${what}`;
+    return isActive(guest) ? `keeps running, but can't be restarted without ${what}` : `can't start without ${what}`;
   }
   return 'loses only a volume that is not in use';
 }
@@ -88,7 +88,7 @@ function onMapping(mapping: string, guest: Guest, config: GuestConfig): Dependen
   const claims = deviceDependencies(config).filter((dependency) => dependency.mapping === mapping);
   if (claims.length === 0) return undefined;
   const keys = claims.map((dependency) => dependency.key);
-  const effect = isActive(guest) ? `${keys.join(', ')}: device gone, so it can't start again` : "can't start";
+  const effect = isActive(guest) ? `${keys.join(', ')}: device lost, so the guest can't be restarted` : "can't start";
   return row(guest, keys, effect);
 }
 
@@ -195,9 +195,9 @@ function effectWithoutNode(
   if (reasons.length > 0)
     return `${stops}${managed ? "; HA can't start it elsewhere" : ' until the node is back'} (${reasons.join('; ')})`;
   if (dependencies.unseen.length > 0)
-    return `${stops}; unknown whether it can start elsewhere (${diskNames(dependencies.unseen)}: storage hidden or not defined)`;
+    return `${stops}; can't tell whether it can start elsewhere (${diskNames(dependencies.unseen)}: storage hidden or not defined)`;
   if (guest.template) return 'nothing lost: its disks are shared';
-  const loss = dependencies.local.length > 0 ? ', from its replica: changes since the last run are lost' : '';
+  const loss = dependencies.local.length > 0 ? ' from its replica, losing changes since the last sync' : '';
   const start = managed ? 'HA can start it on another node' : 'you can start it on another node';
   const still = facts.quorum === undefined || keepsQuorum(facts.quorum, facts.target.id) !== false;
   return `${stops}; ${still ? '' : 'once quorum is restored, '}${start}${loss}`;

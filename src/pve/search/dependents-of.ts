@@ -124,7 +124,7 @@ function headlineOf(
   }
   const objects = others === 0 || unfinished !== undefined ? '' : counted(others, 'other object');
   if (guests.length === 0)
-    return `${title}: no ${continued ? 'further ' : ''}guest found that depends on it${objects === '' ? '' : `, but ${objects} ${others === 1 ? 'does' : 'do'}`} (${scope})`;
+    return `${title}: no ${continued ? 'further ' : ''}dependent guests found${objects === '' ? '' : `; ${objects} ${others === 1 ? 'depends' : 'depend'} on it`} (${scope})`;
   const depend = guests.length === 1 && objects === '' ? 'depends' : 'depend';
   return `${title}: ${counted(guests.length, `${word}guest`)} (${running})${objects === '' ? '' : ` and ${objects}`} ${depend} on it (${scope})`;
 }

@@ -63,14 +63,14 @@ describe('a storage', () => {
       'ISO, running',
       {},
       vm({ scsi0: 'lvm:a', ide2: 'nas:iso/x.iso,media=cdrom' }),
-      "keeps running, but can't start again without ide2",
+      "keeps running, but can't be restarted without ide2",
     ],
     ['ISO, stopped', stopped, vm({ scsi0: 'lvm:a', ide2: 'nas:iso/x.iso,media=cdrom' }), "can't start without ide2"],
     [
       'snippet',
       {},
       vm({ scsi0: 'lvm:a', hookscript: 'nas:snippets/h.pl' }),
-      "keeps running, but can't start again without hookscript",
+      "keeps running, but can't be restarted without hookscript",
     ],
     ['saved memory', stopped, vm({ scsi0: 'lvm:a', vmstate: 'nas:s' }), 'loses its hibernation state and boots from scratch'],
     ['unused volume', {}, vm({ scsi0: 'lvm:a', unused0: 'nas:u' }), 'loses only a volume that is not in use'],
@@ -158,7 +158,7 @@ describe('a node', () => {
       'local disks with a replica',
       { vmid: 101 },
       local,
-      'stops; you can start it on another node, from its replica: changes since the last run are lost',
+      'stops; you can start it on another node from its replica, losing changes since the last sync',
     ],
     [
       'a replication that never succeeded',
@@ -192,7 +192,7 @@ describe('a node', () => {
       'storage not visible',
       {},
       vm({ scsi0: 'secret:a' }),
-      'stops; unknown whether it can start elsewhere (scsi0 on secret: storage hidden or not defined)',
+      "stops; can't tell whether it can start elsewhere (scsi0 on secret: storage hidden or not defined)",
     ],
     [
       'a directory of the node',
@@ -247,7 +247,7 @@ describe('a node', () => {
       "HA rule pinned: its resources can't run anywhere else",
       'HA rule prefers: loses one of its nodes; n2 remains',
       'backup job j: does not run',
-      "mapping gpu: guests with this device can't start anywhere",
+      "mapping gpu: guests that use it can't start anywhere",
       "replication 105-0: replication stops, and the replica on this node can't be used",
       'replication 106-0: no effect: the job is disabled',
       'replication 108-0: nothing lost: the job has never succeeded',
@@ -410,10 +410,15 @@ describe('networks', () => {
 describe('a mapping', () => {
   const gpu = facts('mapping:gpu', { mappings: parseMappings([{ id: 'gpu', map: ['node=n2', 'node=n1'] }], 'pci') });
   test.each<[string, Partial<Guest>, GuestConfig, string | undefined]>([
-    ['running', {}, vm({ hostpci0: 'mapping=gpu,pcie=1' }), "hostpci0: device gone, so it can't start again"],
+    ['running', {}, vm({ hostpci0: 'mapping=gpu,pcie=1' }), "hostpci0: device lost, so the guest can't be restarted"],
     ['stopped', { status: 'stopped' }, vm({ usb0: 'mapping=gpu' }), "can't start"],
-    ['a directory', {}, vm({ virtiofs0: 'dirid=gpu,cache=auto' }), "virtiofs0: device gone, so it can't start again"],
-    ['a directory without its key', {}, vm({ virtiofs0: 'gpu,cache=auto' }), "virtiofs0: device gone, so it can't start again"],
+    ['a directory', {}, vm({ virtiofs0: 'dirid=gpu,cache=auto' }), "virtiofs0: device lost, so the guest can't be restarted"],
+    [
+      'a directory without its key',
+      {},
+      vm({ virtiofs0: 'gpu,cache=auto' }),
+      "virtiofs0: device lost, so the guest can't be restarted",
+    ],
     ['another mapping', {}, vm({ hostpci0: 'mapping=gpu2' }), undefined],
     ['a device by its address', {}, vm({ hostpci0: '0000:01:00.0' }), undefined],
   ])('%s', (_name, guest, config, expected) => {

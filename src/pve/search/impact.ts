@@ -142,7 +142,7 @@ function onlyOnNode({ storages, mappings, zones, target, inventory }: ImpactFact
         kind: 'mapping',
         id,
         why: ['exists only on this node'],
-        effect: "guests with this device can't start anywhere",
+        effect: "guests that use it can't start anywhere",
       });
   }
   for (const zone of zones ?? []) {

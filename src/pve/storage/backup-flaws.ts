@@ -10,12 +10,12 @@ const MIN_BYTES = { qemu: 1_024, lxc: 65_536 };
 /** Returns why a backup is unusable, or undefined if it is fine. A field hidden from this token doesn't count as a flaw. */
 export function flawOf(backup: Backup): string | undefined {
   if (backup.verification === 'failed') return 'failed verification';
-  if (backup.size !== undefined && backup.size < MIN_BYTES[backup.type ?? 'qemu']) return `only ${backup.size} B`;
+  if (backup.size !== undefined && backup.size < MIN_BYTES[backup.type ?? 'qemu']) return `only ${backup.size} bytes`;
   return undefined;
 }
 
 /**
- * One message per flaw and storage, such as `newest backup unusable: only 161 B (nas, 2026-11-29T02:00Z)`. Expects the newest
+ * One message per flaw and storage, such as `newest backup unusable: only 161 bytes (nas, 2026-11-29T02:00Z)`. Expects the newest
  * backup first.
  */
 export function flawsOf(backups: readonly Backup[]): readonly string[] {

@@ -29,11 +29,11 @@ describe('list_storage_content', () => {
 
   test('backups of all storages are grouped by guest, flawed ones first', async () => {
     const { text } = await callAs(h.demo, 'logs', 'list_storage_content', { content: 'backup' });
-    expect(text).toMatch(/^(\d+) volumes could be listed on 5 storages; 2 of \1 empty or damaged$/m);
+    expect(text).toMatch(/^Incomplete listing: (\d+) volumes on 5 storages; 2 of \1 empty or damaged$/m);
     const rows = tableOf(text);
     expect(rows.slice(0, 2).map((r) => [r['vmid'], r['flaws']])).toEqual([
       ['200', expect.stringMatching(/^failed verification \(pbs-main, /)],
-      ['220', expect.stringMatching(/^only 161 B \(backup-dir, /)],
+      ['220', expect.stringMatching(/^only 161 bytes \(backup-dir, /)],
     ]);
     expect(rows.find((r) => r['vmid'] === '9001')).toMatchObject({ guest: '(no such guest)', backups: '1' });
     expect(text.length).toBeLessThan(3_000);
@@ -98,7 +98,7 @@ describe('list_storage_content', () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: /\/storage\/nas-backup\// });
     const { text } = await callAs(h.demo, 'full', 'list_storage_content', { storage: 'nas-backup', content: 'backup' });
     off();
-    expect(text).toMatch(/^0 volumes could be listed on nas-backup/);
+    expect(text).toMatch(/^Incomplete listing: 0 volumes on nas-backup/);
     expect(text).toContain('Problem: pve1/nas-backup');
   });
 

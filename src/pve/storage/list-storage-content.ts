@@ -55,11 +55,11 @@ export const listStorageContent = defineTool({
   title: 'Storage content',
   toolset: 'storage',
   description:
-    'What takes up space on one storage or all of them: backups with size, date and verification, ISO images, container templates, disk images, and orphaned disks.',
+    'What is taking up space on one storage or all of them: backups with size, date and verification, ISO images, container templates, disk images, and orphaned disks.',
   searchHint:
     'iso isos image images template templates volume volumes file files backup backups orphaned disks vzdump uploaded downloaded',
   params: {
-    node: node.describe('Default: any node that has it').optional(),
+    node: node.describe('Default: any node with the storage').optional(),
     storage: storage.optional(),
     content: z.enum(CONTENT_KINDS).optional(),
     vmid: vmid.optional(),
@@ -327,11 +327,11 @@ function requireAvailable(storage: Storage, id: string, where: string): void {
 /** Counts the volumes, and says that the count is partial if some content is hidden or couldn't be read. */
 function describe({ data: volumes, ...gaps }: Reading<readonly Volume[]>): string {
   const word = visiblePrefix(gaps);
-  const partly = word === '' && gaps.problems.length > 0 ? ' could be listed' : '';
+  const partly = word === '' && gaps.problems.length > 0 ? 'Incomplete listing: ' : '';
   const counts = new Map<string, number>();
   for (const v of volumes) counts.set(v.content, (counts.get(v.content) ?? 0) + 1);
   const kinds = [...counts].map(([kind, n]) => `${n} ${kind}`);
-  return `${counted(volumes.length, `${word}volume`)}${kinds.length > 1 ? ` (${kinds.join(', ')})` : ''}${partly}`;
+  return `${partly}${counted(volumes.length, `${word}volume`)}${kinds.length > 1 ? ` (${kinds.join(', ')})` : ''}`;
 }
 
 function notesFor({ storage: { storage: id, content: kinds, namespace } }: StorageLocation, { content }: Filters): string[] {

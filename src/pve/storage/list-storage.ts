@@ -110,7 +110,7 @@ function counts(storages: readonly Storage[]): string {
     return n === 0 ? [] : [`${n} ${state}`];
   });
   const halfway = storages.filter((s) => s.unreachableFrom.length > 0).length;
-  if (halfway > 0) parts.push(`${halfway} not reachable from every node`);
+  if (halfway > 0) parts.push(`${halfway} unreachable from some nodes`);
   if (storages.length === 0) return '';
   return parts.length === 0 ? ', all available' : `: ${parts.join(', ')}`;
 }

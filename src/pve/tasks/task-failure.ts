@@ -62,7 +62,7 @@ const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = 
   },
   {
     pattern: /permission denied|EACCES|operation not permitted|access denied|401 unauthorized|authentication fail/i,
-    cause: 'Permission denied: check the permissions on the storage server, or the credentials for it',
+    cause: "Permission denied: check the storage server's permissions and credentials",
   },
   {
     pattern: /does not exist|no such (file|volume|device|logical volume|container|vm)|unable to (find|parse) volume/i,

@@ -21,7 +21,7 @@ describe('taskEvents', () => {
     );
     expect(events.map((e) => [e.time - NOW, e.grade, e.vmid, e.what])).toEqual([
       [-600, 'error', 100, 'vzdump 100 by root@pam failed after 10 min: no space'],
-      [-900, 'info', 101, 'qmstart 101 by root@pam started (succeeded after 5 s)'],
+      [-900, 'info', 101, 'qmstart 101 by root@pam started, then succeeded after 5 s'],
       [-60, 'info', undefined, 'qmmove by root@pam succeeded after 2 h'],
       [-30, 'info', undefined, 'qmclone by root@pam started and is still running'],
       [-40, 'warning', undefined, 'x by root@pam ended with an unknown result (unexpected status)'],
@@ -89,7 +89,7 @@ test('HA: an unresponsive manager appears at its last heartbeat, and resources i
     },
   ).status;
   expect(haEvents(status, [node('n1', { status: 'offline' })], NOW).map((e) => [e.time - NOW, e.what])).toEqual([
-    [-900, 'the local HA manager on n1 went silent; the node is offline now'],
+    [-900, 'the HA LRM on n1 went silent; the node is offline now'],
   ]);
   expect(haNow(status)).toEqual(['vm:100 error']);
 });

@@ -78,7 +78,7 @@ function describeOutcome(task: Task, atEnd: boolean): string {
   if (task.state === 'unknown') return ` ended with an unknown result (${status ?? 'no status'})`;
   if (task.state === 'running') return ' started and is still running';
   if (task.state === 'closed') return ` closed${after}`;
-  return atEnd ? ` succeeded${after}` : ` started (succeeded${after})`;
+  return atEnd ? ` succeeded${after}` : ` started, then succeeded${after}`;
 }
 
 /** Identical messages that are at most this many seconds apart are merged into one event. */
@@ -180,7 +180,7 @@ export function haEvents(status: HaStatus, nodes: readonly Node[], now: number):
     const { heartbeat } = m;
     if (heartbeat === undefined || silentFor(m, status, now * 1000) === undefined) return [];
     const down = nodes.find((n) => n.node === m.node)?.status !== 'online';
-    const role = m.role === 'master' ? 'HA master' : 'local HA manager';
+    const role = m.role === 'master' ? 'HA master' : 'HA LRM';
     return [
       {
         time: heartbeat,

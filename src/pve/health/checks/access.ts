@@ -57,7 +57,7 @@ const RULES: readonly AccessCheck[] = [
     code: 'recovery-keys-only',
     severity: 'warning',
     what: 'Recovery keys as the only second factor',
-    why: 'each login uses up a key, and then only the password is left',
+    why: 'each login uses up a key, so they will eventually run out',
     command: 'web interface: Datacenter, Permissions, Two Factor',
   },
   {
@@ -73,14 +73,14 @@ const RULES: readonly AccessCheck[] = [
     code: 'disabled-with-rights',
     severity: 'info',
     what: 'Disabled user with permissions',
-    why: 'they apply again as soon as the user is enabled',
+    why: 'the permissions apply again as soon as the user is re-enabled',
   },
   {
     id: 'PVE-A09',
     code: 'expired-with-rights',
     severity: 'info',
     what: 'Expired user with permissions',
-    why: 'they apply again as soon as the account is extended',
+    why: 'the permissions apply again as soon as the account is extended',
   },
   {
     id: 'PVE-A10',
@@ -101,21 +101,21 @@ const RULES: readonly AccessCheck[] = [
     code: 'unused-role',
     severity: 'info',
     what: 'Custom role not in use',
-    why: 'left over',
+    why: 'probably a leftover',
   },
   {
     id: 'PVE-A13',
     code: 'unused-group',
     severity: 'info',
     what: 'Group without permissions',
-    why: 'left over, or its members lack permissions they should have',
+    why: 'it is a leftover, or its members lack permissions they should have',
   },
   {
     id: 'PVE-A17',
     code: 'unused-user',
     severity: 'info',
     what: 'Disabled or expired user without permissions',
-    why: 'left over',
+    why: 'probably a leftover',
   },
 ];
 
@@ -162,7 +162,7 @@ export const accessChecks: readonly Check[] = [
     id: 'PVE-A15',
     area: 'access',
     severity: 'info',
-    what: "Permission that isn't inherited",
+    what: "Permission that doesn't propagate",
     why: 'it applies to this path but nothing below it, which is rarely intended',
     needs: ['access'],
     judge: ({ access: { facts } }) =>

@@ -104,7 +104,7 @@ export const cephChecks: readonly Check[] = [
   cephCheck(
     'PVE-E06',
     'critical',
-    'Ceph without a (standby) manager',
+    'Ceph manager or standby missing',
     'without one, statistics and balancing stop',
     'pveceph mgr create',
     ({ status }) => {

@@ -54,7 +54,7 @@ export const certificateChecks: readonly Check[] = [
     area: 'certificates',
     severity: 'info',
     what: 'Certificate with a weak key',
-    why: 'newer clients refuse it',
+    why: 'newer clients reject it',
     command: 'ssh <node> pvecm updatecerts --force',
     needs: ['certificates'],
     judge: ({ certificates }) =>

@@ -234,7 +234,7 @@ export const firewallChecks: readonly Check[] = [
     id: 'PVE-F12',
     area: 'firewall',
     severity: 'warning',
-    what: 'Guest login or database open to everyone',
+    what: 'Guest remote-access or database port open to everyone',
     why: 'anyone can attack it: limit the rule to addresses you trust',
     needs: ['guestFirewalls'],
     judge: ({ guestFirewalls }) =>

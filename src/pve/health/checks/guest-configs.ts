@@ -150,7 +150,7 @@ export const guestConfigChecks: readonly Check[] = [
     area: 'guests',
     severity: 'info',
     what: 'ISO image mounted from local storage',
-    why: "the guest can't migrate until it is ejected",
+    why: "the guest can't migrate until the ISO is ejected",
     command: 'ssh <node> qm set <vmid> --DRIVE none,media=cdrom',
     needs: ['details', 'storages'],
     judge: ({ details, storages }) =>
@@ -197,7 +197,7 @@ export const guestConfigChecks: readonly Check[] = [
     area: 'guests',
     severity: 'warning',
     what: 'VLAN on a bridge that is not VLAN-aware',
-    why: "trunks don't work, and a tag works only while the bridge has a single plain port",
+    why: "trunks don't work, and a VLAN tag only works if the bridge has a single untagged port",
     command: 'web interface: node, System, Network, the bridge, VLAN aware',
     needs: ['details', 'networks'],
     judge: ({ details, networks }) =>

@@ -47,7 +47,7 @@ export const guestChecks: readonly Check[] = [
     area: 'guests',
     severity: 'warning',
     what: 'Guest near its memory limit',
-    why: "a container may have processes killed; a VM may only be caching files, which the host can't tell without the balloon driver",
+    why: "a container may have processes killed; in a VM it may just be file cache (the host can't tell without the balloon driver)",
     command: 'get_guest_status vmid=<vmid>',
     needs: ['guestStates'],
     limits: ['guest-memory'],

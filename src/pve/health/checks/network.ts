@@ -10,7 +10,7 @@ export const networkChecks: readonly Check[] = [
     area: 'network',
     severity: 'info',
     what: 'Network changes not applied',
-    why: 'they take effect at the next reboot, when nobody expects them',
+    why: 'they may take effect unexpectedly at the next reboot',
     command: 'pvesh set /nodes/<node>/network (applies); pvesh delete /nodes/<node>/network (reverts)',
     needs: ['networks'],
     judge: ({ networks }) =>
@@ -34,7 +34,7 @@ export const networkChecks: readonly Check[] = [
     id: 'PVE-W03',
     area: 'network',
     severity: 'warning',
-    what: 'SDN zone in error on a node',
+    what: 'SDN zone error on a node',
     why: 'guests in its networks are cut off there',
     command: 'pvesh get /nodes/<node>/sdn/zones; pvesh set /cluster/sdn',
     needs: ['zones', 'nodes'],
@@ -50,7 +50,7 @@ export const networkChecks: readonly Check[] = [
     area: 'network',
     severity: 'warning',
     what: 'Bridge or bond down',
-    why: 'it should start with the node; anything that uses it is cut off',
+    why: 'it is set to autostart; anything that uses it is cut off',
     command: 'ssh <node> ip link',
     needs: ['networks'],
     judge: ({ networks }) =>

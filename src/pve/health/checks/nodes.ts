@@ -71,7 +71,7 @@ export const nodeChecks: readonly Check[] = [
     id: 'PVE-N03',
     area: 'nodes',
     severity: 'warning',
-    what: 'Node out of CPU',
+    what: 'High CPU usage on a node',
     why: 'its guests slow each other down',
     needs: ['figures'],
     limits: ['cpu-warning'],
@@ -83,7 +83,7 @@ export const nodeChecks: readonly Check[] = [
     area: 'nodes',
     severity: 'warning',
     what: 'More memory assigned than the node has',
-    why: 'if guests use all they were given, the kernel kills some',
+    why: 'if guests use all their memory, the kernel kills some of them',
     needs: ['figures', 'guests'],
     thresholds: ['memory-assigned'],
     judge: ({ figures, guests }, by) =>
@@ -182,7 +182,7 @@ export const nodeChecks: readonly Check[] = [
     area: 'nodes',
     severity: 'warning',
     what: 'No time service running',
-    why: 'the clock drifts, but the cluster, Ceph and logins need accurate time',
+    why: 'the clock will drift; the cluster, Ceph and logins all need accurate time',
     command: 'ssh <node> systemctl enable --now chrony',
     needs: ['services'],
     judge: ({ services }) =>
@@ -238,7 +238,7 @@ export const nodeChecks: readonly Check[] = [
     area: 'nodes',
     severity: 'warning',
     what: 'No name server',
-    why: 'updates, mail, LDAP logins and anything that reaches servers by name fail',
+    why: 'anything that needs DNS fails, including updates, mail and LDAP logins',
     command: 'pvesh set /nodes/<node>/dns --search DOMAIN --dns1 ADDRESS',
     needs: ['dns'],
     judge: ({ dns }) =>

@@ -39,7 +39,7 @@ export const notificationChecks: readonly Check[] = [
     id: 'PVE-M03',
     area: 'notifications',
     severity: 'warning',
-    what: 'Nobody is notified',
+    what: 'Nobody receives notifications',
     why: 'failed backups, fenced nodes and updates go unnoticed',
     command: 'web interface: Datacenter, Notifications',
     needs: ['notifications'],

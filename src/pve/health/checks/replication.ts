@@ -11,7 +11,7 @@ export const replicationChecks: readonly Check[] = [
     area: 'replication',
     severity: 'critical',
     what: 'Replication failing',
-    why: 'the copy on the target node is missing or getting older',
+    why: 'the replica on the target node is missing or falling behind',
     command: 'ssh <node> pvesr run --id <name> --verbose',
     needs: ['replication'],
     judge: ({ replication }, by) =>
@@ -47,7 +47,7 @@ export const replicationChecks: readonly Check[] = [
     id: 'PVE-R03',
     area: 'replication',
     severity: 'warning',
-    what: 'Replication never run',
+    what: 'Replication has never run',
     why: 'there is no copy yet',
     command: 'ssh <node> pvesr schedule-now <name>',
     needs: ['replication'],
@@ -62,7 +62,7 @@ export const replicationChecks: readonly Check[] = [
     id: 'PVE-R04',
     area: 'replication',
     severity: 'warning',
-    what: 'Replication from or to a node that is not online',
+    what: 'Replication source or target node not online',
     why: 'nothing is copied until it is back',
     needs: ['replication', 'nodes'],
     judge: ({ replication, nodes }) =>

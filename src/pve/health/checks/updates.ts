@@ -9,7 +9,7 @@ export const updateChecks: readonly Check[] = [
     area: 'updates',
     severity: 'warning',
     what: 'Debian fixes not installed',
-    why: 'Debian stable only gets security and important fixes, so known holes stay open',
+    why: 'Debian stable only gets security and important fixes, so known vulnerabilities stay unpatched',
     command: 'ssh <node> "apt update && apt dist-upgrade"',
     needs: ['updates'],
     judge: ({ updates }) =>
@@ -91,7 +91,7 @@ export const updateChecks: readonly Check[] = [
     area: 'updates',
     severity: 'warning',
     what: 'Enterprise repository without a subscription',
-    why: 'every update from that repository fails with error 401',
+    why: 'apt update fails with error 401 for that repository',
     command: 'web interface: node, Updates, Repositories',
     needs: ['repositories', 'subscriptions'],
     judge: ({ repositories, subscriptions }) =>
