@@ -65,7 +65,9 @@ const sent: string[] = [];
 const Started = z.object({ request: z.object({ path: z.string() }) });
 subscribe('http.client.request.start', (message) => sent.push(Started.parse(message).request.path.replace('/api2/json', '')));
 
-/** Builds the floor for a call whose requests depend on earlier responses: cluster-wide lists, then nodes, then task logs. */
+/**
+ * Groups a call's requests into the fewest rounds that their dependencies allow: cluster-wide lists, then nodes, then task logs.
+ */
 function inFewestRounds(paths: readonly string[]): Rounds {
   const roundOf = (path: string) => (path.includes('/tasks/UPID') ? 2 : path.startsWith('/nodes/') ? 1 : 0);
   return [0, 1, 2].map((round) => paths.filter((path) => roundOf(path) === round));

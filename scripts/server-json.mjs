@@ -34,7 +34,7 @@ const entry = {
       registryType: 'oci',
       identifier: `ghcr.io/${repository.toLowerCase()}:${version}`,
       transport,
-      // A path on the host means nothing in a container.
+      // Host paths aren't accessible from inside a container.
       environmentVariables: environmentVariables.filter((variable) => variable.name !== 'PROXMOX_CA_FILE'),
     },
     {

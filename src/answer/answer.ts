@@ -44,6 +44,6 @@ export interface RenderOptions {
 export interface Rendered {
   /** At most `maxChars` characters. */
   readonly text: string;
-  /** Only in the structured form. */
+  /** Set only for structured output. */
   readonly structured?: Record<string, unknown>;
 }

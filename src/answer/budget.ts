@@ -4,18 +4,18 @@
 export interface Part {
   /** This part's relative share of the available space if not everything fits. */
   readonly weight: number;
-  /** Size of the text around the units, such as a title or brackets. */
+  /** Size of the fixed text around the rows or lines, such as a title or brackets. */
   readonly around: number;
   /** Size of each unit, up to the last one that could possibly fit. */
   readonly sizes: readonly number[];
   readonly units: number;
-  /** Number of units that are always shown. */
+  /** Minimum number of rows, lines or entries to show. */
   readonly least: number;
   /** Size of the truncation notice when only `shown` units are included; largest when `shown` is 0. */
   more(shown: number): number;
 }
 
-/** Stops building units once their total size exceeds `room`, so a huge table is never rendered in full. */
+/** Builds rows, lines or entries until their total size exceeds `room`, so that a huge table is never rendered in full. */
 export function buildUpTo<T, U>(
   room: number,
   items: readonly T[],
@@ -59,7 +59,7 @@ export function fitToBudget<T extends { readonly text: string }>(
   }
 }
 
-/** Returns how many units of each part to show so that the total fits in `room` characters. */
+/** Returns how many rows, lines or entries of each part to show so that the total fits in `room` characters. */
 function unitsWithin(room: number, parts: readonly Part[]): readonly number[] {
   const claims = parts.map((part) => {
     const full = sizeOf(part, part.sizes.length);
@@ -87,7 +87,7 @@ function sizeOf(part: Part, shown: number): number {
 
 /** The space that one part needs, in characters. */
 interface Claim {
-  /** Space that is always reserved, for the part's title, required units and truncation notice. */
+  /** Space that is always reserved for the part's title, required rows or lines, and truncation notice. */
   readonly min: number;
   /** Size of the untruncated part. */
   readonly full: number;

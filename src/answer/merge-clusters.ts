@@ -28,7 +28,7 @@ interface ClusterData<T> {
   readonly data: T;
 }
 
-/** If the combined cluster headlines are longer than this, they become notes. */
+/** If the clusters' combined headlines are longer than this, they are moved to the answer's notes. */
 const HEADLINE_CHARS = 280;
 
 /** Builds the output spec for a merged answer: tables and records become tables with the cluster as the first column. */
@@ -229,7 +229,7 @@ function justBefore(key: SortKey): SortKey {
     const before = last - Math.max(Number.MIN_VALUE, Math.abs(last) * Number.EPSILON);
     return Number.isFinite(before) ? [...rest, before] : rest;
   }
-  // `foldKey` preserves the sort order only for a long string's prefix, so stay within that prefix.
+  // `foldKey` keeps only a prefix of a long string, so truncate to fit within that prefix and preserve the sort order.
   const start = (last ?? '').slice(0, /^[\x20-\x7e]*$/.test(last ?? '') ? 40 : 14);
   const code = start.charCodeAt(start.length - 1);
   return start === '' || code === 0 ? rest : [...rest, `${start.slice(0, -1)}${String.fromCharCode(code - 1)}\uffff`];

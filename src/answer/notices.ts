@@ -1,4 +1,4 @@
-/** Sentences that both the text form and the structured form add to an answer. */
+/** Notices that are added to both text and structured answers. */
 import { oneLine } from '../redact/plain-text.ts';
 import { counted } from './units.ts';
 

@@ -96,7 +96,7 @@ interface Case {
   readonly answer: Answer;
 }
 
-/** A random answer with up to seven sections of any form. About half of its tables are paged. */
+/** Generates a random answer with up to seven sections of any type. About half of its tables are paged. */
 function anyCase(random: Random): Case {
   const output: Record<string, OutputSpec[string]> = {};
   const sections: Record<string, NonNullable<Answer['sections'][string]>> = {};

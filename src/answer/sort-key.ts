@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto';
 import { byText } from '../api/lenient.ts';
 import type { SortKey } from './spec.ts';
 
-/** Strings of up to this many bytes of JSON are kept whole, which is enough for volume ids and UPIDs. */
+/** Strings up to this size (in bytes, JSON-encoded) aren't shortened. It is large enough for volume IDs and UPIDs. */
 const PART_BYTES = 88;
 /** Length of the prefix kept from a longer string, in bytes of JSON. The rest of `PART_BYTES` holds the hash. */
 const KEPT_BYTES = 71;
@@ -68,7 +68,8 @@ export function compareFolded(a: SortKey, b: SortKey): number {
 }
 
 /**
- * Compares two keys, folded or not, and returns a negative number if `a` comes first. Used by readers that resume from a cursor.
+ * Compares two sort keys, either full or shortened by `foldKey`, and returns a negative number if `a` comes first. Used by readers
+ * that resume from a cursor.
  */
 export function compareSortKeys(a: SortKey, b: SortKey): number {
   return compareFolded(foldKey(a), foldKey(b));

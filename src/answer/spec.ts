@@ -20,7 +20,7 @@ export interface Column<K extends Kind = Kind> {
   readonly kind: K;
   /** Description for the output schema, if the column's name isn't self-explanatory. */
   readonly about?: string;
-  /** Hidden unless listed in `fields`. Always included in answers for the view. */
+  /** Hidden unless listed in `fields`. Always included in the data sent to the web view. */
   readonly extra?: true;
 }
 

@@ -163,7 +163,7 @@ describe('formatCell', () => {
     ['text', 'a\tb\r\nc', 'a b c'],
     [undefined, 12.5, '12.5'],
     [undefined, true, 'yes'],
-    // A value that doesn't match its kind is still shown.
+    // A value that doesn't match its declared type is still shown.
     ['bytes', 'unknown', 'unknown'],
     ['text', 5, '5'],
   ] as const)('%s %j is %j', (kind, value, text) => expect(formatCell(kind, value, options)).toBe(text));

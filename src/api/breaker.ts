@@ -13,7 +13,7 @@ export const SILENCE_MS = 8_000;
 export interface Dependencies {
   /** Undefined if the entry node handles the request itself. */
   readonly node: string | undefined;
-  /** A node's storages or its disks, which fail as a group because they wait on the same resource. */
+  /** Identifies all of a node's storages, or all of its disks. They fail together because they block on the same resource. */
   readonly group: string | undefined;
   /** The request's target: a storage, a guest or its agent, Ceph, or an endpoint. It can hang even if its node is healthy. */
   readonly part: string;

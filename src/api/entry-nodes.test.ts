@@ -11,7 +11,7 @@ interface Manner {
   readonly own: number | Phase;
   readonly relayed?: number | Phase;
   readonly status?: Phase;
-  /** How many of the three nodes it reports as online. */
+  /** How many of the three nodes this entry node reports as online. */
   readonly sees?: number;
 }
 

@@ -12,7 +12,7 @@ import { TIMED_OUT, within } from './within.ts';
 const CHECK_AFTER_MS = 3_000;
 /** Timeout for a node check. It allows for the 3 s that a node takes to reject a token. */
 const STATE_MS = 4_000;
-/** How long the result of a check is reused for other requests, in milliseconds. */
+/** How long the result of a node check is cached, in milliseconds. */
 const KNOWN_MS = 2_000;
 
 /** A request that can be sent to any entry node. */
@@ -33,7 +33,7 @@ export interface EntryNodeAnswer extends RawAnswer {
 
 export interface Result {
   readonly blame: Blame;
-  /** The cluster's response. An error instead if the target node or service hangs, or if no entry node is usable. */
+  /** The cluster's response, or an error if the target node or service hangs or no entry node is usable. */
   readonly answer: EntryNodeAnswer | TransportError | ApiError;
 }
 
@@ -125,8 +125,8 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
     ]);
     const first = await Promise.race([answer, asked]);
     if (!Array.isArray(first)) {
-      // A status above 595 means that the entry node gave up on the target node. The check shows whether the whole node is hanging
-      // or only one of its services.
+      // A status above 595 means that the entry node gave up on the target node. Wait for the node's liveness check, which shows
+      // whether the whole node is hanging or only one of its services.
       const gaveUp = !(first instanceof TransportError) && first.status > 595;
       return { received: first, node: gaveUp ? (await asked)[1] : undefined };
     }
@@ -136,7 +136,9 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
     return { received: timeoutError('timeout', checkAfterMs + stateMs), entry, node };
   }
 
-  /** Adds the cause of a 595 (the proxy could not connect): pvedaemon may be down on a node that still serves other requests. */
+  /**
+   * Works out the cause of a 595 (the proxy could not connect): pvedaemon may be down on a node that still serves other requests.
+   */
   async function answered(raw: RawAnswer, index: number, request: ApiRequest): Promise<EntryNodeAnswer> {
     const { host } = new URL(targets.url(index));
     if (raw.status !== 595) return { ...raw, host };
@@ -215,7 +217,7 @@ function ownName(body: string): string | undefined {
     const own = rowsOf(rawOf(JSON.parse(body))['data']).find(({ type }) => type === 'quorum');
     return textOf(own?.['node']);
   } catch {
-    // Without a name, the error shows the node's address.
+    // If the node's name is unavailable, the error message shows its address instead.
     return undefined;
   }
 }

@@ -5,7 +5,7 @@ import { TIMED_OUT, within } from './within.ts';
 
 export interface FanOut<K, T> {
   readonly results: readonly { readonly item: K; readonly data: T }[];
-  /** Gaps left by items that failed or were not read in time. */
+  /** Describes the data that is missing because items failed or were not read in time. */
   readonly gaps: Gaps;
   /** Items that were not read in time, in order. */
   readonly left: readonly K[];

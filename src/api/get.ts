@@ -50,7 +50,7 @@ export interface Connections {
 
 export function openConnections(tls: TlsSettings): Connections {
   const verified = new VerifiedAgent(tls);
-  // Plain http is allowed only to loopback.
+  // Plain HTTP is only allowed for loopback addresses.
   const plain = new PlainAgent(KEEP_ALIVE);
   return {
     agentFor: (url) => (url.startsWith('https:') ? verified : plain),

@@ -40,7 +40,7 @@ export interface Hidden {
  */
 export type Coverage = 'complete' | 'partial' | 'unknown';
 
-/** Describes what is missing from a reading. Included in every answer. */
+/** Describes the data that is missing from a result. Included in every answer. */
 export interface Gaps {
   readonly problems: readonly Problem[];
   readonly coverage: Coverage;
@@ -56,19 +56,19 @@ export interface Reading<T> extends Gaps {
 
 export const NO_GAPS: Gaps = { problems: [], coverage: 'complete', hidden: [] };
 
-/** Wraps data in a reading with no gaps. */
+/** Wraps data in a `Reading` that is marked as complete. */
 export function complete<T>(data: T): Reading<T> {
   return { data, ...NO_GAPS };
 }
 
-/** Combines data with the gaps from its source readings. */
+/** Wraps data in a `Reading`, merging the gaps of the reads that it came from. */
 export function withGaps<T>(data: T, ...gaps: readonly Gaps[]): Reading<T> {
   return { data, ...mergeGaps(...gaps) };
 }
 
 const RANK: Readonly<Record<Coverage, number>> = { complete: 0, unknown: 1, partial: 2 };
 
-/** Splits `why` into its individual reasons. */
+/** Splits the `why` string into individual reasons. */
 export function clausesOf(why: string | undefined): readonly string[] {
   return why?.split('; ') ?? [];
 }
@@ -135,7 +135,7 @@ export function visiblePrefix(gaps: Gaps): string {
   return gaps.hidden.length > 0 || gaps.coverage === 'unknown' ? 'visible ' : '';
 }
 
-/** Like {@link attempt}, for a reader that returns gaps of its own. */
+/** Like {@link attempt}, but for a reader that already reports what is missing from its data. */
 export async function whole<T>(read: () => Promise<Reading<T>>, where: Where = {}): Promise<Reading<T | undefined>> {
   const outcome = await attempt(where, read);
   return outcome.data === undefined ? { ...outcome, data: undefined } : outcome.data;

@@ -78,7 +78,7 @@ function worldWith(acl: AclEntry[]): World {
   };
 }
 
-/** Builds the real `Rights` on top of responses from the embedded cluster's engine. */
+/** Creates a real `Rights` instance backed by the demo cluster's permission engine. */
 function ask(world: World) {
   return createRights(async (path, _params, query) => {
     const at = query !== undefined && 'path' in query && typeof query.path === 'string' ? query.path : undefined;

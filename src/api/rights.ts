@@ -35,7 +35,10 @@ export interface Rights {
   has(privilege: Privilege, path: string): Promise<boolean>;
   /** Whether the token has the privilege on this path, or on any object below it. */
   hasWithin(privilege: Privilege, path: string): Promise<boolean>;
-  /** Whether a list filtered by the privilege is complete; `complete` only if that is certain. */
+  /**
+   * Checks whether the token can see every object in a list that the API filters by privilege. Reports `complete` only if that is
+   * certain.
+   */
   over(question: CoverageQuery): Promise<Gaps>;
 }
 

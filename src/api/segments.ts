@@ -23,7 +23,7 @@ const PATTERNS: Readonly<Record<string, { readonly pattern: RegExp; readonly mea
   name: { pattern: SAFE_ID, means: 'a plain name: letters, digits, dots, dashes, underscores' },
   vnet: { pattern: /^[A-Za-z][A-Za-z0-9_-]{0,63}$/, means: 'a VNet name' },
   ipam: { pattern: SAFE_ID, means: 'an IPAM name' },
-  // Backup jobs from before 7.1 are numbered: `6c2f...:1`.
+  // Backup jobs created before 7.1 have IDs that end in a colon and a number: `6c2f...:1`.
   id: {
     pattern: /^[A-Za-z0-9][A-Za-z0-9_.:-]{0,127}$/,
     means: 'an id: letters, digits, dots, dashes, underscores, colons',

@@ -39,7 +39,7 @@ const TTL_MS: Partial<Record<EndpointPath, number>> = {
 const CACHE_BYTES = 48 * 1024 * 1024;
 /** How long to wait before resending a request that was denied for a missing privilege, in milliseconds. */
 const DENIED_MS = 2_000;
-/** How long quorum is assumed after the entry node has reported most nodes as online, in milliseconds. */
+/** How long the cluster is assumed to be quorate after the entry node reports a majority of nodes online, in milliseconds. */
 const VISIBILITY_TTL_MS = 10_000;
 /** How long to wait before retrying a rejected token, in milliseconds. */
 const REFUSED_MS = 8_000;
@@ -71,8 +71,8 @@ export type Query = Readonly<Record<string, string | number | boolean | undefine
 type Params = Readonly<Record<string, string | number>>;
 
 /**
- * One identity on one cluster. It owns the in-flight requests, the cache and the secrets to scrub, none of which are accessible to
- * other identities.
+ * The state for one API token on one cluster: its in-flight requests, its cache and the secrets to scrub. None of this is shared
+ * with other tokens.
  */
 export interface Session {
   readonly cluster: string;

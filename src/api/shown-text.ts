@@ -10,7 +10,7 @@ export function cleaned(value: unknown): string | undefined {
   return text === '' ? undefined : text;
 }
 
-/** Maps the rows that have a name under `key`, sorted by name. */
+/** Converts each row with `make` and sorts the results by the name in `row[key]`. Rows without a name are skipped. */
 export function namedRows<T>(rows: readonly Raw[], key: string, make: (name: string, row: Raw) => T): readonly T[] {
   return rows
     .flatMap((row) => {

@@ -53,7 +53,7 @@ export interface ClusterReport {
   readonly writes: readonly ProbeResult[] | undefined;
 }
 
-/** A check can take longer than a tool call, because no model is waiting for it. */
+/** The `check` command is allowed more time than a tool call, because no model is waiting for it. */
 const BUDGET_MS = 90_000;
 
 export interface CheckOptions {

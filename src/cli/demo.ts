@@ -80,7 +80,7 @@ async function connect(script: string, demo: DemoCluster, folder: string): Promi
   return client;
 }
 
-/** Asks the questions and prints each answer as it arrives. Returns how many failed. */
+/** Runs the demo questions and prints each answer as it arrives. Returns the number of failures. */
 async function walk(client: Client, demo: DemoCluster, flags: DemoFlags): Promise<number> {
   const paint = paintFor(process.stdout, process.env);
   const width = widthOf(process.stdout) - INDENT.length;

@@ -1,7 +1,7 @@
 /** Exit codes shared by all commands. Documented in docs/shell.md and docs/report.md. */
 export const EXIT = {
   ok: 0,
-  /** The command ran, and found or returned a failure. */
+  /** The command ran, but failed or found a problem. */
   failed: 1,
   /** The settings or arguments are invalid. */
   usage: 2,

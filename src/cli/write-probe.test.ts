@@ -91,7 +91,7 @@ describe('the server can never reach the write probe', () => {
     const holding = files.filter((name) => readFileSync(join(dist, name), 'utf8').includes('mcp-proxmox-probe=1'));
     expect(holding).toHaveLength(1);
     const serve = files.filter((name) => name.startsWith('serve-'));
-    // One chunk serves over stdio, one over HTTP.
+    // The server is built as two chunks: one for stdio and one for HTTP.
     expect(serve).toHaveLength(2);
     for (const chunk of serve) {
       const fromServer = reachable(join(dist, chunk), BUILT_IMPORT);

@@ -13,7 +13,7 @@ export const CONNECTION_VARIABLES = [
   'PROXMOX_CONFIG',
 ] as const;
 
-/** The non-connection variables. These can be split between the environment and a settings file. */
+/** Variables unrelated to the connection. Each can come from either the environment or a settings file. */
 export const BEHAVIOUR_VARIABLES = ['PROXMOX_TIMEOUT', 'PROXMOX_TOOLSETS', 'PROXMOX_OUTPUT', 'PROXMOX_MAX_ANSWER_CHARS'] as const;
 
 export const VARIABLES = [...CONNECTION_VARIABLES, ...BEHAVIOUR_VARIABLES] as const;

@@ -3,7 +3,7 @@ import { type Candidate, hideAfterPrefix } from './hide.ts';
 import type { Scrubbed } from './marker.ts';
 import { isSecretName } from './secret-names.ts';
 
-/** Redacts passwords in command lines, whether pasted into notes or recorded by logs and `sudo`. */
+/** Redacts passwords in command lines, whether they were pasted into notes or logged (by `sudo`, for example). */
 
 /** Matches `--password x` and `-cipassword x`. `scrubNamedValues` handles `--password=x`. */
 const LONG_OPTION = /((?<!\S)--?[A-Za-z][\w-]{1,60}[ \t]+["']?)((?!-)[^\s"']+)/g;
@@ -34,7 +34,7 @@ const COMMANDS = PROGRAMS.map(([program, lead]) => ({
 }));
 const ANY_PROGRAM = new RegExp(`(?<![\\w-])(?:${PROGRAMS.map(([program]) => program).join('|')})(?:\\.exe)?\\s`);
 
-/** `echo root:x | chpasswd`, `echo x | passwd --stdin root` */
+/** Matches passwords piped to a command: `echo root:x | chpasswd`, `echo x | passwd --stdin root`. */
 const PIPED =
   /((?:["']?\b[\w.-]{1,32}:|\becho (?:-n )?)["']?)([^\s"':|]+)(?=["']?\s*\|\s*(?:sudo\s+)?(?:chpasswd|passwd --stdin|\w+ login\b[^\n|]*--password-stdin))/g;
 

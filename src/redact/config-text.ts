@@ -50,7 +50,7 @@ export function scrubConfigText(text: string): Scrubbed {
   return applyScrubbers(text, [scrubUnmistakable, (whole) => scrubLines(whole, scrubConfigLine)]);
 }
 
-/** `bob:password` below `chpasswd:`, with or without `list:`; not settings such as `expire: false`. */
+/** Matches `bob:password` in a `chpasswd:` block, with or without `list:`, but not settings such as `expire: false`. */
 const LISTED = /^([ \t]*(?:-[ \t]+)?(?:list:[ \t]*)?["']?(?!(?:list|expire|users|name|type)["']?:)[^\s:"']{1,64}:[ \t]*)(\S.*)$/g;
 
 /** Hides the users' passwords in the `chpasswd:` block. */

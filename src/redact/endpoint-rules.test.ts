@@ -4,7 +4,7 @@ import { redactAnswer } from './redact-answer.ts';
 /** An ordinary word, so that only the field it appears in marks it as a secret. */
 const SECRET = 'sunflower';
 
-/** Responses with a secret wherever the endpoint can return one. */
+/** Sample responses, each with a secret in a place where the endpoint can return one. */
 const ANSWERS: readonly (readonly [path: string, data: unknown])[] = [
   ['/nodes/{node}/qemu/{vmid}/agent/file-read', { content: SECRET }],
   ['/nodes/{node}/qemu/{vmid}/agent/exec-status', { 'out-data': SECRET }],

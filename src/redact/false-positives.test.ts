@@ -2,8 +2,7 @@ import { expect, it } from 'vitest';
 import { redactAnswer } from './redact-answer.ts';
 
 /**
- * Fields, values and text that look like secrets but must stay readable. Each response must be returned as the same object
- * reference.
+ * Fields, values and text that look like secrets but must not be redacted. Redaction must return the original object, not a copy.
  */
 const READABLE: [string, string, unknown][] = [
   ['tokenid, privsep, expire', '/access/users/{userid}/token', [{ tokenid: 'secret', privsep: 1, expire: 0, comment: 'laptop' }]],

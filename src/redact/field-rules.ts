@@ -196,7 +196,7 @@ export const webhookUrl: FieldRule = perString((text, hide) => {
   }
   const [, scheme = '', authority = '', rest = ''] = match;
   const host = authority.slice(authority.lastIndexOf('@') + 1);
-  // `http://user:pass/word@host`: what looks like the host may be half of a password.
+  // In `http://user:pass/word@host`, what looks like the host actually includes part of the password.
   const odd = rest.includes('@') || !/^(?:\[[0-9a-f:.%]+\]|[\w.-]+)(?::\d{1,5})?$/i.test(host);
   if (host === authority && !odd && (rest === '' || rest === '/')) return text;
   hide();

@@ -47,7 +47,10 @@ export function isHarmless(value: string, rest: string = value): boolean {
   return SENTENCE_WORDS.has(first.toLowerCase()) && !rest.split(/\s+/).some(looksLikePassword);
 }
 
-/** Words with digits and symbols that aren't passwords: sizes, dates, addresses, versions, paths, host names, options. */
+/**
+ * Matches words that contain digits or symbols but aren't passwords: sizes, dates, addresses, versions, paths, host names and
+ * options.
+ */
 const ORDINARY =
   /^(?:[\d.,:/-]+[a-z%°]{0,4}|v?\d+(?:\.\d+)+\S*|\p{L}+[-_/.]?\d+|(?:[\p{L}\d_-]+[.@])+[\p{L}\d-]+|~?\.{0,2}\/\S*|-\S*|\S*:\/\/\S*|[0-9a-f]{2}(?::[0-9a-f]{2}){3,})$/iu;
 

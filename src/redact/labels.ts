@@ -11,7 +11,7 @@ export const PASSWORD_LABEL =
   `|${START}(?:pass|psk|pwd|pw|mdp|mots? de passe|senhas?|palavra-passe|parola|paswoord|clave de (?:acceso|admin|root)|has[łl]o|heslo|geslo|lozinka|adgangskode|kodeord` +
   '|passord|şifre|(?:wpa\\d?|wep|wi-?fi|w-?lan)[- ]?(?:key|schlüssel)))';
 
-/** Labels that are also written without a colon: `API key x`. */
+/** Labels that can precede a secret without a colon, as in `API key x`. */
 export const PROSE_LABEL = `(?:(?!pass )${PASSWORD_LABEL}|(?:api|access|secret|recovery|license)[- ]key|${START}community)`;
 
 export const SECRET_LABEL =

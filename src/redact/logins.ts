@@ -48,12 +48,12 @@ function standsAlone(value: string, rest: string): boolean {
   return /^["'`*_)\]»”“]*(?:$|[.,;(<]|- )/.test(rest.slice(value.length).trimStart());
 }
 
-/** `pw x`, `the password is x`, `iLO Administrator x` */
+/** Matches passwords in prose, such as `pw x`, `the password is x` or `iLO Administrator x`. */
 const PROSE_PASSWORD = new RegExp(
   `((?<![\\w./@-])(?:${PROSE_LABEL}(?: (?:is|ist|lautet|was|war|est|es|(?:was |is )?(?:set|changed|reset) to|from|to):?)?|(?:ipmi|i?drac|ilo|bmc)\\d?[^\\n]{0,30} (?:root|admin|administrator))[ \\t]{1,4}${OPENING_MARKS})${VALUE}`,
   'gi',
 );
-/** `user bob, password x` */
+/** Matches a password that follows a user name, as in `user bob, password x`. */
 const WITH_USER = new RegExp(
   `(${LOGIN_LABEL}[ \\t:=]{1,4}(?!(?:name|and|or|to|can|und|oder) )[\\w.@\\\\+-]{1,64}[ \\t,;/&+]{1,4}(?:(?:and|und|et|y|e) )?${PASSWORD_LABEL}[ \\t]{1,4}${OPENING_MARKS})${VALUE}`,
   'gi',

@@ -50,7 +50,7 @@ const TEXTS: readonly string[] = [
   'password (root): ⟪x1y2⟫',
   'password_hash: ⟪x1y2⟫',
   'db_password2=⟪x1y2⟫',
-  // Text that only mentions a secret, and similar text that contains one
+  // Text that only mentions a secret, alongside lookalikes that do contain one
   'password: expired',
   'password: "expired"',
   'password: property is missing',

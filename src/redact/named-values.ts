@@ -32,7 +32,7 @@ function isTokenName(text: string, at: number): boolean {
   return /[!@][\w.-]*$/.test(text.slice(Math.max(0, at - 64), at));
 }
 
-/** Decoration before a value: spaces, emphasis, HTML tags. */
+/** Matches formatting before a value: spaces, Markdown emphasis and HTML tags. */
 const OPENING = /[ \t\u00a0]*(?:(?:\*\*|__|&nbsp;|<\/?(?:b|i|em|strong|code|span|pre)(?:\s[^<>]{0,80})?>)[ \t]*){0,4}/y;
 
 /** Quoted text. If the opening quote is escaped with a backslash, the closing quote must be, too. */

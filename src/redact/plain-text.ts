@@ -58,7 +58,7 @@ export function oneLine(text: string, max: number): string {
   return `${line.slice(0, end).trimEnd()}…`;
 }
 
-/** A tag that nobody upstream can guess. */
+/** Generates a random tag that the author of untrusted text can't guess. */
 function randomTag(): string {
   return randomBytes(8).toString('hex');
 }

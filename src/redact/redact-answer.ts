@@ -239,7 +239,7 @@ class Redaction {
     return this.walk(pair, kind, depth);
   }
 
-  /** Whether the name alone decides how to treat the value. */
+  /** Whether a setting's name alone determines how its value is redacted. */
   #isSettingName(name: string): boolean {
     if (this.#ruleFor(name) !== undefined) return true;
     const kind = this.#kindOf(name);
@@ -247,8 +247,8 @@ class Redaction {
   }
 
   /**
-   * For a `{key: NAME, value: ...}` row, returns the setting's name if that name determines how to treat the value. `place` is the
-   * label to use in `where`, or undefined if the field holding the name is itself secret at this endpoint (a DNS plugin's `key`).
+   * For a `{key: NAME, value: ...}` row, returns the setting's name if it determines how the value is redacted. `place` is the
+   * label to report in `where`. It is undefined if the name field is itself secret at this endpoint, like a DNS plugin's `key`.
    */
   #settingOf(row: JsonObject): { name: string; place: string | undefined } | undefined {
     let hasValue = false;

@@ -19,7 +19,7 @@ test.each([
     `serial=${base64(`http://h/?${HIDDEN}`)},sku=${base64(`http://h/?${HIDDEN}`)},base64=1`,
     2,
   ],
-  // Not base64 despite the flag, and a part without a value
+  // A value that isn't base64 despite `base64=1`, and a key without a value
   ['base64=1,serial=!,x', undefined, 0],
   [`base64=10,serial=${base64('http://h/?x')}`, undefined, 0],
 ])('%j is shown as %j', (text, shown = text, redacted) => {

@@ -30,7 +30,7 @@ function piecesOf(text: string, { start, end }: Span, separator: RegExp): readon
   return [...pieces, { start: from, end }];
 }
 
-/** The cells of a row, trimmed of spaces and decoration. */
+/** Splits a row into cells, trimming whitespace, quotes, backticks and asterisks. */
 function cellsOf(text: string, row: Span, separator: RegExp): readonly Span[] {
   return piecesOf(text, row, separator).map((piece) => {
     const cell = text.slice(piece.start, piece.end);

@@ -17,7 +17,7 @@ export function opensPrivateKey(text: string): boolean {
   return begin >= 0 && text.slice(begin).search(PEM_END) < 0;
 }
 
-/** Whether a private key ends in this text. */
+/** Whether the text contains the END line of a PEM private key. */
 export function closesPrivateKey(text: string): boolean {
   return text.search(PEM_END) >= 0;
 }

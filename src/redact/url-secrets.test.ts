@@ -4,7 +4,7 @@ import { scrubUrls } from './url-secrets.ts';
 const HIDDEN = '[redacted]';
 
 test.each([
-  // User information
+  // Credentials before the host name (userinfo)
   ['http://bob:x@h.example/a', `http://${HIDDEN}@h.example/a`, 1],
   ['see http://bob:x/y"z@h.example, and ftp://u:p@h', `see http://${HIDDEN}@h.example, and ftp://${HIDDEN}@h`, 2],
   ['https://token@h.example/a', `https://${HIDDEN}@h.example/a`, 1],

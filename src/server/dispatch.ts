@@ -20,7 +20,7 @@ import type { Runtime } from './runtime.ts';
 const ALL = 'all';
 
 export interface DispatchOptions extends RunOptions {
-  /** Number of configured clusters; the runtime has only those that the caller can use. */
+  /** Total number of configured clusters, including any that the caller can't access. */
   readonly configured: number;
 }
 

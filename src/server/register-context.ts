@@ -31,7 +31,7 @@ export interface ContextParts {
  * on first use.
  */
 export function registerContext(server: Server, runtime: () => Promise<Runtime>, { caller, audit, views }: ContextParts): void {
-  /** Writes a listing to the audit log, with the MCP method in place of a tool name. */
+  /** Records a list request in the audit log, with the MCP method in place of a tool name. */
   function listed(session: Session, method: string, args: unknown, started: number, asked: QueryOutcome, answer: unknown): void {
     const outcome = {
       ...asked,

@@ -1,4 +1,4 @@
-/** Serves the view to the local user. */
+/** Serves the web view on localhost. */
 import { randomBytes } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { toolsOf } from '../pve/catalog.ts';

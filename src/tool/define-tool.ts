@@ -58,7 +58,7 @@ export interface PreparedCall {
   run(call: Call, position: PagePosition): Promise<Answer>;
 }
 
-/** A tool as the rest of the program uses it, without the types of its arguments and rows. */
+/** A tool with its argument and row types erased, for use in the rest of the program. */
 export interface Tool {
   readonly name: string;
   readonly title: string;

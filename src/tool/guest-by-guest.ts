@@ -25,7 +25,7 @@ export interface GuestScan<G, T> {
 /** If less time than this is left, no new chunk is started. */
 const MIN_CHUNK_MS = 750;
 
-/** The guests still to be read in this stage; undefined if the cursor is already in a later stage. */
+/** Returns the guests still to be read in this stage of the scan, or undefined if the cursor is already past this stage. */
 export function remainingGuests<G extends Guest>(
   guests: readonly G[],
   after: SortKey | undefined,
@@ -37,12 +37,12 @@ export function remainingGuests<G extends Guest>(
   return order < 0 ? guests : guests.filter((g) => g.vmid > Number(vmid));
 }
 
-/** Where the next page resumes, if this stage still has unread guests. */
+/** Returns the position at which the next page resumes, or undefined if this stage of the scan has read all guests. */
 export function resumePoint(stage: number | string, stoppedAfter: number | undefined, why: string): Paged<object>['unfinished'] {
   return stoppedAfter === undefined ? undefined : { after: [stage, stoppedAfter], why };
 }
 
-/** For tools without paging: builds a gap that states which guests were not read and how to query them. */
+/** For tools without paging: reports which guests were not read and how to query them. */
 export function unreadGuestGaps(stoppedAfter: number | undefined, guests: readonly Guest[]): Gaps {
   if (stoppedAfter === undefined) return NO_GAPS;
   const rest = guests.filter((g) => g.vmid > stoppedAfter).length;

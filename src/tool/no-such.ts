@@ -2,7 +2,7 @@ import { ApiError } from '../api/errors.ts';
 import { NO_GAPS, type Reading } from '../api/reading.ts';
 import { closest } from '../config/suggest.ts';
 
-/** Maximum number of names listed if none is similar. */
+/** Maximum number of known names to list when there is no close match. */
 const MAX_NAMES = 20;
 
 /**

@@ -62,7 +62,7 @@ export function runTool(tool: Tool, raw: unknown, session: Session, options: Run
       scope: { ...scope, args: prepared.args },
       read: async (position) => {
         const answer = await prepared.run(call, position);
-        // Readers turn failures into gaps. But if every read failed, the call fails, too.
+        // Failed reads are normally reported as missing data, but if every read failed, the whole call fails.
         const failure = call.failure();
         if (failure !== undefined) throw failure;
         return answer;

@@ -117,7 +117,7 @@ function cell(place: ViewContext, row: Row): Child {
     : h(`span.c.${kind}`, { title: attributes.title }, vmid);
 }
 
-/** Draws a node with many guests as a few paths instead of one element per guest. */
+/** Draws a node with many guests as a few SVG paths instead of one element per guest. */
 function block(place: ViewContext, node: string, guests: readonly Row[]): Element {
   const kinds = guests.map(backupKind);
   const lines = Math.ceil(guests.length / ACROSS);

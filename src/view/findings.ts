@@ -4,7 +4,7 @@ import { type Element, h } from './tree.ts';
 
 const MARKS: Readonly<Record<string, string>> = { critical: 'x', warning: 's', info: 'o' };
 
-/** A square, triangle or ring, depending on the severity. */
+/** Returns the severity icon: a square, triangle or ring. */
 export function severityMark(severity: string): Element {
   return h(`i.i.${MARKS[severity] ?? 'o'}`);
 }

@@ -3,7 +3,7 @@ import { type Answer, answerOf, answersIn, number, type Replies, type Reply, typ
 import { dateTime } from './format.ts';
 import { type Child, type Element, HIDDEN, h } from './tree.ts';
 
-/** Where a view is drawn. */
+/** The context in which a view is rendered. */
 export interface ViewContext {
   readonly cluster: string;
   /** True for a card in a chat, where the sections start collapsed. */

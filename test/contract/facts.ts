@@ -3,9 +3,9 @@ import type { DemoRelease } from 'fake-proxmox/types.ts';
 import { z } from 'zod';
 
 /**
- * The schema facts for each release (`packages/fake-proxmox/src/facts/pve-*.json`), which list every GET endpoint and its
- * parameters. Contract tests check the program's requests against them, and the replay server uses them to reject the same requests
- * as the real API.
+ * The API schema data for each release (`packages/fake-proxmox/src/facts/pve-*.json`), which lists every GET endpoint and its
+ * parameters. Contract tests check the program's requests against it, and the replay server uses it to reject the same requests as
+ * the real API.
  */
 
 const Parameter = z.object({

@@ -16,7 +16,10 @@ const files = readdirSync(SRC, { recursive: true, encoding: 'utf8' })
 const sourceOf = new Map(files.map((file) => [file, withoutComments(readFileSync(file, 'utf8'))]));
 const named = (file: string): string => relative(SRC, file).replaceAll('\\', '/');
 
-/** Removes comments, because they may mention methods. A simple pattern is enough for our own formatted sources; it keeps `://`. */
+/**
+ * Strips comments, because they may mention HTTP methods. A simple regex is enough for our own formatted sources, and it leaves the
+ * `://` in URLs intact.
+ */
 function withoutComments(source: string): string {
   return source.replace(/\/\*[\s\S]*?\*\//g, '').replace(/(^|[^:'"`\\])\/\/.*$/gm, '$1');
 }

@@ -71,7 +71,9 @@ const documents = catalog.map((tool) => {
 });
 const usualLength = documents.reduce((sum, { words }) => sum + words.length, 0) / documents.length;
 
-/** Claude Code: a word counts most in the tool's name, less in its search hint, and least in its description. */
+/**
+ * Mimics Claude Code's ranking: a word scores highest in the tool's name, lower in its search hint, and lowest in its description.
+ */
 function rankedByPlace(query: string): ReadonlyMap<Tool, number> {
   const wanted = query.toLowerCase().split(/\s+/);
   return new Map(

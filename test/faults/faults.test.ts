@@ -19,7 +19,7 @@ import { readsOf } from '../support/tool-reads.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
-/** The request timeout. If it were shorter, a healthy node would time out whenever this process is busy. */
+/** The request timeout. It must be long enough that healthy nodes don't time out when the test process is busy. */
 const TIMEOUT_MS = 1_000;
 /** The time limit per call, with a margin for a busy machine. */
 const BUDGET_MS = 21_000;
@@ -53,7 +53,7 @@ async function attempt(tool: Tool, args: Args, harness: Harness): Promise<Attemp
 }
 
 /**
- * Calls the tools concurrently, with one example of each type.
+ * Calls the tools concurrently, each with its typical example arguments.
  *
  * @param shared use one session for all calls; otherwise each call gets a separate session and can't benefit from what another call
  * learned about a fault

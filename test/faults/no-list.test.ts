@@ -1,4 +1,4 @@
-/** No tool may treat a `{"data":null}` response as an empty list. Tests this with each list that a tool reads, one at a time. */
+/** Checks that no tool treats a `{"data":null}` response as an empty list. Each list that a tool reads is tested in turn. */
 
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { z } from 'zod';

@@ -1,6 +1,6 @@
 /**
- * Replaces individual fields in the embedded cluster's responses with values of the wrong type. No tool may crash, show garbage or
- * treat an invalid value as absent, and one bad row must not fail the whole list.
+ * Replaces individual fields in the in-process cluster's responses with values of the wrong type. No tool may crash, show garbage
+ * or treat an invalid value as absent, and one bad row must not fail the whole list.
  */
 import { createLocalCluster, type LocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
@@ -65,7 +65,7 @@ function exactly(path: string): RegExp {
 const STEP = process.env['LONG'] === undefined ? 15 : 1;
 const known = new Set<string>();
 let noticed = 0;
-// Each field is tested with only one tool, so the tools with the fewest reads go first.
+// Each field is tested with only one tool, so start with the tools that use the fewest endpoints.
 const tools = coveredTools.map(([, tool]) => tool).sort((a, b) => readsOf(a).length - readsOf(b).length);
 
 it.each(tools)('$name copes with fields of the wrong type', async (tool) => {

@@ -15,7 +15,7 @@ export interface Row {
   readonly entries: readonly ('pve1' | 'pve2')[];
   /** Make the calls immediately, while lists from before the outage are still cached. */
   readonly atOnce?: true;
-  /** Undefined if the outage must not cause any missing data. */
+  /** Matches the cause that answers must give for missing data. Undefined if no data should be missing during this outage. */
   readonly culprit?: RegExp;
   readonly lines?: readonly Line[];
 }

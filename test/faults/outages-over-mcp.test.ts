@@ -1,5 +1,5 @@
 /**
- * Runs the outage table through a client over stdio and HTTP, making one call of each type per outage. Outages with the same
+ * Tests each outage in outage-table.ts with an MCP client over stdio and HTTP, making one call of each type. Outages with the same
  * transport and entry nodes share a server.
  */
 import { isDeepStrictEqual } from 'node:util';

@@ -1,4 +1,4 @@
-/** Checks the outage table's `lines` without an MCP server, advancing the clock instead of waiting. */
+/** Runs the calls listed under `lines` in outage-table.ts without an MCP server, advancing the clock instead of waiting. */
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { openHarness } from '../support/harness.ts';

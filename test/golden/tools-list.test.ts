@@ -16,7 +16,7 @@ const MAX_DEFAULT_BYTES = 24_000;
 const MAX_WITH_HINTS = 27_000;
 const MAX_DEFAULT_TOOLS = 30;
 const MAX_INSTRUCTIONS = 800;
-/** The part of the instructions that Codex always shows. */
+/** Codex always shows this many characters of the server's instructions. */
 const MAX_FIRST_LINE = 250;
 
 /** Matches a sentence that offers to change something, but not phrases such as "pending reboot". */

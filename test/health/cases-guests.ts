@@ -236,7 +236,7 @@ export const guestCases: Cases = {
         storages: [zfs('local', 'n1'), zfs('local', 'n2')],
         replication: { jobs: [replication('100-0')], clockOffset: 0 },
       },
-      // A hidden storage may be shared.
+      // No finding, because a storage that the token can't see might be shared.
       { details: one({ scsi0: 'hidden:100/a.raw,size=1G' }), ha: managed, storages: [local], replication: none },
     ],
   },

@@ -80,7 +80,7 @@ describe('serve --http as a process', () => {
       });
     });
     const ended = new Promise<NodeJS.Signals | null>((resolve) => child.once('close', (_code, signal) => resolve(signal)));
-    // An incomplete request: without the second signal, the server would wait for it.
+    // Leave a request unfinished, so that the graceful shutdown blocks until the second signal.
     const socket = connect(Number(url.port), url.hostname);
     socket.on('error', () => undefined);
     socket.write(`POST /mcp HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 99\r\n\r\n{`);

@@ -74,7 +74,7 @@ describe('both protocol versions', () => {
       await sleep(800);
       const sent = slow.requests.length - before;
       await sleep(500);
-      // Once the caller is gone, the cluster gets no more requests.
+      // No more requests are sent to the cluster after the caller disconnects.
       expect(slow.requests.length - before).toBe(sent);
       expect(sent).toBeLessThan(30);
       await client.close();

@@ -18,7 +18,7 @@ it('many concurrent callers all get correct answers', async () => {
   const code = await new Promise((resolve) => child.once('close', resolve));
   expect(code, said).toBe(0);
   expect(said).toMatch(/wrong or failed 0$/m);
-  // Thanks to shared requests and the short cache, a call needs less than one request to the cluster on average.
+  // Request deduplication and short-lived caching keep the average below one cluster request per call.
   const perCall = Number(/([\d.]+) per call/.exec(said)?.[1]);
   expect(perCall, said).toBeLessThan(1);
 }, 90_000);

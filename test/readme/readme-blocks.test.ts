@@ -22,7 +22,7 @@ let home: string;
 let project: string;
 let env: Record<string, string>;
 
-/** The command blocks of these pages, except the generated ones for individual clients. */
+/** The shell code blocks in these pages, excluding the generated per-client ones. */
 const blocks = ['README.md', 'docs/clients.md', 'docs/reading-answers.md', 'docs/shell.md']
   .map((page) => readFileSync(page, 'utf8').split('<!-- clients -->')[0] ?? '')
   .flatMap((page) => [...page.matchAll(/^```sh\n([\s\S]*?)^```$/gm)])
@@ -103,7 +103,7 @@ describe.runIf(hasTerminal)('every command block', () => {
       if (block.includes('npm ci')) {
         if (full) await bash(block, await checkout());
       } else if (block.includes('inspector')) {
-        // The Inspector's window needs a browser, so its command-line mode is used instead.
+        // The MCP Inspector's UI needs a browser, so use its CLI mode instead.
         if (full && Number.parseInt(process.versions.node, 10) >= 22)
           expect(await bash(block.replace('inspector ', 'inspector --cli ').concat(' --method tools/list'))).toContain(
             'list_nodes',

@@ -1,4 +1,6 @@
-/** The first recorded cluster: every tool is called with three tokens, and each answer is compared with the raw data. */
+/**
+ * Calls every tool against the recorded "homelab" cluster with each of three tokens, and compares the answers with the raw data.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { HOMELAB_QUESTIONS } from './homelab-questions.ts';

@@ -28,12 +28,15 @@ export type RecordedRole = (typeof RECORDED_ROLES)[number] | (typeof BASEMENT_RO
 export const RECORDED_AT = 1_796_025_021;
 export const BASEMENT_AT = Date.UTC(2026, 11, 17, 7, 26) / 1000;
 
-/** Whether the role belongs to the second cluster. */
+/** Whether the role belongs to the recorded "basement" cluster. */
 export function isBasement(role: RecordedRole): boolean {
   return BASEMENT_ROLES.some((name) => name === role);
 }
 
-/** Returns the nodes whose API doesn't respond. The first cluster still lists pve2 as online. */
+/**
+ * Returns the nodes whose API doesn't respond. This includes pve2 in the "homelab" cluster, even though it is still listed as
+ * online.
+ */
 export function silentNodes(role: RecordedRole): readonly string[] {
   return isBasement(role) ? ['pve3'] : ['pve2', 'pve3'];
 }

@@ -120,7 +120,7 @@ export function nodeStorages(set: RecordingSet, { path, query }: ReplayRequest):
   });
 }
 
-/** Filters the prune preview of the whole storage. An error for the whole storage also applies to a single guest. */
+/** Derives a guest's prune preview from the one recorded for the whole storage. A recorded error is returned unchanged. */
 export function prunePreview(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   const whole = set.find(path, pick(query, ['prune-backups']));
   const narrowed = filtered(

@@ -186,7 +186,7 @@ function send(response: ServerResponse, { status, reason, body, json }: Answer, 
   // Any error closes the connection.
   if (status !== 200) response.setHeader('Connection', 'close');
   if (body === undefined) {
-    // Without chunked encoding and without a length, the (empty) response ends when the connection closes.
+    // With neither chunked encoding nor a Content-Length, the (empty) response ends when the connection closes.
     response.useChunkedEncodingByDefault = false;
   } else {
     response.setHeader('Content-Length', Buffer.byteLength(body));

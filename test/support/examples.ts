@@ -186,7 +186,7 @@ export function examplesOf(tool: Tool, examples: Examples): readonly Args[] {
   return found;
 }
 
-/** Tools without an entry, and entries without a tool. */
+/** Finds tools that have no examples, and examples for tools that don't exist. */
 export function unmatched(examples: Examples): { readonly tools: string[]; readonly entries: string[] } {
   const names = new Set(catalog.map(({ name }) => name));
   return {

@@ -20,7 +20,9 @@ export interface HarnessOptions extends DemoOptions {
   readonly clock?: () => number;
 }
 
-/** The cluster's clock starts here. Its backups run at night, so on the real clock results would depend on the time of day. */
+/**
+ * The cluster's fixed start time. Its backups run at night, so using the real clock would make results depend on the time of day.
+ */
 const NOON = Date.UTC(2026, 10, 30, 12);
 
 export interface Harness {

@@ -10,7 +10,10 @@ export interface RoundRecorder {
   rounds(): readonly (readonly string[])[];
 }
 
-/** Holds back responses until no more requests arrive, so that the number of rounds doesn't depend on machine speed. */
+/**
+ * Groups requests into rounds by delaying responses until no more requests arrive, so that the number of round trips doesn't depend
+ * on machine speed.
+ */
 export function recordRounds(cluster: LocalCluster): RoundRecorder {
   let rounds: string[][] = [];
   let round: { readonly paths: string[]; readonly answers: Promise<unknown>[]; readonly end: Promise<void> } | undefined;

@@ -5,7 +5,7 @@ import type { ApiResponse, Query } from '../../src/api/session.ts';
 import { createScrubber } from '../../src/redact/scrub-text.ts';
 import type { PagePosition } from '../../src/tool/define-tool.ts';
 
-/** The first page, for a tool that runs without a client. */
+/** Paging position of the first page, for tests that call a tool directly. */
 export const FIRST_PAGE: PagePosition = { after: undefined, asked: Math.floor(Date.now() / 1000) };
 
 /** Returns the data for a stubbed read, or an `ApiError` to throw. */

@@ -8,7 +8,7 @@ export const READS_FILE = 'test/golden/tool-reads.json';
 
 const recorded = z.record(z.string(), z.array(z.string())).parse(JSON.parse(readFileSync(READS_FILE, 'utf8')));
 
-/** The recorded reads of a tool. Any tool may read `/version` as well. */
+/** Returns the endpoints that a tool reads, as recorded in READS_FILE. Any tool may also read `/version`. */
 export function readsOf({ name }: Tool): readonly EndpointPath[] {
   const reads = recorded[name];
   if (reads === undefined) throw new Error(`${READS_FILE} has no ${name}: run npm run docs`);

@@ -7,7 +7,10 @@ const OUR_FAULT: ReadonlySet<string> = new Set(['internal', 'bad-parameter', 'ma
 /** Matches code fragments that a broken template string leaves in an answer. */
 const PROGRAM_TEXT = /\)\.(join|map)\(|\[object |\bNaN\b/;
 
-/** T20: an answer must not report an internal error, reject the tool's example call, be empty, or contain code fragments. */
+/**
+ * T20 (test/field-faults.md): an answer must not report an internal error, reject the tool's example call, be empty, or contain
+ * code fragments.
+ */
 export function wrongAnswer({ args, outcome }: Seen, examples: readonly Args[]): string[] {
   const ours = [outcome.errorKind, ...problemKinds(outcome.structured)].filter((kind) => OUR_FAULT.has(kind ?? ''));
   return [

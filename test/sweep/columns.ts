@@ -18,7 +18,7 @@ export function filledIn({ name }: Tool, { whole = {} }: ToolOutcome): readonly 
   );
 }
 
-/** Columns that the embedded cluster leaves empty, grouped by reason. */
+/** Columns that are always empty on the demo cluster, grouped by reason. */
 export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
   'nothing in it is set up like that': [
     ...['comment', 'dest', 'icmp', 'iface', 'log', 'sport'].map((column) => `get_firewall_rules group_rules.${column}`),

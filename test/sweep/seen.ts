@@ -20,7 +20,7 @@ export const Structured = z.looseObject({
   hidden: z.array(z.looseObject({ privilege: z.string(), paths: z.array(z.string()) })),
 });
 
-/** Everything that a client is shown. */
+/** Returns all output that the client sees: the text plus any structured content. */
 export function shownBy({ text, structured }: ToolOutcome): string {
   return structured === undefined ? text : `${text}\n${JSON.stringify(structured)}`;
 }

@@ -1,4 +1,4 @@
-/** T22: times are in UTC and ISO format. No answer shows epoch seconds or a time in the machine's time zone. */
+/** T22 (test/field-faults.md): times are shown in UTC, in ISO format. Answers must never show epoch seconds or local time. */
 import { sectionKey } from '../../src/answer/structured-shape.ts';
 import type { Seen } from './seen.ts';
 

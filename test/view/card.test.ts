@@ -121,7 +121,7 @@ describe.skipIf(CHROMIUM === undefined)('the card in a chat', { timeout: PATIENC
   ])('%s shows the matching view', async (name, args, title) => {
     const { page, card } = await shown(name, args);
     expect(await card.textContent('h1')).toContain(title);
-    // The card shows the overview that the assistant got, without running check_health.
+    // The embedded view shows the overview that the assistant received, without running check_health.
     if (name === 'get_cluster_overview') expect(asked).not.toContain('check_health');
     await page.close();
   });

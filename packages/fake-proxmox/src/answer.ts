@@ -57,7 +57,7 @@ export interface ParsedRequest {
 export interface ApiPath {
   /** The response format, such as `json` or `extjs`; undefined for a bare `/api2`. */
   readonly format: string | undefined;
-  /** The path after the format, with repeated slashes collapsed and no trailing slash (except for `/`). */
+  /** The path after `/api2/<format>`, with repeated slashes collapsed and no trailing slash (except for `/`). */
   readonly path: string;
 }
 

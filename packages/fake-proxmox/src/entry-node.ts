@@ -23,7 +23,7 @@ export interface EntryOptions {
   readonly idleTimeoutMs: number;
 }
 
-/** A node whose API can be reached from outside. */
+/** A node that clients can connect to directly. */
 export interface EntryNode {
   readonly node: string;
   /** `https://127.0.0.1:port` */

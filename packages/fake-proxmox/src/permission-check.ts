@@ -103,7 +103,7 @@ function compileAnd(tests: readonly PermissionTest[]): PermissionTest {
   };
 }
 
-/** If no alternative allows the request, the API gives no reason. */
+/** Passes if any of the checks passes. If they all fail, the API denies the request without giving a reason. */
 function compileOr(tests: readonly PermissionTest[]): PermissionTest {
   return (context) => (tests.some((test) => test(context) === undefined) ? undefined : refusal());
 }

@@ -9,7 +9,7 @@ export interface Route {
 interface Branch {
   readonly literal: Map<string, Branch>;
   parameter?: { readonly name: string; readonly branch: Branch };
-  /** Set if a template ends here. */
+  /** Set if a path template ends at this segment. */
   template?: string;
 }
 

@@ -27,7 +27,10 @@ export async function readIfExists(path: string): Promise<string | undefined> {
 export interface WriteOptions {
   /** File mode. Defaults to the existing file's mode, or the system default for a new file. */
   readonly mode?: number;
-  /** Applies protection that `mode` can't express. Called for the backup, and for the new file before it is renamed into place. */
+  /**
+   * Applies access restrictions that can't be set with `mode`. Called for the backup, and for the new file before it is renamed
+   * into place.
+   */
   readonly protect?: (path: string) => Promise<void>;
   /** The timestamp for the backup's file name. */
   readonly now?: Date;
@@ -75,7 +78,7 @@ async function replace(path: string, text: string, options: WriteOptions): Promi
   return backup;
 }
 
-/** Copies a file within its folder, under a new name. */
+/** Copies a file to a new name in the same folder. */
 async function copyBeside(path: string, stamp: string): Promise<string> {
   for (let count = 1; ; count += 1) {
     const copy = `${path}.${stamp}${count === 1 ? '' : `-${count}`}.bak`;

@@ -9,13 +9,13 @@ export interface EntryOptions {
   /** Name of the server in the client. */
   readonly name: string;
   readonly launch: Launch;
-  /** Use the demo cluster, without settings. */
+  /** Use the demo cluster, which needs no connection settings. */
   readonly demo: boolean;
   readonly secretBy: SecretSource;
-  /** Path of the settings file; for `secretBy: 'file'`. */
+  /** Path of the settings file. Used when `secretBy` is `file`. */
   readonly envFile: string;
   readonly toolsets: string | undefined;
-  /** Non-secret values that can be stored in the client's file. Used with `env` and `prompt`. */
+  /** Non-secret values that can be stored in the client's file. Used when `secretBy` is `env` or `prompt`. */
   readonly values: Readonly<Partial<Record<PlainVariable, string>>>;
 }
 

@@ -14,7 +14,7 @@ export interface AccessFinding {
   readonly code: string;
   readonly subject: string;
   readonly what: string;
-  /** The details of this finding, for answers that explain the rule separately. */
+  /** The specifics of this finding, without the general explanation of the rule. */
   readonly evidence: string;
   /** A command for an administrator to run. This program never runs it. */
   readonly fix: string | undefined;

@@ -31,7 +31,7 @@ export interface Holder {
   readonly through: string;
   /** Plain-language descriptions of what the holder can do. */
   readonly may: readonly string[];
-  /** Privileges that matter for the object. */
+  /** The privileges that are relevant to the object. */
   readonly privileges: readonly string[];
   /** True if a privilege also applies below the path. */
   readonly inherits: boolean;
@@ -87,7 +87,7 @@ export function holdersOf(facts: AccessFacts, path: string, privilege?: string):
     .sort((a, b) => rank(a) - rank(b) || b.privileges.length - a.privileges.length || byText(a.principal, b.principal));
 }
 
-/** Lists what a user and their tokens can do on each path that has an entry for the user, their tokens or their groups. */
+/** Lists what a user and their tokens can do on each path where they have an ACL entry, either directly or through a group. */
 export function rightsOf(facts: AccessFacts, user: AccessUser): readonly Holder[] {
   const resolution = resolutionOf(facts);
   const places = ({ asUser }: Principal): readonly string[] => {

@@ -29,7 +29,7 @@ export interface ResolutionInput extends AccessPrincipals {
 /** A role that applies to a principal on a path, and the entry that grants it. */
 export interface RoleGrant {
   readonly role: string;
-  /** Also applies below the path. */
+  /** Whether the grant also applies to child paths. */
   readonly propagates: boolean;
   /** Path of the entry. */
   readonly from: string;

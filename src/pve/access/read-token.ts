@@ -83,7 +83,7 @@ async function reachOfOne(call: Call, read: Read, permissions: ReadonlyMap<strin
   return reachFrom(gaps, read, permissions);
 }
 
-/** Works out which paths a privilege covers from the gaps that `rights.over` found. */
+/** Uses the result of `rights.over` to work out which paths a privilege covers. */
 export function reachFrom(gaps: Gaps, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Reach {
   if (gaps.coverage === 'complete') return { held: 'all', paths: [], why: undefined };
   if (gaps.coverage === 'unknown') return { held: 'unknown', paths: [], why: gaps.why };

@@ -365,7 +365,7 @@ function holderRow(h: Holder) {
     who: h.principal,
     roles: h.roles.length === 0 ? undefined : h.roles,
     can: h.may.length === 0 ? undefined : h.may,
-    // There is nothing below a guest, storage or node.
+    // Propagation is irrelevant for a guest, storage or node, because their ACL paths have no children.
     propagates: h.level === 'locked out' || /^\/(?:vms|storage|nodes)\/./.test(h.path) ? undefined : h.inherits,
   };
 }

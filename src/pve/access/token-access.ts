@@ -109,7 +109,7 @@ export function excessOf(permissions: ReadonlyMap<string, HeldPrivileges>, relea
   return found.sort((a, b) => rank[a.effect] - rank[b.effect] || byText(a.privilege, b.privilege));
 }
 
-/** Leaves out paths that only inherit the privilege from a path above. */
+/** Omits paths that only inherit the privilege from a parent path. */
 function topmost(
   paths: readonly string[],
   privilege: string,

@@ -20,7 +20,7 @@ export interface Read {
   readonly kind: 'core' | 'optional' | 'discouraged';
 }
 
-/** An area of the cluster, named as an administrator would know it. */
+/** A functional area of the cluster, with a name that administrators will recognise. */
 export interface Area {
   readonly area: string;
   readonly reads: readonly Read[];
@@ -179,7 +179,7 @@ export interface TokenFacts {
   readonly release: Release;
   /** The token's own privileges, from /access/permissions. */
   readonly permissions: ReadonlyMap<string, HeldPrivileges>;
-  /** Returns where the token holds the privileges required for the given `Read`. */
+  /** Reports on which paths the token has the privileges that `read` requires. */
   readonly reach: (read: Read) => Reach;
   readonly owner: OwnerFacts | undefined;
   readonly ownerPermissions: ReadonlyMap<string, HeldPrivileges> | undefined;
@@ -193,11 +193,14 @@ export interface ReadAccess extends Reach {
 
 export interface AreaAccess {
   readonly area: string;
-  /** How much of this area the token can see, based on its `core` (PVEAuditor) reads, or on all its reads if none are `core`. */
+  /**
+   * How much of this area the token can see. Based on the data that PVEAuditor covers (`core`), or on all of the area's data if
+   * PVEAuditor covers none of it.
+   */
   readonly sees: Reach['held'];
   readonly reads: readonly ReadAccess[];
   /** Data covered by PVEAuditor that the token can't fully read. */
   readonly lacks: readonly ReadAccess[];
-  /** Data beyond PVEAuditor that the token can't fully read. */
+  /** Data that requires more than PVEAuditor and that the token can't fully read. */
   readonly couldSee: readonly ReadAccess[];
 }

@@ -11,7 +11,7 @@ export interface Grant {
   readonly everything: boolean;
   /** Areas of the cluster that become visible. */
   readonly areas: readonly string[];
-  /** What the token can then read. */
+  /** The data that this grant lets the token read. */
   readonly opens: readonly string[];
   /** The required privileges, each formatted like `VM.Audit on /vms`. */
   readonly needs: readonly string[];
@@ -23,8 +23,8 @@ export interface Grant {
 }
 
 /**
- * Roles for privileges beyond PVEAuditor. The first command of a grant creates its role, unless the cluster already has one with
- * the same privileges.
+ * Custom roles for privileges that PVEAuditor lacks. The suggested commands create the role first, unless the cluster already has
+ * one with the same privileges.
  */
 const ROLES: readonly { readonly role: string; readonly privileges: readonly string[]; readonly warning: string | undefined }[] =
   [
@@ -236,7 +236,7 @@ function holds(permissions: ReadonlyMap<string, HeldPrivileges>, privilege: stri
   return up === undefined ? holds(permissions, privilege, above) : up.get(privilege) === true;
 }
 
-/** Handles entries on deeper paths that revoke a privilege. These must be removed, since another grant wouldn't help. */
+/** Handles ACL entries on deeper paths that revoke a privilege. These must be removed, since another grant wouldn't help. */
 function revokedBelow(area: AreaAccess, facts: TokenFacts): readonly Grant[] {
   return area.lacks
     .filter((r) => r.held === 'except')

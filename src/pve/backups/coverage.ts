@@ -36,7 +36,7 @@ export interface BackupFacts {
   /** Undefined if jobs can't be read. */
   readonly jobs: readonly BackupJob[] | undefined;
   readonly everywhere: Pick<ClusterBackups, 'backups' | 'places'>;
-  /** Backups on servers that this token can only read guest by guest. */
+  /** Backups from backup servers that this token has to query one guest at a time. */
   readonly server: Pick<ServerBackups, 'backups' | 'asked' | 'failed'>;
   readonly definitions: readonly StorageDefinition[];
   /** True if no storage is hidden, so a storage without a definition is known not to exist. */
@@ -100,7 +100,7 @@ interface Target {
    * State of the storage. `missing`, `disabled`: it can't hold new backups. `unasked`: it could have been read, but was skipped.
    */
   readonly state: 'read' | 'missing' | 'disabled' | 'hidden' | 'unreachable' | 'unasked';
-  /** `Datastore.Audit on /storage/x`, if a privilege is missing. */
+  /** The missing privilege, if any, e.g. `Datastore.Audit on /storage/x`. */
   readonly needs?: string | undefined;
 }
 
@@ -187,8 +187,8 @@ interface Verdict {
 }
 
 /**
- * @param targets undefined if jobs can't be read
- * @param good newest first
+ * @param targets the enabled jobs that select the guest; undefined if jobs can't be read
+ * @param good the guest's usable backups, newest first
  */
 function verdictOn(
   guest: Guest,
@@ -226,7 +226,7 @@ function verdictOn(
   return verdict(judged === undefined ? 'no-usable-backup-found' : 'stale', failed);
 }
 
-/** Whether the guest-by-guest scan of backup servers skipped this guest, which may therefore still have backups there. */
+/** Whether this guest was skipped when the backup servers were queried per guest. If so, it may still have backups on them. */
 function wasSkipped({ vmid }: Guest, { server, everywhere }: BackupFacts): boolean {
   return !server.asked.has(vmid) && !server.failed.has(vmid) && everywhere.places.some(({ state }) => state === 'guests');
 }

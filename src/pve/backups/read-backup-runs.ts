@@ -24,9 +24,12 @@ export interface GuestRun {
 
 /** Results of backup runs, including runs whose backups have since been pruned. */
 export interface BackupRuns {
-  /** By guest, newest first. */
+  /** Each guest's backup runs, newest first, keyed by vmid. */
   readonly byGuest: ReadonlyMap<number, readonly GuestRun[]>;
-  /** The start of each node's complete run history, in seconds since the epoch. Omitted if uncertain. */
+  /**
+   * For each node, the time from which its run history is complete, in seconds since the epoch. A node is omitted if this is
+   * uncertain.
+   */
   readonly knownSince: ReadonlyMap<string, number>;
 }
 

@@ -216,7 +216,7 @@ export async function readServerBackups(
   const failed = new Map<number, readonly string[]>();
   for (const { where } of unread.problems) {
     if (where.vmid === undefined) continue;
-    // A problem without a storage means that no server was read for this guest.
+    // If the problem doesn't specify a storage, none of the backup servers could be read for this guest.
     const here = where.storage === undefined ? servers.map((s) => s.storage) : [where.storage];
     failed.set(where.vmid, [...(failed.get(where.vmid) ?? []), ...here]);
   }

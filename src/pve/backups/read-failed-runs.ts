@@ -71,7 +71,7 @@ export async function readFailedRuns(
   return withGaps(runs, gaps, out.gaps);
 }
 
-/** Returns the newest task for each time of day. */
+/** Groups tasks by the time of day at which they ran, and returns the newest in each group. */
 function latestPerTimeOfDay(tasks: readonly Task[]): readonly Task[] {
   const last: Task[] = [];
   for (const task of tasks) if (!last.some((later) => isSameTimeOfDay(task, later))) last.push(task);

@@ -107,7 +107,7 @@ export async function readGuestBackups(
   );
 }
 
-/** Reports a gap if the token lacks Datastore.Audit on /storage. Finding individual hidden storages would take longer. */
+/** Reports that storages may be hidden if the token lacks Datastore.Audit on /storage. Working out which ones would take longer. */
 async function storageAuditGaps(call: Call): Promise<Gaps> {
   const privilege = 'Datastore.Audit';
   const path = '/storage';

@@ -55,10 +55,10 @@ export async function readSelections(call: Call): Promise<Reading<readonly Backu
 }
 
 /**
- * Reads the backup jobs and their target storages.
+ * Reads the backup jobs and their target storages. If an enabled job doesn't specify a storage, also reads each online node's
+ * default.
  *
- * Source: if an enabled job doesn't specify a storage, also GET /nodes/{node}/vzdump/defaults on each online node (Datastore.Audit
- * on the storage).
+ * Source: GET /nodes/{node}/vzdump/defaults (Datastore.Audit on the storage).
  */
 export async function readBackupJobs(call: Call, inventory: Inventory): Promise<Reading<readonly BackupJob[]>> {
   const { data: jobs, ...gaps } = await readSelections(call);

@@ -133,7 +133,7 @@ export function parseCephSettings(data: unknown): readonly CephSetting[] {
 }
 
 export interface CephOsdDetail {
-  /** `block on nvme0n1 (ssd)` */
+  /** The OSD's devices, e.g. `block on nvme0n1 (ssd)`. */
   readonly devices: readonly string[];
   readonly store: string | undefined;
   readonly encrypted: boolean | undefined;

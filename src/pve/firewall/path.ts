@@ -8,7 +8,7 @@ import type { FirewallOptions, FirewallRule } from './read-rules.ts';
 export interface GuestSide {
   /** `guest 100` */
   readonly label: string;
-  /** `net0` */
+  /** The interface's configuration key, e.g. `net0`. */
   readonly nic: string;
   /** The interface's `firewall` flag. */
   readonly nicFirewall: boolean | undefined;
@@ -47,7 +47,7 @@ export interface PathStep {
   readonly what: string;
   readonly result: RuleMatch['result'] | Outcome;
   readonly why: string | undefined;
-  /** Whether this step decided the outcome of its level. */
+  /** Whether this step determined the outcome at its firewall level. */
   readonly decides: boolean;
 }
 
@@ -121,7 +121,7 @@ function guestLevel(side: GuestSide, direction: 'in' | 'out', facts: PathFacts):
   return { ...result, by: `${result.by}, but packets from addresses in the datacenter's blacklist IP set are dropped` };
 }
 
-/** Whether the blacklist is readable but it is uncertain if the source is on it, e.g. because only some of its addresses are. */
+/** True if the blacklist is readable but the match is inconclusive, e.g. because it lists only some of the source's addresses. */
 function isPartlyListed({ packet, names }: PathFacts): boolean {
   const content = names.set('dc', 'blacklist');
   return Array.isArray(content) && sourceInSet(packet, 'dc', 'blacklist', names) === 'unknown';
@@ -214,7 +214,10 @@ interface Chain {
 /** A rule that may or may not match, and its outcome if it does. The outcome is `any` for an unreadable security group. */
 type UncertainRule = { readonly outcome: 'accept' | 'block' | 'any'; readonly step: PathStep };
 
-/** The first matching rule wins; otherwise the policy applies. An uncertain rule matters only if it could change the result. */
+/**
+ * The first matching rule wins; if none matches, the default policy applies. A rule that may or may not match matters only if it
+ * could change the result.
+ */
 function walk(chain: Chain, facts: PathFacts): LevelResult {
   const steps: PathStep[] = [];
   const uncertainRules: UncertainRule[] = [];

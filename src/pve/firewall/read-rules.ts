@@ -47,7 +47,10 @@ export interface SecurityGroup {
   readonly rules: readonly FirewallRule[] | undefined;
 }
 
-/** A level's options, keyed as in the API. A missing option takes the level's default. */
+/**
+ * Firewall options for the datacenter, a node, a guest or a VNet, keyed as in the API. Missing options take the default for that
+ * level.
+ */
 export type FirewallOptions = Readonly<Record<string, string | number>>;
 
 export type FirewallLevel =
@@ -259,7 +262,7 @@ export function levelEnabled(scope: FirewallLevel['scope'], options: FirewallOpt
   return boolOf(options['enable']) ?? scope === 'node';
 }
 
-/** Returns a level's policies from its options, falling back to the defaults. */
+/** Reads the policies from a firewall's options, falling back to the defaults for its scope. */
 export function policies(
   scope: FirewallLevel['scope'],
   options: FirewallOptions,

@@ -85,7 +85,10 @@ function kindOf(key: string, volume: string, media: string | undefined, type: Gu
   return media === 'cdrom' || volume === 'none' || volume === 'cdrom' ? 'cdrom' : 'disk';
 }
 
-/** A VM's disks are backed up unless excluded; a container's mount points only if included, and bind mounts never. */
+/**
+ * VM disks are backed up unless excluded. Container mount points are backed up only if explicitly included. Bind mounts are never
+ * backed up.
+ */
 function inBackup(kind: DiskKind, flag: boolean | undefined, type: GuestType): boolean | undefined {
   if (kind === 'root' || kind === 'efi' || kind === 'tpm') return true;
   if (kind === 'bind') return false;

@@ -13,7 +13,7 @@ export interface StaticAddresses {
 
 /** One network interface in a guest's configuration. */
 export interface GuestNic extends StaticAddresses {
-  /** `net0`, ... */
+  /** The configuration key, e.g. `net0`. */
   readonly key: string;
   /** `virtio`, `e1000`, ... for VMs; `veth` for containers. */
   readonly model: string | undefined;

@@ -90,7 +90,7 @@ function unseenGaps(why: string, vmids: readonly number[]): Gaps {
   return { ...NO_GAPS, coverage: 'partial', why: `${why}: ${vmids.slice(0, MAX_NAMED).join(', ')}${rest}` };
 }
 
-/** Before 9.0, querying agents needs VM.Monitor, which also opens up the QEMU monitor, so don't suggest granting it. */
+/** Before 9.0, querying agents requires VM.Monitor, which also gives access to the QEMU monitor, so don't suggest granting it. */
 function agentPrivilegeGaps(privilege: string, machines: number): Gaps {
   if (privilege === 'VM.Monitor')
     return {

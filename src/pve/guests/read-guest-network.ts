@@ -94,7 +94,7 @@ function isIsolated(config: GuestConfig): boolean {
   return config.nics.length === 0 && claimedDevices(config).length === 0;
 }
 
-/** Returns the coverage gap for a guest that isn't running or has no agent. Nothing failed, but its live addresses are unknown. */
+/** Reports that a guest's live addresses are unknown because it isn't running or has no agent. This doesn't count as a failure. */
 function notLive(guest: Guest): Gaps {
   const running = guest.status === 'running';
   const why = running

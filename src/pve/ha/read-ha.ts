@@ -132,7 +132,7 @@ export async function readHaStatus(call: Call): Promise<HaStatus> {
 interface Part<T> {
   readonly data: T | undefined;
   readonly gaps: Gaps;
-  /** True if the release has no rules, or if groups were migrated to rules. */
+  /** True if the release doesn't support HA rules, or if HA groups were migrated to rules. */
   readonly absent: boolean;
 }
 

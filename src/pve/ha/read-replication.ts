@@ -13,7 +13,7 @@ export const DEFAULT_SCHEDULE = '*/15';
 
 /** A replication job's configuration. */
 export interface ReplicationJob {
-  /** `100-0` */
+  /** The job ID, e.g. `100-0`. */
   readonly id: string;
   readonly vmid: number | undefined;
   /** Node from which the guest's disks are copied; missing in some configurations. */

@@ -5,13 +5,13 @@ import { cleaned, namedRows, oneLineOf } from '../../api/shown-text.ts';
 import type { MappingEntry } from '../nodes/read-mappings.ts';
 
 export interface PciDevice {
-  /** `0000:01:00.0` */
+  /** PCI address, e.g. `0000:01:00.0`. */
   readonly address: string;
   /** `display`, `network`, `storage`, ... or the class code. */
   readonly kind: string;
   readonly vendor: string | undefined;
   readonly device: string | undefined;
-  /** `10de:2684`, as in resource mappings. */
+  /** Vendor and device ID in the format used by resource mappings, e.g. `10de:2684`. */
   readonly ids: string | undefined;
   /** All devices in an IOMMU group must be passed through to the same guest. Undefined if the IOMMU is off. */
   readonly iommuGroup: number | undefined;
@@ -101,7 +101,7 @@ export function parseMediatedTypes(data: unknown): readonly MediatedType[] {
 export interface UsbDevice {
   /** `1-2`: bus and port, as in guest configurations; undefined if not reported. */
   readonly port: string | undefined;
-  /** `10c4:ea60` */
+  /** Vendor and product IDs, e.g. `10c4:ea60`. */
   readonly ids: string | undefined;
   readonly vendor: string | undefined;
   readonly product: string | undefined;
@@ -164,7 +164,7 @@ function withDomain(address: string): string {
 /** CPU models and machine types available to guests on a node. */
 export interface EmulatedHardware {
   readonly cpuModels: readonly { readonly name: string; readonly vendor: string | undefined; readonly custom: boolean }[];
-  /** Newest first within a type: `pc-q35-10.1`. */
+  /** Machine versions, such as `pc-q35-10.1`, grouped by type, newest first. */
   readonly machines: readonly { readonly type: string; readonly ids: readonly string[] }[];
 }
 

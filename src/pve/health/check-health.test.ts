@@ -241,7 +241,7 @@ describe('the embedded cluster', () => {
     const shallow = found(parsed(outcome));
     expect(Object.keys(shallow).length).toBeGreaterThan(40);
     for (const [key, on] of Object.entries(shallow)) {
-      // Without deep, only the newest logs are read.
+      // Without `deep=true`, only the newest logs are read.
       expect(AUDITOR[key], key).toEqual(key.startsWith('PVE-B14') ? expect.arrayContaining([...on]) : on);
     }
   });
@@ -670,7 +670,7 @@ test.each([
 test('checking one guest includes backup servers that must be queried per guest', async () => {
   const answer = await ask(auditor, { vmid: 122 });
   expect(found(answer)['PVE-B09 warning']).toEqual(['122']);
-  // The age and the limit may round to the same value, and the wording must still be correct.
+  // The age and the limit may round to the same value, so the wording must make sense even then.
   expect(answer.findings.find((f) => f.id === 'PVE-B09')?.evidence).toMatch(/ old, should be under 1\.5 d$/);
   expect(answer.incomplete_checks.filter((row) => row.why.includes('pbs-main'))).toEqual([]);
 });

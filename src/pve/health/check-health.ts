@@ -118,7 +118,7 @@ export const checkHealth = defineTool({
     // When continuing a truncated page, keep its guest range, even if this call managed to read fewer guests.
     const mark = segment.end ?? unfinished ?? OPEN_END;
     // True if this page only shows the rows that did not fit on the previous page.
-    const hasMore = segment.end !== undefined;
+    const isContinuation = segment.end !== undefined;
     const [worst] = verdict.groups;
     const rows = verdict.groups.map(findingRow);
     const gaps = mergeGaps(base.guests, base.storages, reportGaps(withLiveAges(call, base, facts)), gapsOf(verdict.unchecked));
@@ -154,7 +154,7 @@ export const checkHealth = defineTool({
                   why: `time ran out after guest ${unfinished}: ${scan?.details.size ?? 0} of ${guests.length} guests on this page`,
                 },
         },
-        incomplete_checks: hasMore ? undefined : uncheckedRows(verdict.unchecked, checks),
+        incomplete_checks: isContinuation ? undefined : uncheckedRows(verdict.unchecked, checks),
         not_judged: verdict.unchecked
           .filter(({ skipped, whole }) => skipped === undefined || whole)
           .flatMap(({ checks, nodes, whole }) => checks.map((check) => ({ check: check.id, nodes: whole ? [] : nodes }))),
@@ -168,7 +168,7 @@ export const checkHealth = defineTool({
             : undefined,
       },
       gaps,
-      notes: hasMore
+      notes: isContinuation
         ? []
         : notesOf(call, {
             verdict,
@@ -179,7 +179,7 @@ export const checkHealth = defineTool({
             only: args.vmid !== undefined ? `guest ${args.vmid}` : args.node,
           }),
       next:
-        worst === undefined || hasMore || namesChecks(args)
+        worst === undefined || isContinuation || namesChecks(args)
           ? []
           : [
               `check_health check=${worst.check.id.slice(4)} explains this finding and how to fix it; other ids work the same way`,
@@ -204,7 +204,8 @@ interface Segment {
 }
 
 /**
- * Returns the segment for a cursor. A cursor with an `end` continues the previous page's segment; any other starts a new segment.
+ * Returns the range of guests for a cursor. A cursor with an `end` continues the previous page's range; otherwise a new range
+ * starts.
  */
 function segmentAt(after: SortKey | undefined): Segment {
   const [from, end] = after ?? [];
@@ -253,7 +254,7 @@ function missingNodes({ unchecked }: Verdict, partly: ReadonlySet<Check>): strin
   return ` (${checks.size === partly.size ? '' : `${checks.size} `}because ${shortList(nodes)} can't be read)`;
 }
 
-/** Skipped checks are listed in the `deep=true` note only if there are no more than this many. */
+/** Maximum number of skipped checks to name in the `deep=true` note. If there are more, none are named. */
 const MAX_NAMED_SKIPPED = 6;
 
 interface NoteFacts {

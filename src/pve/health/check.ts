@@ -160,7 +160,7 @@ export function defineCheck<const N extends FactName, const A extends FactName =
 /** A resource's usage. */
 export interface Usage {
   readonly on: Target;
-  /** Fraction 0..1; undefined if unknown. */
+  /** The fraction in use, from 0 to 1; undefined if unknown. */
   readonly share: number | undefined;
   /** The total, as shown in the evidence, e.g. `64 GiB`. */
   readonly of?: string | undefined;

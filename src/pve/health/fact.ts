@@ -42,7 +42,7 @@ export interface HealthBase {
   readonly inventory: Inventory;
   /** Gaps in the guest list. */
   readonly guests: Gaps;
-  /** Gaps in the storage list. */
+  /** Describes what is missing from the storage list. */
   readonly storages: Gaps;
   /** Whether the token has Sys.Audit on /, which most cluster-wide reads need. Assumed true if it can't be determined. */
   readonly seesCluster: boolean;
@@ -152,7 +152,7 @@ export async function askNodes<T>(
   });
 }
 
-/** Returns an omission for each node in scope that is not online. */
+/** Reports each node in scope that isn't online as not checked. */
 export function offlineOmissions({ base, node }: Scope, among?: ReadonlySet<string>): readonly Omission[] {
   return base.inventory.nodes
     .filter((n) => n.status !== 'online' && (node === undefined || n.node === node) && among?.has(n.node) !== false)

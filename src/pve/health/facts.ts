@@ -259,7 +259,7 @@ export const FACTS = {
   agents,
   fileSystems: guestFact('file systems of running VMs', 1, readVmFileSystems, { from: [details, agents], right: agentPrivilege }),
   guestFirewalls,
-  /** Only set if one call could read all guests of the cluster, or of the requested node. */
+  /** Only set if all guests in the cluster, or on the requested node, could be read in a single call. */
   fullScan: { from: [details], read: readFullScan },
   /** Only set if the firewall of every guest on an online node could be read. Its data is the list of guests on offline nodes. */
   everyFirewall: { from: [guestFirewalls], read: (context: ReadContext) => readEveryFirewall(context, guestFirewalls) },

@@ -50,7 +50,7 @@ describe('get_cluster_overview', () => {
     expect(nodes.map((n) => [n['node'], n['if_node_fails']])).toEqual([
       ['pve3', ''],
       ['pve2', '7 guests stop; quorum lost, so HA also fences pve1; qmclone 123 would be aborted'],
-      // The HA manager of pve2 is dead, so no watchdog runs there.
+      // pve2's HA manager is dead, so its watchdog isn't active.
       ['pve1', '13 guests stop; quorum lost; vzdump 116 would be aborted'],
     ]);
   });

@@ -52,7 +52,7 @@ export interface Unchecked {
   /** The kind of error, if the read failed. */
   readonly kind: ErrorKind | undefined;
   readonly skipped: Omission['skipped'];
-  /** True if the reason is a node that is not online. */
+  /** True if the cause is an offline node. */
   readonly isDown: boolean;
 }
 

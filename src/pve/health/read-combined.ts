@@ -36,11 +36,11 @@ import {
 } from './fact.ts';
 import type { GuestDetail } from './read-guests.ts';
 
-/** In larger clusters, backup runs are read from at most this many nodes with failed backups, unless the check is thorough. */
+/** Maximum number of nodes with failed backups to query for backup runs. Doesn't apply to small clusters or thorough checks. */
 const MAX_FAILING = 2;
 /** Up to this cluster size, every node is queried for backup runs. */
 export const FEW_NODES = 3;
-/** Number of logs read per node in a thorough check; otherwise one. */
+/** Maximum number of logs read per node in a thorough check. A normal check reads only one. */
 const MAX_LOGS = 3;
 /** Maximum number of VNets whose firewall is read. */
 const MAX_VNETS = 24;
@@ -97,8 +97,8 @@ export async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<
 export const MAX_MISSING = 24;
 
 /**
- * Reads the backups on all storages. Backup servers that can only be queried per guest are queried for the requested guest or, if
- * none was requested, for guests with no backup elsewhere.
+ * Reads the backups on all storages. Some backup servers can only be queried one guest at a time; on those, it looks up the
+ * requested guest or, if there is none, the guests with no backup elsewhere.
  */
 export async function readBackups({
   call,

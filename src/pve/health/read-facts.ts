@@ -47,7 +47,8 @@ export function requestsPerGuest(names: Iterable<FactName>): number {
 }
 
 /**
- * Selects the most important facts that fit the budget or, in a thorough check, all required facts. The selection is deterministic.
+ * Selects the most important facts that fit the request budget. A thorough check ignores the budget. The selection is
+ * deterministic.
  */
 export function planFacts(needed: ReadonlySet<FactName>, scope: Scope): readonly FactName[] {
   const budget = BUDGET + BUDGET_PER_NODE * Math.max(0, askedNodes(scope).length - BUDGET_NODES);

@@ -200,7 +200,7 @@ function lacking(...omissions: readonly Omission[]): Fact<never> {
   return { data: undefined, omissions };
 }
 
-/** Returns an omission for each offline node that has guests in scope. */
+/** Reports missing data for each offline node that has guests in scope. */
 function offlineGuestOmissions(scope: Scope): readonly Omission[] {
   const homes = new Set(scope.base.inventory.guests.filter((g) => isAbout(g, scope)).map((g) => g.node));
   return offlineOmissions(scope, homes);
@@ -215,7 +215,7 @@ export function statesOf(scope: Scope): Fact<readonly Guest[]> {
   };
 }
 
-/** Guests with the same problem are combined into one omission. */
+/** Groups guests that couldn't be read for the same reason into one entry. */
 function problemOmissions(problems: readonly Problem[]): readonly Omission[] {
   const groups = new Map<string, { problem: Problem; vmids: Set<number> }>();
   for (const problem of problems) {

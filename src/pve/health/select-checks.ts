@@ -101,7 +101,7 @@ export function guestFacts(checks: readonly Check[]): readonly FactName[] {
   return [...factsOf(checks)].filter(isPerGuestFact);
 }
 
-/** Formats the ids of the checks that compare all guests as a `check` argument, e.g. `S07,G20`. */
+/** Formats the IDs of the cross-guest checks as a `check` argument, e.g. `S07,G20`. */
 export function comparingIds(checks: readonly Check[]): string {
   return idList(checks.filter(compares));
 }
@@ -115,7 +115,7 @@ export function howToCompare(checks: readonly Check[]): string {
     .join(' or ');
 }
 
-/** Advises running timed-out checks separately, or suggests an alternative if the caller has already done so. */
+/** Builds the advice for checks that timed out: run them separately or, if the caller already did, try another approach. */
 export function compareAdvice(checks: readonly Check[], node: string | undefined): Scope['advice'] {
   const alone = (group: readonly Check[]): string | undefined =>
     checks.every((c) => group.includes(c)) ? undefined : `ask for ${howToCompare(group.filter((c) => checks.includes(c)))}`;

@@ -284,12 +284,12 @@ function pushText(list: string[], value: unknown): void {
   if (found !== undefined) list.push(found);
 }
 
-/** Whether the inventory has all guests. */
+/** Checks whether the inventory includes every guest, or some are hidden from the token. */
 export function guestCoverage(call: Call): Promise<Gaps> {
   return call.rights.over({ privilege: 'VM.Audit', under: '/vms', what: 'guests' });
 }
 
-/** Whether the inventory has all storages. */
+/** Checks whether the inventory includes every storage, or some are hidden from the token. */
 export function storageCoverage(call: Call): Promise<Gaps> {
   return call.rights.over({ privilege: 'Datastore.Audit', under: '/storage', what: 'storages' });
 }

@@ -57,7 +57,7 @@ test.each<[string, number | undefined]>([
   ['semi-annually', 184 * D],
   ['yearly', 366 * D],
   ['annually', 366 * D],
-  // Once, or never.
+  // Schedules that run only once, or never.
   ['2015-10-21', undefined],
   ['2026-01-01 04:00', undefined],
   ['*-02-30', undefined],

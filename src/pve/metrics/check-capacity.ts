@@ -266,7 +266,7 @@ function storageRow({ storage: s, free, forecast: f }: StorageForecast): RowOf<t
   };
 }
 
-/** Storages that will be full soonest come first, then the fullest. */
+/** Sorts storages by time until full, then by usage, highest first. */
 function soonestFirst(row: RowOf<typeof storageColumns>): readonly (string | number)[] {
   return [row.full_in ?? Number.MAX_VALUE, -(row.used ?? 0), row.storage ?? '', row.node ?? ''];
 }

@@ -28,7 +28,7 @@ export interface Forecast {
   /** Seconds until the storage is full. */
   readonly fullIn: number | undefined;
   readonly confidence: Confidence | undefined;
-  /** How well a straight line fits, 0..1. */
+  /** Goodness of fit of the linear trend, from 0 to 1. */
   readonly fit: number;
   /** Number of days with a measurement. */
   readonly days: number;
@@ -40,16 +40,16 @@ const DAY = 86_400;
 const MIN_DAYS = 4;
 /** Monthly growth below this fraction of the total size counts as flat. */
 const FLAT_SHARE = 0.005;
-/** If the line fits worse than this, the trend is `noisy`. */
+/** If the trend line's R² is below this value, the trend is `noisy`. */
 const MIN_FIT = 0.5;
 /** If a storage would take more than this many days to fill up, its trend is `flat`. */
 const HORIZON_DAYS = 3_650;
 
 /**
  * Forecasts when a storage will be full by fitting a Theil-Sen line to its daily medians, so spikes and clean-ups have little
- * effect. Confidence is high with a fit of at least 0.9 over three weeks, and medium with 0.7 over one week.
+ * effect. High confidence requires an R-squared of at least 0.9 and three weeks of data; medium requires 0.7 and one week.
  *
- * @param total its current size in bytes
+ * @param total the storage's current size in bytes
  * @param free bytes that can still be written; may be less than the unused space
  */
 export function forecast(points: readonly FillPoint[], total: number, free: number): Forecast {

@@ -15,9 +15,9 @@ export interface Resolution {
   readonly step: number;
 }
 
-/** Points on an even grid, so that each one is weighted by the time it covers. */
+/** Data points resampled at a fixed interval, so that each is weighted by the time it covers. */
 export interface Grid {
-  /** Seconds between two slots. */
+  /** Interval between grid slots, in seconds. */
   readonly step: number;
   /** The point in each slot; a low-resolution point fills several slots. */
   readonly slots: readonly Point[];
@@ -51,7 +51,10 @@ export function gridOf(points: readonly Point[]): Grid {
   return { step, slots, resolutions: joined(resolutions) };
 }
 
-/** Drops single-point runs: where the step size changes, the interval between two points matches neither size. */
+/**
+ * Drops resolutions with only one point. They occur where the step size changes, because the interval there matches neither the old
+ * nor the new size.
+ */
 function joined(resolutions: readonly Resolution[]): readonly Resolution[] {
   const real = resolutions.filter((r) => r.points > 1);
   return real.length === 0 ? resolutions : real;

@@ -69,7 +69,7 @@ export const SERIES: Readonly<Record<MetricsTarget['kind'], readonly SeriesSpec[
   storage: [{ name: 'used', unit: 'bytes', limit: 'total', byDefault: true, warns: 'storage-warning' }],
 };
 
-/** The values measured at one time, by series. A point without any value is a gap. */
+/** The value of each series at one point in time. A point with no values is a gap in the data. */
 export interface Point {
   /** Seconds since the epoch. */
   readonly time: number;

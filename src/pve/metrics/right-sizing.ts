@@ -8,7 +8,7 @@ export interface Sizing {
   readonly memMost: number | undefined;
   /** Days from the first measurement to the last. */
   readonly days: number;
-  /** Empty if the guest's size is right, or if the measurements cover too few days. */
+  /** Empty if the guest is correctly sized, or if the metrics cover too few days. */
   readonly advice: readonly string[];
 }
 
@@ -23,7 +23,7 @@ const DAY = 86_400;
 const GIB = 2 ** 30;
 /** Minimum days of data needed to give advice. */
 const MIN_DAYS = 3;
-/** Guests with fewer cores than this are never advised to reduce them. */
+/** Only suggest removing cores if the guest has at least this many. */
 const MIN_CORES = 4;
 /** The recommended size, as a multiple of peak usage. */
 const HEADROOM = 1.5;

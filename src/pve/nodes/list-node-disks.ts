@@ -194,7 +194,7 @@ function amounts(part: NodeDisks | undefined): string {
   ].join(', ');
 }
 
-/** Text such as `11 disks on 2 nodes; pve1: /dev/sdb failing, ZFS pool tank DEGRADED`. */
+/** Builds the headline, e.g. `11 disks on 2 nodes; pve1: /dev/sdb failing, ZFS pool tank DEGRADED`. */
 function clusterHeadline(parts: readonly NodeDisks[], gaps: Gaps): string {
   const disks = parts.reduce((sum, part) => sum + (part.disks?.length ?? 0), 0);
   const words = parts.flatMap((part) => {

@@ -112,7 +112,7 @@ export interface SmartAttribute {
 export interface Smart {
   readonly health: string | undefined;
   readonly lifeLeft: number | undefined;
-  /** The table that SATA and most other disks report. */
+  /** The SMART attribute table, as reported by SATA and most other disks. */
   readonly attributes: readonly SmartAttribute[];
   /** The plain-text report that NVMe and SAS disks return instead of an attribute table. */
   readonly text: string | undefined;

@@ -114,7 +114,7 @@ async function readCounters(
   node: string,
   disks: readonly Disk[],
 ): Promise<Reading<ReadonlyMap<string, readonly string[]>>> {
-  // Disks with no health status have no counters either.
+  // Disks with no health status have no SMART error counters either.
   const withHealth = disks.filter((disk) => disk.health !== undefined);
   const out = await fanOut(
     call,

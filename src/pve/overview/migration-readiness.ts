@@ -82,7 +82,10 @@ export function judgeMigration(facts: MigrationFacts): MigrationReadiness {
 
 const EFFECTS: readonly Effect[] = ['blocks', 'blocks live', 'unknown', 'copies', 'note'];
 
-/** The HA recovery verdict, regardless of target. The guest must be able to start without the failed node's disks and devices. */
+/**
+ * Decides whether HA could recover the guest, before considering individual target nodes. The guest must be able to start without
+ * the failed node's disks and devices.
+ */
 function baseRecoveryVerdict(facts: MigrationFacts, findings: readonly MigrationFinding[]): Verdict {
   const fatal = ['host paths', 'linked clone', 'host devices', 'devices', 'local ISO', 'host drive'];
   if (findings.some((f) => fatal.includes(f.what))) return 'no';

@@ -14,7 +14,7 @@ export type Verdict = 'yes' | 'risky' | 'unknown' | 'no';
 /** Whether one node can run the guest. */
 export interface TargetVerdict {
   readonly node: string;
-  /** Migration while the guest is running; never possible for containers. */
+  /** Whether live migration is possible. It never is for containers. */
   readonly live: Verdict;
   /** Offline migration, or restart-mode migration for a container. */
   readonly off: Verdict;
@@ -124,7 +124,7 @@ function storageAt({ storages, inventory }: MigrationFacts, storage: string, nod
 function roomFor(target: TargetFacts, storage: string, size: number, judged: Judgement): void {
   const free = target.free?.get(storage);
   if (free === undefined || size <= free) return;
-  // This is only a risk, because thin volumes may need less than their full size.
+  // Treat this as a risk rather than a blocker, because thin volumes may need less than their full size.
   rule(
     judged,
     'risky',

@@ -51,7 +51,7 @@ function isWithoutCopy({ backup, unasked, disks }: LostGuest): boolean {
   return !unasked && backup === undefined && (disks ?? []).length === 0;
 }
 
-/** True if the guest has no backup or disk elsewhere, and no replication job. */
+/** True if the guest has no backups or disks outside its node, and no replication job. */
 function isGone(lost: LostGuest): boolean {
   return isWithoutCopy(lost) && lost.replication?.length === 0;
 }

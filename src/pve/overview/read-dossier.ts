@@ -72,7 +72,7 @@ export interface Dossier {
   readonly tasks: readonly Task[] | undefined;
 }
 
-/** Maximum number of requests for a dossier with the default sections, not counting the request for the token's privileges. */
+/** Maximum number of requests for get_guest's default sections, not counting the request for the token's privileges. */
 export const DOSSIER_REQUESTS = 12;
 /** Maximum number of storages checked for backups when that section is explicitly requested. */
 const MAX_STORAGES = 20;
@@ -82,7 +82,7 @@ const TASKS = 8;
 const NEED_CONFIG: readonly DossierSection[] = ['disks', 'network', 'agent', 'firewall', 'pending', 'cloudinit'];
 
 /**
- * Reads a guest's dossier, in parallel where possible. If one section fails, the others are still read.
+ * Reads the full report on a guest, in parallel where possible. If one section fails, the others are still read.
  *
  * By default this takes at most 12 requests: only the likeliest storages are searched for backups, and the agent isn't queried for
  * users, time zone, clock or CPUs. Explicitly requested sections are read in full.

@@ -33,7 +33,7 @@ export interface MigrationFacts {
   readonly snapshots: readonly Snapshot[] | undefined;
   /** Volumes of the snapshots that were checked. */
   readonly snapshotVolumes: ReadonlySet<string>;
-  /** Storages holding the checked snapshots' RAM state. */
+  /** Storages that hold the saved RAM state of the snapshots that were checked. */
   readonly stateStorages: readonly string[];
   /** Number of snapshots that were not checked. */
   readonly snapshotsLeft: number;

@@ -35,7 +35,7 @@ export interface IpamEntry {
 
 export interface NodeAddress {
   readonly node: string;
-  /** With a prefix length if there is one. */
+  /** May include a prefix length. */
   readonly address: string;
   /** The interface name or cluster link number. */
   readonly at: string | undefined;
@@ -114,7 +114,7 @@ export interface Ipam {
 export async function readIpam(call: Call): Promise<Reading<Ipam>> {
   if (!atLeast(await call.release(), '8.1')) return { data: { entries: [], foreign: [] }, ...NO_GAPS };
   const [listed, status, visible] = await Promise.all([
-    // Without the SDN packages there is no IPAM, which doesn't count as a gap.
+    // Without the SDN packages there is no IPAM, so its absence isn't reported as missing data.
     optional(async () => listOf((await call.get('/cluster/sdn/ipams', {})).data, 'IPAMs')),
     optional(async () => parseIpamStatus((await call.get('/cluster/sdn/ipams/{ipam}/status', { ipam: 'pve' })).data)),
     call.rights.over({ privilege: 'SDN.Audit', under: '/sdn/zones', what: 'addresses in the SDN IPAM' }),

@@ -18,7 +18,7 @@ export interface SdnObject {
   readonly id: string;
   readonly type: string | undefined;
   readonly pending: Pending;
-  /** What the next apply changes: `mtu: unset -> 1496`. */
+  /** Changes that take effect when the SDN configuration is next applied, e.g. `mtu: unset -> 1496`. */
   readonly changes: readonly string[];
   /** All other settings, as single-line strings; secrets are hidden. */
   readonly settings: ReadonlyMap<string, string>;
@@ -115,7 +115,7 @@ interface Part<T> {
   readonly asked: boolean;
   readonly data: T | undefined;
   readonly gaps: Gaps;
-  /** True if the release lacks this part or the cluster doesn't use it. */
+  /** True if this SDN feature isn't supported by the release or isn't used in the cluster. */
   readonly missing: boolean;
 }
 

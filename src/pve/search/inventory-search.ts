@@ -24,7 +24,7 @@ export interface Finding {
 
 /** The search text, and what kind of value it appears to be. */
 export interface Search {
-  /** Lower case. */
+  /** The search text in lower case. */
   readonly text: string;
   /** True for an IP address, which must match in full so that 10.0.0.1 isn't found in 10.0.0.11. */
   readonly ip: boolean;

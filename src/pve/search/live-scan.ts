@@ -32,7 +32,7 @@ export interface LiveScan {
   readonly stoppedAfter: number | undefined;
 }
 
-/** With this many VMs or fewer, their agents are queried without checking the token's privileges first. */
+/** If there are no more than this many VMs, query their agents without checking the token's privileges first. */
 const FEW = 24;
 /** Guests per chunk: only slightly above the number of concurrent requests, so that results arrive almost in order. */
 const CHUNK = 16;

@@ -63,7 +63,7 @@ describe('search_inventory for addresses', () => {
         const read = requests.map((r) => r.path).filter((path) => path.endsWith('/config'));
         expect(read.length).toBeGreaterThan(0);
         expect(read.filter((path, index) => read.indexOf(path) !== index)).toEqual([]);
-        // The addresses that a container reports can be read without its configuration.
+        // A container's live addresses can be read even if its configuration can't.
         if (query.startsWith('192')) expect(text).toContain('192.0.2.61/24: container eth0');
       } finally {
         off();

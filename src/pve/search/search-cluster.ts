@@ -169,7 +169,7 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
   };
 }
 
-/** Sorts stage 0 findings first, best match at the top, followed by the per-guest findings in scan order. */
+/** Sorts cluster-wide results (stage 0) first, by relevance, followed by per-guest results in scan order. */
 function paged(rows: readonly Found[], unfinished: Paged<object>['unfinished']): SearchResults['rows'] {
   const keys = new Map<object, SortKey>();
   const shown = rows.map(({ stage, finding }) => {

@@ -103,7 +103,7 @@ function placed(storages: readonly Storage[]): string {
   return storages.map((s) => (s.shared ? s.storage : `${s.storage} (${s.nodes.join()})`)).join(', ');
 }
 
-/** `: 2 inactive, 1 disabled` or `, all available`; empty if there are no storages. */
+/** Builds a suffix such as `: 2 inactive, 1 disabled` or `, all available`; empty if there are no storages. */
 function counts(storages: readonly Storage[]): string {
   const parts: string[] = (['inactive', 'disabled', 'unknown'] as const).flatMap((state) => {
     const n = names(storages.filter((s) => s.state === state));

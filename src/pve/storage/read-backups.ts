@@ -31,7 +31,7 @@ export interface Backup {
 export interface BackupQuery {
   readonly node: string;
   readonly storage: string;
-  /** The storage type. On `pbs`, the dry run only works for one guest at a time. */
+  /** The storage type. On `pbs`, the prune dry run only works for one guest at a time. */
   readonly plugin: string | undefined;
   readonly vmid?: number | undefined;
   readonly type?: GuestType | undefined;
@@ -63,7 +63,7 @@ export async function readStorageBackups(call: Call, query: BackupQuery): Promis
   if (query.plugin === 'pbs' && !narrowed) {
     // On PBS, every backup name includes the vmid, so nothing is hidden from a token with the backup privileges.
     if (rights.missing.length === 0) return { ...(listed ?? NO_GAPS), data: newestFirst(fromContent) };
-    // Without a vmid, the dry run would make the node run the PBS client once per backup group.
+    // Without a vmid, the prune dry run would invoke the PBS client on the node once per backup group.
     return { data: newestFirst(fromContent), problems: [], coverage: 'partial', hidden: rights.missing };
   }
   const dryRun = await attempt(where, () => readDryRun(call, where, { vmid, type: vmid === undefined ? undefined : query.type }));
@@ -94,7 +94,7 @@ async function readDryRun(
   }
 }
 
-/** Lists a guest's backups, with age and protection, in a single dry-run request. */
+/** Lists a guest's backups, with their age and protection status, using a single prune dry run. */
 export async function readDryRunOf(
   call: Call,
   { vmid, type }: Pick<Guest, 'vmid' | 'type'>,
@@ -135,7 +135,7 @@ async function missingForDetails(call: Call, backups: readonly Backup[]): Promis
 }
 
 interface BackupRights {
-  /** The content list has every backup, even renamed ones. */
+  /** True if the storage's content list shows this token every backup, including renamed ones. */
   readonly listedAll: boolean;
   /** The content list shows at least some of the backups. */
   readonly some: boolean;

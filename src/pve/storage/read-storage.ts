@@ -38,7 +38,7 @@ export async function readStorageDefinitions(call: Call): Promise<Reading<readon
   return { data: parseStorageDefinitions(data), ...coverage };
 }
 
-/** Reads the names of disabled storages, which the inventory omits. If the read fails, the gaps say so. */
+/** Reads the names of disabled storages, which the inventory omits. A failure is reported in the result rather than thrown. */
 export async function readDisabledStorages(call: Call): Promise<Reading<readonly string[]>> {
   const { data = [], ...gaps } = await whole(() => readStorageDefinitions(call));
   return { data: data.filter((s) => !s.enabled).map((s) => s.storage), ...gaps };

@@ -24,7 +24,10 @@ import {
 import { type Streak, taskStreaks } from './streaks.ts';
 import { isVague } from './task-failure.ts';
 
-/** Exceeds the number of tasks a node keeps, so every task is counted. The node scans its whole list regardless of the limit. */
+/**
+ * This limit is higher than the number of tasks a node keeps, so every task is counted. The node scans its whole list regardless of
+ * the limit.
+ */
 const MAX_TASKS_PER_NODE = 5_000;
 /** How far back to look for consecutive failures, in seconds. */
 const ROW_SPAN = 30 * 86_400;

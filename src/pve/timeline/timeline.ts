@@ -48,7 +48,10 @@ export function mergeEvents(span: Span, ...lists: readonly (readonly TimelineEve
     );
 }
 
-/** One event per task: at its end time if it went wrong or began before the span, otherwise at its start time. */
+/**
+ * Creates one event per task. Uses the task's end time if it had a problem or began before the time range, and its start time
+ * otherwise.
+ */
 export function taskEvents(tasks: readonly Task[], span: Span): readonly TimelineEvent[] {
   return tasks.flatMap((t): TimelineEvent[] => {
     const { start, end } = t;
@@ -255,7 +258,7 @@ const MIN_JUMP_DISTANCE = 8;
 /** Gaps shorter than this many points are normal and aren't reported. */
 const MIN_HOLE_POINTS = 3;
 
-/** Detects jumps and gaps in metrics. A gap that began before the span is placed at the start of the span. */
+/** Detects jumps and gaps in metrics. A gap that began before the time range is reported at the start of the range. */
 export function metricEvents(
   points: readonly Point[],
   place: { readonly node: string; readonly vmid?: number | undefined },

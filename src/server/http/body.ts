@@ -3,7 +3,10 @@ import type { Refusal } from './refusal.ts';
 
 /** Requests are small: the longest arguments of any tool are a few kilobytes. */
 export const MAX_BODY_BYTES = 1024 * 1024;
-/** A megabyte usually arrives in under a thousand chunks. Sent byte by byte, it would take a hundred times the memory. */
+/**
+ * Maximum number of chunks in a body. A megabyte usually arrives in fewer than a thousand; if it were sent byte by byte, buffering
+ * it would use a hundred times as much memory.
+ */
 const MAX_PIECES = 4_096;
 /** Protocol messages are about a dozen levels deep; thousands of levels would overflow the stack. */
 const MAX_DEPTH = 64;

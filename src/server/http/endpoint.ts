@@ -50,7 +50,7 @@ export interface Endpoint {
   close(): Promise<void>;
 }
 
-/** A request that was admitted. */
+/** An accepted HTTP request. */
 interface Exchange {
   /** True once the response has been sent or the client has disconnected. */
   isOver(): boolean;

@@ -38,12 +38,12 @@ function draw(): void {
     return [name, replies.get(key)] as const;
   });
   const place: ViewContext = { cluster, card, live: true };
-  // A chat has no back button.
+  // Chat clients have no back button, so add a link to the overview.
   const above = h('p.m', card && route !== '' && link(place, '', '‹ Overview '), notice);
   show(main, [above, ...view.draw(place, Object.fromEntries(known))]);
   document.title = `${main.querySelector('h1')?.textContent ?? ''} ${cluster}`;
   for (const button of main.querySelectorAll<HTMLButtonElement>('[data-copy]')) button.hidden = !('clipboard' in navigator);
-  // Each map is a single tab stop; the arrow keys move within it.
+  // Each backup map is a single tab stop; the arrow keys move between its cells.
   for (const map of main.querySelectorAll('[data-map]'))
     map.querySelectorAll('a').forEach((cell, index) => {
       cell.tabIndex = index === 0 ? 0 : -1;

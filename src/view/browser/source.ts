@@ -1,6 +1,6 @@
 import type { Question, Reply } from '../answers.ts';
 
-/** How a view gets its answers. */
+/** Makes a tool call on behalf of a view. */
 export type Ask = (question: Question) => Promise<Reply>;
 
 const ENDED = 'The server for this page has stopped: start mcp-proxmox view again.';

@@ -74,7 +74,7 @@ function notBackedUp(world: DemoWorld, request: HandlerRequest): Row[] {
       (guest): Row => ({
         vmid: guest.vmid,
         type: guest.type,
-        // Read from the configuration file, so it is known even for an offline node.
+        // The name comes from the configuration file, so it is known even if the guest's node is offline.
         ...(nameOf(guest) === undefined ? {} : { name: nameOf(guest) }),
       }),
     );

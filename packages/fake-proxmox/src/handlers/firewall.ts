@@ -131,7 +131,7 @@ function references(base: string, cluster: ScopeOf, own: ScopeOf): HandlerTable 
   };
 }
 
-/** The position is a number in a list of rules, but a string when a single rule is requested. */
+/** Adds `pos` and `digest` to each rule. The API returns `pos` as a number in lists, but as a string for a single rule. */
 function withPositions(rules: readonly Row[], request: HandlerRequest): Row[] {
   const digest = digestOf(rules);
   return rules

@@ -35,7 +35,7 @@ const LOCAL_DEVICE_KEY = /^(?:hostpci|usb|serial|parallel)\d+$/;
 /** Storage types that support snapshots of a raw volume. */
 const SNAPSHOT_KINDS: ReadonlySet<string> = new Set(['lvmthin', 'zfspool', 'rbd', 'btrfs']);
 
-/** /nodes/{node}/qemu and everything below it, except agent, snapshots, firewall and RRD. */
+/** Handlers for /nodes/{node}/qemu and everything below it, except agent, snapshots, firewall and RRD. */
 export function qemuHandlers(world: DemoWorld): HandlerTable {
   const guest = (request: HandlerRequest) => guestOf(world, request, 'qemu');
   return {

@@ -59,7 +59,7 @@ function markGroup(group: readonly DemoBackup[], options: Retention): Map<DemoBa
   return marks;
 }
 
-/** Marks all backups, applying the retention options to each guest separately. */
+/** Marks each backup as `keep`, `remove` or `protected`, applying the retention options to each guest separately. */
 export function markBackups(backups: readonly DemoBackup[], options: Retention): Map<DemoBackup, string> {
   const groups = new Map<string, DemoBackup[]>();
   for (const backup of backups) {

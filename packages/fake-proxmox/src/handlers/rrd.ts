@@ -24,7 +24,7 @@ const NEW_GRID: Readonly<Record<string, Grid>> = {
   decade: { step: 7 * DAY, count: 570 },
 };
 
-/** Resolutions of the older format. */
+/** Resolution of each timeframe in the old RRD format. */
 const OLD_GRID: Readonly<Record<string, Grid>> = {
   hour: { step: MINUTE, count: 70 },
   day: { step: 30 * MINUTE, count: 70 },

@@ -58,7 +58,7 @@ function taskList(world: DemoWorld, request: HandlerRequest): unknown {
   return matches.length === 0 ? page : new HandlerReply(page, { total: matches.length });
 }
 
-/** The task in the path; undefined if it doesn't exist. Throws if the caller can't see it. */
+/** Returns the task named in the request path, or undefined if it doesn't exist. Throws if the caller can't see it. */
 function taskOf(world: DemoWorld, request: HandlerRequest): DemoTask | undefined {
   const { node } = nodeOf(world, request);
   const upid = parameter(request, 'upid');

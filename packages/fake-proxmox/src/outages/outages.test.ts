@@ -95,7 +95,7 @@ const HEALTHY = {
 
 type Question = keyof typeof HEALTHY;
 
-// Object.keys returns plain strings.
+// The cast is needed because Object.keys returns `string[]`.
 const questions = Object.keys(HEALTHY) as Question[];
 
 /** For each outage, the responses that differ from a healthy cluster's. */

@@ -21,7 +21,7 @@ export interface UserDetail {
 export interface Realm {
   readonly realm: string;
   readonly type: 'pam' | 'pve' | 'ldap' | 'ad' | 'openid';
-  /** The section of domains.cfg without realm and type. */
+  /** The realm's settings from domains.cfg, excluding `realm` and `type`. */
   readonly section: Row;
 }
 

@@ -1,6 +1,6 @@
 /** Deterministic pseudo-random numbers: the same seed always gives the same data set. */
 export interface Random {
-  /** In [0, 1). */
+  /** Returns a float in [0, 1). */
   next(): number;
   /** Integer in [low, high]. */
   int(low: number, high: number): number;

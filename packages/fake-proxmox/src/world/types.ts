@@ -209,7 +209,7 @@ export interface DemoBackup {
   readonly format: string;
   readonly notes?: string;
   readonly protected?: true;
-  /** Fingerprint of the client key, or `1`. */
+  /** Fingerprint of the client's encryption key, or just `1` to mark the backup as encrypted. */
   readonly encrypted?: string;
   readonly verification?: { readonly state: 'ok' | 'failed'; readonly upid: string };
 }
@@ -333,7 +333,7 @@ export interface WorldCore extends CanarySink {
   readonly storages: readonly DemoStorage[];
   readonly pools: readonly DemoPool[];
   readonly backupJobs: readonly DemoBackupJob[];
-  /** Newest first per node. */
+  /** Each node's tasks, newest first. */
   readonly tasks: ReadonlyMap<string, readonly DemoTask[]>;
   /** The output of the agent's file-read and exec-status commands, which is the same for every guest. */
   readonly agentOutput: { readonly file: string; readonly command: string };
@@ -349,7 +349,7 @@ export interface WorldCore extends CanarySink {
 
 export interface DemoWorld extends WorldCore, World {
   readonly nodes: DemoNode[];
-  /** As /cluster/status reports it. A node without corosync keeps reporting the last known state. */
+  /** The quorum state reported by /cluster/status. If corosync is stopped, the node keeps reporting the last known state. */
   readonly quorate: boolean;
   /** When the local node actually lost quorum, in epoch seconds. From then on, HA does nothing and no lock can be acquired. */
   readonly quorumLostAt?: number;
