@@ -164,3 +164,8 @@ export function formatCell(kind: Kind | undefined, value: unknown, options: Cell
   if (Array.isArray(value)) return formatList(textItems(value), options.max);
   return oneLine(String(value), options.max);
 }
+
+/** Joins names for use in a sentence: `a, b and c`. */
+export function inSentence(names: readonly (string | number)[], word: 'and' | 'or' = 'and'): string {
+  return names.length < 2 ? names.join() : `${names.slice(0, -1).join(', ')} ${word} ${names.at(-1)}`;
+}

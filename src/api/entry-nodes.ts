@@ -249,8 +249,8 @@ function allFailedError(failures: readonly Failure[]): ApiError {
     });
   }
   return phases.has('connect')
-    ? new ApiError('unreachable', `No entry node of the cluster can be reached ${each}.`, {
+    ? new ApiError('unreachable', `None of the configured nodes can be reached ${each}.`, {
         hint: hint ?? 'Check PROXMOX_URL (https://host:8006), the network and any firewall between this machine and the node.',
       })
-    : new ApiError('tls', `No entry node of the cluster can be trusted ${each}.`, { hint });
+    : new ApiError('tls', `None of the configured nodes can be trusted ${each}.`, { hint });
 }

@@ -120,6 +120,6 @@ test("a port without TLS is reported as such, without the TLS library's error me
   const { kind, message } = await failed(createCall(sessionAt([plain.url.replace('http:', 'https:')])).get('/version', {}));
   expect(kind).toBe('tls');
   expect(message).toBe(
-    `No entry node of the cluster can be trusted (${new URL(plain.url).host}: it does not speak TLS at this address and port).`,
+    `None of the configured nodes can be trusted (${new URL(plain.url).host}: it does not speak TLS at this address and port).`,
   );
 });

@@ -101,7 +101,9 @@ function tlsLines({ tls, failure }: TargetReport, options: ReportOptions): reado
   if (tls.state === 'pinned')
     lines.push(paint.good(`TLS: pinned by PROXMOX_TLS_FINGERPRINT${tls.by === 'ca' ? ' and verified by PROXMOX_CA_FILE' : ''}`));
   if (tls.state === 'unchecked')
-    lines.push(paint.warn('TLS: NOT verified (PROXMOX_VERIFY_TLS=false): anyone in between can steal the token'));
+    lines.push(
+      paint.warn('TLS: NOT verified (PROXMOX_VERIFY_TLS=false): anyone intercepting the connection can steal the token'),
+    );
   if (tls.state === 'untrusted') {
     const why =
       TRUST_WORDS[tls.why ?? ''] ??

@@ -9,7 +9,7 @@ Usage: mcp-proxmox [serve] [flags]     serve one MCP client over stdin and stdou
 Flags:
   --settings FILE     read the settings from this file (also: --env-file); without it, no settings file is read
   --config FILE       JSON file with one or more clusters
-  --toolsets LIST     tools to offer: default, all, or names separated by commas
+  --toolsets LIST     toolsets to enable: default, all, or names separated by commas
   --output FORMAT     text (default) or structured; --structured is short for the latter
   --audit-log FILE    write one JSON line per call; - is standard error, the default with --http
   --demo              use the demo cluster; needs no settings

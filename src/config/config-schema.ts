@@ -12,7 +12,7 @@ const toolsets = z.array(z.enum(TOOLSET_WORDS)).min(1);
 
 export const clusterSchema = z
   .strictObject({
-    urls: z.array(text).min(1).max(64).describe('Addresses of nodes of this cluster, in order of preference.'),
+    urls: z.array(text).min(1).max(64).describe('Node addresses for this cluster, in order of preference.'),
     tokenId: text.describe('The API token: user@realm!tokenname.'),
     tokenSecretFile: text.optional().describe('File that holds the token secret and nothing else; relative to this file.'),
     tokenSecretEnv: z
@@ -71,7 +71,10 @@ export const fileSchema = z.strictObject({
       clusterSchema,
     )
     .refine((clusters) => Object.keys(clusters).length > 0)
-    .meta({ minProperties: 1, description: 'Clusters by name: lower-case letters, digits and dashes; not "all".' }),
+    .meta({
+      minProperties: 1,
+      description: 'Clusters by name. Names use lower-case letters, digits and dashes; "all" is reserved.',
+    }),
   toolsets: toolsets.optional().describe('Enabled toolsets; "default" if omitted.'),
   output: z.enum(['text', 'structured']).optional().describe('Answer format: text (default) or structured.'),
   maxAnswerChars: z

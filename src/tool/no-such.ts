@@ -22,8 +22,11 @@ export function noSuch(
   const near = closest(given, names);
   const some = names.slice(0, MAX_NAMES).map(plain).join(', ');
   const all = coverage === 'complete';
-  const seen = all ? (names.length === 0 ? ', nor any other' : '') : ' among those this token can see';
-  return new ApiError('not-found', `There is no ${what} ${JSON.stringify(given.slice(0, 60))}${seen}.`, {
+  const wanted = `${what} ${JSON.stringify(given.slice(0, 60))}`;
+  const message = all
+    ? `There is no ${wanted}${names.length === 0 ? '; there are none at all' : ''}.`
+    : `No ${wanted} is visible to this token.`;
+  return new ApiError('not-found', message, {
     hint:
       near !== undefined
         ? `Did you mean ${plain(near)}?`
@@ -31,7 +34,7 @@ export function noSuch(
           ? all
             ? 'search_inventory shows what exists.'
             : 'check_token_access shows what this token can see.'
-          : `Use one of these: ${some}${names.length > MAX_NAMES ? ', ...' : '.'}`,
+          : `${names.length === 1 ? 'The only choice is' : 'Use one of these:'} ${some}${names.length > MAX_NAMES ? ', ...' : '.'}`,
   });
 }
 

@@ -33,7 +33,7 @@ describe('a cluster with two base URLs', () => {
       for (let i = seed; afterDeath < 100; i += 1) {
         const [name, args] = tools[i % tools.length] ?? ['', {}];
         const { status, isError, text } = await callTool(server.url, name, args);
-        if (status !== 200 || isError || /Problem: .*(unreachable: |lost|No entry node)/.test(text))
+        if (status !== 200 || isError || /Problem: .*(unreachable: |lost|None of the configured nodes)/.test(text))
           failed.push(`${name}: ${status} ${text.slice(0, 200)}`);
         done += 1;
         if (dead) afterDeath += 1;

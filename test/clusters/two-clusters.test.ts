@@ -207,7 +207,7 @@ describe('all clusters', () => {
     expect(isError).toBe(false);
     expect(text).toMatch(/^1 of 2 clusters answered: alpha: 40 guests/);
     expect(rows(text)).toHaveLength(40);
-    expect(text).toMatch(/Problem: cluster beta \(unreachable\): No entry node/);
+    expect(text).toMatch(/Problem: cluster beta \(unreachable\): None of the configured nodes/);
     await dead.close();
   });
 

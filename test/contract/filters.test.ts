@@ -56,7 +56,7 @@ it('a filter value that does not exist gets an explanation, not just an empty li
   for (const { name, key, args } of calls) {
     for (const harness of [full, scoped]) {
       const { text, isError } = await harness.call(name, args);
-      const said = /\bno\b[^.]*\bnope\b|\bnope\b[^.]*\bno such\b|Can't show wh/.test(text);
+      const said = /\b[Nn]o\b[^.]*\bnope\b|\bnope\b[^.]*\bno such\b|Can't show wh/.test(text);
       if (!isError && !said) wrong.push(`${name} ${key}: ${text.slice(0, 200)}`);
     }
   }
@@ -66,12 +66,12 @@ it('a filter value that does not exist gets an explanation, not just an empty li
 
 it.each<[string, Args, RegExp]>([
   ['list_guests', { pool: 'nope' }, /There is no pool "nope"\.\nNext: Use one of these: .*prod/],
-  ['list_guests', { tag: 'nope' }, /There is no tag "nope"/],
+  ['list_guests', { tag: 'nope' }, /No tag "nope" is visible/],
   ['list_guests', { status: 'nope' }, /There is no status "nope"\.\nNext: Use one of these: running, stopped/],
   ['list_guests', { status: 'offline' }, /^[1-9]\d* of \d+ guests[\s\S]*The state of 3 more guests is currently unknown/],
   ['list_guests', { status: 'locked' }, /^[1-9]\d* of \d+ guests/],
   ['check_backup_coverage', { pool: 'prd' }, /Did you mean prod\?/],
-  ['list_recent_tasks', { type: 'nope' }, /^0 tasks[\s\S]*There is no task of type "nope".*Use one of these: .*vzdump/],
+  ['list_recent_tasks', { type: 'nope' }, /^0 tasks[\s\S]*No task of type "nope".*Use one of these: .*vzdump/],
   ['list_recent_tasks', { type: 'backup' }, /^[1-9]\d* tasks[\s\S]*vzdump/],
   ['list_recent_tasks', { type: 'start' }, /^[1-9]\d* tasks[\s\S]*qmstart/],
   ['list_recent_tasks', { user: 'erik@pve!script' }, /^[1-9]\d* tasks[\s\S]*erik@pve!script/],

@@ -23,7 +23,7 @@ it('docs/recipes.md shows questions, calls and real answers', async () => {
     '<!-- Generated: `npm run docs` writes this page, and a test compares it with answers from the demo cluster. -->',
     '# Questions and answers',
     '',
-    'What to ask, the call that answers it, and the first lines of a real answer. An assistant picks the calls itself; to try one in a',
+    'Each recipe shows a question, the tool call that answers it, and the first few lines of a real answer. An assistant picks the calls itself; to try one in a',
     'shell, add `--demo`. The demo cluster deliberately has a dead node and other problems.',
   ];
   for (const [chapter, list] of Object.entries(recipes(failed))) {

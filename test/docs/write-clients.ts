@@ -21,8 +21,8 @@ const WINDOWS: HostEnvironment = { platform: 'win32', home: '%USERPROFILE%', cwd
 /** Describes where a client's configuration file is. A path shared by several platforms is listed only once. */
 function places(client: ClientDefinition): string {
   const [linux, mac, windows] = [client.file(LINUX), client.file(MAC), client.file(WINDOWS)];
-  const unix = linux === mac ? `\`${linux}\`` : `\`${linux}\` (macOS: \`${mac}\`)`;
-  return windows.replaceAll('\\', '/').replace('%USERPROFILE%', '~') === linux ? unix : `${unix}, Windows: \`${windows}\``;
+  const unix = linux === mac ? `\`${linux}\`` : `\`${linux}\` on Linux, \`${mac}\` on macOS`;
+  return windows.replaceAll('\\', '/').replace('%USERPROFILE%', '~') === linux ? unix : `${unix}, or \`${windows}\` on Windows`;
 }
 
 /** The table at the top of docs/clients.md. */

@@ -137,7 +137,7 @@ export const TABLE: readonly Row[] = [
     lines: [[...OVERVIEW, /^status and usage data from pve2 are (?:2|3)[.\d]* min old;/]],
   },
   {
-    outage: 'figures-missing',
+    outage: 'metrics-missing',
     entries: ['pve1'],
     culprit: /pve2 reports no status or usage data/,
     lines: [
@@ -203,17 +203,17 @@ export const TABLE: readonly Row[] = [
   // pve2 still claims to be quorate; only its HA status reveals that quorum is lost.
   { outage: 'corosync-stopped', entries: ['pve2'], culprit: /No quorum/, lines: [[...OVERVIEW, NO_QUORUM, /: quorate/]] },
   {
-    outage: 'rights-withdrawn',
+    outage: 'privileges-revoked',
     entries: ['pve1'],
     culprit: /Hidden: |can't see it|Needs: /,
     lines: [
-      [...ACCESS, /sees nothing|sees none|0 of/, /sees all/],
+      [...ACCESS, /sees nothing|sees none|0 of/, /can see all/],
       [...GUESTS, /^0 visible guests.*Hidden: guests: needs VM\.Audit/s],
       ['list_storage', {}, /^0 visible storages/],
     ],
   },
   {
-    outage: 'rights-extended',
+    outage: 'privileges-added',
     entries: ['pve1'],
     lines: [
       ['list_storage', {}, /^17 storages:/],

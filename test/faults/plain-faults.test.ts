@@ -40,7 +40,7 @@ it.each<[string, Partial<ChangeableAnswer>, RegExp]>([
   const all = await under('/cluster/resources', () => answer, 'list_guests');
   expect(all.isError).toBe(true);
   expect(all.text).toMatch(named);
-  expect(all.text).not.toMatch(/usr\/share|There is no/);
+  expect(all.text).not.toMatch(/usr\/share|There is no|is visible to this token/);
 
   const one = await under('/nodes/pve2/certificates/info', () => answer, 'list_certificates');
   expect(one.isError).toBe(false);

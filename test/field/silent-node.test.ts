@@ -8,7 +8,7 @@ import { type Harness, openHarness } from '../support/harness.ts';
 let h: Harness;
 beforeAll(async () => {
   h = await openHarness();
-  h.demo.faults.add('figures-missing');
+  h.demo.faults.add('metrics-missing');
 });
 afterAll(() => h.close());
 

@@ -158,7 +158,9 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
     const lost = answer(role, 'search_inventory', { depends_on: 'node:pve1' });
     expect(lost).toMatch(/^stopped\tguest\t304\t.*from its replica/m);
     expect(lost).toMatch(/^stopped\tguest\t305\t.*replication to pve2 never succeeded\tnot available until the node is back/m);
-    expect(answer(role, 'search_inventory', { depends_on: 'node:pve2' })).toMatch(/\t305-0\t.*nothing lost/);
+    expect(answer(role, 'search_inventory', { depends_on: 'node:pve2' })).toMatch(
+      /\t305-0\t.*no effect: the job has never succeeded/,
+    );
   });
 
   it('no answer lists deleted guests as existing', () => {
@@ -269,7 +271,7 @@ describe('as saver, who can see two guests and a storage', () => {
 describe('data that only an administrator can see is reported as hidden for an auditor', () => {
   it.each([
     ['check_health', { deep: true }, /PVE-B11.*only 1041 bytes/, /^Hidden: data for checks B09-B11: needs VM\.Backup/m],
-    ['get_guest', { vmid: 401 }, /only 1041 bytes/, /newest backup found: [^;]*size and verification hidden/],
+    ['get_guest', { vmid: 401 }, /only 1041 bytes/, /newest backup found: [^;]*size and verification state hidden/],
     ['get_guest', { vmid: 305 }, /CAN'T START/, /^Hidden: whether its disks exist: needs VM\.Config\.Disk on \/vms\/305/m],
   ])('%s %j', (tool, args, found, hidden) => {
     expect(answer('admin', tool, args)).toMatch(found);

@@ -27,7 +27,7 @@ describe('check_token_access with responses recorded from a real 9.2.11 cluster'
   it('an auditor sees everything, though /nodes lists its privileges as held but not inherited', async () => {
     const text = await ask('readonly');
     expect(text).toContain(
-      "mcp@pve!readonly sees all 11 areas that PVEAuditor covers; logs and updates need more than PVEAuditor; it holds only audit privileges and can't write",
+      "mcp@pve!readonly can see all 11 areas that PVEAuditor covers (logs and updates need extra privileges); it holds only audit privileges and can't write",
     );
     expect(text).toContain('privilege_separated: yes');
     expect(row(text, 'nodes')[1]).toBe('all');

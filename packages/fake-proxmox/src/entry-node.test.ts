@@ -93,7 +93,7 @@ test("guest-moved: the guest's configuration is on the other node", async () => 
 
 test('rights-extended: the auditor can read logs', async () => {
   expect((await ask('pve1', '/nodes/pve1/syslog')).status).toBe(403);
-  cluster.faults.add('rights-extended');
+  cluster.faults.add('privileges-added');
   expect((await ask('pve1', '/nodes/pve1/syslog')).status).toBe(200);
 });
 
@@ -108,7 +108,7 @@ test('pvestatd-stopped: /cluster/resources shows stale metrics, but the node sta
 
 test('outages can be combined with each other and with path faults', async () => {
   cluster.faults.add('pvedaemon-stopped');
-  cluster.faults.add('figures-missing');
+  cluster.faults.add('metrics-missing');
   cluster.faults.add({ kind: 'status-500', match: '/version' });
   expect((await ask('pve1', '/nodes/pve1/qemu')).status).toBe(595);
   expect((await ask('pve1', '/nodes')).text).toContain('"status":"unknown"');

@@ -71,7 +71,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     secretBy: ['file', 'env'],
     reference: (variable) => `\${${variable}}`,
     file: (place) => below(place, place.cwd, '.mcp.json'),
-    after: 'Start claude in this folder and allow the server when it asks; /mcp shows its state.',
+    after: 'Start claude in this folder and approve the server when prompted; /mcp shows its status.',
   },
   {
     id: 'cursor',

@@ -49,7 +49,7 @@ export interface ClientSnippet {
 /** The variables that every connection needs, with the prompt that VS Code shows for each. */
 const NEEDED = [
   { variable: 'PROXMOX_URL', id: 'proxmox-url', description: 'Proxmox VE URL, such as https://pve1.example.com:8006' },
-  { variable: 'PROXMOX_TOKEN_ID', id: 'proxmox-token-id', description: 'API token id, such as mcp@pve!assistant' },
+  { variable: 'PROXMOX_TOKEN_ID', id: 'proxmox-token-id', description: 'API token ID, such as mcp@pve!assistant' },
   { variable: 'PROXMOX_TOKEN_SECRET', id: 'proxmox-token-secret', description: 'API token secret' },
 ] as const;
 

@@ -34,7 +34,7 @@ describe('check_token_access', () => {
   it('auditor: sees every area, holds no other privileges, and is shown the commands to grant more', async () => {
     const { text, data, requests } = await as('auditor');
     expect(text.split('\n')[0]).toBe(
-      "mcp@pve!auditor sees all 11 areas that PVEAuditor covers; logs and updates need more than PVEAuditor; it holds only audit privileges and can't write",
+      "mcp@pve!auditor can see all 11 areas that PVEAuditor covers (logs and updates need extra privileges); it holds only audit privileges and can't write",
     );
     expect(text).toContain('can_write: no');
     expect(text).toContain('privilege_separated: yes');
@@ -58,7 +58,7 @@ describe('check_token_access', () => {
   it('noacl: sees no areas, and is shown the commands to grant them all', async () => {
     const { text, requests } = await as('noacl');
     expect(text.split('\n')[0]).toBe(
-      'mcp@pve!noacl has full visibility into 0 of the 11 areas that PVEAuditor covers; logs and updates need more than PVEAuditor; it has no privileges',
+      'mcp@pve!noacl can fully see 0 of the 11 areas that PVEAuditor covers (logs and updates need extra privileges); it has no privileges',
     );
     expect(row(text, 'guests')).toEqual(expect.arrayContaining(['guests', 'none', 'VM.Audit on /vms']));
     expect(text).toContain(
@@ -97,7 +97,7 @@ describe('check_token_access', () => {
     expect(row(text, 'guest agents')).toContain('VM.Monitor on /vms');
     expect(text).not.toContain('MCPAgentView');
     expect(row(text, 'mappings').length > 0).toBe(release === '8.4');
-    expect(text.split('\n')[0]).toContain(`sees all ${release === '8.4' ? 10 : 9} areas`);
+    expect(text.split('\n')[0]).toContain(`can see all ${release === '8.4' ? 10 : 9} areas`);
   });
 
   it('still returns an answer if the roles and the user cannot be read, and reports what failed', async () => {

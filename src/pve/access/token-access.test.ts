@@ -68,7 +68,7 @@ describe('assessToken', () => {
     expect(access).toMatchObject({ good: true, canWrite: false, holdsAny: true, excess: [] });
     expect(access.areas.flatMap((a) => a.lacks)).toEqual([]);
     expect(tokenHeadline(access)).toBe(
-      "mcp@pve!a sees all 11 areas that PVEAuditor covers; logs and updates need more than PVEAuditor; it holds only audit privileges and can't write",
+      "mcp@pve!a can see all 11 areas that PVEAuditor covers (logs and updates need extra privileges); it holds only audit privileges and can't write",
     );
   });
 

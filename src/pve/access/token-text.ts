@@ -44,10 +44,10 @@ export function tokenHeadline(access: TokenAccess): string {
   const whole = core.filter((a) => a.lacks.length === 0).length;
   const sees =
     whole === core.length
-      ? `sees all ${core.length} areas that PVEAuditor covers`
-      : `has full visibility into ${whole} of the ${core.length} areas that PVEAuditor covers`;
+      ? `can see all ${core.length} areas that PVEAuditor covers`
+      : `can fully see ${whole} of the ${core.length} areas that PVEAuditor covers`;
   const others = access.areas.filter((a) => !isCore(a) && a.sees !== 'all').map((a) => a.area);
-  const more = others.length === 0 ? '' : `; ${others.join(' and ')} need more than PVEAuditor`;
+  const more = others.length === 0 ? '' : ` (${others.join(' and ')} need extra privileges)`;
   return `${access.identity.id} ${sees}${more}; ${writeText(access)}`;
 }
 

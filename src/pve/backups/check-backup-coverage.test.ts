@@ -89,7 +89,7 @@ describe('check_backup_coverage', () => {
     const auditor = await as('auditor');
     expect(auditor.rows.find((r) => r['vmid'] === '220')).toMatchObject({ backup_on: 'backup-dir' });
     expect(auditor.text).toContain('Hidden: backup size, verification, encryption and notes: needs VM.Backup on /vms');
-    expect(auditor.text).toContain('size and verification are hidden count as usable');
+    expect(auditor.text).toContain('assumed to be usable if their size and verification state are hidden');
   });
 
   test('orphans on the backup server are only found with the backup privileges', async () => {

@@ -79,7 +79,7 @@ export const checkBackupCoverage = defineTool({
     node: node.optional(),
     pool: z.string().min(1).max(200).optional(),
     vmid: vmid.optional(),
-    max_age: z.string().min(2).max(12).describe('Age such as 36h; default: from the job schedule').optional(),
+    max_age: z.string().min(2).max(12).describe('Maximum backup age, such as 36h; default: from the job schedule').optional(),
   },
   paged: true,
   output: {
@@ -267,7 +267,7 @@ function headlineOf({ covered, visible, asked, soFar, orphans }: HeadlineFacts):
   const counts = COVERAGE_STATES.filter((s) => s !== 'template')
     .map((state) => ({ state, count: judged.filter((c) => c.state === state).length }))
     .filter(({ state, count }) => count > 0 || state === asked)
-    .map(({ state, count }) => `${count} ${state === 'hidden' ? 'not checkable' : state}`);
+    .map(({ state, count }) => `${count} ${state === 'hidden' ? 'not checked' : state}`);
   const excluded = judged.filter((c) => c.excluded.length > 0 && (c.jobs?.length ?? 0) > 0).length;
   const disks = excluded === 0 ? '' : `; ${excluded} with volumes excluded`;
   const vmids = new Set(orphans.map(({ vmid }) => vmid)).size;
@@ -328,7 +328,7 @@ function notesOf({ templates, everywhere, scan, orphans, maxAge }: NoteFacts): r
   if (maxAge !== undefined) notes.push(`"stale" means older than ${formatDuration(maxAge)} here (max_age).`);
   if (templates > 0) notes.push(`${counted(templates, 'template')} not checked (state=template lists them).`);
   const servers = everywhere.byGuest.map((s) => s.storage).join(', ');
-  if (everywhere.bare) notes.push('Backups whose size and verification are hidden count as usable.');
+  if (everywhere.bare) notes.push('Backups are assumed to be usable if their size and verification state are hidden.');
   if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they span several pages.');
   if (servers !== '' && !scan.continued)
     notes.push(`On ${servers}, this token sees only the backups of visible guests, not those of deleted guests.`);

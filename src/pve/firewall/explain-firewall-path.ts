@@ -186,6 +186,6 @@ function notesOf(question: PathQuestion, path: TracedPath): readonly string[] {
     notes.push(`The guest's status is ${question.target.status}; the verdict applies once it is running.`);
   if (path.unplugged.length > 0) notes.push(`Disconnected interfaces (link_down) were ignored: ${path.unplugged.join(', ')}.`);
   if (path.family === 4 && 'guest' in question.source)
-    notes.push('Only IPv4 was checked. For IPv6, give an IPv6 address as source.');
+    notes.push('Only IPv4 was checked. For IPv6, use an IPv6 address as the source.');
   return notes;
 }

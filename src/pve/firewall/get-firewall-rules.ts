@@ -220,7 +220,7 @@ function enabledText(
   if (options === undefined) return "unknown, because its options can't be read";
   if (!levelEnabled(level.scope, options)) return DISABLED_TEXT[level.scope];
   if (level.scope === 'cluster') return 'on';
-  if (datacenter === undefined) return 'on, but it is unknown whether the datacenter firewall is on';
+  if (datacenter === undefined) return "on, but the datacenter firewall's state is unknown";
   const on =
     level.scope === 'vnet'
       ? 'on, but only for nodes that use nftables'

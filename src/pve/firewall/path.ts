@@ -167,7 +167,7 @@ function implicitInboundRules(level: string, facts: PathFacts): LevelResult | un
   const what = 'datacenter blacklist IP set';
   if (listed === 'yes') return single(level, what, 'drop', "the source is in the datacenter's blacklist IP set");
   return listed === 'unknown'
-    ? single(level, what, 'unknown', "it is not known whether the source is in the datacenter's blacklist IP set")
+    ? single(level, what, 'unknown', "can't tell whether the source is in the datacenter's blacklist IP set")
     : undefined;
 }
 

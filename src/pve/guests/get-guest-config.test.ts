@@ -61,7 +61,7 @@ describe('get_guest_config', () => {
     expect(wrong).toMatchObject({ isError: true, errorKind: 'not-found' });
     expect(wrong.text).toContain('Did you mean pre-pg17?');
     const none = await h.call('get_guest_config', { vmid: 100, snapshot: 'nope' });
-    expect(none.text).toContain('nor any other');
+    expect(none.text).toContain('there are none at all');
     for (const snapshot of ['current', '../x', 'a b', 'x']) {
       const before = h.demo.requests.length;
       expect(await h.call('get_guest_config', { vmid: 101, snapshot })).toMatchObject({

@@ -98,7 +98,7 @@ describe('get_guest_status', () => {
     const blind = await openHarness({ demo: h.demo, role: 'noacl' });
     try {
       expect(await blind.call('get_guest_status', { vmid: 100 })).toMatchObject({ isError: true, errorKind: 'forbidden' });
-      expect((await blind.call('get_guest_status', { name: 'web-01' })).text).toContain('among those this token can see');
+      expect((await blind.call('get_guest_status', { name: 'web-01' })).text).toContain('is visible to this token');
     } finally {
       await blind.close();
     }

@@ -1,5 +1,5 @@
 import { bool, int, type RowOf, type SortKey, table, text, time } from '../../answer/spec.ts';
-import { counted, formatDuration } from '../../answer/units.ts';
+import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
@@ -59,7 +59,7 @@ export const listSnapshots = defineTool({
             ]),
         ...(unfinished.length > 0
           ? [
-              `Snapshot creation or deletion for ${unfinished.map((s) => s.name).join(', ')} was interrupted or is still running${target.lock === undefined ? '' : `; the guest is locked (${target.lock})`}.`,
+              `Creation or deletion of ${inSentence(unfinished.map((s) => `"${s.name}"`))} was interrupted or is still running${target.lock === undefined ? '' : `; the guest is locked (${target.lock})`}.`,
             ]
           : []),
       ],
@@ -107,7 +107,7 @@ async function listAllSnapshots(
   };
 }
 
-/** Summarises the snapshots, e.g. `3 snapshots, the oldest 52 d old; 1 UNFINISHED (half-done: prepare)`. */
+/** Summarises the snapshots, e.g. `3 snapshots, the oldest 52 d old; 1 UNFINISHED ("half-done" in state prepare)`. */
 export function describeSnapshots(tree: Pick<SnapshotTree, 'snapshots'>, nowMs: number): string {
   const { snapshots } = tree;
   if (snapshots.length === 0) return 'no snapshots';
@@ -120,7 +120,7 @@ export function describeSnapshots(tree: Pick<SnapshotTree, 'snapshots'>, nowMs: 
   const unfinishedText =
     unfinished.length === 0
       ? ''
-      : `; ${unfinished.length} UNFINISHED (${unfinished.map((s) => `${s.name}: ${s.state}`).join(', ')})`;
+      : `; ${unfinished.length} UNFINISHED (${unfinished.map((s) => `"${s.name}" in state ${s.state}`).join(', ')})`;
   return `${counted(snapshots.length, 'snapshot')}${oldest}${unfinishedText}`;
 }
 

@@ -32,7 +32,7 @@ describe('addresses', () => {
     expect(network.leftOut).toBe(4);
     const notes = networkNotes(network, guestOf()).join(' ');
     expect(notes).toContain('Configured but not seen in the guest: 2001:db8::10/64 (net0)');
-    expect(notes).toContain('No matching network device in the configuration: "docker0"');
+    expect(notes).toContain('no matching network device in the configuration: "docker0"');
     expect(notes).toContain('net1: DHCP, currently no address');
     expect(notes).toContain('4 loopback and link-local');
   });

@@ -206,7 +206,7 @@ export function networkNotes(network: GuestNetwork, guest: Guest): readonly stri
   );
   // These names come from the guest, so quote them to set them apart from our own text.
   const names = [...foreign].map((name) => JSON.stringify(name)).join(', ');
-  if (network.nicsKnown && names !== '') notes.push(`No matching network device in the configuration: ${names}.`);
+  if (network.nicsKnown && names !== '') notes.push(`Interfaces with no matching network device in the configuration: ${names}.`);
   const dynamic = network.nics.filter((nic) => nic.ip === 'dhcp' && !network.addresses.some((a) => a.nic === nic.key));
   if (dynamic.length > 0) {
     const names = dynamic.map((nic) => nic.key).join(', ');

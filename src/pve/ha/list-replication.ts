@@ -17,7 +17,7 @@ export const listReplication = defineTool({
   title: 'Replication jobs',
   toolset: 'ha',
   description:
-    'Is the copy of a guest on the other node up to date? Last sync of each ZFS replication job, how far behind it is, errors, and the next run.',
+    "Is a guest's copy (replica) on another node up to date? Last sync of each ZFS replication job, how far behind it is, errors, and the next run.",
   searchHint: 'replica replicated sync synced copy lag late zfs pvesr errors',
   params: {
     node: node.describe('Source node').optional(),

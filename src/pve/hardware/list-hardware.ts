@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { bool, extra, int, list, number, table, text } from '../../answer/spec.ts';
-import { counted } from '../../answer/units.ts';
+import { counted, inSentence } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { eachNode, fanOut } from '../../api/fan-out.ts';
 import { attempt, deniedAsHidden, type Gaps, mergeGaps, NO_GAPS, type Reading, visiblePrefix, whole } from '../../api/reading.ts';
@@ -302,5 +302,5 @@ function groupNotes(devices: ReadonlyMap<string, readonly PciDevice[]>, wanted: 
     .map(([n]) => n);
   return without.length === 0
     ? []
-    : [`No IOMMU groups on ${without.join(', ')}: the IOMMU is off there, so no PCI device can be passed through.`];
+    : [`No IOMMU groups on ${inSentence(without, 'or')}: the IOMMU is off there, so no PCI device can be passed through.`];
 }

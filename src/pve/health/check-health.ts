@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { extra, int, list, record, type SortKey, table, text } from '../../answer/spec.ts';
-import { counted } from '../../answer/units.ts';
+import { counted, inSentence } from '../../answer/units.ts';
 import { brokenIn } from '../../api/broken.ts';
 import type { Call } from '../../api/call.ts';
 import { mergeGaps } from '../../api/reading.ts';
@@ -72,7 +72,7 @@ export const checkHealth = defineTool({
     'health problems issues errors warnings diagnose diagnostics audit best practice misconfigured broken worry alerts recommendations',
   params: {
     area: z.array(z.enum(AREAS)).max(AREAS.length).optional(),
-    check: z.array(z.string().min(1).max(12)).max(healthChecks.length).describe('Check ids, such as G20').optional(),
+    check: z.array(z.string().min(1).max(12)).max(healthChecks.length).describe('Checks to run, such as G20').optional(),
     severity: z.enum(SEVERITIES).describe('Minimum severity').optional(),
     node: node.optional(),
     vmid: vmid.optional(),
@@ -251,7 +251,7 @@ function missingNodes({ unchecked }: Verdict, partly: ReadonlySet<Check>): strin
   const checks = new Set(unreachable.flatMap((u) => u.checks).filter((c) => partly.has(c)));
   if (checks.size === 0) return '';
   const nodes = [...new Set(unreachable.flatMap((u) => u.nodes))].sort();
-  return ` (${checks.size === partly.size ? '' : `${checks.size} `}because ${shortList(nodes)} can't be read)`;
+  return ` (${checks.size === partly.size ? '' : `${checks.size} `}because ${nodes.length > 4 ? shortList(nodes) : inSentence(nodes)} can't be read)`;
 }
 
 /** Maximum number of skipped checks to name in the `deep=true` note. If there are more, none are named. */

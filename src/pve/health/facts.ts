@@ -206,7 +206,7 @@ export const FACTS = {
     return waits.length === 0 ? undefined : waits.reduce((sum, wait) => sum + wait, 0) / waits.length;
   }),
   fillings: {
-    what: 'when the fullest storages will be full',
+    what: 'usage forecast for the fullest storages',
     cluster: 2 * MAX_OUTLOOKS,
     read: async (context: ReadContext) => {
       const full = nearlyFull(mergeStorages(context.base.inventory, []), MAX_OUTLOOKS);

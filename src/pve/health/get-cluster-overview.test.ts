@@ -39,7 +39,7 @@ describe('get_cluster_overview', () => {
     );
     // Which guests are locked, paused or off.
     says(/^Guest with a stale lock: 109 .*110 .*202/);
-    says(/^VM paused or stuck while starting: 102 .*114/);
+    says(/^VM paused, crashed or stuck: 102 .*114/);
     const guests = recordOf(text, 'guests');
     expect(guests['off']).toContain('205 samba');
     expect(guests['suspended']).toMatch(/^125 sleepy[,;] 107 hibernated \(to disk, locked\)$/);

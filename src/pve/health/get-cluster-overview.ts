@@ -1,6 +1,6 @@
 import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { bytes, duration, extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
-import { counted, formatDuration, shareOf } from '../../answer/units.ts';
+import { counted, formatDuration, inSentence, shareOf } from '../../answer/units.ts';
 import { brokenIn } from '../../api/broken.ts';
 import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
@@ -300,6 +300,6 @@ function notes({ inventory: { nodes }, unread }: Briefing, more: number): readon
   const messages: string[] = [];
   if (nodes.length > MAX_NODES) messages.push(`${MAX_NODES} of ${nodes.length} nodes shown; list_nodes shows them all.`);
   const rest = more > 0 ? `lists ${counted(more, 'finding')} omitted here, and also covers` : 'also covers';
-  messages.push(`check_health ${rest} ${[...unread, 'firewalls', 'users', 'updates'].slice(0, MAX_UNREAD).join(', ')}.`);
+  messages.push(`check_health ${rest} ${inSentence([...unread, 'firewalls', 'users', 'updates'].slice(0, MAX_UNREAD))}.`);
   return messages;
 }

@@ -139,7 +139,7 @@ describe('evidence', () => {
   test('a full VM is less severe than a full container, and the evidence says why', () => {
     const full = { mem: 2 ** 30, maxMem: 2 ** 30 };
     const guestStates = [guest(100, full), guest(200, { ...full, type: 'lxc' })];
-    expect(evidence('PVE-G04', { guestStates })).toEqual(['100% of 1 GiB', '100% of 1 GiB, may be cache']);
+    expect(evidence('PVE-G04', { guestStates })).toEqual(['100% of 1 GiB', '100% of 1 GiB, may include cache']);
   });
 });
 

@@ -110,7 +110,7 @@ export async function readBackups({
   const asked = base.inventory.guests.filter((g) => !g.template && (vmid === undefined ? !found.has(g.vmid) : g.vmid === vmid));
   const server = data.byGuest.length === 0 ? NO_SERVER : await readServerBackups(call, asked, data.byGuest, MAX_MISSING);
   const servers = data.byGuest.map((s) => s.storage).join(', ');
-  const why = `backups on ${servers} were not read for every guest; check_backup_coverage reads them`;
+  const why = `backups on ${servers} were not read for some guests; check_backup_coverage reads them`;
   return {
     data: { ...data, server },
     ...mergeGaps(gaps, server.gaps, truncationGaps(servers !== '' && vmid === undefined, why)),

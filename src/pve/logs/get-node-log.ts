@@ -30,7 +30,7 @@ export const getNodeLog = defineTool({
   title: 'System log',
   toolset: 'logs',
   description:
-    "The last lines of a host's system log: journal (journalctl), syslog, kernel messages (dmesg), firewall or Ceph log. grep= filters, since= goes further back. Needs Sys.Syslog.",
+    "The last lines of a host's system log: journal (journalctl), syslog, kernel messages (dmesg), firewall or Ceph log. Use grep= to filter, since= to go further back. Needs Sys.Syslog.",
   searchHint: 'syslog journal journalctl dmesg kernel error errors messages tail logs lines systemd service host',
   params: {
     node: node.describe('Optional for the cluster log').optional(),
@@ -119,7 +119,7 @@ async function readGuestLog(
   if (allowed.data === false)
     throw new ApiError('forbidden', `The firewall log of guest ${guest.vmid} is hidden from this token.`, {
       needs: `VM.Console on /vms/${guest.vmid}`,
-      hint: `get_node_log node=${node} source=firewall includes these lines and needs only Sys.Syslog. VM.Console would also grant console access.`,
+      hint: `get_node_log node=${node} source=firewall includes these lines and needs only Sys.Syslog. Granting VM.Console works too, but also allows console access.`,
     });
   return readGuestFirewallLog(call, guest, { ...query, node });
 }

@@ -300,6 +300,6 @@ function matcherText(m: { readonly conditions: readonly string[]; readonly mode:
 
 function headline(wanted: ReadonlySet<Section>, gaps: Gaps): string {
   const missing =
-    gaps.hidden.length > 0 ? ' (only what this token can see)' : gaps.problems.length > 0 ? ' (only what could be read)' : '';
+    gaps.hidden.length > 0 ? ' (only what this token can see)' : gaps.problems.length > 0 ? " (some parts couldn't be read)" : '';
   return `Cluster configuration: ${SECTIONS.filter((s) => wanted.has(s)).join(', ')}${missing}`;
 }

@@ -112,7 +112,7 @@ export function overviewNotes(
   }
   if (forecasts.some((f) => f.forecast !== undefined))
     notes.push(
-      "Forecasts extrapolate the last month's trend; storages on one file system share the earliest forecast. full_in is empty if usage is flat, falling or erratic.",
+      "Forecasts extrapolate the last month's trend; storages that share a file system all show the earliest estimate. full_in is empty if usage is flat, falling or erratic.",
     );
   return notes;
 }

@@ -308,7 +308,7 @@ async function rightSizing(call: Call, inventory: Inventory, onNode: string | un
   const found =
     looked.length === tooNew && rest.length > 0
       ? `None of the ${rest.length} ${active} could be assessed`
-      : `${wrong.length} of ${looked.length} ${active} look oversized or undersized${tooNew === 0 ? '' : `; ${tooNew} have too little history`}`;
+      : `${wrong.length} of ${looked.length} ${active} ${wrong.length === 1 ? 'looks' : 'look'} oversized or undersized${tooNew === 0 ? '' : `; ${tooNew} ${tooNew === 1 ? 'has' : 'have'} too little history`}`;
   return {
     headline: `${scan.stoppedAfter !== undefined || continued ? 'On this page: ' : ''}${found}`,
     sections: {

@@ -83,7 +83,7 @@ describe('get_metrics', () => {
     const perDay: unknown = Array.isArray(sizes) ? sizes[0]?.per_day_bytes : undefined;
     expect(perDay).toBeGreaterThan(grows * 0.8);
     expect(perDay).toBeLessThan(grows * 1.2);
-    expect((await h.call('get_metrics', { storage: 'local' })).text).toContain('a separate storage on each node');
+    expect((await h.call('get_metrics', { storage: 'local' })).text).toContain('each node has its own metrics');
     expect((await h.call('get_metrics', { storage: 'local', node: 'pve3' })).text).toContain('Error (node-unreachable)');
     expect((await h.call('get_metrics', { storage: 'pbs-mian' })).text).toContain('Did you mean pbs-main?');
   });
@@ -111,7 +111,7 @@ describe('get_metrics', () => {
     const blind = await openHarness({ demo: h.demo, role: 'noacl' });
     expect((await blind.call('get_metrics', { node: 'pve1' })).text).toContain('Sys.Audit on /nodes/pve1');
     expect((await blind.call('get_metrics', { vmid: 100 })).text).toContain('VM.Audit on /vms/100');
-    expect((await blind.call('get_metrics', { storage: 'local' })).text).toContain('among those this token can see');
+    expect((await blind.call('get_metrics', { storage: 'local' })).text).toContain('is visible to this token');
     await blind.close();
   });
 

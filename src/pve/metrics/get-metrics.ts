@@ -262,6 +262,6 @@ function notesFor(
   // For a stopped guest, Proxmox VE records only the configured CPU count, memory size and disk size.
   const stopped = measured.filter(({ values }) => values.size > 0 && !values.has('cpu')).length;
   if (target.kind === 'guest' && stopped > measured.length / 100)
-    notes.push('While a guest is stopped, nothing is recorded: those times are gaps, not zeros.');
+    notes.push('While a guest is stopped, nothing is recorded: those periods appear as gaps, not zeros.');
   return notes;
 }

@@ -1,3 +1,4 @@
+import { inSentence } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { checkSegment } from '../../api/segments.ts';
@@ -95,7 +96,7 @@ async function storageTarget(
     chosen.shared || others.length === 0
       ? []
       : [
-          `${storage} is a separate storage on each node. This is the one on ${chosen.node}; use node= to see ${others.join(', ')}.`,
+          `${storage} is not shared, so each node has its own metrics. These are from ${chosen.node}; use node= to see ${inSentence(others, 'or')}.`,
         ];
   return storageOn(storage, chosen.node, notes);
 }

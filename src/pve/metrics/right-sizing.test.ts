@@ -23,7 +23,7 @@ test.each([
   ['the right size', vm(4, 8), 0.5, 0.6, []],
   ['at its limit', vm(4, 8), 0.97, 0.6, ['needs more cores']],
   ['saving one of two cores is not suggested', vm(2, 2), 0.01, 0.6, []],
-  ['full memory of a VM may be cache', vm(4, 8), 0.5, 1, []],
+  ['full memory of a VM may include cache', vm(4, 8), 0.5, 1, []],
   ['full memory of a container is really full', ct(4, 8), 0.5, 0.98, ['needs more memory']],
   ['small memory is left alone', vm(4, 1), 0.5, 0.1, []],
 ] as const)('%s', (_what, guest, cpu, mem, advice) => {

@@ -37,16 +37,16 @@ describe('get_guest, section migration', () => {
     [
       101,
       "can't migrate (host devices, host paths)",
-      ['blocks: host devices', 'blocks: host paths', 'blocks live: RAM state', 'blocks live: mapped devices'],
+      ['blocks: host devices', 'blocks: host paths', 'blocks live migration: RAM state', 'blocks live migration: mapped devices'],
     ],
     [104, "can't migrate (linked clone)", ['blocks: linked clone']],
-    [109, "can't migrate (lock)", ['blocks: lock', 'blocks live: snapshots']],
+    [109, "can't migrate (lock)", ['blocks: lock', 'blocks live migration: snapshots']],
     [111, "can't migrate (local ISO)", ['blocks: local ISO']],
     [112, "can't migrate (host devices)", ['blocks: host devices']],
     [116, "can't migrate (lock)", ['blocks: lock']],
     [117, "can't migrate (snapshots)", ['blocks: snapshots']],
     [122, 'can migrate live to pve1', []],
-    [221, 'can migrate in restart mode to pve1', ['blocks live: container']],
+    [221, 'can migrate in restart mode to pve1', ['blocks live migration: container']],
   ])('guest %i: %s', async (vmid, words, blocking) => {
     const { text, obstacles } = await ask(vmid);
     expect(text.split('\n')[0]).toContain(words);
@@ -57,7 +57,7 @@ describe('get_guest, section migration', () => {
     const remarks = (await ask(100)).targets.get('pve2')?.['remarks'] ?? '';
     for (const words of [
       'storage nas-media is not available',
-      'no bridge vmbr1',
+      'bridge vmbr1 is missing',
       'HA rule three-apart keeps it apart from vm:120',
       'local-lvm storage has only',
     ])

@@ -201,7 +201,7 @@ describe('get_guest', () => {
   test('the first line says how many storages were not searched for backups', async () => {
     const { text } = await h.call('get_guest', { vmid: 104 });
     expect(text.split('\n')[0]).toMatch(
-      /; newest backup found: [\d.]+ d old, on nas-backup \(3 storages not read\), size and verification hidden;/,
+      /; newest backup found: [\d.]+ d old, on nas-backup \(3 storages not read\), size and verification state hidden;/,
     );
   });
 

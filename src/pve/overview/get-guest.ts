@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { bool, bytes, duration, int, list, number, percent, prose, record, table, text, time } from '../../answer/spec.ts';
-import { counted, formatDuration } from '../../answer/units.ts';
+import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
@@ -67,7 +67,7 @@ export const getGuest = defineTool({
   title: 'One guest in full',
   toolset: 'guests',
   description:
-    "All details of a VM or container: state, why it won't start, disks and how full they are, IP addresses, snapshots, last backup, replication, recent tasks. sections=migration shows whether it can migrate, and where to.",
+    "Full details of a VM or container: state, why it won't start, disks and how full they are, IP addresses, snapshots, last backup, replication, recent tasks. sections=migration shows whether it can migrate, and where to.",
   searchHint:
     'vm vms details everything about dossier lxc container machine server migrate start agent backups snapshots disks full info',
   params: { ...guest, sections: z.array(z.enum(SECTIONS)).min(1).optional() },
@@ -351,7 +351,7 @@ function describeBackups({ backups }: Dossier, nowMs: number): string {
     const left = backups.notAsked.length + backups.unread;
     const age = formatDuration(Math.max(0, nowMs / 1000 - newest.newest.time));
     const unread = left === 0 ? '' : ` (${counted(left, 'storage')} not read)`;
-    const hidden = newest.newest.source === 'dry-run' ? ', size and verification hidden' : '';
+    const hidden = newest.newest.source === 'dry-run' ? ', size and verification state hidden' : '';
     return `newest ${good}backup found: ${age} old, on ${newest.storage}${unread}${hidden}`;
   }
   // The storages that couldn't be read may hold a good backup.
@@ -374,7 +374,10 @@ function backupNotes({ backups }: Dossier, thorough: boolean): readonly string[]
   if (without.length === 0) return flaws;
   const rest = without.length > 8 ? ` and ${without.length - 8} more` : '';
   const all = !thorough && without.length === backups?.storages.length ? '; sections=backups checks all storages' : '';
-  return [...flaws, `No backups of this guest on ${without.slice(0, 8).join(', ')}${rest}${all}.`];
+  return [
+    ...flaws,
+    `No backups of this guest on ${rest === '' ? inSentence(without, 'or') : `${without.slice(0, 8).join(', ')}${rest}`}${all}.`,
+  ];
 }
 
 function nonEmpty<T>(rows: readonly T[] | undefined): readonly T[] | undefined {

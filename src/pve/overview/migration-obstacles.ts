@@ -8,7 +8,7 @@ import { volumeName } from '../storage/read-guest-volumes.ts';
 import { type MigrationFacts, usesHostCpu } from './read-migration-facts.ts';
 
 /** How a finding affects a migration, regardless of the target node. */
-export type Effect = 'blocks' | 'blocks live' | 'copies' | 'unknown' | 'note';
+export type Effect = 'blocks' | 'blocks live migration' | 'needs copying' | 'unknown' | 'note';
 
 export interface MigrationFinding {
   readonly effect: Effect;
@@ -28,7 +28,11 @@ export function findingsOf(facts: MigrationFacts): MigrationFinding[] {
     return found;
   }
   if (config.type === 'lxc')
-    add('blocks live', 'container', isActive(guest) ? 'can only migrate in restart mode' : "can't migrate while it is running");
+    add(
+      'blocks live migration',
+      'container',
+      isActive(guest) ? 'can only migrate in restart mode' : "can't migrate while it is running",
+    );
   diskFindings(facts, config, add);
   snapshotFindings(facts, config, add);
   deviceFindings(config, add);
@@ -60,9 +64,9 @@ function diskFindings(facts: MigrationFacts, config: GuestConfig, add: Add): voi
   if (copied.length > 0) {
     const size = total(copied);
     add(
-      'copies',
+      'needs copying',
       'local disks',
-      `${diskNames(copied)}: ${size === 0 ? 'must be copied' : `${formatBytes(size)} to copy`}${config.type === 'qemu' ? ' (live migration needs --with-local-disks)' : ''}`,
+      `${diskNames(copied)}: ${size === 0 ? 'must be copied' : `${formatBytes(size)} to copy`}${config.type === 'qemu' && !facts.guest.template ? ' (live migration needs --with-local-disks)' : ''}`,
     );
   }
 }
@@ -98,15 +102,15 @@ function snapshotFindings(facts: MigrationFacts, config: GuestConfig, add: Add):
   const fixed = held.filter((d) => !sendsSnapshots(facts, d));
   if (fixed.length > 0) add('blocks', 'snapshots', `${diskNames(fixed)}: snapshots can't be migrated from this storage type`);
   else if (held.length > 0 && config.type === 'qemu' && !(facts.replication ?? []).some((job) => !job.disabled))
-    add('blocks live', 'snapshots', `${diskNames(held)}: snapshots can only be migrated offline`);
+    add('blocks live migration', 'snapshots', `${diskNames(held)}: snapshots can only be migrated offline`);
   else if (held.length > 0 && config.type === 'qemu')
-    add('note', 'snapshots', `${diskNames(held)}: with snapshots, live migration only works to a replication target`);
+    add('note', 'snapshots', `${diskNames(held)}: disks with snapshots can only be live-migrated to a replication target`);
   if (fixed.length === 0 && local.length > 0 && facts.snapshotsLeft > 0)
     add('unknown', 'snapshots', `${facts.snapshotsLeft} of ${snapshots.length} were not checked`);
   const states = facts.stateStorages.filter((s) => localityOf(s, storages, inventory) === 'local');
   const withMemory = snapshots.filter((s) => s.vmState === true);
   if (states.length > 0)
-    add('blocks live', 'RAM state', `the RAM state of its snapshots is on ${states.join(', ')}, a local storage`);
+    add('blocks live migration', 'RAM state', `the RAM state of its snapshots is on ${states.join(', ')}, a local storage`);
   else if (withMemory.length > 0)
     add(
       'note',
@@ -134,7 +138,7 @@ function deviceFindings(config: GuestConfig, add: Add): void {
   else if (own.length > 0) add('blocks', 'host devices', `${names(own)}: passed through without a mapping`);
   if (mapped.length > 0) {
     add(
-      'blocks live',
+      'blocks live migration',
       'mapped devices',
       `${mapped.map((t) => `${t.key} (${t.mapping})`).join(', ')}: passed through, so it can only migrate offline`,
     );

@@ -78,24 +78,34 @@ describe('the guest itself', () => {
     ['nothing prevents it', facts(vm({})), 'yes yes yes', []],
     ['an empty drive does not matter', facts(vm({ ide2: 'none,media=cdrom' })), 'yes yes yes', []],
     ['a shared ISO does not matter', facts(vm({ ide2: 'nas:iso/x.iso,media=cdrom' })), 'yes yes yes', []],
-    ['a container moves with a restart', facts(ct({})), 'no yes yes', ['blocks live: container']],
+    ['a container moves with a restart', facts(ct({})), 'no yes yes', ['blocks live migration: container']],
     ['a lock', facts(vm({}), {}, { lock: 'backup' }), 'no no yes', ['blocks: lock']],
-    ['local disks are copied', facts(vm({ scsi1: 'lvm:b,size=20G' })), 'yes yes no', ['copies: local disks']],
+    ['local disks are copied', facts(vm({ scsi1: 'lvm:b,size=20G' })), 'yes yes no', ['needs copying: local disks']],
     [
       'an unused volume is copied, and does not affect HA',
       facts(vm({ unused0: 'lvm:b' })),
       'yes yes yes',
-      ['copies: local disks'],
+      ['needs copying: local disks'],
     ],
     [
       'a local cloud-init drive is recreated',
       facts(vm({ ide2: 'lvm:vm-100-cloudinit,media=cdrom' })),
       'yes yes yes',
-      ['copies: local disks'],
+      ['needs copying: local disks'],
     ],
     ['a disk of the host', facts(vm({ scsi1: '/dev/disk/by-id/x' })), 'no no no', ['blocks: host paths']],
-    ['a directory of the host', facts(ct({ mp0: '/mnt/x,mp=/x' })), 'no no no', ['blocks: host paths', 'blocks live: container']],
-    ['a directory marked as shared', facts(ct({ mp0: '/mnt/x,mp=/x,shared=1' })), 'no yes yes', ['blocks live: container']],
+    [
+      'a directory of the host',
+      facts(ct({ mp0: '/mnt/x,mp=/x' })),
+      'no no no',
+      ['blocks: host paths', 'blocks live migration: container'],
+    ],
+    [
+      'a directory marked as shared',
+      facts(ct({ mp0: '/mnt/x,mp=/x,shared=1' })),
+      'no yes yes',
+      ['blocks live migration: container'],
+    ],
     [
       'a linked clone on a local storage',
       facts(vm({ scsi1: 'lvm:base-9-disk-0/vm-100-disk-0' })),
@@ -107,7 +117,12 @@ describe('the guest itself', () => {
     ["the node's own drive", facts(vm({ ide2: 'cdrom,media=cdrom' })), 'no no no', ['blocks: host drive']],
     ['a device without mapping', facts(vm({ hostpci0: '0000:01:00.0' })), 'no no no', ['blocks: host devices']],
     ['a serial socket is not a device', facts(vm({ serial0: 'socket', usb0: 'spice' })), 'yes yes yes', []],
-    ['a device of a container', facts(ct({ dev0: '/dev/ttyUSB0' })), 'no yes no', ['blocks live: container', 'note: devices']],
+    [
+      'a device of a container',
+      facts(ct({ dev0: '/dev/ttyUSB0' })),
+      'no yes no',
+      ['blocks live migration: container', 'note: devices'],
+    ],
     ['raw arguments', facts(vm({ args: '-x' })), 'yes yes yes', ['note: args']],
     ['a hook script on a local storage', facts(vm({ hookscript: 'lvm:snippets/h.pl' })), 'yes yes yes', ['note: snippets']],
     ['a hook script on a shared storage', facts(vm({ hookscript: 'nas:snippets/h.pl' })), 'yes yes yes', []],
@@ -117,7 +132,7 @@ describe('the guest itself', () => {
       'the snapshots could not be read, with local disks',
       facts(vm({ scsi1: 'zfs:b' }), { snapshots: undefined }),
       'unknown unknown no',
-      ['unknown: snapshots', 'copies: local disks'],
+      ['unknown: snapshots', 'needs copying: local disks'],
     ],
     ['the snapshots could not be read, with shared disks', facts(vm({}), { snapshots: undefined }), 'yes yes yes', []],
   ])('%s', (_name, given, expected, findings) => {
@@ -139,48 +154,53 @@ describe('snapshots', () => {
   const holds = (volume: string) => ({ snapshots, snapshotVolumes: new Set([volume]) });
   test.each<[string, MigrationFacts, string, readonly string[]]>([
     ['of shared disks', facts(vm({}), holds('nas:100/a.raw')), 'yes yes yes', []],
-    ['of a thin volume', facts(vm({ scsi1: 'lvm:b' }), holds('lvm:b')), 'no no no', ['blocks: snapshots', 'copies: local disks']],
+    [
+      'of a thin volume',
+      facts(vm({ scsi1: 'lvm:b' }), holds('lvm:b')),
+      'no no no',
+      ['blocks: snapshots', 'needs copying: local disks'],
+    ],
     [
       'of a ZFS volume',
       facts(vm({ scsi1: 'zfs:b' }), holds('zfs:b')),
       'no yes no',
-      ['blocks live: snapshots', 'copies: local disks'],
+      ['blocks live migration: snapshots', 'needs copying: local disks'],
     ],
     [
       'of a qcow2 image',
       facts(vm({ scsi1: 'lvm:100/b.qcow2' }), holds('lvm:100/b.qcow2')),
       'no yes no',
-      ['blocks live: snapshots', 'copies: local disks'],
+      ['blocks live migration: snapshots', 'needs copying: local disks'],
     ],
     [
       'of a replicated volume',
       facts(vm({ scsi1: 'zfs:b' }), { ...holds('zfs:b'), replication: job }),
       'yes yes yes',
-      ['copies: local disks', 'note: snapshots'],
+      ['needs copying: local disks', 'note: snapshots'],
     ],
     [
       'that do not include the local disk',
       facts(vm({ scsi1: 'lvm:b' }), holds('nas:100/a.raw')),
       'yes yes no',
-      ['copies: local disks'],
+      ['needs copying: local disks'],
     ],
     [
       'not all of them read',
       facts(vm({ scsi1: 'lvm:b' }), { ...holds('nas:100/a.raw'), snapshotsLeft: 3 }),
       'unknown unknown no',
-      ['unknown: snapshots', 'copies: local disks'],
+      ['unknown: snapshots', 'needs copying: local disks'],
     ],
     [
       'of a container',
       facts(ct({ mp0: 'zfs:b,mp=/x' }), holds('zfs:b')),
       'no yes no',
-      ['blocks live: container', 'copies: local disks'],
+      ['blocks live migration: container', 'needs copying: local disks'],
     ],
     [
       'with memory on a local storage',
       facts(vm({}), { snapshots: memory, stateStorages: ['lvm'] }),
       'no yes yes',
-      ['blocks live: RAM state'],
+      ['blocks live migration: RAM state'],
     ],
     [
       'with memory on a shared storage',
@@ -226,7 +246,7 @@ describe('the target', () => {
   const off = parseReplicationJobs([{ id: '100-0', guest: 100, target: 'n2', disable: 1 }]);
   test.each<[string, MigrationFacts, string]>([
     ['has everything', facts(vm({})), 'yes yes yes: '],
-    ['lacks the bridge', on('vmbr9'), 'no no no: no bridge vmbr9 there'],
+    ['lacks the bridge', on('vmbr9'), 'no no no: bridge vmbr9 is missing on that node'],
     [
       'may have a hidden bridge',
       on('vmbr9', { targets: [{ ...n2, allBridgesVisible: false }] }),
@@ -247,7 +267,11 @@ describe('the target', () => {
     ['is not in the zone', on('b'), 'no no no: VNet b: zone only1 is not on this node'],
     ['lacks the shared storage', facts(vm({ scsi1: 'limited:b' })), 'no no no: storage limited is not available there'],
     ["can't reach the shared storage", facts(vm({ scsi1: 'san:b' })), 'no no no: storage san is not available there'],
-    ['lacks the local storage', facts(vm({ scsi1: 'here:b' })), 'yes yes no: no storage here there: choose a target storage'],
+    [
+      'lacks the local storage',
+      facts(vm({ scsi1: 'here:b' })),
+      'yes yes no: storage here is not on that node: choose a target storage',
+    ],
     [
       'is too full',
       facts(vm({ scsi1: 'lvm:b,size=95G' })),
@@ -268,10 +292,10 @@ describe('the target', () => {
     [
       'has a replication job, but not the storage',
       facts(vm({ scsi1: 'here:b' }), { replication: job }),
-      'yes yes no: no storage here there: choose a target storage',
+      'yes yes no: storage here is not on that node: choose a target storage',
     ],
     ['has the mapping', mapped(['node=n1', 'node=n2']), 'no yes yes: '],
-    ['lacks the mapping', mapped(['node=n1']), 'no no no: mapping gpu has no device there'],
+    ['lacks the mapping', mapped(['node=n1']), 'no no no: mapping gpu has no entry for that node'],
     [
       'mappings could not be read',
       facts(vm({ hostpci0: 'mapping=gpu' })),

@@ -35,7 +35,7 @@ export function judgeMigration(facts: MigrationFacts): MigrationReadiness {
   const findings = findingsOf(facts);
   const general = (effects: readonly Effect[]): Verdict =>
     findings.some((f) => effects.includes(f.effect)) ? 'no' : findings.some((f) => f.effect === 'unknown') ? 'unknown' : 'yes';
-  const live = general(['blocks', 'blocks live']);
+  const live = general(['blocks', 'blocks live migration']);
   const off = general(['blocks']);
   const recovery = baseRecoveryVerdict(facts, findings);
   const copies = facts.config === undefined ? 0 : total(copiedDisks(facts, facts.config));
@@ -80,7 +80,7 @@ export function judgeMigration(facts: MigrationFacts): MigrationReadiness {
   };
 }
 
-const EFFECTS: readonly Effect[] = ['blocks', 'blocks live', 'unknown', 'copies', 'note'];
+const EFFECTS: readonly Effect[] = ['blocks', 'blocks live migration', 'unknown', 'needs copying', 'note'];
 
 /**
  * Decides whether HA could recover the guest, before considering individual target nodes. The guest must be able to start without
@@ -112,6 +112,8 @@ export function describeMigration({ findings, targets, live, off }: MigrationRea
   const how = stopped ? '' : guest.type === 'lxc' ? ' in restart mode' : ' offline';
   const risky = !stopped && live === 'risky' ? `; live migration to ${to('live', 'risky')} is risky` : '';
   if (off === 'yes') return `can migrate${how} to ${to('off', 'yes')}${risky}`;
+  if (risky !== '' && to('off', 'risky') === to('live', 'risky'))
+    return `migrating to ${to('off', 'risky')} is risky, live or offline`;
   if (off === 'risky') return `migrating to ${to('off', 'risky')}${how} is risky${risky}`;
   if (off === 'unknown' || live === 'unknown') return "can't tell whether it can migrate";
   return targets.length === 0 ? "can't migrate: there is no other node" : "can't migrate: no other node can run it";

@@ -100,7 +100,7 @@ function judgeStorages(facts: MigrationFacts, config: GuestConfig, target: Targe
       );
     const here = copied.filter((d) => d.storage === name);
     if (reach !== 'local' || here.length === 0) continue;
-    if (onTarget === 'no') remark(judged, 'yes', `no storage ${name} there: choose a target storage`);
+    if (onTarget === 'no') remark(judged, 'yes', `storage ${name} is not on that node: choose a target storage`);
     else if (!replicated) roomFor(target, name, total(here), judged);
   }
   if (copied.length === 0) return;
@@ -159,7 +159,7 @@ function bridgeAt(
   }
   const sure = target.interfaces !== undefined && target.allBridgesVisible && vnets !== undefined;
   return sure
-    ? { verdict: 'no', remark: `no bridge ${bridge} there` }
+    ? { verdict: 'no', remark: `bridge ${bridge} is missing on that node` }
     : { verdict: 'unknown', remark: `can't see whether bridge ${bridge} exists there` };
 }
 
@@ -167,7 +167,7 @@ function judgeMappings({ mappings }: MigrationFacts, config: GuestConfig, { node
   for (const mapping of new Set(deviceDependencies(config).flatMap((t) => t.mapping ?? []))) {
     const entries = (mappings ?? []).filter((m) => m.id === mapping);
     if (entries.length === 0) rule(judged, 'unknown', `can't see whether mapping ${mapping} has a device there`);
-    else if (!entries.some((m) => m.node === node)) rule(judged, 'no', `mapping ${mapping} has no device there`);
+    else if (!entries.some((m) => m.node === node)) rule(judged, 'no', `mapping ${mapping} has no entry for that node`);
   }
 }
 

@@ -53,7 +53,7 @@ describe('get_sdn', () => {
 
   test('shows the status of a zone on each node, errors first, and reports the offline node', () => {
     expect(tableOf(text, 'zones').find((z) => z['zone'] === 'campus')?.['status']).toMatch(/^pve2 error, pve1 /);
-    expect(text.split('\n')[0]).toContain('errors in campus on pve2 (error)');
+    expect(text.split('\n')[0]).toContain('errors in "campus" on pve2');
     expect(text).toContain('Problem: pve3');
   });
 
@@ -177,7 +177,7 @@ describe('SDN that is unused, not installed or not loaded', () => {
       }),
       FIRST_PAGE,
     );
-    expect(answer.headline).toBe('SDN: 1 zone visible; latest configuration not loaded on a, b; errors in wan on b (error)');
+    expect(answer.headline).toBe('SDN: 1 zone visible; latest configuration not loaded on a, b; errors in "wan" on b');
   });
 
   test('missing SDN packages are not an error', async () => {

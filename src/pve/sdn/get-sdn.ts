@@ -205,7 +205,7 @@ function faultText(inventory: Inventory | undefined): string {
   const unhealthy = inventory.networks.filter((n) => !isHealthy(n.status) && isOnline(inventory.nodes, n.node));
   const waiting = [...new Set(unhealthy.filter((n) => n.status === OUTDATED).map((n) => n.node))].sort(byText);
   const faulty = unhealthy.filter((n) => n.status !== OUTDATED);
-  const named = faulty.slice(0, 4).map((n) => `${n.id} on ${n.node} (${n.status})`);
+  const named = faulty.slice(0, 4).map((n) => `"${n.id}" on ${n.node}${n.status === 'error' ? '' : ` (${n.status})`}`);
   return [
     waiting.length === 0
       ? ''

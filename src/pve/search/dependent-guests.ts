@@ -1,4 +1,4 @@
-import { formatBytes } from '../../answer/units.ts';
+import { formatBytes, inSentence } from '../../answer/units.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestNic } from '../guests/guest-nics.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
@@ -71,7 +71,8 @@ function effectWithoutStorage(guest: Guest, config: GuestConfig, disks: readonly
   if (disks.some((d) => d.kind === 'state')) return 'loses its hibernation state and boots from scratch';
   const drive = disks.find((d) => d.kind === 'cdrom' || d.kind === 'cloud-init');
   if (drive !== undefined || files.length > 0) {
-    const what = drive === undefined ? files.join(', ') : drive.key;
+    const what =
+      drive === undefined ? `its ${inSentence(files)} ${files.length === 1 ? 'file' : 'files'}` : `the image in ${drive.key}`;
     return isActive(guest) ? `keeps running, but can't be restarted without ${what}` : `can't start without ${what}`;
   }
   return 'loses only a volume that is not in use';
@@ -196,7 +197,7 @@ function effectWithoutNode(
     return `${stops}${managed ? "; HA can't start it elsewhere" : ' until the node is back'} (${reasons.join('; ')})`;
   if (dependencies.unseen.length > 0)
     return `${stops}; can't tell whether it can start elsewhere (${diskNames(dependencies.unseen)}: storage hidden or not defined)`;
-  if (guest.template) return 'nothing lost: its disks are shared';
+  if (guest.template) return 'no effect: its disks are on shared storage';
   const loss = dependencies.local.length > 0 ? ' from its replica, losing changes since the last sync' : '';
   const start = managed ? 'HA can start it on another node' : 'you can start it on another node';
   const still = facts.quorum === undefined || keepsQuorum(facts.quorum, facts.target.id) !== false;

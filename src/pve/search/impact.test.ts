@@ -63,14 +63,14 @@ describe('a storage', () => {
       'ISO, running',
       {},
       vm({ scsi0: 'lvm:a', ide2: 'nas:iso/x.iso,media=cdrom' }),
-      "keeps running, but can't be restarted without ide2",
+      "keeps running, but can't be restarted without the image in ide2",
     ],
-    ['ISO, stopped', stopped, vm({ scsi0: 'lvm:a', ide2: 'nas:iso/x.iso,media=cdrom' }), "can't start without ide2"],
+    ['ISO, stopped', stopped, vm({ scsi0: 'lvm:a', ide2: 'nas:iso/x.iso,media=cdrom' }), "can't start without the image in ide2"],
     [
       'snippet',
       {},
       vm({ scsi0: 'lvm:a', hookscript: 'nas:snippets/h.pl' }),
-      "keeps running, but can't be restarted without hookscript",
+      "keeps running, but can't be restarted without its hookscript file",
     ],
     ['saved memory', stopped, vm({ scsi0: 'lvm:a', vmstate: 'nas:s' }), 'loses its hibernation state and boots from scratch'],
     ['unused volume', {}, vm({ scsi0: 'lvm:a', unused0: 'nas:u' }), 'loses only a volume that is not in use'],
@@ -92,7 +92,7 @@ describe('a storage', () => {
       { id: 'c', storage: 'other' },
     ]);
     expect(dependentObjects({ ...nas, jobs }).map((d) => [d.id, d.status, d.effect])).toEqual([
-      ['a', 'enabled', 'its backups fail'],
+      ['a', 'enabled', 'the job would fail'],
       ['b', 'disabled', 'no effect: the job is disabled'],
     ]);
     expect(dependentObjects(nas)).toEqual([]);
@@ -104,7 +104,7 @@ describe('a storage', () => {
     ]);
     expect(impactNext(nas)).toEqual(['list_storage_content storage=nas content=backup lists the backups on it']);
     expect(impactNotes(facts('storage:lvm'))).toEqual([
-      'Each node has its own "lvm" storage; if one fails, only guests on that node are affected.',
+      'Each node has its own "lvm" storage; a failure on one node affects only the guests there.',
     ]);
   });
 });
@@ -250,7 +250,7 @@ describe('a node', () => {
       "mapping gpu: guests that use it can't start anywhere",
       "replication 105-0: replication stops, and the replica on this node can't be used",
       'replication 106-0: no effect: the job is disabled',
-      'replication 108-0: nothing lost: the job has never succeeded',
+      'replication 108-0: no effect: the job has never succeeded',
       'storage only: nothing on it can be used',
       'zone z: its VNets exist only here',
     ]);
@@ -425,7 +425,7 @@ describe('a mapping', () => {
     expect(effect(gpu, guest, config)).toBe(expected);
   });
   test('lists the nodes on which the mapping is defined', () => {
-    expect(impactNotes(gpu)).toEqual(['Mapping gpu is defined on n1, n2.']);
+    expect(impactNotes(gpu)).toEqual(['Mapping gpu is defined on n1 and n2.']);
     expect(impactNotes(facts('mapping:gpu'))).toEqual([]);
     expect(dependentGuest(gpu, guestOf(), undefined)).toBeUndefined();
   });

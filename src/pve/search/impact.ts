@@ -1,3 +1,4 @@
+import { inSentence } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { targetsOf } from '../backups/read-jobs.ts';
 import { fencedWith } from '../ha/fencing.ts';
@@ -68,7 +69,7 @@ function jobsOf({ jobs, target }: ImpactFacts): Dependent[] {
     const effect = !job.enabled
       ? 'no effect: the job is disabled'
       : target.kind === 'storage'
-        ? 'its backups fail'
+        ? 'the job would fail'
         : 'does not run';
     return [{ ...bare, kind: 'backup job', id: job.id, status: job.enabled ? 'enabled' : 'disabled', why: [why], effect }];
   });
@@ -109,7 +110,7 @@ function replicationOf({ replication, target }: ImpactFacts): Dependent[] {
   return (replication ?? []).flatMap(({ job, state }): Dependent[] => {
     if (job.target !== target.id) return [];
     const now = neverSynced(state)
-      ? 'nothing lost: the job has never succeeded'
+      ? 'no effect: the job has never succeeded'
       : "replication stops, and the replica on this node can't be used";
     const effect = job.disabled ? 'no effect: the job is disabled' : now;
     const status = job.disabled ? 'disabled' : 'enabled';
@@ -208,7 +209,7 @@ export function impactNotes(facts: ImpactFacts): readonly string[] {
   if (target.kind === 'storage') return storageNotes(facts);
   if (target.kind === 'mapping') {
     const nodes = [...new Set((facts.mappings ?? []).filter((m) => m.id === target.id).map((m) => m.node))].sort(byText);
-    return nodes.length === 0 ? [] : [`Mapping ${target.id} is defined on ${nodes.join(', ')}.`];
+    return nodes.length === 0 ? [] : [`Mapping ${target.id} is defined on ${inSentence(nodes)}.`];
   }
   return target.kind === 'bridge' ? bridgeNotes(facts) : [];
 }
@@ -259,7 +260,7 @@ function storageNotes({ target, inventory, storages }: ImpactFacts): readonly st
     );
   const shared = definition?.shared ?? rows[0]?.shared;
   if (shared === false && rows.length > 1)
-    notes.push(`Each node has its own "${target.id}" storage; if one fails, only guests on that node are affected.`);
+    notes.push(`Each node has its own "${target.id}" storage; a failure on one node affects only the guests there.`);
   return notes;
 }
 
@@ -272,6 +273,6 @@ function bridgeNotes({ target, networks, allBridgesVisible }: ImpactFacts): read
   return nodesWithBridge.length === 0
     ? [`No bridge ${target.id} on ${networks.map((n) => n.node).join(', ')}.`]
     : [
-        `${target.id} is a bridge on ${nodesWithBridge.join(', ')}${nodesWithBridge.length > 1 ? '; if one fails, only guests on that node are affected' : ''}.`,
+        `${target.id} is a bridge on ${inSentence(nodesWithBridge)}${nodesWithBridge.length > 1 ? '; a failure on one node affects only the guests there' : ''}.`,
       ];
 }

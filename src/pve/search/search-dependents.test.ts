@@ -104,7 +104,7 @@ describe('search_inventory depends_on', () => {
     });
     const gpu = await ask('mapping:gpu-a');
     expect(gpu.ids).toEqual(['guest 101']);
-    expect(gpu.text).toContain('Mapping gpu-a is defined on pve1, pve2.');
+    expect(gpu.text).toContain('Mapping gpu-a is defined on pve1 and pve2.');
   });
 
   test('an unknown object gets a suggestion, and an unknown type is rejected', async () => {

@@ -10,7 +10,7 @@ const MIN_BYTES = { qemu: 1_024, lxc: 65_536 };
 /** Returns why a backup is unusable, or undefined if it is fine. A field hidden from this token doesn't count as a flaw. */
 export function flawOf(backup: Backup): string | undefined {
   if (backup.verification === 'failed') return 'failed verification';
-  if (backup.size !== undefined && backup.size < MIN_BYTES[backup.type ?? 'qemu']) return `only ${backup.size} bytes`;
+  if (backup.size !== undefined && backup.size < MIN_BYTES[backup.type ?? 'qemu']) return `only ${counted(backup.size, 'byte')}`;
   return undefined;
 }
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { bool, bytes, int, list, type RowOf, type SortKey, table, text, time } from '../../answer/spec.ts';
-import { counted } from '../../answer/units.ts';
+import { counted, inSentence } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
@@ -307,7 +307,16 @@ function choose(
     if (online !== undefined) return { node: online, storage };
   }
   const [first] = candidates;
-  if (first !== undefined) requireAvailable(first, id, first.nodes.join(', '));
+  // Nothing is known about an offline node's access to the storage, so name only those that reported a failure.
+  if (first !== undefined)
+    requireAvailable(
+      first,
+      id,
+      inSentence(
+        first.nodes.filter((n) => first.state !== 'inactive' || isOnline(inventory.nodes, n)),
+        'or',
+      ),
+    );
   throw new ApiError('node-unreachable', `No online node has storage ${id}.`);
 }
 
@@ -337,7 +346,7 @@ function describe({ data: volumes, ...gaps }: Reading<readonly Volume[]>): strin
 function notesFor({ storage: { storage: id, content: kinds, namespace } }: StorageLocation, { content }: Filters): string[] {
   const notes: string[] = [];
   if (content !== undefined && kinds.length > 0 && !kinds.includes(content))
-    notes.push(`${id} is not configured for ${content} content, only for ${kinds.join(', ')}.`);
+    notes.push(`${id} is not configured for ${content} content, only for ${inSentence(kinds)}.`);
   if (namespace !== undefined) notes.push(`Only the ${namespace} namespace of this datastore is visible.`);
   return notes;
 }

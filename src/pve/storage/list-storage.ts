@@ -62,7 +62,7 @@ export const listStorage = defineTool({
     const least = found.some((s) => s.state === 'available' && !free.data.has(s)) ? 'at least ' : '';
     const onRoot = found.filter((s) => isOnRoot(s, inventory.nodes));
     return {
-      headline: `${found.length === all.length ? '' : `${names(found)} of `}${counted(names(all), `${visiblePrefix(definitions)}storage`)}${args.state === undefined ? counts(found) : `: ${args.state}`}${left === 0 ? '' : `; ${least}${formatBytes(left)} free in total`}${forBackups === left ? '' : `, ${formatBytes(forBackups)} for backups`}`,
+      headline: `${found.length === all.length ? '' : `${names(found)} of `}${counted(names(all), `${visiblePrefix(definitions)}storage`)}${args.state === undefined ? counts(found) : ` (state: ${args.state})`}${left === 0 ? '' : `; ${least}${formatBytes(left)} free in total`}${forBackups === left ? '' : `, ${formatBytes(forBackups)} of it usable for backups`}`,
       sections: {
         storages: {
           rows: found.map((s) => ({
@@ -85,7 +85,7 @@ export const listStorage = defineTool({
         ...(onRoot.length === 0 ? [] : [`Filling these storages also fills their node's root file system: ${placed(onRoot)}.`]),
         ...(unsure.length === 0
           ? []
-          : [`The state of ${counted(names(unsure), 'more storage')} is currently unknown; state=unknown lists them.`]),
+          : [`The state of ${counted(names(unsure), 'more storage')} is currently unknown; use state=unknown to see which.`]),
       ],
     };
   },

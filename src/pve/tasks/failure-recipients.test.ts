@@ -29,7 +29,7 @@ test.each<[string, object, string]>([
   ['that inverts nothing', { 'invert-match': 1 }, 'chat'],
   ['for some hosts', { 'match-field': ['regex:hostname=^pve'] }, 'chat only regex:hostname=^pve'],
   ['that is disabled', { disable: 1 }, 'nobody'],
-  ['with a disabled target', { target: ['mail', 'old'] }, 'mail; old is disabled'],
+  ['with a disabled target', { target: ['mail', 'old'] }, 'mail; target old is disabled'],
 ])('a matcher %s', (_, matcher, expected) => {
   expect(told(matcher)).toBe(expected);
 });

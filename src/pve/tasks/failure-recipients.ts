@@ -8,7 +8,7 @@ export interface FailingJob {
   readonly schedule: string | undefined;
 }
 
-/** Describes who is notified when the job fails, e.g. `mail-relay; chat only mon..fri 06:00-20:00; pager is disabled`. */
+/** Describes who is notified when the job fails, e.g. `mail-relay; chat only mon..fri 06:00-20:00; target pager is disabled`. */
 export function failureRecipients(job: FailingJob, { targets, matchers }: Notifications): string {
   const isOff = (name: string): boolean => targets.some((target) => target.name === name && !target.enabled);
   const answers = matchers.filter(({ enabled }) => enabled).map((matcher) => ({ matcher, sends: sendsFor(matcher, job) }));
@@ -25,7 +25,7 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
   const parts = [
     ...(always.size > 0 ? [[...always].join(', ')] : conditional.some(({ sends }) => sends === 'sometimes') ? [] : ['nobody']),
     ...conditional.map(({ text }) => text),
-    ...[...new Set(answers.flatMap(({ matcher }) => matcher.targets))].filter(isOff).map((name) => `${name} is disabled`),
+    ...[...new Set(answers.flatMap(({ matcher }) => matcher.targets))].filter(isOff).map((name) => `target ${name} is disabled`),
   ];
   return parts.join('; ');
 }

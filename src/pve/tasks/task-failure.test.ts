@@ -11,7 +11,7 @@ describe('why a task failed', () => {
     ["ERROR: VM 116 qmp command 'backup' failed - got timeout", /did not respond in time/],
     ["storage 'nas' is not online", /not reachable from the node/],
     ["can't migrate local disk 'local-lvm:vm-100-disk-0'", /ties the guest to its node/],
-    ["can't connect to host 'pve2'", /host on the network did not respond/],
+    ["can't connect to host 'pve2'", /remote host did not respond/],
     ["unable to open backup directory '/mnt/backup/dump'", /not reachable from the node/],
     ['TASK ERROR: timeout waiting on systemd', /timed out/],
     ['something entirely new', undefined],
@@ -23,7 +23,7 @@ describe('why a task failed', () => {
 
   test('"migration aborted" is not reported as a cause', () => {
     const { causes } = explainFailure(log("can't connect to host", 'TASK ERROR: migration aborted'), 'migration aborted');
-    expect(causes).toEqual([expect.stringMatching(/host on the network/)]);
+    expect(causes).toEqual([expect.stringMatching(/remote host/)]);
     expect(explainFailure(log('TASK ERROR: migration aborted'), 'migration aborted').causes).toEqual([]);
   });
 

@@ -53,7 +53,7 @@ const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = 
   {
     pattern:
       /connection (refused|timed out|reset)|no route to host|network is unreachable|(could not|can't|cannot|unable to|failed to) (connect|resolve)|name or service not known/i,
-    cause: 'A host on the network did not respond: storage server, other node or download source',
+    cause: 'A remote host did not respond: a storage server, another node or a download source',
   },
   {
     pattern:
@@ -66,7 +66,7 @@ const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = 
   },
   {
     pattern: /does not exist|no such (file|volume|device|logical volume|container|vm)|unable to (find|parse) volume/i,
-    cause: 'Something that the task needed is missing: a volume, a file, a device or a program',
+    cause: 'A required volume, file, device or program is missing',
   },
   {
     pattern: /cannot allocate memory|out of memory|oom|not enough memory|memory allocation/i,

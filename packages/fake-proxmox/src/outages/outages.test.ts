@@ -118,7 +118,7 @@ const RECORDED: Partial<Record<OutageName, Partial<Record<Question, string>>>> =
     'pve2 /nodes/pve1/replication': REFUSED,
   },
   'pvestatd-stopped': {},
-  'figures-missing': {
+  'metrics-missing': {
     'pve1 /nodes': 'pve1 online, pve2 unknown, pve3 offline',
     'pve1 /cluster/resources': 'pve1 known, pve2 unknown',
     'pve2 /nodes': 'pve1 online, pve2 unknown, pve3 offline',
@@ -155,7 +155,7 @@ const RECORDED: Partial<Record<OutageName, Partial<Record<Question, string>>>> =
     'pve2 /nodes': 'pve1 unknown, pve2 unknown, pve3 offline',
     'pve2 /cluster/resources': 'pve1 unknown, pve2 unknown',
   },
-  'rights-withdrawn': {
+  'privileges-revoked': {
     'pve1 /cluster/status': '403 Permission check failed (/, Sys.Audit)',
     'pve1 /cluster/resources': 'pve1 unknown, pve2 unknown',
     'pve1 /cluster/ha/status/current': '403 Permission check failed (/, Sys.Audit)',

@@ -31,7 +31,7 @@ const TABLE = {
   'node-without-tls': { what: 'pve2 answers without TLS', on: 'pve2', broken: { pveproxy: 'without TLS' } },
   'entry-node-dies': { what: 'pve1 dies in the middle of the next request', on: 'pve1', broken: { pveproxy: 'dying' } },
   'pvedaemon-stopped': {
-    what: 'pvedaemon on pve1 is stopped, so half of its reads fail',
+    what: 'pvedaemon on pve1 is stopped, so half of the API requests to pve1 fail',
     on: 'pve1',
     broken: { pvedaemon: 'stopped' },
   },
@@ -40,7 +40,7 @@ const TABLE = {
     on: 'pve2',
     broken: { pvestatd: 120 },
   },
-  'figures-missing': {
+  'metrics-missing': {
     what: 'pvestatd on pve2 stopped six minutes ago, so pve2 shows as unknown, although it responds',
     on: 'pve2',
     broken: { pvestatd: 360 },
@@ -65,8 +65,8 @@ const TABLE = {
     on: 'all but pve1',
     broken: { corosync: 'stopped', pmxcfs: 'stopped' },
   },
-  'rights-withdrawn': { what: 'the read-only tokens have lost their privileges', change: revokeRights },
-  'rights-extended': { what: 'the auditor token can also read logs and backups', change: extendRights },
+  'privileges-revoked': { what: 'the read-only tokens have lost their privileges', change: revokeRights },
+  'privileges-added': { what: 'the auditor token can also read logs and backups', change: extendRights },
   'token-revoked': { what: 'the read-only tokens are deleted', change: revokeTokens },
   'guest-moved': { what: 'VM 124 has moved from pve2 to pve1', change: moveGuest(124, 'pve1') },
   'certificate-renewed': { what: 'pve1 has a new certificate', on: 'pve1', broken: { certificate: 'renewed' } },

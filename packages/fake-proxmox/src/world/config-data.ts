@@ -46,7 +46,7 @@ export function createConfig(core: WorldCore): ConfigArea {
       {
         name: 'replication-quiet',
         section: {
-          comment: 'switched off during the move',
+          comment: 'disabled during the migration',
           disable: 1,
           'invert-match': 1,
           'match-field': ['exact:type=replication'],

@@ -68,7 +68,7 @@ function createGroups(): SecurityGroup[] {
   return [
     {
       group: 'admin-access',
-      comment: 'SSH and ping for the staff',
+      comment: 'SSH and ping for staff',
       rules: [
         rule('in', 'ACCEPT', { log: 'nolog', macro: 'SSH', source: '+dc/management' }),
         rule('in', 'ACCEPT', { macro: 'Ping', source: '+dc/management' }),

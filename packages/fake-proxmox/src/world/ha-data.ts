@@ -21,7 +21,7 @@ export function createHa(core: WorldCore): HaArea {
       node: null,
       request: 'disabled',
       state: 'not found',
-      comment: 'destroyed without purge',
+      comment: 'VM destroyed without --purge',
     });
   }
   const lrms: LrmState[] = core.nodes.map((node) => {

@@ -42,7 +42,7 @@ const RULES: readonly AccessCheck[] = [
     id: 'PVE-A04',
     code: 'token-never-expires',
     severity: 'warning',
-    what: 'Token with more than read access and no expiry date',
+    what: "Token that isn't read-only and never expires",
     why: 'a forgotten copy keeps working indefinitely',
   },
   {
@@ -80,7 +80,7 @@ const RULES: readonly AccessCheck[] = [
     code: 'expired-with-rights',
     severity: 'info',
     what: 'Expired user with permissions',
-    why: 'the permissions apply again as soon as the account is extended',
+    why: 'the permissions apply again as soon as the expiry date is extended',
   },
   {
     id: 'PVE-A10',
@@ -176,7 +176,7 @@ export const accessChecks: readonly Check[] = [
     id: 'PVE-A16',
     area: 'access',
     severity: 'info',
-    what: 'User role that can read files inside guests',
+    what: 'Non-admin role that can read files inside guests',
     why: 'PVEVMUser and similar roles look harmless, but can read and write any file through the guest agent',
     command: 'pveum acl list (a role without VM.GuestAgent.FileRead is enough for starting and stopping)',
     needs: ['access'],

@@ -188,7 +188,7 @@ export const backupChecks: readonly Check[] = [
     area: 'backups',
     severity: 'critical',
     what: 'In a backup job, but no usable backup found',
-    why: "the job's target storage has no backup to restore from",
+    why: 'there may be nothing to restore the guest from',
     command: 'ssh <node> vzdump <vmid> --storage STORAGE',
     needs: ['jobs', 'guests', 'nodes', 'backups', 'definitions'],
     also: ['backupDetails'],

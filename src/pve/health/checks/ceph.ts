@@ -66,7 +66,7 @@ export const cephChecks: readonly Check[] = [
   cephCheck(
     'PVE-E04',
     'warning',
-    'Ceph daemons run different versions',
+    'Ceph daemons running different versions',
     'mixed versions are only supported during an upgrade',
     'ceph versions',
     ({ versions }) => {
@@ -105,7 +105,7 @@ export const cephChecks: readonly Check[] = [
     'PVE-E06',
     'critical',
     'Ceph manager or standby missing',
-    'without one, statistics and balancing stop',
+    'without an active manager, statistics and balancing stop',
     'pveceph mgr create',
     ({ status }) => {
       if (status.managerAvailable === false) return [{ on: CEPH, severity: 'critical', evidence: 'no active manager' }];

@@ -120,7 +120,7 @@ export const clusterChecks: readonly Check[] = [
     id: 'PVE-Q08',
     area: 'cluster',
     severity: 'info',
-    what: 'Cluster on a single link',
+    what: 'Cluster has only one corosync link',
     why: 'if that network fails, every node is on its own, and with HA they all fence themselves',
     command: 'less /etc/pve/corosync.conf',
     needs: ['quorum'],

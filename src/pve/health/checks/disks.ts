@@ -41,7 +41,7 @@ export const diskChecks: readonly Check[] = [
     area: 'disks',
     severity: 'critical',
     what: 'ZFS pool not healthy',
-    why: 'redundancy is lost: the next disk failure may destroy data',
+    why: 'redundancy is reduced or lost: the next disk failure may destroy data',
     command: 'ssh <node> zpool status <name>',
     needs: ['zfsPools'],
     judge: ({ zfsPools }) =>

@@ -92,7 +92,7 @@ export const firewallChecks: readonly Check[] = [
     id: 'PVE-F04',
     area: 'firewall',
     severity: 'warning',
-    what: 'Guest firewall on, but not for any interface',
+    what: 'Guest firewall on, but disabled on every NIC',
     why: 'the rules look active but filter nothing',
     command: 'ssh <node> <qm> set <vmid> --netN OPTIONS,firewall=1',
     needs: ['details', 'guestFirewalls'],
@@ -234,7 +234,7 @@ export const firewallChecks: readonly Check[] = [
     id: 'PVE-F12',
     area: 'firewall',
     severity: 'warning',
-    what: 'Guest remote-access or database port open to everyone',
+    what: 'Remote access or database port on a guest open to everyone',
     why: 'anyone can attack it: limit the rule to addresses you trust',
     needs: ['guestFirewalls'],
     judge: ({ guestFirewalls }) =>

@@ -11,7 +11,7 @@ export const guestChecks: readonly Check[] = [
     area: 'guests',
     severity: 'warning',
     what: 'Guest with a stale lock',
-    why: 'no task is running: an interrupted one left the lock behind, and it blocks everything else',
+    why: 'an interrupted task left the lock behind, which blocks other operations on the guest',
     command: 'ssh <node> <qm> unlock <vmid> (check its last task first)',
     needs: ['guestStates', 'running'],
     judge: ({ guestStates, running }) =>
@@ -21,8 +21,8 @@ export const guestChecks: readonly Check[] = [
     id: 'PVE-G02',
     area: 'guests',
     severity: 'warning',
-    what: 'VM paused or stuck while starting',
-    why: "it isn't running; often its storage was full or unreachable",
+    what: 'VM paused, crashed or stuck',
+    why: "it isn't running; a common cause is full or unreachable storage",
     command: 'ssh <node> <qm> status <vmid> --verbose; ssh <node> <qm> resume <vmid>',
     needs: ['guestStates'],
     judge: ({ guestStates }) =>
@@ -54,7 +54,7 @@ export const guestChecks: readonly Check[] = [
     measure: ({ guestStates }) =>
       guestStates.map((g) => {
         const use = bytesUsed(onGuest(g), g.mem, g.maxMem);
-        return g.type === 'lxc' ? use : { ...use, of: `${use.of}, may be cache`, severity: 'info' };
+        return g.type === 'lxc' ? use : { ...use, of: `${use.of}, may include cache`, severity: 'info' };
       }),
   }),
   limitCheck({

@@ -39,7 +39,7 @@ export const haChecks: readonly Check[] = [
     id: 'PVE-H03',
     area: 'ha',
     severity: 'warning',
-    what: 'HA resource without a guest',
+    what: 'HA resource with no matching guest',
     why: 'left over from a deleted guest; a new guest with that VMID would be managed by HA',
     command: 'ha-manager remove <name>',
     needs: ['ha'],
@@ -89,7 +89,7 @@ export const haChecks: readonly Check[] = [
     area: 'ha',
     severity: 'warning',
     what: "HA placement rule can't be satisfied",
-    why: 'until nodes return, a guest stays down or runs in violation of the rule',
+    why: 'a guest stays down or violates the rule until the nodes it needs are online',
     command: 'ha-manager rules config',
     needs: ['ha', 'nodes'],
     judge: ({ ha: { rules, groups, status }, nodes }) => {

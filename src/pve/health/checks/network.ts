@@ -35,7 +35,7 @@ export const networkChecks: readonly Check[] = [
     area: 'network',
     severity: 'warning',
     what: 'SDN zone error on a node',
-    why: 'guests in its networks are cut off there',
+    why: "guests on that node can't use the zone's VNets",
     command: 'pvesh get /nodes/<node>/sdn/zones; pvesh set /cluster/sdn',
     needs: ['zones', 'nodes'],
     judge: ({ zones, nodes }) =>

@@ -140,7 +140,7 @@ export const nodeChecks: readonly Check[] = [
     area: 'nodes',
     severity: 'critical',
     what: 'Service failed',
-    why: 'this node runs without it',
+    why: 'anything on the node that relies on it may not work',
     command: 'ssh <node> systemctl --failed',
     needs: ['services'],
     judge: ({ services }) =>
@@ -181,7 +181,7 @@ export const nodeChecks: readonly Check[] = [
     id: 'PVE-N10',
     area: 'nodes',
     severity: 'warning',
-    what: 'No time service running',
+    what: 'No time sync service running',
     why: 'the clock will drift; the cluster, Ceph and logins all need accurate time',
     command: 'ssh <node> systemctl enable --now chrony',
     needs: ['services'],

@@ -8,8 +8,8 @@ export const updateChecks: readonly Check[] = [
     id: 'PVE-U01',
     area: 'updates',
     severity: 'warning',
-    what: 'Debian fixes not installed',
-    why: 'Debian stable only gets security and important fixes, so known vulnerabilities stay unpatched',
+    what: 'Debian updates not installed',
+    why: 'these are security or important bug fixes, so known vulnerabilities may remain unpatched',
     command: 'ssh <node> "apt update && apt dist-upgrade"',
     needs: ['updates'],
     judge: ({ updates }) =>

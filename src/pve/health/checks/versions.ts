@@ -14,7 +14,7 @@ export const versionChecks: readonly Check[] = [
     id: 'PVE-V01',
     area: 'versions',
     severity: 'warning',
-    what: 'Nodes run different releases',
+    what: 'Nodes running different releases',
     why: 'migration only works reliably from older to newer nodes',
     command: 'apt update && apt dist-upgrade (one node at a time)',
     needs: ['versions', 'everyNode'],
@@ -73,7 +73,7 @@ export const versionChecks: readonly Check[] = [
     id: 'PVE-V05',
     area: 'versions',
     severity: 'info',
-    what: 'Nodes run different kernels',
+    what: 'Nodes running different kernels',
     why: 'live migration and drivers may behave differently',
     needs: ['versions', 'everyNode'],
     judge: ({ versions }) => {
