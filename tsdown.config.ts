@@ -18,7 +18,7 @@ export default defineConfig({
   plugins: [embedView(), readyTools(), thirdParty()],
   outputOptions: {
     codeSplitting: {
-      // Most commands need the modules that read the settings. Loading one file is faster than loading ten.
+      // Bundle the settings modules into one chunk: most commands need them, and one file loads faster than many.
       groups: [
         {
           name: 'settings',

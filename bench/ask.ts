@@ -1,6 +1,6 @@
 /**
- * Times each tool call against its floor: the time it takes just to send the same requests and parse the responses. bench.mjs runs
- * this script against a cluster and reads the measurements, which are printed as JSON.
+ * Compares the duration of each tool call with a baseline: the time it takes just to send the same requests and parse the
+ * responses. bench.mjs runs this script against a cluster and reads the measurements, which are printed as JSON.
  */
 import { subscribe } from 'node:diagnostics_channel';
 import { Agent, get } from 'node:https';
@@ -96,7 +96,7 @@ const rows = [];
 for (const [name, args, floor] of QUESTIONS) {
   const ratios: number[] = [];
   let said = { text: '', requests: 0 };
-  // The first run only warms up and isn't counted.
+  // The first run is a warm-up and isn't counted.
   for (let run = 0; run <= Number(runs); run += 1) {
     sent.length = 0;
     // Advances the clock by a minute, so that only long-lived data is still cached.

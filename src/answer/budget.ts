@@ -6,12 +6,12 @@ export interface Part {
   readonly weight: number;
   /** Size of the fixed text around the rows or lines, such as a title or brackets. */
   readonly around: number;
-  /** Size of each unit, up to the last one that could possibly fit. */
+  /** Size of each row, line or entry, up to the last one that could possibly fit. */
   readonly sizes: readonly number[];
   readonly units: number;
   /** Minimum number of rows, lines or entries to show. */
   readonly least: number;
-  /** Size of the truncation notice when only `shown` units are included; largest when `shown` is 0. */
+  /** Size of the truncation notice when only `shown` rows, lines or entries are included; largest when `shown` is 0. */
   more(shown: number): number;
 }
 
@@ -85,7 +85,7 @@ function sizeOf(part: Part, shown: number): number {
   return part.around + units + (shown < part.units ? part.more(shown) : 0);
 }
 
-/** The space that one part needs, in characters. */
+/** The space that one part of an answer needs, in characters. */
 interface Claim {
   /** Space that is always reserved for the part's title, required rows or lines, and truncation notice. */
   readonly min: number;

@@ -80,7 +80,7 @@ export function isCursorOf(cursor: string, identity: string): boolean {
   return contentOf(cursor, { identity }) !== undefined;
 }
 
-/** Merges a call's arguments with those of the original call, if the cursor stores them. */
+/** If the cursor contains the original call's arguments, merges them with this call's. */
 export function withCursorArgs(raw: unknown, scope: Pick<CursorScope, 'tool' | 'identity'>): unknown {
   const given: Readonly<Record<string, unknown>> = typeof raw === 'object' && raw !== null ? { ...raw } : {};
   const [tool, args] = (typeof given['cursor'] === 'string' && contentOf(given['cursor'], scope)) || [];

@@ -13,7 +13,7 @@ export interface ProblemGroup {
   /** If the merged messages mention different locations, the names are replaced with `<node>`, `<storage>` or `<vmid>`. */
   readonly message: string;
   readonly needs: string | undefined;
-  /** Sorted. */
+  /** The locations where the problem occurred, sorted. */
   readonly places: readonly Where[];
 }
 

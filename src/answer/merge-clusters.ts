@@ -132,7 +132,7 @@ function mergeSection(
   }
 }
 
-/** Doesn't check the cells, which were already type-checked where the answer was created. */
+/** Whether a value is a row. Its cells aren't validated, because they were type-checked where the answer was created. */
 export function isRow(value: unknown): value is Row {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
@@ -188,7 +188,10 @@ function mergeUnfinished(own: readonly ClusterData<Paged<Row>>[]): Paged<Row> {
   };
 }
 
-/** The merged key at which a cluster's reader stopped: either the last row's key, or a key that falls between two rows. */
+/**
+ * Returns where reading stopped for a cluster, as a sort key in the merged table: either the last row's key, or a key that falls
+ * between two rows.
+ */
 function endOf(cluster: string, { rows, key, unfinished }: Paged<Row>): { after: SortKey; why: string } | undefined {
   if (unfinished === undefined) return undefined;
   const end = foldKey(unfinished.after);

@@ -19,7 +19,10 @@ function multiGuestOutput(output: OutputSpec): OutputSpec {
   return { guests: table({ guest: text() }), ...Object.fromEntries(own) };
 }
 
-/** A record becomes a table with one row per guest, so its section is renamed. */
+/**
+ * Returns a section's name in the merged answer. Record sections become tables with one row per guest, so they get a `_by_guest`
+ * suffix.
+ */
 function mergedSectionName(name: string, { form }: SectionSpec): string {
   return form === 'record' ? `${name}_by_guest` : name;
 }

@@ -95,7 +95,7 @@ interface Block extends Part {
   value(shown: number): unknown;
 }
 
-/** @param sizes length of each unit as JSON, including separators; units that could never fit are left out */
+/** @param sizes JSON length of each row, line or entry, including separators; those that could never fit are omitted */
 function block(
   key: string,
   weight: number,

@@ -1,4 +1,4 @@
-/** The text form: a headline, sections, and notes about missing data. */
+/** Renders an answer as text: a headline, sections, and notes about missing data. */
 
 import { cleanText, fenceText, oneLine } from '../redact/plain-text.ts';
 import type { Answer, RenderOptions } from './answer.ts';
@@ -31,9 +31,9 @@ interface Limits {
   readonly now: number;
   readonly total: number;
   readonly headline: number;
-  /** Limit for a table row, a record value or a line of prose. */
+  /** Maximum length of a table row, a record value or a line of prose. */
   readonly row: number;
-  /** Limit for a note or a line about missing data. */
+  /** Maximum length of a note or a line about missing data. */
   readonly remark: number;
 }
 
@@ -58,7 +58,7 @@ interface ListParts {
   readonly head?: readonly string[];
   /** May omit trailing lines that could never fit in the budget. */
   readonly lines: readonly string[];
-  /** Number of lines before truncation. */
+  /** Total number of lines, including any that are omitted. */
   readonly units?: number;
   /** Number of lines that are always shown. */
   readonly least?: number;

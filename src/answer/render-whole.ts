@@ -46,7 +46,7 @@ export function renderWhole<O extends OutputSpec>(
 ): Record<string, unknown> {
   const sections = resolveSections(output, answer, { fields, after, before, whole: true });
   const page = pagedTable(sections)?.page;
-  // No rows are dropped here, so there is a cursor only if the reader stopped early.
+  // No rows are dropped here, so there is a cursor only if the tool stopped before reading all the data.
   const progress = page === undefined ? undefined : progressOf(page, page.rows.length);
   return {
     as_of: isoTime(now / 1000),

@@ -13,7 +13,7 @@ import type { SortKey } from './spec.ts';
 const PART_BYTES = 88;
 /** Length of the prefix kept from a longer string, in bytes of JSON. The rest of `PART_BYTES` holds the hash. */
 const KEPT_BYTES = 71;
-/** Maximum number of parts in a folded key. */
+/** Maximum number of elements in a sort key once `foldKey` has shortened it. */
 export const MAX_PARTS = 7;
 
 function hash(text: string): string {
@@ -55,7 +55,7 @@ export function foldKey(key: SortKey): SortKey {
   return [...key.slice(0, MAX_PARTS - 1).map(foldPart), rest];
 }
 
-/** Compares folded keys element by element. Numbers sort before strings, and a prefix sorts before the longer key. */
+/** Compares two keys from `foldKey`, element by element. Numbers sort before strings, and a prefix sorts before the longer key. */
 export function compareFolded(a: SortKey, b: SortKey): number {
   for (let i = 0; i < Math.min(a.length, b.length); i += 1) {
     const left = a[i] ?? 0;

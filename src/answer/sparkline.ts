@@ -37,7 +37,7 @@ export function sparkline(values: Series, width: number, range: { readonly min?:
     .join('');
 }
 
-/** The summary of a series, in the unit of its values. If all values are missing, only the counts are set. */
+/** Summary statistics for a series, in the same unit as its values. If all values are missing, only the counts are set. */
 export interface Digest {
   /** Number of known values. */
   readonly count: number;

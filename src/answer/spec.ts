@@ -3,7 +3,7 @@
  * units), the output schema, the `fields` parameter and the generated docs.
  */
 
-/** A cell's data type, and the unit in which readers supply it. */
+/** A cell's data type, which also determines the unit of its raw value. */
 export type Kind =
   | 'text'
   | 'int'

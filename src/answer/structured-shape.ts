@@ -1,4 +1,4 @@
-/** Key names in the structured form, shared by the renderer and the output schema. */
+/** Defines the property names used in structured output. Shared by the renderer and the output schema. */
 import type { Kind } from './spec.ts';
 
 /** Suffixes that give a value's unit. */

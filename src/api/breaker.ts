@@ -13,7 +13,9 @@ export const SILENCE_MS = 8_000;
 export interface Dependencies {
   /** Undefined if the entry node handles the request itself. */
   readonly node: string | undefined;
-  /** Identifies all of a node's storages, or all of its disks. They fail together because they block on the same resource. */
+  /**
+   * A key shared by all of a node's storages, or by all of its disks. They fail together because they block on the same resource.
+   */
   readonly group: string | undefined;
   /** The request's target: a storage, a guest or its agent, Ceph, or an endpoint. It can hang even if its node is healthy. */
   readonly part: string;

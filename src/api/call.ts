@@ -22,7 +22,7 @@ export interface CallStats {
   redacted: number;
 }
 
-/** One tool call to one cluster; readers send their requests through it. */
+/** The context for one tool call on one cluster. All of the call's API requests go through it. */
 export interface Call {
   readonly session: Session;
   readonly stats: CallStats;
@@ -59,7 +59,7 @@ export function createCall(session: Session, options: CallOptions = {}): Call {
   setMaxListeners(0, signal);
   const stats: CallStats = { requests: 0, redacted: 0 };
   const counted = new Set<ApiResponse>();
-  /** Maps each guest that was not found to the node that was queried. */
+  /** For each guest that wasn't found, the node that was queried. */
   const missing = new Map<number, string>();
   let answered = false;
   let firstFailure: ApiError | undefined;

@@ -33,7 +33,7 @@ export type Cost = 'kvstore' | 'file' | 'proxied' | 'shells-out' | 'slow';
 export interface EndpointSpec {
   readonly query?: Readonly<Record<string, QuerySpec>>;
   readonly needs: Need | 'any-user';
-  /** The privilege before 9.0, if it differs. */
+  /** The privilege required before 9.0, if different. */
   readonly needsBefore9?: Need;
   /** The release that introduced the endpoint. If unset, every supported release has it. */
   readonly since?: string;

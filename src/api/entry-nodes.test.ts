@@ -18,7 +18,7 @@ interface Manner {
 /** Request timeout. The timeouts for checking an unresponsive node are derived from it. */
 const TIMEOUT_MS = 100;
 
-// With real timers on a busy machine, a request can time out before the node check does.
+// Use fake timers. With real ones on a busy machine, a request can time out before the check for an unresponsive node does.
 beforeEach(() => void vi.useFakeTimers().setTimerTickMode('nextTimerAsync'));
 afterEach(() => void vi.useRealTimers());
 
@@ -35,7 +35,10 @@ function resources(online = 3): string {
   return JSON.stringify({ data: nodes });
 }
 
-/** Sends the same request `times` times through simulated entry nodes. Returns the last result and all requests they received. */
+/**
+ * Sends the same request through simulated entry nodes, as often as `times` specifies. Returns the last result and all the requests
+ * that the nodes received.
+ */
 async function ask(path: EndpointPath, a: Manner, b?: Manner, times = 1, c?: Manner) {
   const manners = new Map(
     [a, b, c].flatMap((manner, i) => (manner === undefined ? [] : [[`${'abc'[i]}:8006` as string, manner] as const])),

@@ -23,7 +23,7 @@ export interface Limits {
    * that sends many invalid tokens could otherwise hold up everyone else, including callers with valid new tokens.
    */
   runUnverified<T>(caller: string, work: () => Promise<T>): Promise<T>;
-  /** Gives a node its full number of slots once it has responded. */
+  /** Raises a node's concurrency limit to the maximum once the node has responded. */
   warm(node: string | undefined): void;
   /** Limits an unresponsive node to one request at a time until it responds, so that it blocks only one slot. */
   cold(node: string | undefined): void;

@@ -27,8 +27,8 @@ export interface WireRequest extends ApiRequest {
 }
 
 /**
- * The connection to one cluster: its entry nodes, sockets, limits, and circuit breaker. Shared by all identities on this cluster;
- * holds no data that depends on privileges.
+ * The connection to one cluster: its entry nodes, sockets, limits and circuit breaker. Shared by all API tokens for this cluster,
+ * so it holds no data that depends on privileges.
  */
 export interface Link {
   readonly settings: ClusterSettings;

@@ -163,7 +163,7 @@ export function truncationGaps(cut: boolean, why: string): Gaps {
  * @param what the data that could not be read, such as `HA status`
  */
 export function errorOf({ kind, message, needs }: Problem, what?: string): ApiError {
-  // Errors show the missing privilege on a separate line, which makes the "not permitted" message redundant.
+  // The missing privilege is shown on a separate line of the error, so the "not permitted" message would be redundant.
   const why = needs === undefined ? `: ${message}` : '';
   return new ApiError(kind, what === undefined ? message : `${what} can't be read${why}`, { needs });
 }
@@ -187,7 +187,7 @@ export function deniedAsHidden(gaps: Gaps, what?: string): Gaps {
         path: match[2] ?? '',
       });
   }
-  // Copy field by field, because the argument may be a whole reading and its data must be left out.
+  // Copy the fields individually, because the argument may be a `Reading`, whose `data` must be left out.
   return { problems, hidden, coverage: gaps.coverage, why: gaps.why };
 }
 

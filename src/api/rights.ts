@@ -22,7 +22,7 @@ export interface CoverageQuery {
   readonly privilege: Privilege;
   /** The objects' parent ACL path: `/vms`, `/storage`, `/nodes`, `/pool`, `/sdn/zones`, ... or `/`. */
   readonly under: string;
-  /** Noun phrase for the answer, such as `guests`. */
+  /** What to call these objects in the answer, such as `guests`. */
   readonly what: string;
 }
 
@@ -30,7 +30,7 @@ export interface CoverageQuery {
 export interface Rights {
   /** Exact privileges at one ACL path (`/vms/100`). */
   at(path: string): Promise<HeldPrivileges>;
-  /** Like `at`, for an object that the token is known to be able to see. Rarely needs an extra request. */
+  /** Like `at`, but for an object already known to be visible to the token. Rarely needs an extra request. */
   atVisible(path: string): Promise<HeldPrivileges>;
   has(privilege: Privilege, path: string): Promise<boolean>;
   /** Whether the token has the privilege on this path, or on any object below it. */

@@ -15,7 +15,7 @@ import { fillPath } from './segments.ts';
 import { isMajority, nodeVisibility } from './visibility.ts';
 
 /**
- * How long responses are cached, in milliseconds. Responses from other endpoints are shared only while the request is in flight.
+ * Cache lifetime per endpoint, in milliseconds. Responses from unlisted endpoints are shared only while the request is in flight.
  */
 const TTL_MS: Partial<Record<EndpointPath, number>> = {
   '/cluster/resources': 2_000,

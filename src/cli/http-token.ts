@@ -43,7 +43,7 @@ export function makeHttpToken(
   };
 }
 
-/** Prints a new token and its entry. The entry has only the hash, so the token can't be shown again. */
+/** Prints a new token and its auth file entry. The entry contains only the hash, so the token can't be shown again. */
 export function runHttpToken(name: string, flags: HttpTokenFlags): ExitCode {
   const made = makeHttpToken(name, flags, Date.now());
   if ('wrong' in made) {

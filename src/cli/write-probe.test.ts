@@ -51,7 +51,7 @@ describe('write probe requests', () => {
 
 const IMPORT =
   /(?:^|\n)\s*(?:import|export)\s+(?!type\b)(?:[^'";]*?\sfrom\s*)?['"]([^'"]+)['"]|\bimport\(\s*['"`]([^'"`]+)['"`]\s*\)/g;
-/** Imports in the minified build, which has no spaces: `import"./x.mjs"`. */
+/** Matches imports in the minified build, where spaces have been removed: `import"./x.mjs"`. */
 const BUILT_IMPORT = /(?:\bfrom|\bimport)\s*["'`](\.[^"'`]+)["'`]|\bimport\(\s*["'`](\.[^"'`]+)["'`]\s*\)/g;
 
 /**
@@ -80,7 +80,7 @@ describe('the server can never reach the write probe', () => {
   it('in the source: only the check command loads it', () => {
     expect(reachable(join(here, 'serve.ts'), IMPORT)).not.toContain(probe);
     expect(reachable(join(here, '../server/create-server.ts'), IMPORT)).not.toContain(probe);
-    // The scan does find lazy imports: the probe can be reached through the check command, but in no other way.
+    // Confirm that the scan follows dynamic imports: the probe is reachable, but only through the check command.
     expect(reachable(join(here, 'main.ts'), IMPORT)).toContain(probe);
     expect(reachable(join(here, 'main.ts'), IMPORT, (file) => file.endsWith('/check-cluster.ts'))).not.toContain(probe);
   });

@@ -134,7 +134,8 @@ export const realmTfa: FieldRule = perString((text, hide) => {
 });
 
 /**
- * A user's `keys`: `x` and `x!oath` only say that there is a second factor. Anything else is an old TOTP seed or Yubico key id.
+ * Redacts a user's `keys` field, which may hold a legacy TOTP seed or Yubico key id. Keeps `x` and `x!oath`, which only indicate
+ * that a second factor exists.
  */
 export const userKeys: FieldRule = perString((text, hide) => {
   if (/^x(?:![\w-]*)?$/.test(text)) return text;

@@ -58,7 +58,7 @@ const WITH_USER = new RegExp(
   `(${LOGIN_LABEL}[ \\t:=]{1,4}(?!(?:name|and|or|to|can|und|oder) )[\\w.@\\\\+-]{1,64}[ \\t,;/&+]{1,4}(?:(?:and|und|et|y|e) )?${PASSWORD_LABEL}[ \\t]{1,4}${OPENING_MARKS})${VALUE}`,
   'gi',
 );
-/** `password "all ducks"` */
+/** Matches a quoted password in prose, such as `password "all ducks"`. */
 const QUOTED = new RegExp(
   `((?<![\\w./@-])${PROSE_LABEL}(?: (?:is|ist|lautet|was|war|est|es))?[ \\t]{1,4}["'\`«„“])([^"'\`«»„”“\\n]{3,64})(?=["'\`»”“])`,
   'gi',

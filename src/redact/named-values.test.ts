@@ -45,12 +45,12 @@ const TEXTS: readonly string[] = [
   'password: ⟪|\n  x1\n\n  y2⟫\nmore: x',
   '  password: ⟪>-\n    x1⟫\n  more: x',
   'password: |\nmore: x',
-  // Labels with an owner or a suffix
+  // Labels followed by a user name or a suffix
   'password for bob: ⟪x1y2⟫',
   'password (root): ⟪x1y2⟫',
   'password_hash: ⟪x1y2⟫',
   'db_password2=⟪x1y2⟫',
-  // Text that only mentions a secret, alongside lookalikes that do contain one
+  // Text that only mentions a secret, and similar text that really contains one
   'password: expired',
   'password: "expired"',
   'password: property is missing',

@@ -29,7 +29,7 @@ function characterPattern(character: string): string {
   return `(?:${escapeRegExp(character)}|${percent}|${units.join('')}|&#(?:x0{0,4}${code.toString(16)}|0{0,4}${code});)`;
 }
 
-/** One character as hex bytes, in upper or lower case, with the usual separators. */
+/** Builds a pattern that matches a character's hex-encoded bytes, in either case, with optional prefixes and separators. */
 function hexPattern(character: string): string {
   const forms = new Set([character, character.toLowerCase(), character.toUpperCase()].map(hexOf));
   return `(?:${[...forms].map((hex) => hex.replace(/../g, '(?:\\\\x|0x)?$&[ :-]?')).join('|')})`;

@@ -5,7 +5,7 @@ import { isWorkingDirectory } from './working-directory.ts';
 /** Matches one `name=value` pair in a property string. Separators inside quotes belong to the value. */
 const PROPERTY = /(^|[,;&\s\0])(\\?["']?)([A-Za-z][\w.-]{0,119})=("[^"]*"|'[^']*'|[^,;&\s\0"']*)/g;
 
-/** Mount options without a value. Any other bare word after a hidden value counts as part of it. */
+/** Matches mount options that take no value. Any other bare word after a redacted value is treated as part of that value. */
 const MOUNT_FLAGS =
   /^(?:soft|hard|ro|rw|a?sync|noatime|nodiratime|relatime|nolock|lock|no?exec|exec|nosuid|suid|nodev|dev|bg|fg|intr|nointr|tcp|udp|seal|sign|nounix|noserverino|serverino|nobrl|mfsymlinks|forceuid|forcegid|noperm|cruid|guest|persistenthandles|resilienthandles|ac|noac|cto|nocto|acl|noacl|_netdev|nofail|auto|noauto|users?|defaults|discard)$/;
 

@@ -124,7 +124,10 @@ function placeOf(template: string): string {
   return segments.at(-1) ?? 'answer';
 }
 
-/** A field name for `where`. Names come from upstream, so anything but a plain name becomes `?`. */
+/**
+ * Sanitises a field name for the list of redacted locations (`where`). Names come from the API, so anything but a plain name
+ * becomes `?`.
+ */
 function placeName(name: string): string {
   return /^[\w.:/-]{1,48}$/.test(name) ? name : '?';
 }

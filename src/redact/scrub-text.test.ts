@@ -280,7 +280,7 @@ describe("scrubFreeText hides secrets in administrators' notes", () => {
     'login: admin / ⟪sunny⟫ - change it',
     'iLO of the backup host: Administrator ⟪J7K2MX9Q⟫',
     'iLO of Administrator Bob',
-    // In a sentence
+    // Passwords within a sentence
     'user bob, pw ⟪sunny⟫',
     'user bob and password ⟪sunny⟫.',
     'user name and password prompt',

@@ -128,7 +128,7 @@ const AUTHORIZATION =
 const BEARER = /\b(Bearer )(?!(?:tokens?|auth\w*|scheme|realm|error|header)\b)([^\s"'`,;<>()]{6,})/g;
 const BASIC = /\b(Basic )([A-Za-z0-9+/_-]{8,}={0,2})(?![A-Za-z0-9])/g;
 
-/** Replaces credentials in vendor-specific formats (AWS, GitHub, Slack, JSON web tokens, ...). For upstream text only. */
+/** Redacts credentials in vendor-specific formats (AWS, GitHub, Slack, JSON web tokens, ...). Use only on text from the cluster. */
 export function scrubVendorIds(text: string): Scrubbed {
   return applyScrubbers(text, [(all) => hideMatches(all, VENDOR_IDS), (all) => hideMatches(all, SUBSCRIPTION_KEY)]);
 }

@@ -6,7 +6,7 @@
 
 const words = (text: string): ReadonlySet<string> => new Set(text.split(' '));
 
-/** Suffixes of compound names: `cipassword`, `truenas_adminpassword`, `clientsecret`, `apitoken`. */
+/** Suffixes that mark a compound name as a secret, as in `cipassword`, `truenas_adminpassword`, `clientsecret` or `apitoken`. */
 const SECRET_ENDING = /(?:passwords?|passwd|passphrase|passwort|kennwort|secrets?|token|credentials?|apikeys?|pass)$/;
 
 /** Harmless words that happen to end in one of the secret suffixes. */

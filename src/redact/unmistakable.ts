@@ -11,7 +11,7 @@ const PEM_END = /-----END [A-Z0-9 ]{0,40}PRIVATE KEY(?: BLOCK)?-----/g;
 const MAX_PEM_LENGTH = 32_768;
 const PEM_BODY_WITHOUT_END = /(?:[ \t]*(?:\\r|\\n|\r|\n)+[ \t+>|]*[A-Za-z0-9+/=]{16,})*/y;
 
-/** Whether a private key begins in this text but doesn't end in it (a log shows one line per row). */
+/** Whether a private key begins in this text but doesn't end in it. This happens in logs, where each line is a separate string. */
 export function opensPrivateKey(text: string): boolean {
   const begin = text.search(PEM_BEGIN);
   return begin >= 0 && text.slice(begin).search(PEM_END) < 0;

@@ -9,7 +9,10 @@ export interface Metrics {
   call(call: CallRecord): void;
   /** Counts a response from the MCP endpoint. */
   answered(status: number): void;
-  /** Counts a request refused before it reached MCP: `host`, `origin`, `unauthenticated`, `rate`, ... */
+  /**
+   * Counts a request that was rejected before it reached the MCP layer. `reason` is `host`, `origin`, `unauthenticated`, `rate`,
+   * ...
+   */
   refused(reason: string): void;
   /** Increments or decrements the number of requests in flight. */
   inFlight(change: 1 | -1): void;

@@ -71,7 +71,7 @@ function families(runtime: Runtime): readonly { readonly family: ResourceFamily;
   });
 }
 
-/** Request statistics for a listing or completion, and the kind of error if the cluster couldn't be queried. */
+/** The API request statistics for a listing or completion, and the kind of error if the cluster couldn't be queried. */
 export type QueryOutcome = Pick<ToolOutcome, 'stats' | 'errorKind'>;
 
 /** Lists the cluster, its nodes and up to MAX_LISTED guests. If the cluster is unreachable, lists only static resources. */

@@ -54,7 +54,7 @@ export function describeTool(tool: Tool, structured: boolean): ListedTool {
   };
 }
 
-/** Limits that models rarely exceed. They are omitted from the tool list to save tokens, but still enforced. */
+/** Schema constraints that models rarely violate. They are omitted from the tool list to save tokens, but still enforced. */
 const UNLISTED = ['minLength', 'maxLength', 'minItems', 'maxItems', 'minimum', 'maximum'] as const;
 
 /** JSON Schema of an object, without `$schema` and the UNLISTED limits. */

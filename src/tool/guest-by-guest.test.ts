@@ -20,7 +20,7 @@ test.each<[string, SortKey | undefined, number | string, number[] | undefined]>(
 });
 
 describe('reading guest by guest', () => {
-  /** A call that runs out of time at `vmid`, so that guest and all later ones go unread. */
+  /** Stubs a call that runs out of time at `vmid`. That guest and all later ones are left unread. */
   const endingAt = (vmid: number): { call: Call; read: (guest: { vmid: number }) => Promise<number> } => {
     let left = 5_000;
     return {

@@ -44,7 +44,7 @@ export function drawGuest(place: ViewContext, replies: Replies, vmid: number): r
   const wrong = rows(health, 'findings');
   const facts = [
     String(vmid),
-    // Without the agent, `os` is a code such as l26.
+    // Without the guest agent, `os` is only an OS type such as `l26`, which isn't worth showing.
     text(guest, 'os')?.includes(' ') === true ? text(guest, 'os') : undefined,
     number(guest, 'uptime_s') === undefined ? undefined : `up ${formatDuration(number(guest, 'uptime_s') ?? 0)}`,
     text(guest, 'pool') === undefined ? undefined : `pool ${text(guest, 'pool')}`,

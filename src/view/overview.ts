@@ -72,7 +72,7 @@ export function counts(findings: readonly Row[]): Element {
   );
 }
 
-/** Checks that report high usage. */
+/** The health checks that report high usage. */
 const USAGE_CHECKS: ReadonlySet<string> = new Set(['PVE-S03', 'PVE-N01', 'PVE-N02']);
 
 /** Maps each node or storage to the severity reported by USAGE_CHECKS, so that the usage bars need no thresholds of their own. */

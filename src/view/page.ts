@@ -49,7 +49,7 @@ export function page({ title, cluster, head, body, connect }: PageParts): string
   ].join('');
 }
 
-/** Builds the chat card, which gets its answers from the chat client. */
+/** Builds the page that is embedded in a chat. It gets its answers from the chat client. */
 export function cardPage(): string {
   return page({ title: 'Proxmox VE', cluster: '', connect: 'none', body: [h('main.card', { tabindex: -1 })] });
 }

@@ -69,7 +69,7 @@ export function bar(percent: number | undefined, state = ''): Element {
   );
 }
 
-/** The cluster's name and when the data was read. Always shown, because a card stays in the chat history. */
+/** The cluster's name and when the data was read. Always shown, because an embedded view stays in the chat history. */
 export function readAt(place: ViewContext, replies: Replies, ...before: readonly Child[]): Element {
   const times = answersIn(replies).flatMap((answer) => time(answer, 'as_of') ?? []);
   return h('p.m', [before, [place.cluster, times.length > 0 && dateTime(Math.min(...times))].filter(Boolean).join(' · ')]);

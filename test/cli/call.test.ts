@@ -41,7 +41,7 @@ afterAll(async () => {
 });
 beforeEach(() => demo.faults.clear());
 
-/** Replaces ages and random parts, which may differ between two calls. */
+/** Replaces durations, cursors and random tags with placeholders, because they can differ between calls. */
 function steady(text: string): string {
   return normalizeCursors(text)
     .replace(/\b\d+(?:\.\d+)? (?:s|min|h|d)\b/g, 'AGE')

@@ -49,7 +49,7 @@ function stemsOf(text: string): string[] {
     .map((word) => word.replace(/(?<=[aeiouy].*)(?:ations?|at(?:e|es|ed|ing)|ing|ed|ies|es|s|e|y)$/, '').replace(/(.)\1$/, '$1'));
 }
 
-/** Codex: BM25 (k1 = 1.2, b = 0.75) over all of a tool's metadata, plus the server's instructions. */
+/** Mimics Codex's ranking: BM25 (k1 = 1.2, b = 0.75) over all of a tool's metadata, plus the server's instructions. */
 function rankedByRarity(query: string): ReadonlyMap<Tool, number> {
   const wanted = stemsOf(query);
   return new Map(

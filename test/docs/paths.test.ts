@@ -23,7 +23,8 @@ function spelledOut(path: string): string {
 
 it('every referenced path exists', () => {
   const missing = texts
-    // Lock files refer to files in other packages, and the linter has rules for folders that don't exist yet.
+    // Skip package-lock.json, which refers to files in other packages, and biome.json, which has rules for folders that don't exist
+    // yet.
     .filter(({ file }) => !/(?:^biome|package-lock)\.json$/.test(file))
     .flatMap(({ file, text }) => {
       const ofPackage = /^packages\/[^/]+\//.exec(file)?.[0] ?? '';

@@ -33,7 +33,7 @@ const REPLICATION = ['list_replication', {}] as const;
 const SHARED = ['list_storage_content', { storage: 'nas-backup' }] as const;
 const ACCESS = ['check_token_access', {}] as const;
 
-/** Calls that are made in every outage. */
+/** Tool calls to run in every outage scenario. */
 export const KINDS: readonly Question[] = [
   OVERVIEW,
   HEALTH,

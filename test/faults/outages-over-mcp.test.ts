@@ -38,7 +38,7 @@ interface Server extends Opened {
   readonly usual: Lacks;
 }
 
-/** The lines that report missing data, by tool call. */
+/** For each tool call, the lines of its answer that report missing data. */
 type Lacks = ReadonlyMap<string, readonly string[]>;
 
 const TRANSPORTS = {

@@ -18,7 +18,7 @@ it('many concurrent callers all get correct answers', async () => {
   const code = await new Promise((resolve) => child.once('close', resolve));
   expect(code, said).toBe(0);
   expect(said).toMatch(/wrong or failed 0$/m);
-  // Request deduplication and short-lived caching keep the average below one cluster request per call.
+  // Thanks to deduplication and short-lived caching, a tool call makes less than one API request on average.
   const perCall = Number(/([\d.]+) per call/.exec(said)?.[1]);
   expect(perCall, said).toBeLessThan(1);
 }, 90_000);

@@ -1,6 +1,6 @@
 type Args = Readonly<Record<string, unknown>>;
 
-/** Tool calls that cover the recorded cluster "basement", including everything in it that is broken or unusual. */
+/** Tool calls for the recorded "basement" cluster. They cover everything in it that is broken or unusual. */
 export const BASEMENT_QUESTIONS: Readonly<Record<string, readonly Args[]>> = {
   get_cluster_overview: [{}],
   check_health: [{}, { deep: true }, { node: 'pve3' }, { vmid: 302 }, { vmid: 330 }, { vmid: 402 }, { area: ['backups'] }],

@@ -10,7 +10,7 @@ import { inProcess } from './in-process.ts';
 import { toolNamed } from './tool-named.ts';
 
 export interface HarnessOptions extends DemoOptions {
-  /** Token the calls are made with; default `auditor`. */
+  /** Role of the token used for the calls. Defaults to `auditor`. */
   readonly role?: DemoRole;
   /** An existing cluster, which `close` doesn't stop. It is called over HTTPS if it has a server. */
   readonly demo?: DemoCluster | LocalCluster;

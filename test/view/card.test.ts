@@ -102,7 +102,7 @@ describe.skipIf(CHROMIUM === undefined)('the card in a chat', { timeout: PATIENC
     const { page, card } = await shown('check_health', {});
     expect(await card.textContent('h1')).toContain('pve3 is offline');
     expect(await card.evaluate('getComputedStyle(document.body).backgroundColor')).toBe('rgb(1, 2, 3)');
-    // The result that came with the card isn't requested again.
+    // The view doesn't repeat the tool call that opened it.
     expect(asked).not.toContain('check_health');
     expect(asked).toContain('check_capacity');
     expect(await card.isVisible('[data-map]')).toBe(false);

@@ -53,7 +53,7 @@ export interface ParsedRequest {
   readonly headers: IncomingHttpHeaders;
 }
 
-/** Path parts below `/api2`. */
+/** The components of a request path after `/api2`. */
 export interface ApiPath {
   /** The response format, such as `json` or `extjs`; undefined for a bare `/api2`. */
   readonly format: string | undefined;

@@ -36,7 +36,7 @@ export type FaultKind =
   | 'status-596' // like the real proxy: 596 with the reason `Connection timed out`
   | 'status-595' // 595 `No route to host`
   | 'status-500'
-  | 'slow' // the normal response after `delayMs`
+  | 'slow' // the normal response, delayed by `delayMs`
   | 'changed'; // the normal response, modified by `change`
 
 /** The response passed to `change`. */

@@ -1,6 +1,6 @@
 import { posix, win32 } from 'node:path';
 
-/** The environment that determines where a client's configuration file is. */
+/** The details of the host that determine where a client's configuration file is. */
 export interface HostEnvironment {
   readonly platform: NodeJS.Platform;
   readonly home: string;

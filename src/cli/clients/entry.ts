@@ -4,7 +4,7 @@ import type { ClientDefinition, SecretSource } from './clients.ts';
 /** The default settings file. The server itself expands `~`. */
 export const DEFAULT_ENV_FILE = '~/.config/mcp-proxmox.env';
 
-/** Options for building a client's entry. */
+/** Options for building this server's entry in a client's configuration file. */
 export interface EntryOptions {
   /** Name of the server in the client. */
   readonly name: string;

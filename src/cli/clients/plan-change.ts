@@ -14,7 +14,7 @@ export type ClientChange =
       readonly what: string;
       /** This server's section of the new file. The rest isn't shown, because it may contain other servers' secrets. */
       readonly lines: readonly string[];
-      /** Writes the change; returns the path of the backup, if there was a file. */
+      /** Writes the change. If the file already existed, returns the path of its backup. */
       readonly write: () => Promise<string | undefined>;
     };
 

@@ -90,7 +90,10 @@ function certificateLines(leaf: Leaf, now: number): readonly string[] {
   ];
 }
 
-/** Without a CA file, pins replace all other checks, so every node has to be pinned, even one with a trusted certificate. */
+/**
+ * Without a CA file, fingerprint pinning replaces all other checks, so every node must be pinned, even one with a trusted
+ * certificate.
+ */
 async function pin(ui: Dialog, seen: readonly InspectedNode[]): Promise<TlsAnswers | undefined> {
   ui.show('Compare the SHA-256 fingerprint with the one shown on each node:', [
     'on its console   openssl x509 -in /etc/pve/local/pve-ssl.pem -noout -fingerprint -sha256',

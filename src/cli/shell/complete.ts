@@ -7,7 +7,7 @@ import { CALL_FLAGS, flagOf, parametersOf } from './tool-words.ts';
 /** Special candidate that makes the shell complete file names. */
 export const FILES = ':file';
 
-/** Flags after which file names are completed. */
+/** Flags whose values are tab-completed as file names. */
 const PATHS = new Set([
   '--settings',
   '--env-file',

@@ -6,7 +6,7 @@ import type { AccessData, AccessUser } from './read-access.ts';
 export const ACCESS_LISTS = ['users', 'tokens', 'groups', 'roles', 'acl'] as const;
 export type AccessList = (typeof ACCESS_LISTS)[number];
 
-/** The columns of each list; an answer contains one list. */
+/** The columns for each access list (users, tokens, ...). An answer shows only one of these lists. */
 export const ACCESS_TABLES = {
   users: table({
     user: text(),

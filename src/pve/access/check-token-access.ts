@@ -89,7 +89,10 @@ function areaRow(area: AreaAccess) {
   };
 }
 
-/** Omits discouraged grants. Also omits the per-area core grants if a single grant covers them all. */
+/**
+ * Selects the grants to suggest. Omits discouraged grants, and omits the individual PVEAuditor grants if a single grant covers them
+ * all.
+ */
 function grantsToShow(grants: readonly Grant[]): readonly Grant[] {
   const everything = grants.some((g) => g.everything);
   return grants.filter((g) => g.everything || g.kind === 'optional' || (g.kind === 'core' && !everything));

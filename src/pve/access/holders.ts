@@ -4,7 +4,7 @@ import { isRelevant, LEVEL_RANK, type Level, levelOf, verbsOf } from './access-v
 import { createResolution, NO_ACCESS, normalAclPath, type Resolution, ROOT, type RoleGrant } from './permission-resolution.ts';
 import type { AccessData, AccessToken, AccessUser } from './read-access.ts';
 
-/** Access data for a review, which needs at least the ACL and the roles. */
+/** The data for an access review. The ACL and the roles are required. */
 export interface AccessFacts extends AccessData {
   readonly acl: readonly AclRow[];
   readonly roles: NonNullable<AccessData['roles']>;

@@ -71,13 +71,13 @@ export function nestedPools(pools: readonly Pool[], name: string): readonly Pool
 export interface PoolSums {
   readonly guests: number;
   readonly running: number;
-  /** Number of guests whose state is unknown because their node isn't reporting. Undefined instead of zero. */
+  /** Number of guests whose state is unknown because their node isn't reporting. Undefined if there are none. */
   readonly unknown: number | undefined;
   /** CPUs assigned to all guests except templates. */
   readonly cpus: number;
   /** CPUs currently used by running guests; undefined if unknown. */
   readonly cpusUsed: number | undefined;
-  /** Bytes assigned to all guests except templates. */
+  /** Total memory assigned to guests, excluding templates, in bytes. */
   readonly memory: number;
   /** Bytes currently in use; undefined if unknown. */
   readonly memoryUsed: number | undefined;

@@ -36,7 +36,7 @@ export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>>
         { data: undefined, ...NO_GAPS },
         { data: undefined, ...NO_GAPS },
       ];
-  // Key each `Read` by value, because `areasOf` creates new objects on every call.
+  // Look up each `Read` by value rather than by identity, because `areasOf` creates new objects on every call.
   const reach = new Map(reaches.map(([read, found]) => [keyOf(read), found]));
   const access = assessToken({
     identity,

@@ -179,7 +179,7 @@ export interface TokenFacts {
   readonly release: Release;
   /** The token's own privileges, from /access/permissions. */
   readonly permissions: ReadonlyMap<string, HeldPrivileges>;
-  /** Reports on which paths the token has the privileges that `read` requires. */
+  /** Returns the paths on which the token has the privileges that `read` requires. */
   readonly reach: (read: Read) => Reach;
   readonly owner: OwnerFacts | undefined;
   readonly ownerPermissions: ReadonlyMap<string, HeldPrivileges> | undefined;

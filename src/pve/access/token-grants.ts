@@ -74,7 +74,7 @@ export function grantsFor(areas: readonly AreaAccess[], facts: TokenFacts): read
   return merged([...everything, ...core, ...areas.flatMap((a) => revokedBelow(a, facts)), ...optional]);
 }
 
-/** Combines grants with the same commands. */
+/** Merges grants that have the same commands. */
 function merged(grants: readonly Grant[]): readonly Grant[] {
   const found = new Map<string, Grant>();
   const union = (a: readonly string[], b: readonly string[]): readonly string[] => [...new Set([...a, ...b])];
@@ -113,7 +113,7 @@ function everythingGrant(lacking: readonly AreaAccess[], facts: TokenFacts): Gra
 function grant(areas: readonly string[], reads: readonly ReadAccess[], kind: Grant['kind'], facts: TokenFacts): Grant {
   const needs = [...new Set(reads.map((r) => `${r.read.any[0]} on ${r.read.on}`))];
   const opens = [...new Set(reads.map((r) => r.read.opens))];
-  // A grant on a path covers everything below, so one line is enough.
+  // A grant on a path also covers its descendants, so only the topmost paths need a command.
   const paths = [...new Set(reads.map((r) => r.read.on))];
   const top = paths.filter((path) => !paths.some((above) => isBelow(path, above)));
   const at = top.map((path) => ({

@@ -40,7 +40,7 @@ describe('check_backup_coverage', () => {
     // Guest 124 is only in the pool of a disabled job, so no job covers it.
     expect(rows.find((r) => r['vmid'] === '124')?.['jobs']).toBe('');
     expect(rows.find((r) => r['vmid'] === '100')?.['excluded']).toBe('scsi1');
-    // 220 is not listed above: an auditor sees only the age of its last backup, which is exactly at the limit.
+    // Guest 220 is not listed above: an auditor token sees only the age of its last backup, which is exactly at the limit.
     expect(text).toContain('8 no-job');
     expect(text.length).toBeLessThan(6_000);
   });

@@ -41,7 +41,7 @@ export interface BackupFacts {
   readonly definitions: readonly StorageDefinition[];
   /** True if no storage is hidden, so a storage without a definition is known not to exist. */
   readonly allStorages: boolean;
-  /** Volumes that jobs exclude, by guest. */
+  /** Each guest's volumes that are excluded from backup jobs. */
   readonly volumes?: ReadonlyMap<number, JobVolumes> | undefined;
   readonly nodes: readonly Pick<Node, 'node' | 'status'>[];
   /** Results of the last runs, by guest, newest first. */
@@ -162,7 +162,7 @@ function runIssues(
   const [last] = runs;
   const good = runs.find(({ ok }) => ok);
   const failed = last === undefined || last.ok ? [] : [`last run failed${last.why === undefined ? '' : `: ${last.why}`}`];
-  // The run's time is when its first backup started, so no backup from this run can be older.
+  // A run's timestamp is the start of its first backup, so none of its backups can be older than that.
   const stillExists = good === undefined || backups.some(({ time = good.time }) => time >= good.time - MINUTE);
   if (stillExists || !isRead(good.storage)) return failed;
   return [...failed, `the successful backup from ${isoTime(good.time)?.slice(0, 16)}Z has been deleted`];
@@ -273,7 +273,7 @@ function targetIssue({ storage, state, needs }: Target, { node }: Guest): readon
 /** Sort key: the worst coverage comes first. */
 export function coverageRank(c: GuestCoverage): number {
   const rank = COVERAGE_STATES.indexOf(c.state) * 10;
-  // A guest without a job ranks worse if it also has no backups.
+  // A guest that isn't in any backup job is ranked as more urgent if it also has no backups.
   if (c.state === 'no-job') return c.last === undefined ? 1 : rank;
   return c.state === 'covered' && c.issues.length + c.excluded.length === 0 ? rank + 5 : rank;
 }

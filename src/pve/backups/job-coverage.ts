@@ -20,7 +20,7 @@ export interface JobCoverage {
   readonly uncovered: readonly Guest[];
   /** Templates known not to be in any enabled job. */
   readonly templates: readonly Guest[];
-  /** For each job, the listed vmids that don't match a visible guest. */
+  /** For each job, any vmids in its guest list that don't match a visible guest. */
   readonly missing: ReadonlyMap<string, readonly number[]>;
 }
 

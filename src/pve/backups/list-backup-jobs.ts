@@ -115,7 +115,7 @@ const NEARLY_FULL = 0.85;
 
 /** Reports anything that prevents jobs from writing to their storages. */
 async function readTargets(call: Call, inventory: Inventory, jobs: readonly BackupJob[]): Promise<Reading<readonly string[]>> {
-  // A job runs on its guests' nodes, so it only needs the storage there.
+  // A job runs on the nodes that host its guests, so only those nodes need access to the storage.
   const writers = (storage: Storage): readonly BackupJob[] => {
     const guests = inventory.guests.filter(({ node }) => storage.nodes.includes(node));
     return jobs.filter(

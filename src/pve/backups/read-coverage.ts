@@ -89,7 +89,7 @@ function isFirmware(id: string | undefined): boolean {
 /** Whether the backups on a storage could be read. `guests` means that they can only be read guest by guest. */
 export interface LocationReading {
   readonly storage: string;
-  /** Set for a local storage. */
+  /** Only set if the storage is local. */
   readonly node: string | undefined;
   readonly state: 'read' | 'guests' | 'hidden' | 'unreachable';
   readonly needs: string | undefined;
@@ -98,7 +98,7 @@ export interface LocationReading {
 export interface ClusterBackups {
   readonly backups: readonly Backup[];
   readonly places: readonly LocationReading[];
-  /** Backup servers that this token can only query guest by guest, with the nodes that can reach them. */
+  /** Backup servers that this token must query one guest at a time, with the nodes that can reach them. */
   readonly byGuest: readonly { readonly storage: string; readonly nodes: readonly string[] }[];
   /** True if the size, verification state and encryption status of some backups are hidden. */
   readonly bare: boolean;

@@ -19,7 +19,7 @@ const PER_NODE = 500;
 export interface FailedRuns {
   readonly job: BackupJob;
   readonly last: Task;
-  /** Failed runs in a row, including the last one. */
+  /** Number of consecutive failed runs, including the latest. */
   readonly count: number;
   /** When the first of these failed runs began, in seconds since the epoch. */
   readonly since: number;

@@ -107,7 +107,10 @@ export async function readGuestBackups(
   );
 }
 
-/** Reports that storages may be hidden if the token lacks Datastore.Audit on /storage. Working out which ones would take longer. */
+/**
+ * If the token lacks Datastore.Audit on /storage, reports that some storages may be hidden. To save time, it doesn't work out which
+ * ones.
+ */
 async function storageAuditGaps(call: Call): Promise<Gaps> {
   const privilege = 'Datastore.Audit';
   const path = '/storage';

@@ -21,7 +21,10 @@ export interface BackupJob {
     | {
         readonly kind: 'pool';
         readonly pool: string;
-        /** The token can't see the members of every pool, so a guest that seems to be in no pool may be in this one. */
+        /**
+         * True if some pool memberships are hidden from the token, in which case a guest that appears to have no pool may belong to
+         * this one.
+         */
         readonly hidden: boolean;
       }
     | { readonly kind: 'guests'; readonly vmids: readonly number[] };

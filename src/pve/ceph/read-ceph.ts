@@ -88,7 +88,7 @@ export interface CephOsd {
   readonly up: boolean | undefined;
   readonly in: boolean | undefined;
   readonly weight: number | undefined;
-  /** Override weight from 0 to 1, which scales the OSD's share of the data. */
+  /** The OSD's reweight value, from 0 to 1, which scales its share of the data. */
   readonly reweight: number | undefined;
   readonly groups: number | undefined;
   readonly size: number | undefined;

@@ -51,7 +51,7 @@ export interface PathStep {
   readonly decides: boolean;
 }
 
-/** What one level does with the packet. */
+/** How one firewall level handles the packet. */
 export interface LevelResult {
   readonly level: string;
   readonly outcome: Outcome;

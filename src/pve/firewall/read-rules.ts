@@ -8,7 +8,7 @@ import { scrubFreeText } from '../../redact/scrub-text.ts';
 import type { GuestType } from '../inventory/read-inventory.ts';
 
 export interface FirewallRule {
-  /** Rules are checked in this order. */
+  /** The rule's position in the evaluation order. */
   readonly pos: number;
   readonly enabled: boolean;
   /** `in`, `out`, `forward`, or `group` (then `action` is the group's name). */

@@ -22,7 +22,10 @@ export function claimedDevices(config: GuestConfig): readonly ClaimedDevice[] {
   return claims.sort((a, b) => byText(a.key, b.key));
 }
 
-/** Returns the mapping that a device uses. For virtiofs, the mapping id may come first without a key, as in `shares,cache=auto`. */
+/**
+ * Returns the resource mapping that a device uses. For virtiofs, the mapping id may come first without a key, as in
+ * `shares,cache=auto`.
+ */
 function mappingOf(device: string, key: string): string | undefined {
   const named = /(?:^|,)(?:mapping|dirid)=([^,]+)/.exec(device)?.[1];
   if (named !== undefined || !key.startsWith('virtiofs')) return named;

@@ -53,7 +53,7 @@ export const nicColumns = {
   gateway6: text(),
 };
 
-/** Listed with the disks, but not counted as disks. */
+/** Volume kinds that appear in the disk list but don't count as disks. */
 const NO_DISKS: ReadonlySet<GuestDisk['kind']> = new Set(['unused', 'cdrom', 'cloud-init', 'state']);
 
 export const getGuestConfig = defineTool({
@@ -184,7 +184,8 @@ async function readOrExplain(
     return { config: await readGuestConfig(call, target, query) };
   } catch (thrown) {
     const error = toApiError(thrown);
-    // The guest's status is a partial fallback for the current configuration, but there is no fallback for a snapshot.
+    // If the current configuration can't be read, the guest's status provides some of the same data. There is no such fallback for
+    // a snapshot.
     if (isEnvironmentBug(error, target) && query.snapshot === undefined) return { error };
     if (query.snapshot !== undefined && (error.kind === 'not-found' || error.kind === 'upstream'))
       throw await noSuchSnapshot(call, target, query.snapshot, error);

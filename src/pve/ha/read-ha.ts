@@ -5,7 +5,8 @@ import { atLeast } from '../../api/release.ts';
 import { lineOf } from '../../api/shown-text.ts';
 
 /**
- * Managers send a heartbeat every few seconds. If the last one is older than this, the manager is dead, whatever the API says.
+ * HA managers send a heartbeat every few seconds. If the last one is older than this, the manager is considered dead, regardless of
+ * the status that the API reports.
  */
 const HEARTBEAT_LIMIT_S = 120;
 
@@ -73,7 +74,7 @@ export interface HaRule {
   readonly errors: readonly string[];
 }
 
-/** A group of nodes (before 9.0, or not migrated yet). */
+/** An HA group. Groups exist before 9.0, and on later releases until they are migrated to rules. */
 export interface HaGroup {
   readonly group: string;
   readonly nodes: readonly string[];

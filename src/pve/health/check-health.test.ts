@@ -200,7 +200,7 @@ function left(answer: Answer, id: string): Answer['incomplete_checks'][number] |
   return answer.incomplete_checks.find((row) => row.checks.split(', ').includes(id));
 }
 
-/** `ranges` has the form `N01-N05, S07`. */
+/** Whether a check's id falls within `ranges`, such as `N01-N05, S07`. */
 function isIn(ranges: string, id: string): boolean {
   const short = id.slice(4);
   return ranges.split(', ').some((range) => {
@@ -579,7 +579,7 @@ describe('5 nodes and 500 guests', () => {
     );
     const rules = parsed(await large.call('check_health', { check: ['F10'] }, until(24)));
     expect(left(rules, 'F10')?.why).toMatch(/too large for one call; .* on a node: grep -rl 'GROUP NAME'/);
-    // If only some guests were read, F01 can report findings, but can't give the all-clear.
+    // If only some guests were read, check F01 can report findings, but can't give the all-clear.
     large.session.forget();
     const off = parsed(await large.call('check_health', { check: ['F01'] }, until(24)));
     expect(off.summary).toContain('1 of 1 checks run, 1 of them only partially');

@@ -113,7 +113,7 @@ export const checkHealth = defineTool({
     const { health } = call.session;
     const scope = { minimum: args.severity ?? 'info', node: args.node, vmid: args.vmid, inventory: base.inventory };
     const verdict = judgeHealth(checks, facts, checkContext(call.now(), health.thresholds), scope, health.ignore);
-    // Only per-guest checks can continue with more guests on the next page.
+    // Only per-guest checks can resume on the next page with the remaining guests.
     const unfinished = asked.some(isPerGuestCheck) ? (scan?.stoppedAfter ?? upTo) : undefined;
     // When continuing a truncated page, keep its guest range, even if this call managed to read fewer guests.
     const mark = segment.end ?? unfinished ?? OPEN_END;
@@ -199,7 +199,7 @@ const OPEN_END = 0;
 /** A range of guests: vmids after `from`, up to `end`. Its findings fill one page, or several if they don't fit. */
 interface Segment {
   readonly from: number;
-  /** The last vmid, or `OPEN_END`. Undefined on the first page of a segment, where the end is not known yet. */
+  /** The last vmid in the range, or `OPEN_END`. Undefined on the range's first page, where the end isn't known yet. */
   readonly end: number | undefined;
 }
 

@@ -67,7 +67,7 @@ export function onObject(
   return { name, ...place };
 }
 
-/** Builds a target for a node component, such as a disk, pool or bond. */
+/** Identifies a node component, such as a disk, pool or bond, as the subject of a finding. */
 export function onPart(node: string, object: string): Target {
   return { name: `${node} ${object}`, object, node };
 }

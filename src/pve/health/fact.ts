@@ -63,7 +63,7 @@ export interface Scope {
   readonly after?: number | undefined;
   /** Only guests with a vmid up to and including this one. */
   readonly upTo?: number | undefined;
-  /** Advice to show if time runs out before all guests are read, for the two facts that need every guest. */
+  /** Advice to show if time runs out before all guests are read. Only `fullScan` and `everyFirewall` need data from every guest. */
   readonly advice: { readonly fullScan: string; readonly everyFirewall: string };
 }
 

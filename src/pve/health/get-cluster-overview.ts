@@ -28,7 +28,7 @@ const MAX_NAMES = 12;
 /** A list longer than MAX_NAMES is truncated to this many names. */
 const FEW_NAMES = 4;
 const MAX_UNREAD = 4;
-/** Characters available for findings and nodes. If they don't all fit, the least severe findings are left out. */
+/** Character budget for the findings and the node table. If they don't fit, the least severe findings are left out. */
 const MAX_CHARS = 2_215;
 /** Approximate number of characters per node row. */
 const NODE_CHARS = 60;
@@ -266,7 +266,7 @@ function nodeRows({ inventory, facts }: Briefing, guests: Gaps, now: number) {
     }));
 }
 
-/** Running tasks, and the guests that are off, locked or suspended. */
+/** Summarises the running tasks and the guests that are off, locked or suspended. */
 function guestSummary({ guests }: Inventory, { running }: HealthFacts, now: number) {
   const real = guests.filter((g) => !g.template);
   const onDisk = real.filter((g) => g.status === 'stopped' && g.lock === 'suspended');

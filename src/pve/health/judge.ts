@@ -27,7 +27,7 @@ export interface FindingGroup {
    * (backup)`.
    */
   readonly on: readonly string[];
-  /** The evidence shared by all targets, or the per-target evidence if it is too long for `on`. */
+  /** The evidence shared by all targets, or the per-target evidence if it doesn't fit in the `on` labels. */
   readonly evidence: string | undefined;
   readonly command: string | undefined;
 }
@@ -40,7 +40,7 @@ export interface IgnoredGroup {
   readonly reason: string;
 }
 
-/** Checks that were skipped or only partly run for the same reason. */
+/** A group of checks that were skipped or only partly run, all for the same reason. */
 export interface Unchecked {
   readonly checks: readonly Check[];
   /** True if none of these checks could be run at all. */
@@ -66,7 +66,7 @@ export interface Verdict {
   readonly total: number;
 }
 
-/** Returns the checks' required and optional facts. */
+/** Returns the names of all facts that these checks use, whether required or optional. */
 export function factsOf(checks: readonly Check[]): ReadonlySet<FactName> {
   return new Set(checks.flatMap((c) => [...c.needs, ...c.also, ...c.uses]));
 }

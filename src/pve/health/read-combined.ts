@@ -36,7 +36,10 @@ import {
 } from './fact.ts';
 import type { GuestDetail } from './read-guests.ts';
 
-/** Maximum number of nodes with failed backups to query for backup runs. Doesn't apply to small clusters or thorough checks. */
+/**
+ * Backup runs are read from at most this many of the nodes where a backup failed. Doesn't apply to small clusters or thorough
+ * checks.
+ */
 const MAX_FAILING = 2;
 /** Up to this cluster size, every node is queried for backup runs. */
 export const FEW_NODES = 3;

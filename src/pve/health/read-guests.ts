@@ -129,7 +129,7 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
     denied,
     problemsOf: (fact) => [
       ...withSources(fact).flatMap((part) => (isGuestFact(part) && parts.get(part)) || []),
-      // A guest that couldn't be read at all is missing from every fact.
+      // If a guest couldn't be read at all, the failure applies to every kind of data.
       ...gaps.problems,
     ],
   };
@@ -159,7 +159,10 @@ async function readDetail(call: Call, guest: Guest, parts: ReadonlyMap<GuestFact
   return together(parts.keys());
 }
 
-/** Guests can only be compared if all readable guests of the cluster, or of the requested node, were read. */
+/**
+ * Confirms that the scan covered every readable guest in the cluster or on the requested node. Checks that compare guests require
+ * this.
+ */
 export async function readFullScan(context: ReadContext): Promise<Fact<true>> {
   if (context.vmid !== undefined)
     return lacking({ why: 'only one guest was read; leave out vmid= to compare guests', skipped: 'asked' });

@@ -26,7 +26,7 @@ const CLUSTER_WIDE_CHECKS = new Set(
   'Q01 Q03 Q04 Q05 Q08 Q09 V04 C03 S04 H06 H07 H08 H09 H12 B02 B06 F01 F07 F11 W02'.split(' ').map((id) => `PVE-${id}`),
 );
 
-/** Checks in GUEST_AREAS that apply to nodes, storages, jobs, rules and so on rather than individual guests. */
+/** The checks in GUEST_AREAS that apply to nodes, storages, jobs, rules and so on rather than individual guests. */
 const NON_GUEST_CHECKS = new Set('B03 B05 B08 B12 H04 H05 H11 T01 T02 F02 F05 F08 F09 F10'.split(' ').map((id) => `PVE-${id}`));
 
 /** Whether a check can produce findings for an individual guest. */
@@ -83,7 +83,7 @@ export function namesChecksOrAreas(args: CheckSelection): boolean {
   return namesChecks(args) || (args.area !== undefined && args.area.length > 0);
 }
 
-/** Checks that need data from every guest, grouped by what they read: configurations or firewall rules. */
+/** The health checks that need data from every guest, grouped by what they read: configurations or firewall rules. */
 const BY_CONFIG = healthChecks.filter((c) => c.needs.includes('fullScan'));
 const BY_RULES = healthChecks.filter((c) => c.needs.includes('everyFirewall') || c.also.includes('everyFirewall'));
 

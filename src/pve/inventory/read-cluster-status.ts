@@ -182,7 +182,7 @@ export interface Membership {
   readonly quorum: Quorum | undefined;
 }
 
-/** Reads the membership and, for a cluster, the votes. */
+/** Reads the cluster status and, unless the node is standalone, the quorum votes. */
 export async function readMembership(call: Call): Promise<Reading<Membership>> {
   const status = await attempt({}, () => readClusterStatus(call));
   const gaps = deniedAsHidden(status, "the cluster's name and quorum");

@@ -92,7 +92,7 @@ export interface Inventory {
   readonly pools: readonly string[];
   /** SDN zones and fabrics, with a row for each node. */
   readonly networks: readonly { readonly id: string; readonly node: string; readonly type: string; readonly status: string }[];
-  /** Time of the read on the entry node's clock, in seconds since the epoch. Used to calculate start times. */
+  /** When the inventory was read, in seconds since the epoch according to the entry node's clock. Used to calculate start times. */
   readonly readAt: number;
   /** How many seconds the entry node's clock is ahead of ours; 0 if the node doesn't report the time. */
   readonly clockAhead: number;

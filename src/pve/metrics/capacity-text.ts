@@ -76,7 +76,7 @@ function describeNodeLoss(online: readonly NodeOutlook[], onNode: string | undef
 /** Above this metadata utilisation, a thin pool is close to blocking all writes. */
 const TIGHT_SHARE = 0.9;
 
-/** Lists thin pools whose metadata is nearly full, which doesn't show up in forecasts or storage usage. */
+/** Lists thin pools that are running out of metadata space. Neither forecasts nor storage usage reveal this. */
 export function tightPools(pools: readonly ThinPoolUse[]): readonly string[] {
   return pools.flatMap((p) => {
     const share = shareOf(p.metadataUsed, p.metadataSize);

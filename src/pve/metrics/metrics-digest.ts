@@ -17,14 +17,14 @@ export interface Resolution {
 
 /** Data points resampled at a fixed interval, so that each is weighted by the time it covers. */
 export interface Grid {
-  /** Interval between grid slots, in seconds. */
+  /** Interval between the resampled points, in seconds. */
   readonly step: number;
-  /** The point in each slot; a low-resolution point fills several slots. */
+  /** The data point for each time slot; a low-resolution point fills several slots. */
   readonly slots: readonly Point[];
   readonly resolutions: readonly Resolution[];
 }
 
-/** Guards against bad data; real measurements never need this many slots. */
+/** Maximum number of points after resampling. This is a guard against bad data; real measurements never need this many. */
 const MAX_SLOTS = 20_000;
 
 /**
@@ -52,8 +52,8 @@ export function gridOf(points: readonly Point[]): Grid {
 }
 
 /**
- * Drops resolutions with only one point. They occur where the step size changes, because the interval there matches neither the old
- * nor the new size.
+ * Drops any resolution that has only one point. These are artefacts of a change in step size: the interval at the transition
+ * matches neither the old size nor the new one.
  */
 function joined(resolutions: readonly Resolution[]): readonly Resolution[] {
   const real = resolutions.filter((r) => r.points > 1);

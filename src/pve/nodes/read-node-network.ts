@@ -38,7 +38,7 @@ export interface NodeInterface {
   readonly altNames: readonly string[];
 }
 
-/** Edits to the network configuration that aren't applied yet. */
+/** Network configuration changes that haven't been applied yet. */
 export interface PendingNetwork {
   readonly added: number;
   readonly removed: number;

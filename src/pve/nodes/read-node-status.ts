@@ -300,7 +300,7 @@ export async function readHosts(call: Call, node: string): Promise<string> {
   return textOf(rawOf((await call.get('/nodes/{node}/hosts', { node })).data)['data']) ?? '';
 }
 
-/** Traffic of one guest interface since it came up, in bytes. */
+/** Bytes sent and received on one guest interface since it came up. */
 export interface Traffic {
   readonly vmid: number | undefined;
   readonly device: string | undefined;

@@ -3,7 +3,7 @@ import { RECORDED_ROLES } from '../../../test/recordings/recording-set.ts';
 import { openReplaySessions, type ReplaySessions } from '../../../test/recordings/replay-session.ts';
 import { recordOf, tableOf } from '../../../test/support/read-answer.ts';
 
-/** Node and cluster tool calls for which API responses were recorded. */
+/** Calls to the node and cluster tools for which API responses were recorded. */
 const CALLS: readonly (readonly [tool: string, args: Record<string, unknown>])[] = [
   ['get_cluster_overview', {}],
   ['search_inventory', { query: 'web' }],

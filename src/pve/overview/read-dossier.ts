@@ -43,7 +43,10 @@ export type DossierSection = (typeof DOSSIER_SECTIONS)[number];
 
 /** Data from the guest agent. Any value may be missing. */
 export interface AgentReport {
-  /** `enabled`: the agent could not be queried, for example because the guest is stopped or the token lacks the privilege. */
+  /**
+   * `enabled` means that the agent is enabled but couldn't be queried, for example because the guest is stopped or the token lacks
+   * the privilege.
+   */
   readonly state: 'responding' | 'not responding' | 'enabled' | 'disabled';
   readonly os: OsInfo | undefined;
   readonly fileSystems: readonly FileSystem[] | undefined;

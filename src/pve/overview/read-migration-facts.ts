@@ -21,10 +21,7 @@ export const MAX_TARGETS = 8;
 /** Maximum number of snapshot configurations to read when looking for snapshot volumes and saved RAM state. */
 export const MAX_SNAPSHOT_READS = 5;
 
-/**
- * The data needed to assess a guest's migration. A field is undefined if it could not be read (see gaps) or isn't relevant to the
- * guest.
- */
+/** The data needed to assess a guest's migration. A field is undefined if it couldn't be read or isn't relevant to the guest. */
 export interface MigrationFacts {
   readonly guest: Guest;
   readonly inventory: Inventory;

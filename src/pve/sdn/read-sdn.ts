@@ -30,14 +30,14 @@ export interface SdnSubnet extends SdnObject {
 
 export interface SdnFabric {
   readonly fabric: SdnObject;
-  /** Members with their address: `pve1 172.22.3.1`. */
+  /** The fabric's nodes, each with its address: `pve1 172.22.3.1`. */
   readonly nodes: readonly string[];
 }
 
 export const SDN_SECTIONS = ['zones', 'vnets', 'subnets', 'controllers', 'ipams', 'dns', 'fabrics'] as const;
 export type SdnSection = (typeof SDN_SECTIONS)[number];
 
-/** The SDN configuration. A field is absent if it wasn't requested or couldn't be read (see gaps). */
+/** The SDN configuration. A field is absent if it wasn't requested or couldn't be read. */
 export interface Sdn {
   /** False if the packages are missing (they were optional before 8.1). */
   readonly installed: boolean;

@@ -307,7 +307,7 @@ describe('a node', () => {
     expect(notes(2, 'started')).toContain(fences);
     expect(notes(2, 'started', 'armed')).toContain(fences);
     expect(notes(2, 'started', 'disarmed')).not.toContain('fences');
-    // The node still runs although its HA manager (LRM) is dead, so its watchdog must be off.
+    // The node is still up even though its HA manager (LRM) is dead, so its watchdog must be off.
     expect(notes(2, 'started', 'armed', 'old timestamp - dead?')).not.toContain('fences');
     expect(notes(2, 'ignored')).not.toContain('fences');
     expect(notes(3, 'started')).not.toContain('fences');
@@ -402,7 +402,7 @@ describe('networks', () => {
   test('lists the nodes that have the bridge', () => {
     expect(impactNotes(facts('bridge:vmbr0', rest))[0]).toContain('is a bridge on n1');
     expect(impactNotes(facts('bridge:vmbr9', rest))).toEqual(['No bridge vmbr9 on n1.']);
-    // Without SDN.Audit bridges are hidden, so a missing bridge is not reported.
+    // Bridges are hidden from tokens without SDN.Audit, so a missing bridge isn't reported.
     expect(impactNotes(facts('bridge:vmbr9', { ...rest, allBridgesVisible: false }))).toEqual([]);
   });
 });

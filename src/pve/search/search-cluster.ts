@@ -122,7 +122,7 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
     return hits;
   };
   const listed = searchInventory(inventory, search);
-  // Reading the disabled storages costs a round trip, so skip it if the search is evidently for something else.
+  // Reading the disabled storages costs a round trip, so skip it if the search is clearly for something else.
   const mayBeStorage = address === undefined && (listed.length === 0 || listed.some((f) => f.kind === 'storage'));
   const disabled = mayBeStorage ? await readDisabledStorages(call) : undefined;
   const first = [
@@ -133,7 +133,7 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
   const named = new Set(first.map((f) => (f.kind === 'guest' ? f.id : '')));
   const vnets = sources?.data.vnets ?? [];
   const second = scannedFindings(plan, scan, asked, match, vnets, named);
-  // If the cursor is past stage 0, earlier pages have already shown all rows of that stage.
+  // If the cursor is past the cluster-wide results (stage 0), earlier pages have already shown all of them.
   const further = page.after !== undefined && page.after[0] !== 0;
   const rows: Found[] = [...(further ? [] : mergeSame(first).map((finding) => ({ stage: 0 as const, finding }))), ...second];
   const nameless = address === undefined ? namelessNote(inventory) : undefined;

@@ -79,7 +79,7 @@ export const listStorageContent = defineTool({
     }
     checkSegment('storage', args.storage);
     const candidates = all.filter((s) => s.storage === args.storage);
-    // Multiple candidates mean a local storage that exists on several nodes, so read it on each of them.
+    // If there are several candidates, this is a local storage that exists on several nodes, so read it on each one.
     const answers = candidates.some((s) => s.state === 'available' && s.nodes.some((n) => isOnline(inventory.nodes, n)));
     if (candidates.length > 1 && args.node === undefined && answers)
       return listAllContent(call, args, inventory, withGaps(candidates, NO_GAPS));
@@ -307,7 +307,7 @@ function choose(
     if (online !== undefined) return { node: online, storage };
   }
   const [first] = candidates;
-  // Nothing is known about an offline node's access to the storage, so name only those that reported a failure.
+  // An offline node's access to the storage is unknown, so name only the nodes that reported a failure.
   if (first !== undefined)
     requireAvailable(
       first,

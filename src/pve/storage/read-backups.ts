@@ -24,7 +24,9 @@ export interface Backup {
   readonly verification: string | undefined;
   /** First line of the notes. */
   readonly notes: string | undefined;
-  /** `content` provides all details; `dry-run` only shows the backup's existence, age and protection. */
+  /**
+   * Where the entry came from. The content list has all details; a prune dry run gives only the backup's age and protection status.
+   */
   readonly source: 'content' | 'dry-run';
 }
 
@@ -137,7 +139,7 @@ async function missingForDetails(call: Call, backups: readonly Backup[]): Promis
 interface BackupRights {
   /** True if the storage's content list shows this token every backup, including renamed ones. */
   readonly listedAll: boolean;
-  /** The content list shows at least some of the backups. */
+  /** True if the storage's content list shows this token at least some of the backups. */
   readonly some: boolean;
   readonly missing: readonly Hidden[];
 }

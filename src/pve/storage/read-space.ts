@@ -6,7 +6,7 @@ import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import type { Storage } from './read-storage.ts';
 
 /**
- * Reads the number of writable bytes on each storage. Only the node knows this value, which can be less than the unused space
+ * Reads the available space on each storage, in bytes. Only the node knows this value, which can be less than the unused space
  * because file systems and pools keep a reserve.
  *
  * Source: GET /nodes/{node}/storage, one request per node involved (rows need Datastore.Audit).

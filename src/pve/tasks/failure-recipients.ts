@@ -18,7 +18,7 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
   const anyHour = { ...job, schedule: undefined };
   const conditional = answers.flatMap(({ matcher, sends }) => {
     const others = matcher.targets.filter((name) => !always.has(name) && !isOff(name));
-    // Also list targets whose calendar excludes the time this job runs, because that is easy to overlook.
+    // Also list targets whose matcher has a calendar rule that excludes the job's scheduled time, because that is easy to overlook.
     const depends = sends === 'sometimes' || (sends === 'never' && sendsFor(matcher, anyHour) !== 'never');
     return depends && others.length > 0 ? [{ sends, text: `${others.join(', ')} ${conditionText(matcher, anyHour)}` }] : [];
   });

@@ -27,7 +27,7 @@ export interface LastDayTasks {
   readonly running: readonly Task[];
   /** Tasks that ended with a problem in the last 24 hours. */
   readonly trouble: readonly Task[];
-  /** Nodes for which `trouble` may be incomplete. */
+  /** Nodes whose list of problem tasks (`trouble`) may be incomplete. */
   readonly cut: readonly string[];
 }
 

@@ -6,7 +6,7 @@ import { parseUpid, statusText, type TaskState, taskState } from './read-tasks.t
 
 /** Maximum number of lines per request. */
 const PAGE = 5_000;
-/** How many lines at the end of a very long log are searched. */
+/** Maximum number of lines to search, counting back from the end of the log. */
 export const MAX_SEARCHED = 20_000;
 
 export interface LogLine {

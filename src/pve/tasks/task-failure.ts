@@ -32,7 +32,7 @@ export function indicatesFailure(text: string): boolean {
   return RELEVANT.test(text) && !HARMLESS.test(text);
 }
 
-/** Log messages that point to well-known causes, and what an administrator would check. */
+/** Patterns that identify well-known causes of failure in a task log, each with an explanation for the administrator. */
 const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = [
   {
     pattern: /no space left on device|not enough (free )?space|disk quota exceeded|ENOSPC|out of space/i,

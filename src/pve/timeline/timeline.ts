@@ -124,7 +124,7 @@ function gradeOf(priority: number | undefined): Grade {
   return priority <= 3 ? 'error' : priority === 4 ? 'warning' : 'info';
 }
 
-/** Guest starts on the same node within this many seconds are merged into one event. */
+/** Guests that start on the same node within this many seconds are reported as one event. */
 const MERGE_WINDOW_S = 120;
 
 /**
@@ -316,7 +316,7 @@ function jumpsOf(points: readonly Point[], watched: Watched): readonly Jump[] {
     const size = before === undefined || after === undefined ? 0 : sizeOf(before, after, watched);
     const time = points[i]?.time;
     if (before === undefined || after === undefined || time === undefined || size < 1) continue;
-    // Points next to a jump look like jumps, too, so only the steepest one counts.
+    // The data points on either side of a jump also look like jumps, so keep only the largest change.
     const last = found.at(-1);
     if (last === undefined || i - last.index > MIN_JUMP_DISTANCE) found.push({ index: i, size, time, before, after });
     else if (size > last.size) found[found.length - 1] = { index: i, size, time, before, after };

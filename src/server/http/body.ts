@@ -53,7 +53,10 @@ export function isDeeper(text: string, levels: number): boolean {
   return false;
 }
 
-/** Uses events, because leaving a `for await` loop early would close the connection before the error response is sent. */
+/**
+ * Reads the body with event listeners, because leaving a `for await` loop early would close the connection before the error
+ * response is sent.
+ */
 function readBytes(request: IncomingMessage): Promise<Buffer | undefined> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];

@@ -45,7 +45,7 @@ export interface Endpoint {
   handle(request: IncomingMessage, response: ServerResponse): Promise<void>;
   /** Number of requests in flight, excluding streams that only wait for notifications. */
   inFlight(): number;
-  /** Refuses new requests from now on, and closes the streams that wait for notifications. */
+  /** Refuses new requests from now on, and closes the open notification streams. */
   drain(): void;
   close(): Promise<void>;
 }

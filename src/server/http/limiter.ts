@@ -19,7 +19,10 @@ export type Admission = Admitted | Overload;
 
 /** Limits each caller's message rate and concurrency. */
 export interface Limiter {
-  /** Call this before reading the body, which also consumes memory. The request counts as one message until `add` is called. */
+  /**
+   * Call this before reading the request body, because buffering the body already uses memory. The request counts as one message
+   * until `add` is called.
+   */
   admit(caller: string, limits: CallerLimits): Admission;
 }
 

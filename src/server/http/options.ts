@@ -54,7 +54,7 @@ export interface HttpOptions {
 const DEFAULT_LISTEN: ListenAddress = { host: '127.0.0.1', port: 8765 };
 const DEFAULT_METRICS: ListenAddress = { host: '127.0.0.1', port: 9765 };
 const DEFAULT_LIMITS: CallerLimits = { ratePerMinute: 600, maxConcurrent: 32 };
-/** The names that clients on this machine use. */
+/** The host names that local clients use to reach this server. */
 export const LOCAL_HOSTS: readonly string[] = ['localhost', '127.0.0.1', '[::1]'];
 const HEADER_NAME = /^[a-z][a-z0-9-]{1,63}$/;
 /** Reserved headers that can't be used for the caller's name. */

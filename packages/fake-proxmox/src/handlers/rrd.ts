@@ -33,7 +33,7 @@ const OLD_GRID: Readonly<Record<string, Grid>> = {
   year: { step: 7 * DAY, count: 70 },
 };
 
-/** Seconds since the simulated 9.0 cluster was upgraded. Points from before the upgrade use the old resolution and keys. */
+/** Seconds since the simulated 9.0 cluster was upgraded. Data points from before the upgrade use the old resolution and keys. */
 const UPGRADED_AGO = 10 * DAY;
 
 /** Handlers for node, guest and storage RRD data. */

@@ -157,7 +157,7 @@ function backupRow(request: HandlerRequest, backup: DemoBackup): Row {
 
 function volumeRow(volume: DemoVolume): Row {
   return {
-    // File names are double-encoded.
+    // The real API encodes file names as UTF-8 twice.
     volid: doubleEncoded(volume.volid),
     content: volume.content,
     format: volume.format,

@@ -11,7 +11,7 @@ export interface BrokenParts {
   readonly pvestatd?: number;
   /** The cluster file system, which holds users, tokens and node states. `started`: just restarted, with no node states yet. */
   readonly pmxcfs?: 'stopped' | 'started';
-  /** Provides cluster membership and quorum votes. */
+  /** The service that provides cluster membership and quorum votes. */
   readonly corosync?: 'stopped';
   readonly certificate?: 'renewed';
 }

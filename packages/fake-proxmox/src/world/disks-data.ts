@@ -56,7 +56,7 @@ const ATA_FAILING = [
   attribute('198', 'Offline_Uncorrectable', '95', '96'),
 ];
 
-/** Returns a hand-made node's disks, volume groups, pools and directories. */
+/** Returns the disks, volume groups, pools and directories of a node in the hand-written demo cluster. */
 export function handMadeDisks(node: string): NodeDisks {
   if (node === 'pve1') return pve1Disks();
   if (node === 'pve2') return pve2Disks();

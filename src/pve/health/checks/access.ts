@@ -10,7 +10,7 @@ interface AccessCheck {
   readonly severity: Check['severity'];
   readonly what: string;
   readonly why: string;
-  /** Used if the review suggests no command. */
+  /** The command to suggest if the access review doesn't provide one. */
   readonly command?: string;
 }
 
@@ -129,7 +129,7 @@ const OBJECTS = ['guests', 'definitions', 'pools'] as const;
 const LEAF =
   /^\/(?:vms|storage|nodes|pool|access\/(?:groups|realm)|mapping\/\w+|sdn\/(?:controllers|ipams|dns|fabrics|zones\/[^/]+))\/[^/]+$/;
 
-/** Checks for users, tokens, two-factor authentication and permissions. */
+/** The health checks that cover users, tokens, two-factor authentication and permissions. */
 export const accessChecks: readonly Check[] = [
   ...RULES.map(({ id, code, severity, what, why, command }) =>
     defineCheck({

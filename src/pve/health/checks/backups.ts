@@ -24,7 +24,7 @@ import type { FactData } from '../facts.ts';
 /** After this many failed runs in a row, the finding is critical. */
 const CRITICAL_STREAK = 3;
 
-/** Checks for backup jobs and, in a deep check, the backups themselves. */
+/** The health checks that cover backup jobs and, with `deep`, the backups themselves. */
 export const backupChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-B01',

@@ -31,7 +31,7 @@ export const cephChecks: readonly Check[] = [
     ({ status }) => {
       if (status.health === 'HEALTH_OK') return [];
       const severity: Severity = status.health === 'HEALTH_ERR' ? 'critical' : 'warning';
-      // Down OSDs are reported by a separate check.
+      // OSDs that are down are reported by a separate check.
       const summaries = status.checks.filter((c) => !c.muted && c.check !== OSD_DOWN).map((c) => c.summary);
       return [
         { on: CEPH, severity, evidence: `${status.health}${summaries.length === 0 ? '' : `: ${shortList(summaries, 3)}`}` },

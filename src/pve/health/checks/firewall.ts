@@ -299,9 +299,7 @@ function openPorts(r: FirewallRule): readonly string[] {
   return [proto === undefined ? 'everything' : `all ${protoName(proto)} ports`];
 }
 
-/**
- * Builds the evidence for a firewall level with an ACCEPT policy. Returns undefined if any of its rules blocks incoming traffic.
- */
+/** Describes a firewall's ACCEPT policy for use in a finding. Returns undefined if any of its rules blocks incoming traffic. */
 function acceptsAll(rules: readonly FirewallRule[]): string | undefined {
   if (active(rules).some((r) => r.type === 'in' && r.action !== 'ACCEPT')) return undefined;
   const groups = active(rules).flatMap((r) => (r.type === 'group' ? [r.action] : []));

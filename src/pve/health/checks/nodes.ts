@@ -37,7 +37,7 @@ const TIME_SERVICES: ReadonlySet<string> = new Set([
   'openntpd',
 ]);
 
-/** Checks for node resources, services, clocks and name servers. */
+/** Health checks covering node resources, services, clocks and name servers. */
 export const nodeChecks: readonly Check[] = [
   limitCheck({
     id: 'PVE-N01',

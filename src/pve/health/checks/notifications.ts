@@ -1,7 +1,7 @@
 import { counted } from '../../../answer/units.ts';
 import { type Check, CLUSTER, defineCheck, onObject, shortList, type Target } from '../check.ts';
 
-/** Checks for notification targets, matchers and metric servers. */
+/** Health checks for notification targets, matchers and metric servers. */
 export const notificationChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-M01',
