@@ -109,7 +109,8 @@ export function formatList(items: readonly string[], max: number): string {
   if (items.length === 0) return '-';
   // Each item takes at least one character, so at most `max` items can be shown. Skip sanitising the rest.
   const cleaned = items.slice(0, max).map((item) => oneLine(item, max));
-  const separator = cleaned.some((item) => item.includes(',')) ? '; ' : ', ';
+  // Commas can't separate items that contain commas or are whole clauses.
+  const separator = cleaned.some((item) => item.includes(',') || item.split(' ').length > 5) ? '; ' : ', ';
   const whole = cleaned.join(separator);
   if (items.length === cleaned.length && whole.length <= max) return whole;
   let shown = '';

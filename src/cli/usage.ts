@@ -11,7 +11,7 @@ Flags:
   --config FILE       JSON file with one or more clusters
   --toolsets LIST     toolsets to enable: default, all, or names separated by commas
   --output FORMAT     text (default) or structured; --structured is short for the latter
-  --audit-log FILE    write one JSON line per call; - is standard error, the default with --http
+  --audit-log FILE    write one JSON line per call; "-" means stderr, the default with --http
   --demo              use the demo cluster; needs no settings
   --fault NAME        with --demo: simulate an outage; --fault list shows the choices
   --version, --help

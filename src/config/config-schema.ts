@@ -14,14 +14,14 @@ export const clusterSchema = z
   .strictObject({
     urls: z.array(text).min(1).max(64).describe('Node addresses for this cluster, in order of preference.'),
     tokenId: text.describe('The API token: user@realm!tokenname.'),
-    tokenSecretFile: text.optional().describe('File that holds the token secret and nothing else; relative to this file.'),
+    tokenSecretFile: text.optional().describe('File that holds only the token secret (path relative to the configuration file).'),
     tokenSecretEnv: z
       .string()
       .regex(/^[A-Za-z_][A-Za-z0-9_]{0,127}$/)
       .optional()
       .describe('Environment variable that holds the token secret.'),
     tokenSecret: text.optional().describe('The token secret itself; keep the file private (chmod 600).'),
-    caFile: text.optional().describe('PEM file with the CA certificate; relative to this file.'),
+    caFile: text.optional().describe('PEM file with the CA certificate (path relative to the configuration file).'),
     fingerprints: z.array(text).min(1).max(256).optional().describe("SHA-256 fingerprints of the nodes' own certificates."),
     servername: text.optional().describe('Host name to look for in the certificate instead of the one in the URL.'),
     verifyTls: z.boolean().optional().describe('False disables certificate verification for this cluster.'),

@@ -113,6 +113,11 @@ test.each([
   expect((await ask('check_health', { vmid: 100, check: ['F12'] })).includes('PVE-F12')).toBe(open);
 });
 
+test('an HA rule that is ignored because of errors has no effect when a node fails', async () => {
+  expect(await findings('H08')).toContain('rule web-again');
+  expect(await ask('search_inventory', { depends_on: 'node:pve2' })).toMatch(/\tweb-again\t.*no effect: the rule is ignored/);
+});
+
 test('IPMI counts as an admin service over UDP', async () => {
   change(/\/100\/firewall\/rules$/, () => [{ pos: 0, enable: 1, type: 'in', action: 'ACCEPT', proto: 'udp', dport: '600:700' }]);
   expect(await ask('check_health', { vmid: 100, check: ['F12'] })).toContain('port 623 from anywhere');

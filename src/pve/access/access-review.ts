@@ -231,7 +231,7 @@ function userFindings(facts: AccessFacts, resolution: Resolution): readonly Acce
       });
     else if (blocked !== undefined) {
       const still = [
-        ...(user.groups.length > 0 ? [groupsText(user)] : []),
+        ...(user.groups.length > 0 ? [`membership of ${groupsText(user)}`] : []),
         ...facts.acl.filter((row) => row.type !== 'group' && row.ugid === user.user).map((row) => `${row.role} on ${row.path}`),
         ...(user.tokens.length > 0
           ? [`${user.tokens.length === 1 ? 'token' : 'tokens'} ${user.tokens.map((t) => t.id).join(', ')}`]

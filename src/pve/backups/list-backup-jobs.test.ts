@@ -25,7 +25,7 @@ describe('list_backup_jobs', () => {
   test('shows who is notified when a job fails, and warns about a full target', async () => {
     const { text } = await h.call('list_backup_jobs');
     const told = new Map(tableOf(text, 'jobs').map((r) => [r['id'], r['notified_on_failure']]));
-    expect(told.get('backup-nightly')).toBe('mail-relay; chat only mon..fri 06:00-20:00; target pager is disabled');
+    expect(told.get('backup-nightly')).toBe('mail-relay; chat (only mon..fri 06:00-20:00); pager (disabled)');
     expect(told.get('6c2f41d0a9c3be17f7d5e0f4a1b2c3d4e5f60718:1')).toBe('mail to ops@demo.example');
     expect(told.get('backup-lab')).toBe('');
     expect(text).toContain('nas-backup is 95.3% full, and the rest is reserved: nothing can be written.');

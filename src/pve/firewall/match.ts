@@ -231,7 +231,7 @@ function addressOf(side: 'source' | 'dest', spec: string | undefined, packet: Pa
   if (addresses.length === 0) return { result: 'unknown', why: `the ${word} address is not known` };
   const relations = addresses.map((a) => target.relation(a));
   if (relations.every((r) => r === 'inside')) return MATCH;
-  if (relations.every((r) => r === 'outside')) return { result: 'no-match', why: `${word} not in ${spec}` };
+  if (relations.every((r) => r === 'outside')) return { result: 'no-match', why: `${word} not in "${spec}"` };
   return { result: 'unknown', why: `only part of the ${word} is in ${spec}` };
 }
 

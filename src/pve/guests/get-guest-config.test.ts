@@ -50,7 +50,7 @@ describe('get_guest_config', () => {
 
   test('a snapshot is read through an endpoint that hides its secrets', async () => {
     const { text } = await h.call('get_guest_config', { vmid: 101, snapshot: 'pre-pg17' });
-    expect(text.split('\n')[0]).toContain('as of snapshot pre-pg17');
+    expect(text.split('\n')[0]).toContain('as of snapshot "pre-pg17"');
     expect(recordOf(text, 'config')).toMatchObject({ cpus: '8', memory: '32 GiB' });
     expect(recordOf(text, 'other')).toMatchObject({ cipassword: '[redacted]' });
     expect(h.demo.requests.some((r) => /\/snapshot\/[^/]+\/config/.test(r.path))).toBe(false);

@@ -134,7 +134,8 @@ export const getGuestConfig = defineTool({
     const image = hasCloudInit(target, config) ? cloudInit : undefined;
     const changes = pending?.data?.changes ?? [];
     const waiting = pendingRows(changes, image?.data ?? []);
-    const state = args.snapshot !== undefined ? `as of snapshot ${args.snapshot}` : args.current === true ? 'current values' : '';
+    const state =
+      args.snapshot !== undefined ? `as of snapshot "${args.snapshot}"` : args.current === true ? 'current values' : '';
     const disks = config.disks.filter((d) => !NO_DISKS.has(d.kind)).length;
     return {
       headline: `${guestTitle(target)}${state === '' ? '' : `, ${state}`}: ${counted(disks, 'disk')}, ${counted(config.nics.length, 'network interface')}${waiting.length === 0 ? '' : `; ${counted(waiting.length, 'pending change')}${args.current === true ? '' : ' (shown as if applied)'}`}`,

@@ -71,7 +71,7 @@ describe('get_guest_status', () => {
     const before = h.demo.requests.length;
     const { text, isError } = await h.call('get_guest_status', { vmid: 130 });
     expect(isError).toBe(false);
-    expect(text).toContain('state unknown, pve3 is offline');
+    expect(text).toContain('state unknown (pve3 is offline)');
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(lineOf(text, 'ha')).toBe('fence');
     expect(h.demo.requests.slice(before).some((r) => r.path.startsWith('/nodes/pve3'))).toBe(false);

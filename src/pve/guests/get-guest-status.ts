@@ -59,7 +59,7 @@ export const getGuestStatus = defineTool({
     const { guest: target, inventory, notes } = await resolveGuest(call, args);
     if (isOffline(inventory, target.node)) {
       return {
-        headline: `${guestTitle(target)}: state unknown, ${target.node} is offline`,
+        headline: `${guestTitle(target)}: state unknown (${target.node} is offline)`,
         sections: { status: inventoryRow(target) },
         gaps: offlineGaps(inventory, new Set([target.node])),
         notes: [

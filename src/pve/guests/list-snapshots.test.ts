@@ -27,7 +27,7 @@ describe('list_snapshots', () => {
     ]);
     expect(rows[2]).toMatchObject({ parent: 'initial', vmstate: 'yes' });
     expect(text.split('\n')[0]).toContain('4 snapshots, the oldest 610 d old');
-    expect(text).toContain('The current state is based on password-reset.');
+    expect(text).toContain('The current state is based on snapshot "password-reset".');
     expect(stats.requests).toBeLessThanOrEqual(2);
     for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
   });

@@ -55,7 +55,7 @@ export const listSnapshots = defineTool({
           : [
               tree.parentOfCurrent === undefined
                 ? 'The current state is not based on any snapshot.'
-                : `The current state is based on ${tree.parentOfCurrent}.`,
+                : `The current state is based on snapshot "${tree.parentOfCurrent}".`,
             ]),
         ...(unfinished.length > 0
           ? [

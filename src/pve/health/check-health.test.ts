@@ -256,7 +256,7 @@ describe('the embedded cluster', () => {
     expect(text.length).toBeLessThan(6_000);
     expect(text).toMatch(/^Next: check_health check=\w+ explains this finding and how to fix it/m);
     expect((await auditor.call('check_health', { check: ['D01'] })).text).toContain('ssh pve1 smartctl -a /dev/sdb');
-    expect(text).toMatch(/Note: deep=true makes up to 6 requests per guest \(174 in total\)/);
+    expect(text).toMatch(/Note: deep=true makes at most 6 requests per guest \(174 in total\)/);
     expect(text).not.toMatch(/undefined|NaN|\[object/);
   });
 
@@ -510,7 +510,7 @@ describe('5 nodes and 500 guests', () => {
     expect(isError).toBe(false);
     expect(stats.requests).toBeLessThanOrEqual(40);
     expect(text.length).toBeLessThanOrEqual(10_000);
-    expect(text).toMatch(/deep=true makes up to 6 requests per guest \(2376 in total\)/);
+    expect(text).toMatch(/deep=true makes at most 6 requests per guest \(2376 in total\)/);
   });
 
   test('a deep check that times out returns a cursor, and the combined pages are complete', async () => {

@@ -67,7 +67,7 @@ export const checkHealth = defineTool({
   title: 'Health check',
   toolset: 'cluster',
   description:
-    'Anything wrong or worth worrying about? Full diagnostics and best-practice checks: problems and misconfigurations, most severe first, with the fix. area= and check= limit the scope; deep=true also looks inside every guest (up to 6 requests per guest).',
+    'Anything wrong or worth worrying about? Full diagnostics and best-practice checks: problems and misconfigurations, most severe first, with the fix. area= and check= limit the scope; deep=true also checks each guest in detail (up to 6 requests per guest).',
   searchHint:
     'health problems issues errors warnings diagnose diagnostics audit best practice misconfigured broken worry alerts recommendations',
   params: {
@@ -279,7 +279,7 @@ function notesOf(call: Call, { verdict, deep, asked, guests, from, only }: NoteF
       checks.length === 0 || checks.length > MAX_NAMED_SKIPPED
         ? ''
         : ` and also looks for: ${checks.map((c) => c.what).join('; ')}`;
-    notes.push(`deep=true makes up to ${counted(each, 'request')} per guest (${each * guests} in total)${skippedClause}.`);
+    notes.push(`deep=true makes at most ${counted(each, 'request')} per guest (${each * guests} in total)${skippedClause}.`);
   }
   if (only !== undefined)
     notes.push(

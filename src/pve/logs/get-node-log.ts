@@ -33,7 +33,7 @@ export const getNodeLog = defineTool({
     "The last lines of a host's system log: journal (journalctl), syslog, kernel messages (dmesg), firewall or Ceph log. Use grep= to filter, since= to go further back. Needs Sys.Syslog.",
   searchHint: 'syslog journal journalctl dmesg kernel error errors messages tail logs lines systemd service host',
   params: {
-    node: node.describe('Optional for the cluster log').optional(),
+    node: node.describe('Not needed for the cluster log').optional(),
     vmid: vmid.describe('Firewall log of this guest; needs VM.Console').optional(),
     source: z.enum(SOURCES).describe('Default journal').optional(),
     lines: z.number().int().min(1).max(500).describe(`Default ${DEFAULT_LINES}`).optional(),

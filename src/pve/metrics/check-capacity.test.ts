@@ -130,7 +130,7 @@ describe('check_capacity', () => {
     expect(asked).toHaveLength(cost);
     expect(text).toContain(` of ${cost} active guests look oversized or undersized`);
     const rows = tableOf(text);
-    expect(rows.find((r) => r['vmid'] === '115')?.['advice']).toContain('1 of its 8 cores would be enough');
+    expect(rows.find((r) => r['vmid'] === '115')?.['advice']).toContain('needs only 1 of its 8 cores');
     expect(rows.every((r) => r['advice'] !== '')).toBe(true);
     expect(asked.every((r) => !r.path.includes('pve3'))).toBe(true);
   });

@@ -56,7 +56,7 @@ function cpuAdvice(guest: SizedGuest, { cpuTypical, cpuMost }: Pick<Sizing, 'cpu
   if (cores === undefined || cpuTypical === undefined || cpuMost === undefined) return [];
   if (cpuTypical >= 0.85) return ['needs more cores'];
   const enough = Math.max(1, Math.ceil(cpuMost * cores * HEADROOM));
-  return cores >= MIN_CORES && enough <= cores / 2 ? [`${enough} of its ${cores} cores would be enough`] : [];
+  return cores >= MIN_CORES && enough <= cores / 2 ? [`needs only ${enough} of its ${cores} cores`] : [];
 }
 
 function memoryAdvice(guest: SizedGuest, most: number | undefined): readonly string[] {
@@ -66,6 +66,6 @@ function memoryAdvice(guest: SizedGuest, most: number | undefined): readonly str
   if (most >= 0.95) return type === 'lxc' ? ['needs more memory'] : [];
   const enough = Math.ceil((most * memory * HEADROOM) / (GIB / 2)) * (GIB / 2);
   return memory >= 2 * GIB && most > 0 && enough <= memory / 2
-    ? [`${enough / GIB} of its ${Number((memory / GIB).toFixed(1))} GiB would be enough`]
+    ? [`needs only ${enough / GIB} of its ${Number((memory / GIB).toFixed(1))} GiB`]
     : [];
 }

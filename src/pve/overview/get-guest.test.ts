@@ -191,7 +191,7 @@ describe('get_guest', () => {
     const before = h.demo.requests.length;
     const { text, isError } = await h.call('get_guest', { vmid: 130 });
     expect(isError).toBe(false);
-    expect(text.split('\n')[0]).toContain('state unknown, pve3 is offline; newest backup found:');
+    expect(text.split('\n')[0]).toContain('state unknown (pve3 is offline); newest backup found:');
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(text).toContain('Problem: pve3/local (node-unreachable)');
     expect(text).not.toContain('no snapshots');

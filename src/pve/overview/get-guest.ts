@@ -307,7 +307,7 @@ function headlineText(
   const lock = target.lock === undefined ? '' : `locked (${target.lock})`;
   const parts = [
     [
-      offline ? `state unknown, ${target.node} is offline` : target.status,
+      offline ? `state unknown (${target.node} is offline)` : target.status,
       ...(target.template ? ['template'] : []),
       ...(lock === '' || starting?.includes(lock) === true ? [] : [lock]),
     ].join(', '),

@@ -151,7 +151,7 @@ function driveFindings({ storages, inventory }: MigrationFacts, config: GuestCon
   const unseen = drives.filter((d) => d.storage !== undefined && localityOf(d.storage, storages, inventory) === 'unknown');
   if (isos.length > 0) {
     const names = isos.map((d) => `${d.key}: ${volumeName(d.volume)}`).join(', ');
-    add('blocks', 'local ISO', `${names} is on a local storage: eject it`);
+    add('blocks', 'local ISO', `${names} (on local storage) must be ejected first`);
   }
   const physical = drives.filter((d) => d.storage === undefined && d.volume !== 'none');
   if (physical.length > 0)

@@ -188,7 +188,7 @@ function effectWithoutNode(
   ];
   const isos = localIsos(config, facts.storages, facts.inventory);
   const reasons = [
-    ...(tied.length > 0 ? [`disks only on this node: ${diskNames(tied)}`] : []),
+    ...(tied.length > 0 ? [`disks ${replicas.length > 0 ? 'not replicated' : 'only on this node'}: ${diskNames(tied)}`] : []),
     ...(isos.length > 0 ? [`local ISO: ${diskNames(isos)}`] : []),
     ...(devices.length > 0 ? [`host devices: ${devices.map((d) => d.key).join(', ')}`] : []),
   ];

@@ -170,13 +170,13 @@ describe('a node', () => {
       'a disk excluded from replication',
       { vmid: 101, haState: 'started' },
       vm({ scsi0: 'lvm:a', scsi1: 'lvm:b,replicate=0' }),
-      "stops; HA can't start it elsewhere (disks only on this node: scsi1 on lvm)",
+      "stops; HA can't start it elsewhere (disks not replicated: scsi1 on lvm)",
     ],
     [
       'a replica on a node without the storage',
       { vmid: 101 },
       vm({ scsi0: 'only:a' }),
-      'stops until the node is back (disks only on this node: scsi0 on only)',
+      'stops until the node is back (disks not replicated: scsi0 on only)',
     ],
     ['pinned by a rule', { vmid: 102, haState: 'started' }, shared, "stops; HA can't start it elsewhere"],
     ['pinned by a disabled rule', { vmid: 103, haState: 'started' }, shared, 'stops; HA can start it on another node'],
@@ -391,7 +391,7 @@ describe('networks', () => {
       );
     expect(objects('bridge:vmbr0')).toEqual([
       'node n1: vmbr0: 10.0.0.1/24,vmbr0.20: 10.2.0.1/24: loses its cluster address',
-      'zone campus: uses this bridge: cuts off VNets office',
+      'zone campus: uses this bridge: cuts off VNet "office"',
     ]);
     expect(objects('vlan:20')).toEqual([
       'node n1: vmbr0.20: 10.2.0.1/24: loses this address',

@@ -84,16 +84,17 @@ function rulesOf({ ha, target }: ImpactFacts): Dependent[] {
     return `loses one of its nodes; ${left.join(', ')} ${left.length === 1 ? 'remains' : 'remain'}`;
   };
   return [
-    ...(ha?.rules ?? []).filter(hits).map(
-      (rule): Dependent => ({
+    ...(ha?.rules ?? []).filter(hits).map((rule): Dependent => {
+      const status = !rule.enabled ? 'disabled' : rule.errors.length > 0 ? 'ignored' : 'enabled';
+      return {
         ...bare,
         kind: 'HA rule',
         id: rule.rule,
-        status: !rule.enabled ? 'disabled' : rule.errors.length > 0 ? 'ignored' : 'enabled',
+        status,
         why: [`lists this node for ${rule.resources.join(', ')}`],
-        effect: rule.enabled ? effectOn(rule.nodes, rule.strict === true) : 'no effect: the rule is disabled',
-      }),
-    ),
+        effect: status === 'enabled' ? effectOn(rule.nodes, rule.strict === true) : `no effect: the rule is ${status}`,
+      };
+    }),
     ...(ha?.groups ?? []).filter(hits).map(
       (group): Dependent => ({
         ...bare,
@@ -166,7 +167,10 @@ function networkObjects(facts: ImpactFacts): Dependent[] {
         kind: 'zone',
         id: zone.id,
         why: ['uses this bridge'],
-        effect: names.length === 0 ? 'no effect: no VNets' : `cuts off VNets ${names.join(', ')}`,
+        effect:
+          names.length === 0
+            ? 'no effect: no VNets'
+            : `cuts off ${names.length === 1 ? 'VNet' : 'VNets'} ${inSentence(names.map((name) => `"${name}"`))}`,
       });
     }
     if (target.kind !== 'vlan' || !isVlanZone(zone)) continue;

@@ -82,7 +82,7 @@ describe('search_inventory depends_on', () => {
     expect(text).toContain('vmbr1 is a bridge on pve1');
     const main = await ask('bridge:vmbr0');
     expect(lostOf(main.rows, 'pve1')).toBe('loses its cluster address');
-    expect(lostOf(main.rows, 'campus')).toContain('VNets office');
+    expect(lostOf(main.rows, 'campus')).toContain('VNets "office"');
   });
 
   test('finds what depends on a VLAN, a VNet or a mapping', async () => {

@@ -82,7 +82,7 @@ export const listStorage = defineTool({
         ...systems.flatMap((group) =>
           group.length < 2 ? [] : [`These storages share a file system, so their free space is counted once: ${placed(group)}.`],
         ),
-        ...(onRoot.length === 0 ? [] : [`Filling these storages also fills their node's root file system: ${placed(onRoot)}.`]),
+        ...(onRoot.length === 0 ? [] : [`Storage that shares its node's root file system and can fill it: ${placed(onRoot)}.`]),
         ...(unsure.length === 0
           ? []
           : [`The state of ${counted(names(unsure), 'more storage')} is currently unknown; use state=unknown to see which.`]),
@@ -112,5 +112,6 @@ function counts(storages: readonly Storage[]): string {
   const halfway = storages.filter((s) => s.unreachableFrom.length > 0).length;
   if (halfway > 0) parts.push(`${halfway} unreachable from some nodes`);
   if (storages.length === 0) return '';
-  return parts.length === 0 ? ', all available' : `: ${parts.join(', ')}`;
+  if (parts.length > 0) return `: ${parts.join(', ')}`;
+  return names(storages) === 1 ? ', available' : ', all available';
 }

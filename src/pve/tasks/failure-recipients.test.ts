@@ -18,18 +18,18 @@ test.each<[string, object, string]>([
   ['for another job', { 'match-field': ['exact:job-id=weekly'] }, 'nobody'],
   ['for anything but replication', { 'match-field': ['exact:type=replication'], 'invert-match': 1 }, 'chat'],
   ['for fencing or errors', { 'match-field': ['exact:type=fencing'], 'match-severity': ['error'], mode: 'any' }, 'chat'],
-  ['at night', { 'match-calendar': ['22:00-23:30'] }, 'nobody; chat only 22:00-23:30'],
-  ['on working days', { 'match-calendar': ['mon..fri 00:00-06:00'] }, 'chat only mon..fri 00:00-06:00'],
+  ['at night', { 'match-calendar': ['22:00-23:30'] }, 'nobody; chat (only 22:00-23:30)'],
+  ['on working days', { 'match-calendar': ['mon..fri 00:00-06:00'] }, 'chat (only mon..fri 00:00-06:00)'],
   [
     'except for backups on working days',
     { 'match-field': ['exact:type=vzdump'], 'match-calendar': ['mon..fri 00:00-06:00'], 'invert-match': 1 },
-    'chat except mon..fri 00:00-06:00',
+    'chat (except mon..fri 00:00-06:00)',
   ],
-  ['except at night', { 'match-calendar': ['00:00-06:00'], 'invert-match': 1 }, 'nobody; chat except 00:00-06:00'],
+  ['except at night', { 'match-calendar': ['00:00-06:00'], 'invert-match': 1 }, 'nobody; chat (except 00:00-06:00)'],
   ['that inverts nothing', { 'invert-match': 1 }, 'chat'],
-  ['for some hosts', { 'match-field': ['regex:hostname=^pve'] }, 'chat only regex:hostname=^pve'],
+  ['for some hosts', { 'match-field': ['regex:hostname=^pve'] }, 'chat (only regex:hostname=^pve)'],
   ['that is disabled', { disable: 1 }, 'nobody'],
-  ['with a disabled target', { target: ['mail', 'old'] }, 'mail; target old is disabled'],
+  ['with a disabled target', { target: ['mail', 'old'] }, 'mail; old (disabled)'],
 ])('a matcher %s', (_, matcher, expected) => {
   expect(told(matcher)).toBe(expected);
 });

@@ -8,7 +8,7 @@ export interface FailingJob {
   readonly schedule: string | undefined;
 }
 
-/** Describes who is notified when the job fails, e.g. `mail-relay; chat only mon..fri 06:00-20:00; target pager is disabled`. */
+/** Describes who is notified when the job fails, e.g. `mail-relay; chat (only mon..fri 06:00-20:00); pager (disabled)`. */
 export function failureRecipients(job: FailingJob, { targets, matchers }: Notifications): string {
   const isOff = (name: string): boolean => targets.some((target) => target.name === name && !target.enabled);
   const answers = matchers.filter(({ enabled }) => enabled).map((matcher) => ({ matcher, sends: sendsFor(matcher, job) }));
@@ -20,12 +20,12 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
     const others = matcher.targets.filter((name) => !always.has(name) && !isOff(name));
     // Also list targets whose matcher has a calendar rule that excludes the job's scheduled time, because that is easy to overlook.
     const depends = sends === 'sometimes' || (sends === 'never' && sendsFor(matcher, anyHour) !== 'never');
-    return depends && others.length > 0 ? [{ sends, text: `${others.join(', ')} ${conditionText(matcher, anyHour)}` }] : [];
+    return depends && others.length > 0 ? [{ sends, text: `${others.join(', ')} (${conditionText(matcher, anyHour)})` }] : [];
   });
   const parts = [
     ...(always.size > 0 ? [[...always].join(', ')] : conditional.some(({ sends }) => sends === 'sometimes') ? [] : ['nobody']),
     ...conditional.map(({ text }) => text),
-    ...[...new Set(answers.flatMap(({ matcher }) => matcher.targets))].filter(isOff).map((name) => `target ${name} is disabled`),
+    ...[...new Set(answers.flatMap(({ matcher }) => matcher.targets))].filter(isOff).map((name) => `${name} (disabled)`),
   ];
   return parts.join('; ');
 }

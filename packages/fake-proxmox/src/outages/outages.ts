@@ -31,7 +31,7 @@ const TABLE = {
   'node-without-tls': { what: 'pve2 answers without TLS', on: 'pve2', broken: { pveproxy: 'without TLS' } },
   'entry-node-dies': { what: 'pve1 dies in the middle of the next request', on: 'pve1', broken: { pveproxy: 'dying' } },
   'pvedaemon-stopped': {
-    what: 'pvedaemon on pve1 is stopped, so half of the API requests to pve1 fail',
+    what: 'pvedaemon on pve1 is stopped, so privileged API requests to pve1 fail',
     on: 'pve1',
     broken: { pvedaemon: 'stopped' },
   },
@@ -61,7 +61,7 @@ const TABLE = {
     broken: { corosync: 'stopped' },
   },
   'quorum-lost': {
-    what: 'pve2 is cut off: pve1 has no quorum, pve2 refuses every token',
+    what: 'pve2 is cut off: pve1 has no quorum, and pve2 refuses every token',
     on: 'all but pve1',
     broken: { corosync: 'stopped', pmxcfs: 'stopped' },
   },

@@ -296,7 +296,7 @@ export const guestConfigChecks: readonly Check[] = [
     judge: ({ details }) =>
       each(details, ({ config }, guest) =>
         guest.type === 'lxc' && config !== undefined && config.values.get('unprivileged') !== '1'
-          ? 'unprivileged is not set'
+          ? 'the "unprivileged" option is off'
           : undefined,
       ),
   }),

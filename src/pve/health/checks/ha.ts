@@ -30,7 +30,7 @@ export const haChecks: readonly Check[] = [
     area: 'ha',
     severity: 'critical',
     what: 'HA resource being fenced or recovered',
-    why: 'its node was lost; if it stays in this state, no other node can run it',
+    why: 'its node was lost; it stays down until HA can start it on another node',
     command: 'ha-manager status',
     needs: ['ha'],
     judge: ({ ha: { status } }) => inStates(status, ['fence', 'recovery']),

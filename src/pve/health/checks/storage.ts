@@ -128,7 +128,7 @@ export const storageChecks: readonly Check[] = [
     area: 'storage',
     severity: 'warning',
     what: 'Thin pool overcommitted',
-    why: 'guest disks on it can outgrow the pool, and snapshots need even more',
+    why: 'guest disks on it can outgrow the pool, and snapshots take up extra space',
     command: 'ssh <node> lvs -o lv_name,lv_size,data_percent <name>',
     needs: ['details', 'fullScan', 'thinPools', 'definitions'],
     thresholds: ['thin-overcommit'],

@@ -9,7 +9,7 @@ export const updateChecks: readonly Check[] = [
     area: 'updates',
     severity: 'warning',
     what: 'Debian updates not installed',
-    why: 'these are security or important bug fixes, so known vulnerabilities may remain unpatched',
+    why: 'they fix security holes or serious bugs, so the node may be vulnerable without them',
     command: 'ssh <node> "apt update && apt dist-upgrade"',
     needs: ['updates'],
     judge: ({ updates }) =>
@@ -23,7 +23,7 @@ export const updateChecks: readonly Check[] = [
     area: 'updates',
     severity: 'info',
     what: 'Updates available',
-    why: 'the node is missing fixes, and there may be more if its package lists are old',
+    why: 'the node is missing fixes, possibly more than shown if its package lists are old',
     command: 'ssh <node> "apt update && apt dist-upgrade"',
     needs: ['updates'],
     judge: ({ updates }) =>

@@ -45,7 +45,7 @@ export const versionChecks: readonly Check[] = [
     judge: ({ versions }) =>
       [...versions].flatMap(([node, v]) =>
         kernelPending(v.runningKernel, v.newestKernel) === true
-          ? [{ on: onNode(node), evidence: `runs ${v.runningKernel}, ${v.newestKernel} installed` }]
+          ? [{ on: onNode(node), evidence: `runs ${v.runningKernel}, but ${v.newestKernel} is installed` }]
           : [],
       ),
   }),
