@@ -33,7 +33,7 @@ export interface Call {
   release(): Promise<Release>;
   /** Epoch milliseconds. */
   now(): number;
-  /** Milliseconds left for reading. A fan-out stops when this reaches zero. */
+  /** Milliseconds left for API requests. A fan-out stops when this reaches zero. */
   remaining(): number;
   /** Returns the first failure if none of the call's requests got a response, otherwise undefined. */
   failure(): ApiError | undefined;

@@ -4,7 +4,7 @@ import { createRuntime } from '../server/runtime.ts';
 import { callForView } from '../server/serve-view.ts';
 import { makeReport, parseSavedFindings, REPORT, type SavedFindings } from '../view/report.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
-import { exitOf } from './shell/call.ts';
+import { exitCodeFor } from './shell/call.ts';
 import { type ClusterFlags, openOneCluster } from './view.ts';
 
 export interface ReportFlags extends ClusterFlags {
@@ -30,7 +30,7 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
     const { Health: health } = replies;
     if (health === undefined || 'error' in health) {
       printLine(health?.error ?? 'the cluster was not read');
-      return exitOf(health?.kind);
+      return exitCodeFor(health?.kind);
     }
     const [cluster = ''] = settings.clusters.keys();
     const report = makeReport(cluster, replies, previous);

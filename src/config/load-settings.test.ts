@@ -147,7 +147,7 @@ describe('the error for an invalid value gives the variable and its accepted val
     ['PROXMOX_MAX_ANSWER_CHARS', '40001', /"40001"/, /1000 to 40000/],
     ['PROXMOX_MAX_ANSWER_CHARS', '10k', /"10k"/, /1000 to 40000/],
     ['PROXMOX_MAX_ANSWER_CHARS', '1500.5', /"1500.5"/, /1000 to 40000/],
-    // biome-ignore lint/suspicious/noTemplateCurlyInString: this is what a client leaves behind when it fills nothing in
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: a placeholder that the client didn't expand
     ['PROXMOX_TOKEN_SECRET', '${user_config.secret}', /placeholder/, /plain value/],
     ['PROXMOX_URL', '"https://pve1:8006"', /quotation marks/, /plain value/],
   ])('%s=%s', async (name, value, what, accepts) => {

@@ -37,7 +37,7 @@ export function clientTable(): string {
 const WAYS = {
   file: 'With the settings file:',
   env: "With variables from the client's environment:",
-  prompt: 'With the client prompting for the values:',
+  prompt: 'To have the client prompt for the values:',
 } as const;
 
 /** The sections of docs/clients.md, one per client. */

@@ -49,7 +49,7 @@ export function healthChecksPage(checks: readonly Check[]): string {
     '',
     'See the [field reference](settings.md#the-configuration-file), which also covers using fingerprints instead of a CA.',
     '',
-    'The first line of the answer counts accepted findings; `ignored=true` shows them with their reasons. An unknown threshold name stops the server from starting.',
+    'The first line of the answer gives the number of accepted findings; `ignored=true` shows them with their reasons. An unknown threshold name stops the server from starting.',
     '',
   ];
   for (const area of AREAS) {
@@ -80,7 +80,7 @@ export function healthChecksPage(checks: readonly Check[]): string {
     'ones, `deep=true` runs everything, and `check=` runs only the checks you name.',
     '',
     "With many guests, a deep check is split into pages of results. Checks that need `all guests` compare guests with each other, so they can't run on",
-    "just one page's guests; the answer says how to run them with `check=`. Checks that need `all nodes` are skipped if you pass `node` or `vmid`.",
+    'a single page of guests; the answer says how to run them with `check=`. Checks that need `all nodes` are skipped if you pass `node` or `vmid`.',
     '',
     '| data | requests per cluster | per node | per guest | |',
     '| --- | --- | --- | --- | --- |',

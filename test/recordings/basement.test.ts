@@ -86,7 +86,9 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('a backup job whose storage is missing is reported as failing', () => {
-    expect(answer(role, 'list_backup_jobs')).toContain("usbdisk on pve1 can't be reached: usb-monthly fails there.");
+    expect(answer(role, 'list_backup_jobs')).toContain(
+      "usbdisk on pve1 can't be reached, so job usb-monthly will fail on that node.",
+    );
   });
 
   it('the first overview already reports the pool that has lost a disk', () => {
@@ -174,7 +176,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it("a guest's task list notes that it omits multi-guest backup jobs", () => {
-    const elsewhere = 'Backup jobs that cover several guests are not listed per guest';
+    const elsewhere = "Backup tasks that cover several guests don't appear in a guest's task history";
     expect(answer(role, 'list_recent_tasks', { vmid: 302 })).toContain(elsewhere);
     expect(answer(role, 'get_guest', { vmid: 303, sections: ['tasks'] })).toContain(elsewhere);
   });
@@ -182,7 +184,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   it('no answer claims that the cluster can lose a node', () => {
     for (const args of BASEMENT_QUESTIONS['check_capacity'] ?? [])
       expect(answer(role, 'check_capacity', args).split('\n')[0]).toContain(
-        args['node'] === 'pve3' ? 'Node pve3 is offline: its load' : 'quorum is lost and no guest can start',
+        args['node'] === 'pve3' ? 'Node pve3 is offline; its load' : 'quorum is lost and no guest can start',
       );
   });
 
@@ -272,7 +274,7 @@ describe('data that only an administrator can see is reported as hidden for an a
   it.each([
     ['check_health', { deep: true }, /PVE-B11.*only 1041 bytes/, /^Hidden: data for checks B09-B11: needs VM\.Backup/m],
     ['get_guest', { vmid: 401 }, /only 1041 bytes/, /newest backup found: [^;]*size and verification state hidden/],
-    ['get_guest', { vmid: 305 }, /CAN'T START/, /^Hidden: whether its disks exist: needs VM\.Config\.Disk on \/vms\/305/m],
+    ['get_guest', { vmid: 305 }, /CAN'T START/, /^Hidden: the check for missing disks: needs VM\.Config\.Disk on \/vms\/305/m],
   ])('%s %j', (tool, args, found, hidden) => {
     expect(answer('admin', tool, args)).toMatch(found);
     expect(answer('admin', tool, args)).not.toMatch(hidden);

@@ -109,7 +109,7 @@ async function ask(tool: Tool, { flags, params }: CallWords): Promise<ExitCode> 
       progress.end();
       if (outcome.isError) {
         process.stderr.write(`${outcome.text}\n`);
-        return exitOf(outcome.errorKind);
+        return exitCodeFor(outcome.errorKind);
       }
       process.stdout.write(`${forOutput(outcome.text, outcome.structured)}\n`);
       return EXIT.ok;
@@ -149,7 +149,7 @@ async function readStandardInput(): Promise<string> {
 const UNREACHABLE = new Set(['unauthenticated', 'unreachable', 'tls']);
 
 /** Maps a tool error to an exit code. */
-export function exitOf(kind: string | undefined): ExitCode {
+export function exitCodeFor(kind: string | undefined): ExitCode {
   if (kind === 'bad-argument') return EXIT.usage;
   return kind !== undefined && UNREACHABLE.has(kind) ? EXIT.unreachable : EXIT.failed;
 }

@@ -73,7 +73,7 @@ export const listBackupJobs = defineTool({
         ...[...missing].map(([id, vmids]) => `Job ${id} includes ${vmids.join(', ')}, but no such guest is visible.`),
         ...targets.data,
       ],
-      next: uncovered.length === 0 ? [] : ['check_backup_coverage shows the age of the last backups'],
+      next: uncovered.length === 0 ? [] : ["check_backup_coverage shows the age of each guest's latest backup"],
     };
   },
 });
@@ -130,7 +130,7 @@ async function readTargets(call: Call, inventory: Inventory, jobs: readonly Back
     if (s.state === 'inactive') {
       const failing = writers(s).map(({ id }) => id);
       return [
-        `${where} can't be reached: ${failing.join(', ')} ${failing.length === 1 ? 'fails' : 'fail'}${s.shared ? '' : ' there'}.`,
+        `${where} can't be reached, so ${failing.length === 1 ? 'job' : 'jobs'} ${failing.join(', ')} will fail${s.shared ? '' : ' on that node'}.`,
       ];
     }
     return free.get(s) === 0 ? [`${where} is ${formatPercent(shareOf(s.used, s.total) ?? 0)} full, and ${RESERVED}.`] : [];

@@ -16,7 +16,7 @@ describe('get_firewall_rules', () => {
     expect(rules.find((r) => r['macro'] === 'SSH' && r['source'] === '')?.['state']).toBe('off');
     expect(tableOf(text, 'group_rules').some((r) => r['group'] === 'webserver' && r['state'] === 'off')).toBe(true);
     expect(tableOf(text, 'ipsets').find((r) => r['name'] === 'management')?.['entries']).toContain('!');
-    expect(recordOf(text, 'state')).toMatchObject({ enabled: 'on', policy_in: 'DROP' });
+    expect(recordOf(text, 'state')).toMatchObject({ firewall: 'on', policy_in: 'DROP' });
   });
 
   test('guest: shows its rules and only the security groups they use', async () => {

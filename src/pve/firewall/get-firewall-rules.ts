@@ -63,7 +63,7 @@ export const getFirewallRules = defineTool({
     sections: z.array(z.enum(SECTIONS)).optional(),
   },
   output: {
-    state: record({ level: text(), enabled: text(), policy_in: text(), policy_out: text(), policy_forward: text() }),
+    state: record({ level: text(), firewall: text(), policy_in: text(), policy_out: text(), policy_forward: text() }),
     rules: table(ruleColumns),
     options: entries(),
     group_rules: table({ group: text(), group_comment: text(), ...ruleColumns }, 'rules of security groups'),
@@ -105,7 +105,7 @@ export const getFirewallRules = defineTool({
     const state = stateOf(level, options.data, datacenter?.data);
     const off = rules.data?.filter((r) => !r.enabled).length ?? 0;
     return {
-      headline: `${label.charAt(0).toUpperCase()}${label.slice(1)} firewall: ${state.enabled}; ${rules.data === undefined ? "rules can't be read" : `${counted(rules.data.length, 'rule')}${off === 0 ? '' : ` (${off} off)`}`}`,
+      headline: `${label.charAt(0).toUpperCase()}${label.slice(1)} firewall: ${state.firewall}; ${rules.data === undefined ? "rules can't be read" : `${counted(rules.data.length, 'rule')}${off === 0 ? '' : ` (${off} off)`}`}`,
       sections: {
         state: { level: label, ...state },
         rules: wants('rules') ? rules.data?.map(ruleRow) : undefined,
@@ -197,7 +197,7 @@ function stateOf(level: FirewallLevel, options: FirewallOptions | undefined, dat
   const policy = options === undefined || level.scope === 'node' ? undefined : policies(level.scope, options);
   const guestOrCluster = level.scope === 'cluster' || level.scope === 'guest';
   return {
-    enabled: enabledText(level, options, datacenter),
+    firewall: enabledText(level, options, datacenter),
     policy_in: guestOrCluster ? policy?.in : undefined,
     policy_out: guestOrCluster ? policy?.out : undefined,
     policy_forward: level.scope === 'guest' ? undefined : policy?.forward,
@@ -207,7 +207,7 @@ function stateOf(level: FirewallLevel, options: FirewallOptions | undefined, dat
 /** The effect of disabling the firewall at each level. */
 const DISABLED_TEXT: Readonly<Record<FirewallLevel['scope'], string>> = {
   cluster: 'off, so no firewall rule applies anywhere',
-  node: "off, so neither its own rules nor the datacenter's protect it",
+  node: 'off, so neither node nor datacenter rules apply',
   guest: 'off, so its rules do not apply',
   vnet: 'off, so its rules do not apply',
 };

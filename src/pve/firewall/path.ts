@@ -76,7 +76,11 @@ export function tracePath(facts: PathFacts): PathResult {
   if (unplugged !== undefined) return { verdict: 'blocked', by: `${unplugged.level}: ${unplugged.by}`, levels: [unplugged] };
   if (facts.datacenterOn === false) {
     const by = 'the datacenter firewall is off, so nothing is filtered anywhere';
-    return { verdict: 'not filtered', by, levels: [single('datacenter', 'enable option', 'unfiltered', 'the firewall is off')] };
+    return {
+      verdict: 'not filtered',
+      by,
+      levels: [single('datacenter', 'firewall on/off setting', 'unfiltered', 'the firewall is off')],
+    };
   }
   const levels = [
     ...(facts.from === undefined ? [] : [guestLevel(facts.from, 'out', facts)]),
@@ -136,13 +140,13 @@ function guestRules(side: GuestSide, direction: 'in' | 'out', facts: PathFacts):
   if (direction === 'in' && side.nicFirewall === true && before?.outcome === 'drop') return before;
   const on = options === undefined ? undefined : (boolOf(options['enable']) ?? false);
   if (on === false) {
-    const off = single(level, 'enable option', 'unfiltered', "the guest's firewall is off");
+    const off = single(level, 'firewall on/off setting', 'unfiltered', "the guest's firewall is off");
     if (direction === 'out' || before === undefined) return off;
     const by = side.nicFirewall === undefined ? `${before.by}, which applies if the interface has firewall=1` : before.by;
     return { ...before, outcome: 'unknown', by: `${off.by}; ${by}`, steps: [...before.steps, ...off.steps].map(undecided) };
   }
   if (on === undefined || options === undefined)
-    return single(level, 'enable option', 'unknown', "the guest's firewall options can't be read");
+    return single(level, 'firewall on/off setting', 'unknown', "the guest's firewall options can't be read");
   if (side.nicFirewall === undefined)
     return single(level, "interface's firewall flag", 'unknown', "the guest's configuration can't be read");
   if (dhcp(options, direction, facts.packet)) return single(level, 'dhcp option', 'accept', 'the dhcp option allows DHCP');
@@ -187,8 +191,9 @@ function dhcp(options: FirewallOptions, direction: 'in' | 'out', packet: Packet)
 
 function vnetLevel(side: VnetSide, facts: PathFacts): LevelResult {
   const { label: level, options } = side;
-  if (options === undefined) return single(level, 'enable option', 'unknown', "the VNet's firewall can't be read");
-  if (boolOf(options['enable']) !== true) return single(level, 'enable option', 'unfiltered', "the VNet's firewall is off");
+  if (options === undefined) return single(level, 'firewall on/off setting', 'unknown', "the VNet's firewall can't be read");
+  if (boolOf(options['enable']) !== true)
+    return single(level, 'firewall on/off setting', 'unfiltered', "the VNet's firewall is off");
   if (side.nftables === false)
     return single(level, "node's nftables option", 'unfiltered', 'the node does not use nftables, so VNet rules do nothing');
   if (side.nftables === undefined)

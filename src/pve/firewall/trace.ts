@@ -160,7 +160,7 @@ function sideOf(
   const { firewall, names } = side;
   return {
     label: `guest ${firewall.guest.vmid}`,
-    nic: nic?.key ?? 'network',
+    nic: nic?.key ?? '(interface unknown)',
     nicFirewall: nic?.firewall,
     linkDown: nic?.linkDown ?? false,
     options: firewall.options,

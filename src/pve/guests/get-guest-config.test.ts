@@ -84,7 +84,7 @@ describe('get_guest_config', () => {
     expect(isError).toBe(false);
     expect(text).toContain("configuration can't be read");
     expect(text).toContain('needs VM.Config.Options on /vms/200');
-    expect(text).toContain('a bug in Proxmox VE');
+    expect(text).toContain('a Proxmox VE bug');
     expect(text).toMatch(/^memory: 1 GiB$/m);
   });
 

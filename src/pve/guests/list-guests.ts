@@ -159,7 +159,7 @@ function leftOutNotes(filters: Filters, listed: readonly Listed[], inventory: In
     ...(nameless === undefined ? [] : [nameless]),
     ...(others.length === 0
       ? []
-      : [`The state of ${counted(others.length, 'more guest')} is currently unknown; use status=unknown to see which.`]),
+      : [`The state of ${counted(others.length, 'more guest')} is currently unknown; use status=unknown to list them.`]),
   ];
 }
 

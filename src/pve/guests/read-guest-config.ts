@@ -63,7 +63,7 @@ export async function withPermissionHint<T>(guest: Guest, read: () => Promise<T>
       {
         hint: ENVIRONMENT_HINT,
         needs: error.needs,
-        hides: 'configuration of containers with environment variables (a bug in Proxmox VE)',
+        hides: 'container configurations that set environment variables (due to a Proxmox VE bug)',
         status: error.status,
         cause: error,
       },

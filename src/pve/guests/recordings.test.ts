@@ -46,7 +46,7 @@ describe('guest tools with responses recorded from a real API', () => {
 
   test('the auditor can read the addresses of container 200, but not its configuration', async () => {
     const { text } = await ask('readonly', 'get_guest_config', { vmid: 200 });
-    expect(text).toContain('a bug in Proxmox VE');
+    expect(text).toContain('a Proxmox VE bug');
     const network = await ask('readonly', 'get_guest_network', { vmid: 200 });
     expect(tableOf(network.text).map((a) => a['address'])).toEqual(['192.0.2.2/24', 'fd00::2/64']);
   });

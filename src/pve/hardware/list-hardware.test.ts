@@ -100,7 +100,7 @@ describe('list_hardware', () => {
     expect(text.split('\n')[0]).toBe('PCI devices could not be read; 0 visible mapping entries');
     expect(text).not.toContain('## pci');
     expect(text).toContain('Hidden: PCI devices: needs Sys.Audit or Sys.Modify on /');
-    expect(text).toContain('Hidden: pci mappings: needs Mapping.Audit on /mapping/pci');
+    expect(text).toContain('Hidden: PCI mappings: needs Mapping.Audit on /mapping/pci');
   });
 
   test('7.4 has neither mappings nor a list of mediated device types, which is not a problem', async () => {

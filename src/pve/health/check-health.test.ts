@@ -593,7 +593,7 @@ describe('5 nodes and 500 guests', () => {
     expect(answer.incomplete_checks).toEqual(
       expect.arrayContaining([
         { checks: 'G20', run: 'partly', why: 'these checks compare nodes: leave out node= and vmid=' },
-        { checks: 'F10', run: 'no', why: 'needs the rules of all guests; leave out node= and vmid=' },
+        { checks: 'F10', run: 'no', why: "needs every guest's firewall rules; leave out node= and vmid=" },
       ]),
     );
     // S07 compares thin pools with guests on the same node, so the only gap is guest 200, which this token can't read.

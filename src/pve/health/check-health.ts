@@ -243,8 +243,8 @@ function headlineOf(verdict: Verdict, minimum: Severity, soFar: boolean): string
 }
 
 /**
- * Explains why checks were only partly run, e.g. ` (90 because pve3 can't be read)`. The table omits these checks, so the headline
- * lists the nodes.
+ * Builds the part of the headline that says how many checks were incomplete because of unreachable nodes, and names those nodes.
+ * The table omits these checks.
  */
 function missingNodes({ unchecked }: Verdict, partly: ReadonlySet<Check>): string {
   const unreachable = unchecked.filter((u) => !u.whole && u.nodes.length > 0 && (u.isDown || u.kind === 'node-unreachable'));

@@ -128,11 +128,15 @@ export function audited<T>(...definition: Parameters<typeof clusterFact<T>>): Fa
 
 /** Defines a fact that is read from each online node. */
 export function nodeFact<T>(what: string, read: (call: Call, node: string) => Promise<T>, requests = 1): FactEntry<PerNode<T>> {
-  return { what, node: requests, read: (context) => askNodes(context, askedNodes(context), (node) => read(context.call, node)) };
+  return {
+    what,
+    node: requests,
+    read: (context) => askNodes(context, nodesInScope(context), (node) => read(context.call, node)),
+  };
 }
 
 /** Online nodes within the call's scope. */
-export function askedNodes({ base, node }: Scope): readonly string[] {
+export function nodesInScope({ base, node }: Scope): readonly string[] {
   return onlineNodes(base.inventory).filter((n) => node === undefined || n === node);
 }
 

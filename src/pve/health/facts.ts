@@ -29,13 +29,13 @@ import { mergeStorages, readStorageDefinitions } from '../storage/read-storage.t
 import { readLastDayTasks } from '../tasks/read-last-day-tasks.ts';
 import { readNotifications } from '../tasks/read-notifications.ts';
 import {
-  askedNodes,
   askNodes,
   audited,
   clusterFact,
   type Fact,
   type FactEntry,
   nodeFact,
+  nodesInScope,
   type Omission,
   offlineOmissions,
   omissionsOf,
@@ -94,7 +94,7 @@ export const FACTS = {
   },
   /** Nodes that report CPU, memory and root file system usage. */
   figures: known(({ inventory }, scope) => {
-    const asked = inventory.nodes.filter((n) => askedNodes(scope).includes(n.node));
+    const asked = inventory.nodes.filter((n) => nodesInScope(scope).includes(n.node));
     const withoutMetrics = asked
       .filter((n) => !n.hasMetrics)
       .map(({ node, reports }): Omission => {
@@ -181,13 +181,13 @@ export const FACTS = {
   failedRuns: {
     what: 'failed runs of backup jobs',
     node: 2,
-    nodes: (scope: Scope) => askedNodes(scope).slice(0, FEW_NODES),
+    nodes: (scope: Scope) => nodesInScope(scope).slice(0, FEW_NODES),
     from: [tasks, jobs],
     read: async (context: ReadContext) => readRuns(context, await context.once(tasks.read), await context.once(jobs.read)),
   },
   notifications: clusterFact('notification targets and matchers', 2, ({ call }) => readNotifications(call, false)),
   clocks: nodeFact('clocks', readNodeClock),
-  versions: nodeFact('package versions and kernels', readNodeVersions),
+  versions: nodeFact('installed versions', readNodeVersions),
   networks: { what: 'node network configuration', node: 1, read: readNetworks },
   metricServers: audited('metric servers', 1, async ({ call }) => complete(await readMetricServers(call))),
   clusterFirewall: audited("the datacenter's firewall", 2, async ({ call }) =>
@@ -241,7 +241,7 @@ export const FACTS = {
       const hidden = await hiddenDetails(context.call, all);
       const missing = omissionsOf(hidden).map((omission) => ({
         ...omission,
-        why: "backup sizes and verification can't be read",
+        why: "backup sizes and verification state can't be read",
       }));
       if (missing.length > 0 && all.every(({ source }) => source === 'dry-run')) return { data: undefined, omissions: missing };
       return { data: all, omissions: [...omissions, ...missing] };
@@ -290,7 +290,7 @@ function onlineOnly<T>(entry: FactEntry<T>): FactEntry<T> {
     ...entry,
     async read(context) {
       const offline = offlineOmissions(context);
-      if (askedNodes(context).length === 0) return { data: undefined, omissions: offline };
+      if (nodesInScope(context).length === 0) return { data: undefined, omissions: offline };
       const { data, omissions } = await entry.read(context);
       return { data, omissions: [...omissions, ...offline] };
     },
@@ -325,7 +325,7 @@ function completeOnly<T>(source: FactEntry<T>): FactEntry<T> {
 function poolFact<T>(what: string, plugin: string, read: (call: Call, node: string) => Promise<T>): FactEntry<PerNode<T>> {
   const nodes = (scope: Scope): readonly string[] => {
     const { inventory, storages } = scope.base;
-    const all = askedNodes(scope);
+    const all = nodesInScope(scope);
     if (scope.thorough || storages.coverage !== 'complete') return all;
     return all.filter((n) => inventory.storages.some((s) => s.node === n && s.plugin === plugin));
   };
@@ -335,7 +335,7 @@ function poolFact<T>(what: string, plugin: string, read: (call: Call, node: stri
     nodes,
     async read(context) {
       const asked = nodes(context);
-      const left = askedNodes(context).filter((n) => !asked.includes(n));
+      const left = nodesInScope(context).filter((n) => !asked.includes(n));
       const why = `skipped ${what} on nodes where no storage uses them`;
       const skipped = left.length === 0 ? [] : [{ why, nodes: left, skipped: 'asked' as const }];
       if (asked.length === 0 && left.length > 0)

@@ -1,4 +1,4 @@
-/** Facts that combine several readers or have a precondition. */
+/** Reads health check data that comes from several sources or is fetched only under certain conditions. */
 import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
@@ -25,9 +25,9 @@ import { type NodeNetwork, readNodeNetwork } from '../nodes/read-node-network.ts
 import { readSdn } from '../sdn/read-sdn.ts';
 import type { LastDayTasks } from '../tasks/read-last-day-tasks.ts';
 import {
-  askedNodes,
   askNodes,
   type Fact,
+  nodesInScope,
   type Omission,
   omissionsOf,
   type PerNode,
@@ -60,7 +60,7 @@ export interface CephFacts {
 export async function readCeph(context: ReadContext): Promise<Reading<CephFacts | 'absent' | undefined>> {
   const { call } = context;
   const { inventory, storages } = context.base;
-  const nodes = askedNodes(context);
+  const nodes = nodesInScope(context);
   // If there is no Ceph storage, query only the node serving the API, unless some storages may be hidden from the token.
   const hidden = storages.coverage !== 'complete';
   const used = hidden || inventory.storages.some((s) => s.plugin === 'rbd' || s.plugin === 'cephfs');
@@ -134,7 +134,7 @@ export async function readAccessReview({ call, base }: ReadContext): Promise<Rea
 /** The API silently omits bridges that the token can't see, so also report what may be hidden on each node. */
 export async function readNetworks(context: ReadContext): Promise<Fact<PerNode<NodeNetwork>>> {
   const hidden: Gaps[] = [];
-  const { data, omissions } = await askNodes(context, askedNodes(context), async (node) => {
+  const { data, omissions } = await askNodes(context, nodesInScope(context), async (node) => {
     const { data, ...gaps } = await readNodeNetwork(context.call, node);
     hidden.push(gaps);
     return data;
@@ -145,7 +145,7 @@ export async function readNetworks(context: ReadContext): Promise<Fact<PerNode<N
 /** Reading updates needs a privilege that auditors don't have, so a node is queried only if the token has it. */
 export async function readUpdateLists(context: ReadContext): Promise<Fact<PerNode<readonly Update[]>>> {
   const { call } = context;
-  const nodes = askedNodes(context);
+  const nodes = nodesInScope(context);
   const held = await attempt({}, () => Promise.all(nodes.map((n) => call.rights.has('Sys.Modify', `/nodes/${n}`))));
   const refused = nodes.filter((_, i) => held.data?.[i] === false);
   const asked = nodes.filter((n) => !refused.includes(n));
@@ -174,7 +174,7 @@ export async function readVmFileSystems(call: Call, { guest, config, agent }: Gu
  * nodes with a failed run in the last day.
  */
 export function nodesWithRuns(scope: Scope, day: LastDayTasks | undefined): readonly string[] {
-  const asked = askedNodes(scope);
+  const asked = nodesInScope(scope);
   if (scope.thorough || asked.length <= FEW_NODES) return asked;
   const failing = (day?.trouble ?? []).filter((t) => t.state === 'failed' && isScheduled(t)).map((t) => t.node);
   return [...new Set(failing)].slice(0, MAX_FAILING);

@@ -2,7 +2,7 @@
 import type { Call } from '../../api/call.ts';
 import { attempt } from '../../api/reading.ts';
 import { guestCoverage, type Inventory, readInventory, storageCoverage, withAges } from '../inventory/read-inventory.ts';
-import { askedNodes, type Fact, type FactEntry, type HealthBase, type ReadContext, type Scope, withSources } from './fact.ts';
+import { type Fact, type FactEntry, type HealthBase, nodesInScope, type ReadContext, type Scope, withSources } from './fact.ts';
 import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from './facts.ts';
 import { type GuestScan, scanGuests } from './read-guests.ts';
 
@@ -27,7 +27,7 @@ const BUDGET_NODES = 5;
 const BUDGET_PER_NODE = 4;
 
 /** Number of requests for one fact, not counting per-guest requests. */
-export function factCost({ audited, cluster = 0, node = 0, nodes = askedNodes }: FactEntry<unknown>, scope: Scope): number {
+export function factCost({ audited, cluster = 0, node = 0, nodes = nodesInScope }: FactEntry<unknown>, scope: Scope): number {
   return audited === true && !scope.base.seesCluster ? 0 : cluster + node * nodes(scope).length;
 }
 
@@ -51,7 +51,7 @@ export function requestsPerGuest(names: Iterable<FactName>): number {
  * deterministic.
  */
 export function planFacts(needed: ReadonlySet<FactName>, scope: Scope): readonly FactName[] {
-  const budget = BUDGET + BUDGET_PER_NODE * Math.max(0, askedNodes(scope).length - BUDGET_NODES);
+  const budget = BUDGET + BUDGET_PER_NODE * Math.max(0, nodesInScope(scope).length - BUDGET_NODES);
   const paid = new Set<FactEntry<unknown>>();
   const costOf = (entries: Iterable<FactEntry<unknown>>) => [...entries].reduce((sum, entry) => sum + factCost(entry, scope), 0);
   return FACT_NAMES.filter((name) => {

@@ -182,12 +182,12 @@ export async function readEveryFirewall(
 ): Promise<Fact<{ readonly unreachable: readonly number[] }>> {
   const { node, vmid, base, advice } = context;
   if (node !== undefined || vmid !== undefined)
-    return lacking({ why: 'needs the rules of all guests; leave out node= and vmid=', skipped: 'asked' });
+    return lacking({ why: "needs every guest's firewall rules; leave out node= and vmid=", skipped: 'asked' });
   const { cut, problemsOf } = await context.once(scanGuests);
   if (cut !== undefined) return lacking({ why: `${cut}: ${advice.everyFirewall}` });
   // `kind` is left out, because the `rules` fact already reports it.
   const unread = problemOmissions(problemsOf(rules)).map(({ why, needs }) => ({
-    why: `needs the rules of all guests; ${why}`,
+    why: `needs every guest's firewall rules; ${why}`,
     needs,
   }));
   const omissions = [...omissionsOf(base.guests), ...unread];

@@ -50,7 +50,7 @@ export function uncheckedRows(unchecked: readonly Unchecked[], checks: readonly 
     const those = checks.filter((c) => left.has(c));
     const areas = [...new Set(those.map((c) => c.area))].join(', ');
     const why = unchecked.some((u) => u.skipped === 'area')
-      ? 'area= runs more checks in one area; deep=true runs all checks, including the per-guest ones'
+      ? 'area=NAME runs more checks in one area; deep=true runs all checks, including the per-guest ones'
       : 'deep=true also runs the per-guest checks';
     rows.push({ checks: areas, nodes: undefined, run: 'partly', why });
   }

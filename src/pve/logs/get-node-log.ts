@@ -130,7 +130,7 @@ async function requireSyslog(call: Call, name: string): Promise<void> {
   if (allowed.data !== false) return;
   throw new ApiError('forbidden', `The logs of node ${name} are hidden from this token: PVEAuditor does not include them.`, {
     needs: `Sys.Syslog on /nodes/${name}`,
-    hint: 'check_token_access shows how to grant Sys.Syslog; get_task shows task logs without it.',
+    hint: 'check_token_access shows how to grant Sys.Syslog; get_task shows task logs without that privilege.',
   });
 }
 

@@ -69,7 +69,7 @@ describe('get_cluster_config', () => {
       'notification targets and matchers',
       'metric servers',
       'realm syncs',
-      'pci mappings',
+      'PCI mappings',
     ])
       expect(text).toContain(`Hidden: ${what}: needs`);
     expect(tableOf(text, 'realms').length).toBeGreaterThan(0);

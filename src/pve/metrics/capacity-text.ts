@@ -46,7 +46,7 @@ export function headlineOf(
     onNode === undefined
       ? `${online.length} of ${counted(nodes.length, 'node')} online`
       : `Node ${onNode} is ${nodes[0]?.status ?? 'unknown'}`;
-  return `${scope}: ${words.join('; ')}`;
+  return `${scope}; ${words.join('; ')}`;
 }
 
 function describeNodeLoss(online: readonly NodeOutlook[], onNode: string | undefined, visible: string): string[] {
@@ -54,8 +54,7 @@ function describeNodeLoss(online: readonly NodeOutlook[], onNode: string | undef
   const [bad, tight] = [of('does-not-fit'), of('fits-by-use')];
   const subject = `the ${visible}guests of ${onNode ?? 'any one node'}`;
   const words: string[] = [];
-  if (bad.length > 0)
-    words.push(`if ${bad.join(' or ')} fails, the other nodes won't have enough memory for its ${visible}guests`);
+  if (bad.length > 0) words.push(`the other nodes don't have enough memory to take over from ${bad.join(' or ')}`);
   if (tight.length > 0)
     words.push(`if ${tight.join(' or ')} fails, its ${visible}guests fit elsewhere only if they use no more memory than now`);
   const fatal = online.filter((n) => n.keeps === false).map((n) => n.node);
@@ -105,7 +104,7 @@ export function overviewNotes(
   const notes: string[] = [];
   if (nodes.some((n) => n.down !== undefined)) {
     notes.push(
-      'if_node_fails compares memory only (HA guests first, each with its full memory). CPU type, local disks, passthrough, affinity and ballooning are ignored. Only HA guests restart automatically.',
+      'if_node_fails compares memory only (HA guests are placed first; each guest counts at its full memory). CPU type, local disks, passthrough, affinity and ballooning are ignored. Only HA guests restart automatically.',
     );
     if (guests.coverage !== 'complete')
       notes.push('Only visible guests are counted. Hidden ones may need memory, too, so if_node_fails can be "unknown".');

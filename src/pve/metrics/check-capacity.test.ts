@@ -39,7 +39,7 @@ describe('check_capacity', () => {
     const rows = tableOf(text, 'nodes');
     expect(rows.find((r) => r['node'] === 'pve1')).toMatchObject({ if_node_fails: 'does-not-fit', quorum_if_node_fails: 'lost' });
     expect(rows.find((r) => r['node'] === 'pve3')).toMatchObject({ status: 'offline', if_node_fails: '' });
-    expect(text.split('\n')[0]).toContain("if pve1 or pve2 fails, the other nodes won't have enough memory for its guests");
+    expect(text.split('\n')[0]).toContain("the other nodes don't have enough memory to take over from pve1 or pve2");
     expect(text.split('\n')[0]).toContain('if one more node fails, quorum is lost and no guest can start');
   });
 

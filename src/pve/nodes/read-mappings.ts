@@ -29,7 +29,11 @@ export async function readMappings(call: Call): Promise<Reading<readonly Mapping
       try {
         const [{ data }, gaps] = await Promise.all([
           call.get(`/cluster/mapping/${kind}`, {}),
-          call.rights.over({ privilege: 'Mapping.Audit', under: `/mapping/${kind}`, what: `${kind} mappings` }),
+          call.rights.over({
+            privilege: 'Mapping.Audit',
+            under: `/mapping/${kind}`,
+            what: `${kind === 'dir' ? 'directory' : kind.toUpperCase()} mappings`,
+          }),
         ]);
         return { data: parseMappings(data, kind), ...gaps };
       } catch (thrown) {

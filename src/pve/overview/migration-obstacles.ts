@@ -37,9 +37,9 @@ export function findingsOf(facts: MigrationFacts): MigrationFinding[] {
   snapshotFindings(facts, config, add);
   deviceFindings(config, add);
   driveFindings(facts, config, add);
-  if (usesHostCpu(config)) add('note', 'CPU type', 'CPU type "host": live migration only to a node with the same CPU');
+  if (usesHostCpu(config)) add('note', 'CPU type', 'CPU type "host": can only be live-migrated to a node with the same CPU');
   const files = ['hookscript', 'cicustom'].filter((key) => isLocalFile(facts, config.values.get(key)));
-  if (files.length > 0) add('note', 'snippets', `${files.join(', ')} on a local storage: must exist on the target, too`);
+  if (files.length > 0) add('note', 'snippets', `${files.join(', ')} on local storage: must also exist on the target node`);
   if (config.values.has('args'))
     add('note', 'args', 'its raw QEMU arguments (args) may refer to files or devices on this node; check them yourself');
   if (config.values.has('hugepages')) add('note', 'hugepages', 'the target needs enough free hugepages');
@@ -58,7 +58,11 @@ function diskFindings(facts: MigrationFacts, config: GuestConfig, add: Add): voi
   const clones = dependencies.local.filter((d) => d.cloneOf !== undefined);
   if (clones.length > 0) {
     const bases = [...new Set(clones.map((d) => d.cloneOf))].join(', ');
-    add('blocks', 'linked clone', `${diskNames(clones)}: linked clone of ${bases}, whose local base disk isn't copied`);
+    add(
+      'blocks',
+      'linked clone',
+      `${diskNames(clones)}: linked clone of ${bases}, whose base disk is on local storage and isn't migrated`,
+    );
   }
   const copied = copiedDisks(facts, config);
   if (copied.length > 0) {

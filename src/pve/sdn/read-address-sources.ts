@@ -107,7 +107,7 @@ export interface Ipam {
 }
 
 /**
- * Reads the built-in IPAM. External IPAMs can only be listed by name.
+ * Reads the built-in IPAM. For external IPAMs, only the names are available.
  *
  * Source: GET /cluster/sdn/ipams, /cluster/sdn/ipams/pve/status (8.1+, rows filtered by SDN.Audit on zone and VNet).
  */

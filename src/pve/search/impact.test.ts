@@ -251,7 +251,7 @@ describe('a node', () => {
       "replication 105-0: replication stops, and the replica on this node can't be used",
       'replication 106-0: no effect: the job is disabled',
       'replication 108-0: no effect: the job has never succeeded',
-      'storage only: nothing on it can be used',
+      'storage only: its contents become unavailable',
       'zone z: its VNets exist only here',
     ]);
   });
@@ -395,7 +395,7 @@ describe('networks', () => {
     ]);
     expect(objects('vlan:20')).toEqual([
       'node n1: vmbr0.20: 10.2.0.1/24: loses this address',
-      'vnet office: uses this VLAN in zone campus: carries no traffic',
+      'vnet office: uses this VLAN in zone campus: stops carrying traffic',
     ]);
     expect(objects('bridge:vmbr9')).toEqual([]);
   });

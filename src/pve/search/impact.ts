@@ -65,7 +65,7 @@ function jobsOf({ jobs, target }: ImpactFacts): Dependent[] {
   return (jobs ?? []).flatMap((job): Dependent[] => {
     const hit = target.kind === 'storage' ? targetsOf(job).includes(target.id) : job.node === target.id;
     if (!hit) return [];
-    const why = target.kind === 'storage' ? 'writes backups to this storage' : 'only backs up guests on this node';
+    const why = target.kind === 'storage' ? 'writes backups to this storage' : 'restricted to this node';
     const effect = !job.enabled
       ? 'no effect: the job is disabled'
       : target.kind === 'storage'
@@ -134,7 +134,7 @@ function onlyOnNode({ storages, mappings, zones, target, inventory }: ImpactFact
         id: s.storage,
         status: s.enabled ? undefined : 'disabled',
         why: ['exists only on this node'],
-        effect: 'nothing on it can be used',
+        effect: 'its contents become unavailable',
       });
   }
   for (const id of new Set((mappings ?? []).map((m) => m.id))) {
@@ -181,7 +181,7 @@ function networkObjects(facts: ImpactFacts): Dependent[] {
           kind: 'vnet',
           id: vnet.id,
           why: [`uses this VLAN in zone ${zone.id}`],
-          effect: 'carries no traffic',
+          effect: 'stops carrying traffic',
         });
     }
   }

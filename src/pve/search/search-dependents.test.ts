@@ -56,7 +56,7 @@ describe('search_inventory depends_on', () => {
     expect(lostOf(rows, '122')).toMatch(/^stops until the node is back \(disks only on this node: scsi0 on local-lvm/);
     expect(lostOf(rows, '220')).toBe('stops until the node is back (disks only on this node: rootfs on local-lvm)');
     expect(lostOf(rows, '101-0')).toBe("replication stops, and the replica on this node can't be used");
-    expect(lostOf(rows, 'vg-fast')).toBe('nothing on it can be used');
+    expect(lostOf(rows, 'vg-fast')).toBe('its contents become unavailable');
     // pve3 is already offline, so without pve2 only one of three votes is left.
     expect(text).toContain('Without pve2 the cluster has 1 of 3 votes (2 needed): quorum is lost');
     expect(text.split('\n')[0]).toMatch(/; without it QUORUM IS LOST$/);

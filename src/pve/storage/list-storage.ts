@@ -85,7 +85,7 @@ export const listStorage = defineTool({
         ...(onRoot.length === 0 ? [] : [`Storage that shares its node's root file system and can fill it: ${placed(onRoot)}.`]),
         ...(unsure.length === 0
           ? []
-          : [`The state of ${counted(names(unsure), 'more storage')} is currently unknown; use state=unknown to see which.`]),
+          : [`The state of ${counted(names(unsure), 'more storage')} is currently unknown; use state=unknown to list them.`]),
       ],
     };
   },

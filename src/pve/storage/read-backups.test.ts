@@ -62,5 +62,7 @@ test('a failed dry run is not reported as failed pruning', async () => {
     throw new ApiError('upstream', 'error pruning backups - check log');
   });
   const { problems } = await readStorageBackups(call, { ...place, plugin: 'nfs' });
-  expect(problems.map(({ message }) => message)).toEqual(["The node couldn't list the backups; its system log says why."]);
+  expect(problems.map(({ message }) => message)).toEqual([
+    "The node couldn't list the backups; see its system log for the reason.",
+  ]);
 });

@@ -89,7 +89,7 @@ async function readDryRun(
   } catch (thrown) {
     if (!(thrown instanceof ApiError && /^error pruning backups/i.test(thrown.message))) throw thrown;
     // Replace the API's message that pruning failed, which would alarm an administrator when this was only a dry run.
-    throw new ApiError(thrown.kind, "The node couldn't list the backups; its system log says why.", {
+    throw new ApiError(thrown.kind, "The node couldn't list the backups; see its system log for the reason.", {
       status: thrown.status,
       cause: thrown,
     });

@@ -32,7 +32,7 @@ export const LONG_TASK_S = 6 * 3_600;
 
 /** Note for a guest's task list, which doesn't include multi-guest backup jobs, even failed ones. */
 export const JOBS_NAME_NO_GUEST =
-  'Backup jobs that cover several guests are not listed per guest: use list_recent_tasks type=vzdump without vmid=.';
+  "Backup tasks that cover several guests don't appear in a guest's task history: use list_recent_tasks type=vzdump without vmid=.";
 
 /** Console tasks, which run for as long as the user keeps the console open. */
 const CONSOLES: ReadonlySet<string> = new Set(['vncproxy', 'vncshell', 'spiceproxy', 'spiceshell', 'termproxy', 'vztermproxy']);

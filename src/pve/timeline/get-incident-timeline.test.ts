@@ -62,7 +62,7 @@ describe('get_incident_timeline', () => {
 
   test('for one guest, notes give its current HA state and say that the cluster log is left out', async () => {
     const { text } = await auditor.call('get_incident_timeline', { vmid: 220 }, WIDE);
-    expect(text).toMatch(/^Note: HA keeps no history. Right now: ct:220 error\.$/m);
+    expect(text).toMatch(/^Note: HA keeps no history. Current states: ct:220 error\.$/m);
     expect(text).toMatch(/^Note: .*Omit vmid= to include the cluster log/m);
     expect((await auditor.call('get_incident_timeline', { vmid: 113 }, WIDE)).text).not.toContain('ct:220');
   });
@@ -88,14 +88,14 @@ describe('get_incident_timeline', () => {
   });
 
   test('pages have no gaps or duplicates, however much time passes between them', async () => {
-    let late = 0;
-    const harness = await openHarness({ demo: logs.demo, clock: () => logs.demo.now() + late });
+    // Only the test advances the clock: a task ended two days before the cluster's start time, right on the period's boundary.
     const asked = logs.demo.now();
+    let late = 0;
+    const harness = await openHarness({ demo: logs.demo, clock: () => asked + late });
     const span = { since: new Date(asked - 2 * DAY).toISOString(), until: new Date(asked - 2 * HOUR).toISOString() };
     for (const args of [span, { since: '2d', until: '2h' }, { since: '2d' }]) {
-      late = asked - logs.demo.now();
+      late = 0;
       const all = eventsOf((await harness.call('get_incident_timeline', args, WIDE)).text);
-      late = asked - logs.demo.now();
       const pages: string[][] = [];
       let cursor: string | undefined;
       do {

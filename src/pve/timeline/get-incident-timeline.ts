@@ -114,7 +114,7 @@ function headline(events: readonly TimelineEvent[], from: number, to: number, vi
 function notesOf(data: TimelineSources, vmid: number | undefined): readonly string[] {
   const troubled = data.ha === undefined ? [] : haNow(data.ha, vmid);
   return [
-    ...(troubled.length > 0 ? [`HA keeps no history. Right now: ${troubled.slice(0, 8).join(', ')}.`] : []),
+    ...(troubled.length > 0 ? [`HA keeps no history. Current states: ${troubled.slice(0, 8).join(', ')}.`] : []),
     ...(data.moreTasks ? ['More tasks ran in this period than were read. A shorter period shows them all.'] : []),
     ...(vmid === undefined
       ? [

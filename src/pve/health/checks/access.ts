@@ -42,7 +42,7 @@ const RULES: readonly AccessCheck[] = [
     id: 'PVE-A04',
     code: 'token-never-expires',
     severity: 'warning',
-    what: "Token that isn't read-only and never expires",
+    what: 'Non-expiring token with more than read access',
     why: 'a forgotten copy keeps working indefinitely',
   },
   {
@@ -64,7 +64,7 @@ const RULES: readonly AccessCheck[] = [
     id: 'PVE-A07',
     code: 'legacy-second-factor',
     severity: 'info',
-    what: 'Second factor in the old format',
+    what: 'Second factor in legacy format',
     why: 'its secret is stored in the user list, where anyone who can list users can read it',
     command: "web interface: Datacenter, Permissions, Two Factor; pveum user modify <name> --keys '' (after setting it up again)",
   },

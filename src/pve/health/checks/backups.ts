@@ -211,7 +211,7 @@ export const backupChecks: readonly Check[] = [
     id: 'PVE-B11',
     area: 'backups',
     severity: 'warning',
-    what: 'Backup failed verification or is far too small',
+    what: 'Backup failed verification or is suspiciously small',
     why: "it can't be restored",
     command: 'ssh <node> vzdump <vmid> --storage STORAGE',
     needs: ['guests', 'backupDetails'],

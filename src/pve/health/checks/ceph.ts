@@ -42,7 +42,7 @@ export const cephChecks: readonly Check[] = [
     'PVE-E02',
     'warning',
     'OSDs down',
-    'their data has fewer copies until they are back or Ceph has rebuilt it elsewhere',
+    'redundancy is reduced until they are back or Ceph has recovered the data onto other OSDs',
     'ceph osd tree down',
     ({ status }) => {
       const { osds, osdsUp } = status;

@@ -218,7 +218,7 @@ export const guestConfigChecks: readonly Check[] = [
     id: 'PVE-G22',
     area: 'guests',
     severity: 'warning',
-    what: "Guest on a bridge that its node doesn't have",
+    what: "Guest uses a bridge that doesn't exist on its node",
     why: "the guest can't be started there",
     command: 'ssh <node> <qm> config <vmid>; pvesh get /nodes/<node>/network',
     needs: ['details', 'networks', 'sdn'],

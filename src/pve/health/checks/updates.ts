@@ -63,7 +63,7 @@ export const updateChecks: readonly Check[] = [
     area: 'updates',
     severity: 'warning',
     what: 'Subscription not valid',
-    why: "the node can't download enterprise packages without a valid one",
+    why: "the node can't use the enterprise repository without a valid subscription",
     command: 'ssh <node> pvesubscription update --force 1',
     needs: ['subscriptions'],
     judge: ({ subscriptions }) =>
