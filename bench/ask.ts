@@ -28,7 +28,10 @@ const ALL = '/cluster/resources';
 /** The server requests these paths so that the list tools can report what is hidden from the token. */
 const RIGHTS = ['/access/permissions', '/access/acl'];
 const GUEST = `/nodes/${node}/qemu/${vmid}`;
-/** Each tool call, with the bare requests that it needs. The requests in each inner list are sent in parallel. */
+/**
+ * The tool calls to time, each with the minimum API requests it needs as a baseline. The requests in each inner list are sent in
+ * parallel.
+ */
 const QUESTIONS: readonly (readonly [tool: string, args: Record<string, unknown>, floor: Rounds | undefined])[] = [
   ['list_nodes', {}, [[ALL, ...RIGHTS]]],
   ['list_guests', {}, [[ALL, ...RIGHTS]]],

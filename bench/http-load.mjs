@@ -127,7 +127,10 @@ function rowsOf(text, firstColumn) {
   });
 }
 
-/** Returns tool call generators. Each call has a check that describes any error in the answer, or returns undefined. */
+/**
+ * Returns functions that each generate a tool call and a validator for its answer. The validator returns an error message, or
+ * undefined if the answer is correct.
+ */
 function questions(cluster) {
   const byVmid = new Map(cluster.guests.map((g) => [g.vmid, g]));
   const onlineGuests = cluster.guests.filter((g) => cluster.online[g.node]);

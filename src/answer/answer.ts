@@ -6,7 +6,7 @@ import type { OutputSpec, SectionsOf, SortKey } from './spec.ts';
 export interface Answer<O extends OutputSpec = OutputSpec> {
   /** A one-line summary with counts; the renderer adds "N of M shown" if it omits rows. No full stop needed. */
   readonly headline: string;
-  /** In the order the tool declares them. Sections that weren't requested are absent. */
+  /** The answer's sections, in the order that the tool declares them. Sections that weren't requested are absent. */
   readonly sections: SectionsOf<O>;
   /** Records what data is missing and why, across all of the tool's API reads. */
   readonly gaps: Gaps;

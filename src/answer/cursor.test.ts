@@ -34,7 +34,7 @@ describe('a cursor', () => {
     const resumed = (given: object) => withCursorArgs({ cursor, ...given }, scope);
     expect(resumed({ limit: 5 })).toEqual({ cursor, limit: 5, node: 'pve1' });
     expect(resumed({ node: 'pve2' })).toEqual({ cursor, node: 'pve2' });
-    // A cursor that is made up, or belongs to another tool or token, adds no arguments.
+    // No arguments are restored from a cursor that is invalid or belongs to another tool or token.
     expect(withCursorArgs({ cursor }, { ...scope, tool: 'list_tasks' })).toEqual({ cursor });
     expect(withCursorArgs({ cursor }, { ...scope, identity: 'lab other' })).toEqual({ cursor });
     expect(withCursorArgs({ cursor: 'next page please' }, scope)).toEqual({ cursor: 'next page please' });

@@ -21,7 +21,7 @@ export interface HiddenGroup {
   readonly what: string;
   readonly privilege: string;
   readonly cluster?: string | undefined;
-  /** Sorted. */
+  /** ACL paths, in sorted order. */
   readonly paths: readonly string[];
 }
 
@@ -78,7 +78,7 @@ function wordsDiffer(a: Problem, b: Problem): boolean {
   return a.message !== b.message || a.needs !== b.needs;
 }
 
-/** Merges entries for the same hidden data on several paths. Their original order doesn't matter. */
+/** Merges entries that differ only in their ACL path. The result is sorted, so it doesn't depend on the input order. */
 export function groupHidden(hidden: readonly Hidden[]): HiddenGroup[] {
   const groups = new Map<string, { what: string; privilege: string; cluster: string | undefined; paths: Set<string> }>();
   for (const { what, privilege, path, cluster } of hidden) {
@@ -124,7 +124,7 @@ function truncatedList(names: readonly string[], max: number): string {
 
 const trimFullStop = (words: string) => words.replace(/[.\s]+$/, '');
 
-/** Whether locations must include the cluster name. Problems specify a cluster only in multi-cluster answers. */
+/** Whether the problems belong to a multi-cluster answer, in which case each location must include its cluster's name. */
 export function manyClusters(problems: readonly Problem[]): boolean {
   return problems.some((problem) => problem.where.cluster !== undefined);
 }

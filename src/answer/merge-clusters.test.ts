@@ -34,7 +34,10 @@ function sequence(seed: number): () => number {
 
 const keyOf = (row: Row): SortKey => [row.node, row.id];
 
-/** Simulates a reader that resumes after a key and stops after `most` rows or, with `byNode`, `most` nodes. */
+/**
+ * Simulates a paged read that resumes after the key `after`. `most` limits the number of rows, or the number of nodes if `byNode`
+ * is set.
+ */
 function readSome(all: readonly Row[], after: SortKey | undefined, most: number, byNode: boolean): Paged<Row> {
   const sorted = [...all].sort((a, b) => compareSortKeys(keyOf(a), keyOf(b)));
   const rest = sorted.filter((row) => after === undefined || compareSortKeys(keyOf(row), after) > 0);
@@ -47,7 +50,8 @@ function readSome(all: readonly Row[], after: SortKey | undefined, most: number,
       ...(last === undefined || rest.length <= most ? {} : { unfinished: { after: keyOf(last), why: 'time' } }),
     };
   }
-  // Stop between two nodes. The resume key is just the next node's name, so it sorts before all of that node's rows.
+  // Simulate running out of time between two nodes. The resume key is just the next node's name, so it sorts before all of that
+  // node's rows.
   const nodes = [...new Set(rest.map((row) => row.node))];
   const rows = rest.filter((row) => nodes.indexOf(row.node) < most);
   const next = nodes[most];

@@ -150,7 +150,10 @@ function ownRow(cluster: string, row: Row): Row {
   return { cluster, ...Object.fromEntries(Object.entries(row).map(([key, value]) => [ownColumn(key), value])) };
 }
 
-/** The cluster element of a merged key. The `@` prefix distinguishes it from the elements of the tool's own key. */
+/**
+ * Returns the part of a merged sort key that identifies the cluster. The `@` prefix distinguishes it from the parts supplied by the
+ * tool.
+ */
 function clusterPart(cluster: string): string {
   return `@${cluster}`;
 }
@@ -206,14 +209,16 @@ function endOf(cluster: string, { rows, key, unfinished }: Paged<Row>): { after:
 export function resumeAt(after: SortKey | undefined, cluster: string): SortKey | undefined {
   if (after === undefined) return undefined;
   const last = after.at(-1);
-  // If several rows in a cluster have the same key, a sequence number follows the cluster name.
+  // Find the cluster name in the key. It is the last element, unless a sequence number was appended to tell rows with equal keys
+  // apart.
   const at = typeof last === 'number' ? after.length - 2 : after.length - 1;
   const part = after[at];
   if (typeof part !== 'string' || !part.startsWith('@')) return after;
   const own = after.slice(0, at);
   const order = byText(clusterPart(cluster), part);
   if (order === 0) return orNone([...own, ...after.slice(at + 1)]);
-  // If this cluster sorts after the cursor's cluster, its row with the same key hasn't been shown yet.
+  // Rows with equal keys are ordered by cluster. If this cluster sorts after the one in the cursor, its rows with this key are
+  // still to be shown, so resume just before the key.
   return orNone(order < 0 ? own : justBefore(own));
 }
 

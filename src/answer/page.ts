@@ -84,7 +84,8 @@ function pageOfOrdered<R>(
   const most = Math.max(1, limit ?? rows.length);
   const keyOf = (row: R): SortKey => foldKey(paged.key(row));
   const first = after === undefined ? 0 : firstWhere(rows, (row) => compareFolded(keyOf(row), after) > 0);
-  // The cursor may point into a run of equal keys, so go back to the start of the run to number them consistently.
+  // Rows with equal keys are told apart by a sequence number. The cursor may point into such a group, so start at its first row to
+  // get the same numbers on every page.
   const last = rows[first - 1];
   const from = last === undefined ? first : firstWhere(rows, (row) => compareFolded(keyOf(row), keyOf(last)) >= 0);
   const looked = numbered(rows.slice(from, first + most).map((row) => ({ row, key: keyOf(row) })));

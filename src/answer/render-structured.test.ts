@@ -154,7 +154,7 @@ describe('the output schema', () => {
     const schema = z.toJSONSchema(outputSchema(output));
     const json = JSON.stringify(schema);
     expect(schema).toMatchObject({ type: 'object', required: ['summary', 'coverage', 'problems', 'hidden', 'redacted'] });
-    // No date patterns, integer bounds or lists of types.
+    // The schema must not contain date patterns, integer bounds or union types.
     expect(json).not.toMatch(/"pattern"|9007199254740991|"type":\[|"anyOf"/);
     expect(schema).toMatchObject({
       properties: {

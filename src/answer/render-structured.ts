@@ -1,4 +1,4 @@
-/** The structured form: typed data with the unit in each key, also serialised as JSON text. */
+/** Renders an answer as structured data, with units in the key names. The same data is also serialised as JSON text. */
 
 import type { Where } from '../api/reading.ts';
 import { cleanText, oneLine } from '../redact/plain-text.ts';
@@ -103,7 +103,8 @@ function block(
   value: (shown: number) => unknown,
   { units = sizes.length, least = 0 }: { readonly units?: number; readonly least?: number } = {},
 ): Block {
-  // `around` is the size of `"key":[],`. `more` is the size of the entry added to `shown` if the block is truncated.
+  // `around` is the length of the JSON around the items (`"key":[],`). `more` is the space reserved for the block's entry in the
+  // answer's `shown` field, in case the block is truncated.
   return { key, weight, around: key.length + 6, sizes, units, least, more: () => key.length + 30, value };
 }
 

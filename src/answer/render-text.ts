@@ -48,7 +48,7 @@ function limitsOf(options: RenderOptions): Limits {
   };
 }
 
-/** A part of the text that can be shortened: `lines` returns it with only the first `shown` units. */
+/** A part of the text that can be shortened. `lines` renders it with only its first `shown` rows or lines. */
 interface Block extends Part {
   lines(shown: number): readonly string[];
 }
@@ -56,7 +56,7 @@ interface Block extends Part {
 interface ListParts {
   readonly weight: number;
   readonly head?: readonly string[];
-  /** May omit trailing lines that could never fit in the budget. */
+  /** The lines of the list. The caller may leave out trailing lines that could never fit in the character budget. */
   readonly lines: readonly string[];
   /** Total number of lines, including any that are omitted. */
   readonly units?: number;
@@ -64,7 +64,7 @@ interface ListParts {
   readonly least?: number;
   /** Returns the truncation notice that follows the first `shown` lines. */
   readonly more?: (shown: number) => string;
-  /** Puts the lines into their final form; `wrapping` is the number of characters that this adds. */
+  /** Adds any surrounding text to the lines. `wrapping` is the number of characters added. */
   readonly wrap?: (lines: readonly string[]) => readonly string[];
   readonly wrapping?: number;
 }

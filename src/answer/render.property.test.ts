@@ -277,7 +277,7 @@ describe('following cursors', () => {
     const first = readPage(renderAnswer(output, answer([1, 3, 5, 7]), options));
     expect(first.ids).toEqual(['id-1', 'id-3']);
     const { after } = decodeCursor(first.cursor ?? '', scope);
-    // 3 is gone, 2 and 4 are new.
+    // Before the second page is fetched, row 3 is removed and rows 2 and 4 are added.
     expect(readPage(renderAnswer(output, answer([1, 2, 4, 5, 7]), { ...options, after })).ids).toEqual(['id-4', 'id-5']);
   });
 });

@@ -94,7 +94,7 @@ function tableSection(name: string, columns: Columns, data: unknown, options: Se
  * @throws ApiError `bad-argument` if a field is not in the paged table, or if fields are given but there is no paged table
  */
 export function resolveSections<O extends OutputSpec>(output: O, answer: Answer<O>, options: SectionOptions): Section[] {
-  // The compiler checked the types where the answer was created; from here on, only the form of each section matters.
+  // It is safe to drop the section types, which were checked where the answer was built. The code below relies only on `spec.form`.
   const given: ReadonlyMap<string, unknown> = new Map<string, unknown>(Object.entries(answer.sections));
   const sections: Section[] = [];
   let paged = false;

@@ -79,7 +79,7 @@ export function compareSortKeys(a: SortKey, b: SortKey): number {
 export function compareNatural(a: string, b: string): number {
   const left = a.split(/(\d+)/);
   const right = b.split(/(\d+)/);
-  // Odd positions hold digits, even ones the text in between.
+  // After the split, the numbers are at odd indices and the text between them is at even indices.
   for (let i = 0; i < Math.min(left.length, right.length); i += 1) {
     const x = left[i] ?? '';
     const y = right[i] ?? '';

@@ -54,7 +54,7 @@ export interface Digest {
   readonly trend?: number;
 }
 
-/** Summarises a series. Gaps count as time steps but not as values. */
+/** Computes summary statistics for a series. Missing values are skipped, but the remaining values keep their positions in time. */
 export function digest(values: Series): Digest {
   const points: { at: number; value: number }[] = [];
   values.forEach((value, at) => {

@@ -41,7 +41,7 @@ interface ValueOfKind {
 export type Cell = string | number | boolean | readonly string[] | null | undefined;
 
 export type Columns = Readonly<Record<string, Column>>;
-/** A row may have more properties than there are columns, so tools can return their readers' rows unchanged. */
+/** A row may have more properties than there are columns, so a tool can use the objects returned by its read functions as rows. */
 export type RowOf<C extends Columns> = { readonly [K in keyof C]?: ValueOfKind[C[K]['kind']] | null | undefined };
 
 const column =
@@ -118,7 +118,7 @@ export interface Paged<R> {
    * same number of parts.
    */
   readonly ordered?: boolean | undefined;
-  /** Set if `rows` is only a window around the page: the number of rows before and after that window. */
+  /** If `rows` is only a slice of the full list, the number of rows before and after that slice. */
   readonly beyond?: { readonly before: number; readonly behind: number } | undefined;
 }
 

@@ -9,7 +9,7 @@ const SUFFIXES: Partial<Record<Kind, string>> = {
   rate: '_bytes_per_s',
 };
 
-/** `mem` of kind bytes → `mem_bytes`. A name that already ends with the unit stays as it is. */
+/** Appends the unit to a column name unless it is already there. For example, `mem` becomes `mem_bytes`. */
 export function columnKey(name: string, kind: Kind): string {
   const suffix = SUFFIXES[kind] ?? '';
   return name.endsWith(suffix) ? name : name + suffix;

@@ -18,7 +18,7 @@ export function formatBytes(bytes: number): string {
     value /= 1024;
     unit += 1;
   }
-  // Fractions of a byte, as in average rates, are meaningless.
+  // Round to whole bytes, because averages can be fractional.
   const shown = unit === 0 ? String(Math.round(value)) : short(value);
   return `${bytes < 0 && shown !== '0' ? '-' : ''}${shown} ${BYTE_UNITS[unit]}`;
 }
@@ -109,7 +109,7 @@ export function formatList(items: readonly string[], max: number): string {
   if (items.length === 0) return '-';
   // Each item takes at least one character, so at most `max` items can be shown. Skip sanitising the rest.
   const cleaned = items.slice(0, max).map((item) => oneLine(item, max));
-  // Commas can't separate items that contain commas or are whole clauses.
+  // Use semicolons if any item contains a comma or has more than five words, because a comma-separated list would be hard to read.
   const separator = cleaned.some((item) => item.includes(',') || item.split(' ').length > 5) ? '; ' : ', ';
   const whole = cleaned.join(separator);
   if (items.length === cleaned.length && whole.length <= max) return whole;

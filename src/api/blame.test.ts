@@ -11,7 +11,10 @@ const answered = (status: number, reason = '', states: Omit<Outcome, 'received'>
   ...states,
 });
 
-/** Each row gives a request's outcome, then the expected blame for a direct request and for a relayed one. */
+/**
+ * Each row gives a request's outcome, then what should be considered at fault if the request was direct, and if it was relayed to
+ * another node.
+ */
 test.each<[string, Outcome, own: string, relayed: string]>([
   ['no connection', failed('connect'), 'entry', 'entry'],
   ['a certificate that is not trusted', failed('tls'), 'entry', 'entry'],

@@ -26,7 +26,7 @@ export type Blame = 'entry' | 'node' | 'part' | 'nobody';
 const NO_FILE_SYSTEM = /ipcc_send_rec/;
 
 /**
- * Decides who is to blame for an outcome. See blame.test.ts for a table of the rules.
+ * Determines which component, if any, caused a request to fail. See blame.test.ts for a table of the rules.
  *
  * @param relayed whether the entry node relays the request to another node
  */

@@ -29,11 +29,14 @@ export interface Breaker {
    * @returns name of the unresponsive dependency that this request probes, if any
    */
   check(on: Dependencies): string | undefined;
-  /** Marks a dependency as unresponsive; `entry` means all entry nodes. */
+  /** Marks one of the request's dependencies as unresponsive. If `silent` is `entry`, all entry nodes are marked. */
   trip(on: Dependencies, silent: Exclude<Blame, 'nobody'>): void;
   /** Records that all of the request's dependencies responded. */
   reset(on: Dependencies): void;
-  /** Call after an inconclusive probe, so that the next request can probe instead. */
+  /**
+   * Call this if a probe (a trial request to a dependency marked as unresponsive) was inconclusive, so that the next request is let
+   * through as a new probe.
+   */
   releaseProbe(on: Dependencies): void;
 }
 
@@ -111,7 +114,7 @@ export function createBreaker(now: () => number): Breaker {
           broken,
         });
       }
-      // This request is the probe. Other requests keep failing fast until it completes.
+      // Let this request through to test whether the target has recovered. Other requests keep failing fast until it completes.
       for (const { silence: entry } of affected) {
         entry.until = t + SILENCE_MS;
         entry.probing = true;

@@ -2,7 +2,7 @@
 export interface Broken {
   /** The node that can't be queried because of the outage. */
   readonly node?: string | undefined;
-  /** A clause, such as `pve2 is not responding`. */
+  /** Describes the outage in a form that can be embedded in a sentence, such as `pve2 is not responding`. */
   readonly what: string;
   /** The suggested next step. */
   readonly next: string;

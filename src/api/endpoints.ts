@@ -320,7 +320,7 @@ export const endpoints = {
   },
   '/nodes/{node}/qemu/{vmid}/cloudinit': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'proxied' },
   '/nodes/{node}/qemu/{vmid}/cloudinit/dump': {
-    // The other types, `user` and `meta`, contain the password and keys.
+    // Only the `network` dump is allowed. The others (`user` and `meta`) could expose the password and SSH keys.
     query: { type: ['network'] },
     needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
     cost: 'proxied',

@@ -18,7 +18,7 @@ interface Manner {
 /** Request timeout. The timeouts for checking an unresponsive node are derived from it. */
 const TIMEOUT_MS = 100;
 
-// Use fake timers. With real ones on a busy machine, a request can time out before the check for an unresponsive node does.
+// With real timers on a busy machine, a request can time out before its node has been identified as unresponsive.
 beforeEach(() => void vi.useFakeTimers().setTimerTickMode('nextTimerAsync'));
 afterEach(() => void vi.useRealTimers());
 

@@ -36,7 +36,8 @@ export async function fanOut<K, T>(
       } catch (thrown) {
         const { kind } = toApiError(thrown);
         if (kind === 'cancelled') throw thrown;
-        // The read has the same deadline, so its timeout may fire just before ours.
+        // The request shares the call's deadline and may time out just before it. Treat that as running out of time, not as a
+        // failure.
         if (kind === 'timeout' && call.remaining() <= EARLY_MS) return { item, state: 'late' as const };
         return { item, state: 'failed' as const, thrown };
       } finally {
@@ -69,7 +70,10 @@ export function eachNode<T>(
   );
 }
 
-/** Items come from the API's own lists, so an invalid name among them isn't the caller's mistake. */
+/**
+ * Converts a `bad-argument` error to `malformed-answer`. The items being read were listed by the API, so an invalid name is the
+ * API's fault, not the caller's.
+ */
 function asReadError(thrown: unknown): unknown {
   const error = toApiError(thrown);
   return error.kind === 'bad-argument' ? new ApiError('malformed-answer', error.message, { cause: error }) : error;

@@ -8,7 +8,7 @@ import { ApiError } from './errors.ts';
 import { pinError, tlsOptions } from './tls.ts';
 import { timeoutError, transportError } from './transport-error.ts';
 
-/** Far larger than any response this program expects. */
+/** Maximum size of an API response, set far higher than any expected response. */
 export const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
 
 /** An HTTP response with its body as text. Older releases put the error message in the reason phrase. */
@@ -43,7 +43,7 @@ export interface AbortableRequestOptions extends RequestOptions {
 }
 
 export interface Connections {
-  /** The agent that provides connections for this URL. */
+  /** Returns the HTTP or HTTPS agent to use for this URL. */
   agentFor(url: string): PlainAgent;
   close(): void;
 }

@@ -9,7 +9,8 @@ const PER_CLUSTER = 8;
 /** Maximum concurrent requests to a node that hasn't responded yet, so that a few dead nodes can't take all the slots. */
 const PER_COLD_NODE = 2;
 /**
- * Maximum concurrent requests with unverified tokens. At least one of the entry node's slots is always left for verified tokens.
+ * Maximum number of concurrent requests with tokens that the API hasn't accepted yet. The limit leaves room on the entry node for
+ * at least one request with a verified token.
  */
 const MAX_UNVERIFIED = 2;
 const MAX_LANES = 1_000;

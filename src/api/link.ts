@@ -15,7 +15,7 @@ const CONNECT_MS = { several: 4_000, only: 12_000 };
 const FAIR_WAIT_MS = 8_000;
 /** Only failures that take longer than this many milliseconds are recorded. Fast failures are cheap to repeat. */
 const SLOW_MS = 1_500;
-/** How long a call waits when probing an unresponsive dependency, in milliseconds. */
+/** How long a call waits to see whether an unresponsive node or component has recovered, in milliseconds. */
 const PROBE_MS = 1_000;
 
 export interface WireRequest extends ApiRequest {
@@ -74,13 +74,16 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
     });
   }
 
-  /** Sends the request and records any unresponsive dependency. Fast failures are cheap, so they aren't recorded. */
+  /**
+   * Sends the request and trips the circuit breaker for any node or component that doesn't respond. Fast failures don't trip it,
+   * because repeating them costs little time.
+   */
   async function sendAndTrackFailures(request: WireRequest, on: Dependencies): Promise<EntryNodeAnswer> {
     const started = performance.now();
     const waited = (): number => performance.now() - started;
     const { blame, answer } = await entryNodes.ask(request).catch((thrown: unknown) => {
-      // The call ended before the response arrived. After a long wait, a dead node would already have been detected, so only this
-      // component is marked unresponsive.
+      // The tool call ended before the response arrived. If the wait was long, mark only the queried component (such as a storage)
+      // as unresponsive: if the whole node were down, that would have been detected by now.
       breaker.releaseProbe(on);
       if (waited() >= fairWaitMs) breaker.trip(on, 'part');
       throw thrown;

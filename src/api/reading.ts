@@ -119,7 +119,9 @@ export function gapFrom(thrown: unknown, where: Where): Gaps {
   return { problems: [problemFrom(error, where)], coverage: 'partial', hidden: [] };
 }
 
-/** Runs a read that must not fail the whole call. On failure, returns a gap and no data. */
+/**
+ * Runs a read without letting its failure abort the tool call. On failure, `data` is undefined and the result says what is missing.
+ */
 export async function attempt<T>(where: Where, read: () => Promise<T>): Promise<Reading<T | undefined>> {
   try {
     return complete(await read());
@@ -177,7 +179,7 @@ export function deniedAsHidden(gaps: Gaps, what?: string): Gaps {
   const problems: Problem[] = [];
   const hidden: Hidden[] = [...gaps.hidden];
   for (const problem of gaps.problems) {
-    // `Sys.Audit on /`, or with alternatives: `VM.Audit or VM.Backup on /vms/100`.
+    // Splits a requirement such as `Sys.Audit on /` or `VM.Audit or VM.Backup on /vms/100` into privileges and path.
     const match = problem.kind === 'forbidden' ? /^(.+) on (\/\S*)$/.exec(problem.needs ?? '') : null;
     if (match === null) problems.push(problem);
     else

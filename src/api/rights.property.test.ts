@@ -106,6 +106,6 @@ test('a list with hidden objects is never reported as complete, whatever the ACL
       expect(closed, `seed ${seed}: ${privilege} under ${under} with ${JSON.stringify(world.acl)}`).toEqual([]);
     }
   }
-  // Guard against a vacuous pass, in which coverage is never reported as complete.
+  // Make sure that the test doesn't pass merely because coverage is never reported as complete.
   expect(complete).toBeGreaterThan(3_000);
 });

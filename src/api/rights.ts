@@ -230,7 +230,8 @@ function isBelow(path: string, above: string): boolean {
  */
 function canRevoke({ path, role, propagate }: AclRow, under: string, inherited: boolean): boolean {
   if (isBelow(path, under)) return true;
-  // A pool's roles are added to those of its members, but NoAccess on the pool (or on all pools) hides the members.
+  // A role on a pool normally only adds privileges on its members. The exception is NoAccess on the pool (or on all pools), which
+  // hides them.
   if ((under === '/vms' || under === '/storage') && (path === '/pool' || isBelow(path, '/pool'))) return role === 'NoAccess';
   return !inherited && propagate && path !== '/' && (path === under || isBelow(under, path));
 }

@@ -66,7 +66,7 @@ describe('callers that share a request', () => {
     expect(server.asked).toEqual([]);
   });
 
-  // A read that outlives its call would take slots from the next call.
+  // Requests sent after a tool call has ended would use up concurrency slots that the next call needs.
   test.each([200, 2_000, 20_000])('a call with a %i ms budget sends nothing after its read deadline', async (budgetMs) => {
     let clock = 1_000_000;
     const { server, session } = await sessionAt(

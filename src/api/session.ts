@@ -37,7 +37,7 @@ const TTL_MS: Partial<Record<EndpointPath, number>> = {
   '/nodes/{node}/apt/versions': 60_000,
 };
 const CACHE_BYTES = 48 * 1024 * 1024;
-/** How long to wait before resending a request that was denied for a missing privilege, in milliseconds. */
+/** How long a 403 response is cached, in milliseconds. */
 const DENIED_MS = 2_000;
 /** How long the cluster is assumed to be quorate after the entry node reports a majority of nodes online, in milliseconds. */
 const VISIBILITY_TTL_MS = 10_000;
@@ -59,7 +59,7 @@ export interface ApiResponse {
   readonly at: number;
 }
 
-/** What a session needs from a call: cancellation, deadline and accounting. */
+/** What a session needs from a tool call: an abort signal, a deadline and a callback for counting requests. */
 export interface Caller {
   readonly signal: AbortSignal;
   readonly deadline: number;
@@ -76,7 +76,7 @@ type Params = Readonly<Record<string, string | number>>;
  */
 export interface Session {
   readonly cluster: string;
-  /** `user@realm!token` */
+  /** The API token ID: `user@realm!token`. */
   readonly identity: string;
   /** Short hash of cluster, token id and secret. */
   readonly key: string;
@@ -109,7 +109,7 @@ interface Flight {
   waiting: number;
 }
 
-/** Returns a session key that is unique to the identity. */
+/** Derives a session key by hashing the cluster name, token ID and secret. */
 export function sessionKey(cluster: string, tokenId: string, secret: string): string {
   return createHash('sha256')
     .update(JSON.stringify([cluster, tokenId, secret]))
@@ -129,7 +129,7 @@ export function createSession(
 ): Session {
   const authorization = `PVEAPIToken=${tokenId}=${secret}`;
   const flights = new Map<string, Flight>();
-  // Evict entries as soon as they expire, not on next use, so that hundreds of idle identities don't each keep an inventory.
+  // Evict entries as soon as they expire. Otherwise hundreds of idle sessions could each keep a cluster inventory in memory.
   const cache = new LRUCache<string, ApiResponse>({
     max: 2_000,
     maxSize: CACHE_BYTES,

@@ -1,10 +1,11 @@
 import { ApiError } from './errors.ts';
 
 /**
- * - `connect`: no connection; nothing was sent
+ * How a request failed.
+ * - `connect`: the connection couldn't be established; nothing was sent
  * - `tls`: the server can't be trusted; nothing was sent
- * - `lost`: the connection dropped while waiting
- * - `timeout`: connected, but no response in time
+ * - `lost`: the connection dropped while waiting for the response
+ * - `timeout`: connected, but no response arrived in time
  */
 export type Phase = 'connect' | 'tls' | 'lost' | 'timeout';
 

@@ -8,7 +8,10 @@ export function nodeVisibility(resources: string): number {
   return nodes === 0 ? 1 : count('"status":"online"') / nodes;
 }
 
-/** A cluster partition with half the nodes or fewer may not have quorum. */
+/**
+ * Whether more than half the nodes are online, given the fraction that an entry node reports as online. If not, that node may lack
+ * quorum.
+ */
 export function isMajority(visibility: number): boolean {
   return visibility > 0.5;
 }

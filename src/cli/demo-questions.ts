@@ -74,7 +74,7 @@ export const QUESTIONS: readonly Question[] = [
   },
 ];
 
-/** Returns the first approach whose tools are all enabled, if any. */
+/** Returns the first way of answering a demo question that uses only enabled tools, if there is one. */
 export function approachFor(question: Question, offered: ReadonlySet<string>): Approach | undefined {
   return question.approaches.find(
     (approach) => offered.has(approach.tool) && (approach.after === undefined || offered.has(approach.after.tool)),

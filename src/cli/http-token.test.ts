@@ -39,7 +39,7 @@ describe('http-token', () => {
     ['a', { toolsets: 'gusts' }, /toolset/],
     ['a', { clusters: 'a,,b' }, /empty entry/],
     ['a', { expires: 'soon' }, /--expires/],
-    // JavaScript's own parser accepts both, and reads `5` as a date in 2001.
+    // `Date.parse` would accept the next two values; it reads `5` as a date in 2001.
     ['a', { expires: '5' }, /--expires/],
     ['a', { expires: '01.02.2027' }, /--expires/],
   ])('rejects the name %j with the flags %j', (name, flags, words) => {

@@ -62,7 +62,7 @@ export async function inspectTls(url: string, tls: TlsSettings, timeoutMs = TIME
       failed(error.message);
       socket.destroy();
     });
-    // A no-op if there is already a result. Otherwise the server closed the connection without giving a reason.
+    // Handles a server that closes the connection without an error. Has no effect if the promise has already been resolved.
     socket.once('close', () => {
       clearTimeout(timer);
       failed('the server closed the connection');

@@ -114,7 +114,8 @@ function checkThresholds(thresholds: Readonly<Record<string, number>>, problems:
     const set = [warning, critical].find((name) => Object.hasOwn(thresholds, name));
     if (set === undefined) continue;
     const gap = (at: (name: ThresholdName) => number): number => at(critical) - at(warning);
-    // Some thresholds are upper limits and others are lower limits, so infer the expected order from the defaults.
+    // Whether the critical threshold should be above or below the warning threshold depends on the metric, so take the order from
+    // the defaults.
     if (Math.sign(gap((name) => HEALTH_THRESHOLDS[name].default)) === -Math.sign(gap((name) => thresholdOf(thresholds, name)))) {
       problems.add(jsonPath(['health', 'thresholds', set]), {
         what: `leaves ${warning} (${thresholdOf(thresholds, warning)}) more severe than ${critical} (${thresholdOf(thresholds, critical)})`,

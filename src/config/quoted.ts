@@ -1,4 +1,7 @@
-/** Short words that are safe to quote in messages: long enough for any setting, too short for a token secret. */
+/**
+ * Matches values that are safe to quote in error messages. The length limit allows ordinary setting values but rules out a token
+ * secret.
+ */
 const SHOWABLE = /^[A-Za-z0-9][A-Za-z0-9 ._-]{0,23}$/;
 /** Eight or more hex digits in a row may be part of a token secret. */
 const HEX_RUN = /[0-9a-f]{8}/i;

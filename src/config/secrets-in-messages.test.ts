@@ -32,7 +32,7 @@ const CANARY = /c0ffee|5ec2e7|4abc-?8def/i;
 
 test.each(VARIABLES)('a secret pasted into %s never appears in a message', async (name) => {
   for (const paste of PASTES) {
-    // An unknown output format makes every case fail, even where the pasted secret alone would be accepted.
+    // The invalid PROXMOX_OUTPUT guarantees an error message to inspect, even if the secret is a valid value for this variable.
     const env = { ...VALID_ENV, PROXMOX_OUTPUT: 'xml', [name]: paste };
     expect(everything(await failure({ env })), paste).not.toMatch(CANARY);
     const { PROXMOX_TOKEN_SECRET: _, ...rest } = env;

@@ -45,7 +45,7 @@ export interface HealthIgnore {
   readonly id: string;
   /** The node, guest or storage that the rule applies to. If absent, it applies everywhere. */
   readonly on?: string;
-  /** The reason, shown in answers. */
+  /** Why the finding is ignored. Shown in answers. */
   readonly reason: string;
 }
 

@@ -33,7 +33,9 @@ export interface SourceOptions {
   readonly flags: ConfigFlags;
   readonly readFile: ReadFile;
   readonly cwd: string;
-  /** False if the clusters come from elsewhere; connection variables are then ignored. */
+  /**
+   * Whether to read the connection variables (URL, token and so on). False if the caller supplies the cluster settings directly.
+   */
   readonly connection: boolean;
 }
 

@@ -41,8 +41,8 @@ export async function failure(options: LoadOptions): Promise<ConfigErrors> {
 }
 
 /**
- * Generates a CA, a server certificate signed by it, and a self-signed certificate. They are created on each run, so that they
- * never expire.
+ * Generates a CA, a server certificate signed by it, and a self-signed certificate. They are created on each run, because
+ * checked-in certificates would eventually expire.
  */
 export async function makeCertificates(): Promise<{ ca: string; leaf: string; selfSigned: string; key: string }> {
   const ca = await generate([{ name: 'commonName', value: 'Test CA' }], {

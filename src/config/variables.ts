@@ -1,6 +1,9 @@
 import { closest } from './suggest.ts';
 
-/** The variables that specify the cluster and the token. They always come from a single source. */
+/**
+ * The variables that specify the cluster and the token. They all come from either the environment or a settings file, never a mix
+ * of the two.
+ */
 export const CONNECTION_VARIABLES = [
   'PROXMOX_URL',
   'PROXMOX_TOKEN_ID',

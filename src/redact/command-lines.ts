@@ -25,7 +25,7 @@ const PROGRAMS: readonly (readonly [string, string])[] = [
   ['net', '(?:use (?:[A-Z]: )?\\\\\\\\\\S+|user [\\w.-]+) (?!/)'],
 ];
 
-/** The rest of one command, including quoted text, up to the next command. */
+/** Matches the remainder of a shell command, up to a newline or an unquoted `|`, `;` or `&`. */
 const ONE_COMMAND = '(?:"[^"\\n]*"|\'[^\'\\n]*\'|[^\\n|;&"\']){0,2000}';
 
 const COMMANDS = PROGRAMS.map(([program, lead]) => ({

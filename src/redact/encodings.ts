@@ -7,7 +7,7 @@ export function decodeUtf8(bytes: Uint8Array): string | undefined {
   try {
     return strictUtf8.decode(bytes);
   } catch {
-    return undefined; // Expected for binary data.
+    return undefined; // Not valid UTF-8, which is normal for binary data.
   }
 }
 

@@ -111,7 +111,7 @@ function lxcPair(pair: unknown, hide: Hide): unknown {
   return next === text ? pair : [key, next, ...rest];
 }
 
-/** `sshkeys`: a list of `{type, fingerprint, comment}` instead of the percent-encoded public keys. */
+/** `sshkeys`: replaces the percent-encoded public keys with a list of `{type, fingerprint, comment}`. */
 export const sshKeys: FieldRule = (value, hide) => {
   if (Array.isArray(value)) {
     return value.flatMap((item: unknown) => (typeof item === 'string' ? sshKeys(item, hide) : [hideAll(item, hide)]));

@@ -4,7 +4,7 @@ import { REDACTED } from './marker.ts';
 
 const words = (...lines: readonly string[]): ReadonlySet<string> => new Set(lines.join(' ').split(' '));
 
-/** Words that appear in place of a secret: states, rotation intervals, login methods and storage locations. */
+/** Words that describe a secret without revealing it: its status, how often it is rotated, the login method or where it is kept. */
 const STATES = words(
   '0 1 true false yes no on off none null nil undefined empty unset set unknown missing required optional invalid wrong incorrect bad expired',
   'mismatch denied failed failure success ok enabled disabled changed unchanged updated reset rotated removed deleted revoked hidden masked redacted',
@@ -13,7 +13,10 @@ const STATES = words(
   'keepass keepassxc bitwarden vaultwarden 1password lastpass passbolt vault wiki tresor ansible',
 );
 
-/** First words of a sentence about a secret: `in the vault`, `siehe Wiki`, `voir le coffre`. None of them is a password. */
+/**
+ * Words that start a remark about a password rather than the password itself, as in `in the vault`, `siehe Wiki` or `voir le
+ * coffre`.
+ */
 const SENTENCE_WORDS = words(
   'see is are was were has have be been must should will would may can cannot not no only same as in at on of or and by to for from via per',
   'with without the this that it use uses using ask kept stored set managed handled rotated typed changed expire expires required needed entered',

@@ -23,7 +23,7 @@ const KNOWN_ACCOUNT =
 
 const LOGIN = new RegExp(LOGIN_LABEL, 'i');
 const NAMES = new RegExp(`${SECRET_LABEL}|${LOGIN_LABEL}`, 'i');
-/** Allows a few words between the login label and the account. */
+/** Matches a login label that precedes an account name, allowing a few extra words before the `:` or `=`. */
 const LOGIN_BEFORE = new RegExp(`${LOGIN_LABEL}[\\w .()-]{0,40}[:=][\\s"'\`*_(]*$`, 'i');
 
 /** Default passwords of devices and images. */

@@ -72,9 +72,9 @@ function isHarmlessFor(name: string, value: string, restOfLine: string): boolean
   // The password is already hidden: `credentials: admin / [redacted]`.
   if (/^cred/i.test(name) && restOfLine.includes(REDACTED)) return true;
   if (/token$/i.test(name) && TOKEN_ID.test(value)) return true;
-  // A PIN begins with at least four digits, unlike `version pin: 2.x`.
+  // Treat the value as a PIN only if it starts with at least four digits, so that `version pin: 2.x` isn't redacted.
   if (/^pin/i.test(name)) return !/^\d{4,}/.test(value);
-  // Counters: `pass: 12, fail: 3`, `token=5`.
+  // A small number after one of these names is a count, not a secret: `pass: 12, fail: 3`, `token=5`.
   return /^(?:pass|token|pw)$/i.test(name) && /^\d{1,3}[.,;)]*$/.test(value);
 }
 

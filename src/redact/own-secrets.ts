@@ -1,8 +1,8 @@
 import { Buffer } from 'node:buffer';
 
-/** Shorter secrets would match parts of ordinary words. */
+/** Minimum length of a secret to search for in plain text. Anything shorter would match parts of ordinary words. */
 const MIN_PLAIN_LENGTH = 4;
-/** Hex and base64 forms of shorter secrets would match by chance. */
+/** Minimum secret length for matching hex and base64 encodings. Shorter secrets would cause false positives. */
 const MIN_ENCODED_LENGTH = 8;
 
 const UUID = /^[0-9a-f]{8}-(?:[0-9a-f]{4}-){3}[0-9a-f]{12}$/i;

@@ -96,7 +96,7 @@ describe('repairMojibake', () => {
     '日本語',
     'Â',
     '10 Â',
-    `${'Ã¼'} and –`, // `–` isn't a single byte, so the text as a whole wasn't encoded twice
+    `${'Ã¼'} and –`, // `–` is outside Latin-1, so this string can't be double-encoded UTF-8
     `${'Ã¼'} and ü`, // its bytes aren't valid UTF-8
   ])('leaves %j alone', (text) => {
     expect(repairMojibake(text)).toBe(text);

@@ -5,8 +5,9 @@ import { decodeUtf8 } from './encodings.ts';
 const PLAIN = /^[\x20-\x7e]*$/;
 
 /**
- * Terminal escape sequences: CSI; OSC, DCS and similar ones with their content, if it is terminated; two-character escapes.
- * One-byte forms (0x9b) aren't matched, because double-encoded text is full of these bytes; they are removed as control characters.
+ * Matches terminal escape sequences: CSI sequences, terminated control strings (OSC, DCS and so on) including their content, and
+ * two-character escapes. The 8-bit forms, such as 0x9b, aren't matched, because these bytes are common in double-encoded UTF-8.
+ * They are removed as control characters instead.
  */
 const TERMINAL = /\x1b\[[0-?]{0,64}[ -/]{0,8}[@-~]?|\x1b[\]PX^_][^\x07\x1b\n]{0,4096}(?:\x07|\x1b\\)|\x1b[ -/]{0,4}[0-~]?/g;
 
@@ -17,8 +18,8 @@ const TERMINAL = /\x1b\[[0-?]{0,64}[ -/]{0,8}[@-~]?|\x1b[\]PX^_][^\x07\x1b\n]{0,
 const INVISIBLE = /(?![\ufe0e\ufe0f])\p{Default_Ignorable_Code_Point}|[\ufff9-\ufffb]/gu;
 
 /**
- * The text and emoji variation selectors are meaningless unless they follow an emoji, and inside `password` they would stop the
- * label from matching.
+ * Matches text and emoji variation selectors that don't follow an emoji. Placed inside a word such as `password`, one would stop
+ * the redaction patterns from matching.
  */
 const STRAY_SELECTOR = /(?<!\p{Extended_Pictographic})[\ufe0e\ufe0f]/gu;
 

@@ -5,7 +5,10 @@ import { createScrubber } from './scrub-text.ts';
 /** The made-up secret that all cases below use. */
 const C = 'CANARY-q7Xv9Lw2';
 const base64 = (text: string) => Buffer.from(text, 'utf8').toString('base64');
-/** The secret as text, percent-encoded, and in base64 at each alignment (without characters that also encode its neighbours). */
+/**
+ * The secret in plain text, percent-encoded, and in base64 at each of the three byte offsets. The base64 forms are trimmed to drop
+ * the characters that depend on the surrounding bytes.
+ */
 const FORMS = [C, encodeURIComponent(C), base64(C).slice(0, 18), base64(`x${C}`).slice(2, 20), base64(`xx${C}`).slice(4, 20)];
 
 function redact(template: string, data: unknown, extra: Record<string, unknown> = {}) {

@@ -55,9 +55,9 @@ const FREE_TEXT_FIELDS: ReadonlySet<string> = new Set(
   ).split(' '),
 );
 
-/** If a row is a setting, one of these fields holds its name. */
+/** Fields that can hold a setting's name in rows such as `{key: NAME, value}`. */
 const ROW_NAMES = ['key', 'name', 'option', 'Key', 'Name', 'field', 'parameter', 'property'] as const;
-/** If a row is a setting, these fields hold its current, new or default value. */
+/** In a row that describes a setting, such as `{key, value}`, these fields hold the current, new or default value. */
 const ROW_VALUES: ReadonlySet<string> = new Set([
   'value',
   'pending',
@@ -75,7 +75,10 @@ type FieldKind = 'secret' | 'safe' | 'free' | 'plain';
 
 type JsonObject = Record<string, unknown>;
 
-/** Whether the text could be an identifier rather than a URL or a whole file. Anything else is scanned even in a safe field. */
+/**
+ * Whether the text looks like an identifier rather than a URL or a file's contents. If it doesn't, it is scanned for secrets even
+ * in a field that is considered safe.
+ */
 function isShortName(text: string): boolean {
   return text.length < 12 || (text.length <= 256 && !text.includes('://'));
 }
@@ -250,8 +253,9 @@ class Redaction {
   }
 
   /**
-   * For a `{key: NAME, value: ...}` row, returns the setting's name if it determines how the value is redacted. `place` is the
-   * label to report in `where`. It is undefined if the name field is itself secret at this endpoint, like a DNS plugin's `key`.
+   * For a `{key: NAME, value: ...}` row, returns the setting's name if that name determines how the value is redacted. `place` is
+   * the name to report as the location of the redaction. It is undefined if the field holding the name is itself secret at this
+   * endpoint, like a DNS plugin's `key`.
    */
   #settingOf(row: JsonObject): { name: string; place: string | undefined } | undefined {
     let hasValue = false;
@@ -311,7 +315,8 @@ class Redaction {
   }
 
   /**
-   * Walks an object whose keys are data, such as validation messages by parameter (`{password: "too short"}`) or tokens by name.
+   * Walks an object whose keys are arbitrary names rather than fixed fields, such as validation errors keyed by parameter
+   * (`{password: "too short"}`) or tokens keyed by name.
    */
   #walkNamed(object: JsonObject, depth: number): unknown {
     return mapped(object, (value) => this.walk(value, 'free', depth + 1));

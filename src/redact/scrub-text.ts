@@ -17,7 +17,7 @@ export interface Scrubber {
   value(value: unknown): { value: unknown; redacted: number };
 }
 
-/** Our own JSON is shallow. Anything deeper is hidden without being read. */
+/** Maximum nesting depth, far more than our own JSON needs. Objects nested more deeply are redacted entirely. */
 const MAX_DEPTH = 100;
 
 /**
@@ -84,8 +84,8 @@ export function createScrubber(secrets: readonly string[]): Scrubber {
 }
 
 /**
- * Credentials in a recognisable vendor format. Only applied to upstream text, because our own output may contain `sk-` and the
- * like.
+ * Credentials in a recognisable vendor format. Only applied to text from the cluster, because our own output may contain harmless
+ * text with a prefix such as `sk-`.
  */
 const VENDOR_IDS = new RegExp(
   [
@@ -120,8 +120,8 @@ const VENDOR_IDS = new RegExp(
 const SUBSCRIPTION_KEY = /\b(p(?:ve|bs|mg)\d?[a-z]-)[0-9a-f]{10}\b/gi;
 
 /**
- * `Authorization: Bearer x`, `Proxy-Authorization=Basic x`. Without a known scheme, the value only matches if it isn't a plain
- * word.
+ * Matches authorisation headers such as `Authorization: Bearer x` or `Proxy-Authorization=Basic x`. If there is no recognised
+ * scheme, values made up only of letters are ignored.
  */
 const AUTHORIZATION =
   /(authorization["']? ?[:=] ?["']?)(Digest [^\n"]+|(?:Bearer|Basic|Token|Negotiate|NTLM|ApiKey|Key|AWS4-HMAC-SHA256|GenieKey|Splunk|PVEAPIToken) [^\s"',;]+|(?=[a-z]*[^a-z\s"',;])[^\s"',;]{6,})/gi;

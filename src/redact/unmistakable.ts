@@ -2,8 +2,8 @@ import { applyScrubbers, hideMatches, hideSpans, type Span } from './hide.ts';
 import type { Scrubbed } from './marker.ts';
 
 /**
- * Patterns for secrets recognisable by their form alone. They are also applied to our own finished answers, so they must never
- * match ordinary words.
+ * Patterns for secrets that can be recognised by their format alone. They are also run over the final text of tool answers, so they
+ * must never match ordinary words.
  */
 
 const PEM_BEGIN = /-----BEGIN [A-Z0-9 ]{0,40}PRIVATE KEY(?: BLOCK)?-----/g;

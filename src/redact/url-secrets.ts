@@ -52,7 +52,7 @@ export function scrubUrls(text: string): Scrubbed {
     const [info = '@'] = USER_INFO.exec(tail) ?? [];
     const isBareUser = !/[:%]/.test(info) && !/^https?:/i.test(scheme);
     if (info !== '@' && info !== `${REDACTED}@` && !isBareUser) {
-      // If the password contains an `@`, the step above hid part of it and has already counted it.
+      // If the password contains an `@`, the previous step has already redacted part of it, so don't count it twice.
       if (!info.startsWith(REDACTED)) redacted += 1;
       prefix = `${REDACTED}@`;
       tail = tail.slice(info.length);

@@ -6,7 +6,7 @@
 const WORKING_DIRECTORY =
   /(?<![^\s"'`(]|\S;\s{1,4})PWD=(["']?)(?:\/[\w.@+/-]*|~(?:\/[\w.@+/-]*)?)\1(?=["'`)\]]*[.,:]?(?:["'\s]|$))/y;
 
-/** Whether the name at this position is the working directory variable rather than a password label. */
+/** Whether the text at this position is the shell's working directory (`PWD=/some/path`) rather than a password. */
 export function isWorkingDirectory(text: string, at: number): boolean {
   WORKING_DIRECTORY.lastIndex = at;
   return WORKING_DIRECTORY.test(text);

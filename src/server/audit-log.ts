@@ -35,7 +35,7 @@ export interface AuditLog {
 
 /** Maximum length of each string in the log. */
 const MAX_TEXT = 200;
-/** Text beyond this length isn't searched for secrets, so it is left out. */
+/** Maximum number of characters per string to scan for secrets. The rest is never logged. */
 const MAX_READ = 2_000;
 /** Maximum number of entries in one list or object. */
 const MAX_ENTRIES = 40;
@@ -77,8 +77,8 @@ export function outcomeOf(outcome: Dispatched | undefined): string {
 }
 
 /**
- * Redacts the secrets sent with the request. Only matches plain text, because checking every encoding would take longer than the
- * call itself.
+ * Redacts the secrets sent with the request. Only literal occurrences are replaced, because searching for encoded forms would take
+ * longer than the tool call itself.
  */
 function without(secrets: readonly Secret[], text: string): string {
   return secrets.reduce((rest, secret) => rest.replaceAll(secret.reveal(), REDACTED), text);

@@ -23,7 +23,7 @@ export interface ServerParts {
   readonly runtime: () => Promise<Runtime>;
   /** How many clusters are configured. Default: one. */
   readonly clusters?: number;
-  /** The calling client (one of many over HTTP). Default: the local client, which is unrestricted. */
+  /** The client that this instance serves; the HTTP server can have many. Default: the local client, which is unrestricted. */
   readonly caller?: Caller;
   /** Returns the list of tools. Default: builds it from the configuration. */
   readonly tools?: () => Promise<ListedTool[]>;

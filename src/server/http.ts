@@ -14,7 +14,7 @@ import { createRefusalReport } from './http/refusal-report.ts';
 import { createMetrics, type Metrics } from './metrics.ts';
 import { createRuntime } from './runtime.ts';
 
-/** A little longer than any call can take, so that running calls can finish. */
+/** How long shutdown waits for running calls to finish. Slightly longer than any call can take. */
 const DRAIN_MS = 25_000;
 const DRAIN_STEP_MS = 50;
 const MAX_HEADER_BYTES = 16 * 1024;
@@ -24,7 +24,7 @@ const CHECK_CONNECTIONS_MS = 2_000;
 const TLS_POLL_MS = 60_000;
 
 export interface HttpServer {
-  /** `http://127.0.0.1:8765/mcp` */
+  /** The MCP endpoint's URL, e.g. `http://127.0.0.1:8765/mcp`. */
   readonly url: string;
   readonly metricsUrl: string | undefined;
   /** Stops accepting requests, gives running calls a limited time to finish, then closes everything. */
@@ -96,7 +96,7 @@ export async function serveHttp({
     else if (path !== '/mcp') plain(request, response, 404, 'not found\n');
     else {
       endpoint.handle(request, response).catch((thrown: unknown) => {
-        // Usually the client disconnected mid-request.
+        // An error here usually means that the client disconnected mid-request.
         if (!response.headersSent && !response.destroyed) plain(request, response, 500, 'internal error\n');
         if (!request.destroyed) printLine(`http: ${thrown instanceof Error ? thrown.message : String(thrown)}`);
       });
@@ -220,7 +220,8 @@ function listen(server: Server | TlsServer, { host, port }: ListenAddress, flag:
     server.listen(port, host, () => {
       const bound = server.address();
       if (typeof bound !== 'object' || bound === null) return resolve(`${urlHost(host)}:${port}`);
-      // Check the bound address: `localhost` could resolve to an external one, and `--no-auth` and metrics rely on loopback.
+      // `localhost` could resolve to a non-loopback address, so check the address that was actually bound. `--no-auth` and the
+      // metrics endpoint are only safe on loopback.
       if (!isLoopback(host) || isLoopback(bound.address)) return resolve(`${urlHost(host)}:${bound.port}`);
       server.close();
       const fault = {

@@ -1,7 +1,7 @@
 import type { Tool as ListedTool } from '@modelcontextprotocol/server';
 import type { ToolsetName } from '../config/toolsets.ts';
 
-/** A tool as it is listed when only one cluster is configured and answers are text. */
+/** A tool's precomputed `tools/list` entry, for a server with one cluster and text answers. */
 export interface ReadyTool {
   readonly toolset: ToolsetName;
   readonly listed: ListedTool;

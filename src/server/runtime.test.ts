@@ -47,7 +47,7 @@ describe('sessions for caller-supplied tokens', () => {
       runtime.sessionFor('lab', 'a@pve!t', SECRET, 'alice'),
       runtime.sessionFor('lab', 'b@pve!t', SECRET, 'alice'),
       runtime.sessionFor('lab', 'a@pve!t', SECRET.replaceAll('1', '2'), 'alice'),
-      // A caller who sends the configured token gets a separate session, too.
+      // A caller gets a separate session even if the token they send is the same as the server's.
       runtime.sessionFor('lab', cluster.tokenId, cluster.tokenSecret.reveal(), 'alice'),
     ];
     expect(new Set(sessions).size).toBe(5);

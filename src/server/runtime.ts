@@ -18,7 +18,7 @@ export interface Runtime {
   close(): Promise<void>;
 }
 
-/** Maximum number of sessions for callers' own tokens. */
+/** Maximum number of sessions kept for API tokens supplied by callers. */
 const MAX_CALLER_SESSIONS = 500;
 /** How long the session for a caller-supplied token is kept after its last use. */
 const CALLER_IDLE_MS = 5 * 60_000;
@@ -37,7 +37,7 @@ const MAX_CALLER_CACHE_CHARS = 64 * 1024 * 1024;
 export function createRuntime(settings: Settings, now: () => number = Date.now, open?: OpenSender): Runtime {
   const links = new Map<string, Link>();
   const own = new Map<string, Session>();
-  // An idle session expires along with its secret; a running call keeps its session until it finishes.
+  // Idle sessions are evicted, and their token secrets with them. A call in progress can keep using an evicted session.
   const lifetime = { ttl: CALLER_IDLE_MS, updateAgeOnGet: true, ttlAutopurge: true, perf: { now } };
   const callerSessions = new LRUCache<string, Session>({ max: MAX_CALLER_SESSIONS, ...lifetime });
   const unverifiedSessions = new LRUCache<string, Session>({ max: MAX_UNVERIFIED_SESSIONS, ...lifetime });

@@ -32,7 +32,7 @@ export function serveOverStdio(settings: Settings, printLine: (line: string) => 
   serveStdio(() => createMcpServer({ runtime, clusters: settings.clusters.size, tools, audit }), {
     onerror: (error: Error) => printLine(`protocol: ${error.message}`),
   });
-  // With the client gone, open connections to the cluster would keep the process alive.
+  // Close the cluster connections when the client disconnects, or they would keep the process alive.
   process.stdin.once('end', () => void opened?.then((r) => r.close()));
 }
 

@@ -57,7 +57,7 @@ export function describeTool(tool: Tool, structured: boolean): ListedTool {
 /** Schema constraints that models rarely violate. They are omitted from the tool list to save tokens, but still enforced. */
 const UNLISTED = ['minLength', 'maxLength', 'minItems', 'maxItems', 'minimum', 'maximum'] as const;
 
-/** JSON Schema of an object, without `$schema` and the UNLISTED limits. */
+/** Converts an object schema to JSON Schema, omitting `$schema` and the constraints in `UNLISTED`. */
 function objectSchema(schema: z.ZodType): ListedTool['inputSchema'] {
   const { $schema: _, ...rest } = z.toJSONSchema(schema, {
     io: 'input',

@@ -25,7 +25,7 @@ export function badArguments(tool: string, known: readonly string[], given: unkn
   const messages = issues.slice(0, MAX_ISSUES).map((issue) => describeIssue(issue, known, given));
   const names = issues.flatMap(({ path: [name] }) => (typeof name === 'string' ? [name] : []));
   const tools = new Set(names.flatMap((name) => SHOWN_BY.get(name) ?? []));
-  // The list of parameters helps only if a name was wrong or missing.
+  // List the accepted parameters only if an argument was unknown or missing; the list doesn't help with an invalid value.
   const named = issues.every((issue) => issue.path.length > 0 && !isMissing(issue));
   const hint = [
     ...[...tools].map((by) => `${by} lists them.`),

@@ -25,7 +25,7 @@ export interface PageRequest {
 }
 
 export interface ToolDefinition<S extends z.ZodRawShape, O extends OutputSpec> {
-  /** snake_case, verb first; never renamed. */
+  /** In snake_case, starting with a verb. A tool's name must never change. */
   readonly name: string;
   readonly title: string;
   readonly toolset: ToolsetName;
@@ -45,7 +45,7 @@ export interface ToolDefinition<S extends z.ZodRawShape, O extends OutputSpec> {
   run(args: z.output<z.ZodObject<S>>, call: Call, page: PageRequest): Promise<Answer<O>>;
 }
 
-/** The page to read; for the first one, `after` is undefined. */
+/** Identifies the page to read. For the first page, `after` is undefined. */
 export type PagePosition = Pick<PageRequest, 'after' | 'asked'>;
 
 /** A call with validated arguments. */
@@ -69,7 +69,7 @@ export interface Tool {
   readonly output: OutputSpec;
   /** The schema of the arguments, which `tools/list` returns as JSON Schema. */
   readonly schema: z.ZodObject;
-  /** Validates the arguments. Throws a `bad-argument` ApiError describing the problem. */
+  /** Validates the arguments, and throws a `bad-argument` ApiError if they are invalid. */
   prepare(raw: unknown): PreparedCall;
 }
 

@@ -22,7 +22,7 @@ export interface GuestScan<G, T> {
   readonly stoppedAfter: number | undefined;
 }
 
-/** If less time than this is left, no new chunk is started. */
+/** Minimum time that must remain to start reading another batch of guests. */
 const MIN_CHUNK_MS = 750;
 
 /** Returns the guests still to be read in this stage of the scan, or undefined if the cursor is already past this stage. */
@@ -85,7 +85,7 @@ export async function readByGuest<G extends Guest, T>(
     const known = (vmid: number | undefined): boolean => (vmid ?? 0) <= (last?.vmid ?? 0);
     results.push(...out.results.filter(({ item }) => known(item.vmid)).map(({ item, data }) => ({ guest: item, data })));
     const problems = out.gaps.problems.filter((p) => known(p.where.vmid));
-    // The cursor already shows that time ran out, so that isn't reported as a gap.
+    // Don't report the guests that weren't reached in time as missing, because the cursor continues with them on the next page.
     gaps.push({ ...NO_GAPS, problems, coverage: problems.length === 0 ? 'complete' : 'partial' });
     if (late === undefined) continue;
     if (late === last) gaps.push(lost(late));

@@ -34,7 +34,7 @@ export function backupHeading(answer: Answer): string {
   return `${thousands(fresh)} of ${thousands(guests.length)} guests${asked} have a fresh backup`;
 }
 
-/** @param all every guest; those whose backups weren't queried are drawn as "can't be seen" */
+/** @param all the reply that lists every guest. Guests whose backups weren't queried are drawn as "can't be seen". */
 export function backupsPart(place: ViewContext, reply: Reply, all: Reply): Child {
   return partOf(place, 'Backups', reply, (answer) => {
     const asked = rows(answer, 'guests');

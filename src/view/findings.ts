@@ -10,10 +10,10 @@ export function severityMark(severity: string): Element {
 }
 
 /**
- * Lists findings with their commands.
+ * Lists the findings and their suggested commands.
  *
- * @param first also show the first finding's reason and a button that copies its command
- * @param of the guest that all the findings refer to; its name isn't repeated
+ * @param first whether to expand the first finding, showing its explanation and a button to copy its command
+ * @param of the vmid, if all the findings are about one guest, so that its name isn't repeated in each
  */
 export function findingList(rows: readonly Row[], first = false, of?: number): Element {
   return h(

@@ -141,7 +141,7 @@ function panel({ name, format, row, unit }: Series, points: readonly Row[]): Ele
   const most = unit === '_pct' ? 100 : limit;
   const share = number(row, 'warn_pct');
   const warn = share === undefined || most === undefined ? undefined : (most * share) / 100;
-  // If all values are near the limit, the axis doesn't start at zero, because the line would look flat.
+  // If all values are near the limit, start the axis above zero so that the line doesn't look flat.
   const close = most !== undefined && min > most * 0.75;
   const from = close ? (Math.floor((min / (most ?? 1)) * 20 - 0.5) / 20) * (most ?? 1) : 0;
   const to = most !== undefined && (close || max > most * 0.4) ? most : max * 1.15 || 1;

@@ -6,7 +6,7 @@ import { type Child, type Element, HIDDEN, h } from './tree.ts';
 /** The context in which a view is rendered. */
 export interface ViewContext {
   readonly cluster: string;
-  /** True for a card in a chat, where the sections start collapsed. */
+  /** True if the view is embedded in a chat as a card, in which case its sections are initially collapsed. */
   readonly card: boolean;
   /** True if links work; false in the static report, which has no server behind it. */
   readonly live: boolean;

@@ -8,7 +8,7 @@ import { worldOf } from '../support/demo-world.ts';
 import { settingsForAll } from '../support/http.ts';
 import { cursorOf } from '../support/read-answer.ts';
 
-/** Two clusters that differ only in their guests' names, which show where a row came from. */
+/** Two clusters that are identical except for their guest names, so a name shows which cluster a row came from. */
 let alpha: DemoCluster;
 let beta: DemoCluster;
 let runtime: Runtime;

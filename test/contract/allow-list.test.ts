@@ -193,7 +193,7 @@ function waysToHold(need: Need): (readonly string[])[] {
   return [...(need.any ?? []).map((privilege) => [privilege]), ...(need.all === undefined ? [] : [need.all])];
 }
 
-/** `/` covers everything. */
+/** Whether `path` is `above` or one of its descendants. */
 function isAtOrBelow(path: string, above: string): boolean {
   return above === '/' || path === above || path.startsWith(`${above}/`);
 }
@@ -211,7 +211,8 @@ function holds(expression: unknown, at: (path: string) => ReadonlySet<string>): 
       .some((privilege) => at('/access/groups').has(privilege));
   if (kind === 'perm') {
     const [path, privileges, ...options] = rest;
-    // This privilege is required only if the parameter is sent, which the readers' own tests cover.
+    // This privilege is only required when a particular parameter is sent. That case is tested with the code that sends the
+    // request.
     if (options.includes('require_param')) return true;
     const held = at(z.string().parse(path));
     const list = z.array(z.string()).parse(privileges);

@@ -143,7 +143,8 @@ describe.each(RECORDED_ROLES)('as %s', (role) => {
   test('the token has the recorded permissions', () => {
     for (const { path, params, status, body } of loadRecordings(role).all) {
       if (path !== '/access/permissions' || status !== 200) continue;
-      // `full` has no recordings for individual paths and falls back to the `readonly` recordings.
+      // Skip per-path queries for the `full` token: they weren't recorded, so these responses are inherited from the `readonly`
+      // token.
       if (role === 'full' && params.path !== undefined) continue;
       const told = permissionsAnswer(world, params.userid ?? IDENTITIES[role], params.path);
       expect({ params, body: sorted({ data: told }) }).toEqual({ params, body: sorted(body) });

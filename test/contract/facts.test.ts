@@ -89,7 +89,7 @@ describe('matchTemplate', () => {
   it('takes the rest of the path for values that may contain slashes', () => {
     expect(matchTemplate('9.2.11', '/nodes/pve1/storage/local/content/local:iso/x.iso')?.params.volume).toBe('local:iso/x.iso');
     expect(matchTemplate('9.2.11', '/cluster/firewall/ipset/lan/10.0.0.0/24')?.params.cidr).toBe('10.0.0.0/24');
-    // Nested pools need /pools?poolid=.
+    // Pool IDs are an exception: a nested pool must be requested with /pools?poolid=.
     expect(matchTemplate('9.2.11', '/pools/prod/web')).toBeUndefined();
   });
 

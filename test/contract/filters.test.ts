@@ -38,7 +38,7 @@ afterAll(async () => {
   await full.close();
 });
 
-/** Calls that are valid except for one name or number that doesn't exist. */
+/** Builds calls that are valid except for one argument, which refers to something that doesn't exist. */
 const wrongValues = (): { name: string; key: string; args: Args }[] =>
   coveredTools.flatMap(([name, tool]) => {
     const { properties } = Properties.parse(z.toJSONSchema(tool.schema, { io: 'input' }));

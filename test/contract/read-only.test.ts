@@ -142,7 +142,7 @@ describe('T18 only GET can be sent', () => {
     const wrong = server.flatMap((file) =>
       /console\.(?:log|info|debug|table|dir)\(|process\.stdout\.write\(/.test(sourceOf.get(file) ?? '') ? [named(file)] : [],
     );
-    // `--help` and `--version` print and exit.
+    // The one exception is cli/serve.ts, which prints the output of `--help` and `--version` and then exits.
     expect(wrong).toEqual(['cli/serve.ts']);
   });
 });

@@ -10,7 +10,10 @@ import { type Harness, openHarness } from '../support/harness.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
-/** A tool may send a few more requests if more guests mean more groups, pools or pages, but never one per guest. */
+/**
+ * Number of extra requests allowed on a larger cluster, to cover additional groups, pools or pages. It is too small to allow one
+ * request per guest.
+ */
 const SLACK = 6;
 /** Maximum number of requests per call on the small cluster. */
 const MOST = 60;

@@ -29,7 +29,7 @@ test.each<[string, Ranking, { first: number; amongThree: number }]>([
   );
 });
 
-/** Words that Codex ignores. */
+/** Stop words that Codex ignores when it searches for tools. */
 const SKIPPED = new Set(
   `a about above after again against all am an and any are as at be because been before being below between both but by can
   did do does doing don down during each few for from further had has have having he her here him his how i if in into is it

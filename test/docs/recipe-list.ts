@@ -8,7 +8,7 @@ export interface Recipe {
   readonly calls: readonly { readonly tool: string; readonly args: Readonly<Record<string, unknown>> }[];
   /** Role of the token that makes the calls; default `auditor`. */
   readonly as?: DemoRole;
-  /** Maximum number of lines per answer on the page. */
+  /** Maximum number of lines of each answer to show in the generated documentation. */
   readonly lines?: number;
 }
 

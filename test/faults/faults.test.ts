@@ -59,7 +59,7 @@ async function attempt(tool: Tool, args: Args, harness: Harness): Promise<Attemp
  * learned about a fault
  */
 async function attemptAll(tools: readonly Tool[], shared: boolean): Promise<Attempt[]> {
-  // Unresponsive nodes are remembered for only a few seconds, so freeze the clock to keep them marked between calls.
+  // Freeze the clock so that a node stays marked as unresponsive between calls. The mark normally expires after a few seconds.
   const now = Date.now();
   const open = (): Promise<Harness> => openHarness({ demo, cluster: { timeoutMs: TIMEOUT_MS }, clock: () => now });
   const common = await open();

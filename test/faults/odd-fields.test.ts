@@ -65,7 +65,7 @@ function exactly(path: string): RegExp {
 const STEP = process.env['LONG'] === undefined ? 15 : 1;
 const known = new Set<string>();
 let noticed = 0;
-// Each field is tested with only one tool, so start with the tools that use the fewest endpoints.
+// Each field is tested only with the first tool that reads it, so start with the tools that use the fewest endpoints.
 const tools = coveredTools.map(([, tool]) => tool).sort((a, b) => readsOf(a).length - readsOf(b).length);
 
 it.each(tools)('$name copes with fields of the wrong type', async (tool) => {
@@ -118,6 +118,6 @@ it.each(tools)('$name copes with fields of the wrong type', async (tool) => {
 it('the invalid values injected above actually affected the answers', () => {
   expect(known.size).toBeGreaterThan(1_000);
   expect([...known].filter((name) => name.includes('/lxc/'))).not.toEqual([]);
-  // Most invalid values don't change the answer, because the tool doesn't show the field.
+  // The threshold is low because most invalid values are in fields that the tool doesn't show.
   expect(noticed).toBeGreaterThan(300 / STEP);
 });

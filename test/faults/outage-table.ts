@@ -244,7 +244,7 @@ export function lacksIn(text: string): readonly string[] {
     .map((line) => line.replace(/[\d.]+ (?:s|min)\b/g, ''));
 }
 
-/** Makes the calls in `lines` and returns any mismatches. */
+/** Makes each tool call in `lines`, checks the answer against that call's patterns, and returns a message for each mismatch. */
 export async function wrongLines(
   ask: (...question: Question) => Promise<string>,
   lines: readonly Line[] = [],

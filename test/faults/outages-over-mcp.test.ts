@@ -111,7 +111,7 @@ const ROWS =
 test.each(ROWS)('$outage over $transport, via $entries', async ({ transport, ...row }) => {
   const server = await serverAt(transport, row);
   demo.faults.add(row.outage);
-  // Lists are cached for two seconds.
+  // Wait for the two-second cache of API lists to expire.
   if (row.atOnce === undefined) await new Promise((resolve) => setTimeout(resolve, 2_500));
   expect(await wrongIn(server, row)).toEqual([]);
 

@@ -24,7 +24,7 @@ test.each(TABLE)('$outage, via $entries', async ({ outage, entries, atOnce, line
   // Warm the caches while the cluster is still healthy.
   for (const [tool, args] of lines) await ask(tool, args);
   demo.faults.add(outage);
-  // Lists are cached for two seconds.
+  // Advance the clock so that the lists, which are cached for two seconds, expire.
   if (atOnce === undefined) ahead += 2_500;
   expect(await wrongLines(ask, lines)).toEqual([]);
 

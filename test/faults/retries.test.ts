@@ -1,7 +1,10 @@
 /**
- * T30: a request is never retried after a 401 or 403 (which could lock accounts and flood logs) or a 596 (the entry node has
- * already waited 30 s). It is retried at most once after a 595, and once on a new connection if the old one dropped. Requests are
- * counted at the server. T3: nothing is sent to a node whose name is in the wrong case.
+ * Tests T30 and T3 from test/field-faults.md by counting the requests that reach the server.
+ *
+ * T30: a request is never retried after a 401 or 403 (retries could lock accounts and flood logs) or a 596 (the entry node has
+ * already waited 30 s). It is retried at most once after a 595, and once on a new connection if the old one dropped.
+ *
+ * T3: no request is sent with a wrongly capitalised node name.
  */
 
 import { createLocalCluster, type LocalCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
@@ -33,7 +36,10 @@ interface Counted {
   readonly sent: number;
 }
 
-/** Calls every tool and counts how many times it made each relevant request, and how many times that request was actually sent. */
+/**
+ * Calls every tool. For each request that `counts` selects, records how often the tool asked for it and how often it reached the
+ * server, including retries.
+ */
 async function counted(
   options: HarnessOptions,
   counts: (request: LoggedRequest) => boolean,

@@ -131,7 +131,7 @@ describe('T15 pins', () => {
     const port = typeof address === 'object' && address !== null ? address.port : 0;
     const outcome = await askWith({ fingerprints: [pinned.fingerprint] }, { urls: [`https://127.0.0.1:${port}`] });
     expect(outcome.errorKind).toBe('tls');
-    // The handshake completed, so only the fingerprint check stopped the token from reaching the wrong server.
+    // Confirm that the handshake completed, which proves that it was the fingerprint check that kept the token from being sent.
     expect(connected.length).toBeGreaterThan(0);
     await new Promise((resolve) => setTimeout(resolve, 100));
     expect(Buffer.concat(received).length).toBe(0);

@@ -16,7 +16,9 @@ const MAX_DEFAULT_BYTES = 24_000;
 const MAX_WITH_HINTS = 27_000;
 const MAX_DEFAULT_TOOLS = 30;
 const MAX_INSTRUCTIONS = 800;
-/** Codex always shows this many characters of the server's instructions. */
+/**
+ * The first line of the server's instructions must fit in this many characters, which is as much as Codex is guaranteed to show.
+ */
 const MAX_FIRST_LINE = 250;
 
 /** Matches a sentence that offers to change something, but not phrases such as "pending reboot". */

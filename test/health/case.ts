@@ -5,7 +5,7 @@ export interface Case {
   readonly fires: GivenFacts;
   /** The affected objects, sorted by name. Each has a `:severity` suffix if its severity differs from the check's default. */
   readonly on: readonly string[];
-  /** Near misses: none of these may produce a finding. */
+  /** Similar facts that must not trigger the check. */
   readonly near: readonly GivenFacts[];
 }
 

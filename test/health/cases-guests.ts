@@ -202,8 +202,8 @@ export const guestCases: Cases = {
     ],
   },
   'PVE-G18': {
-    // One guest for each reason: no replication job, a disabled job, a disk with `replicate=0`, and a disk whose
-    // storage is missing.
+    // Each guest triggers the check for a different reason: no replication job, a disabled job, a disk with `replicate=0`, and a
+    // disk whose storage is missing on the target node.
     fires: {
       details: details(
         detail(guest(100), { scsi0: 'local:100/a.raw,size=1G' }),

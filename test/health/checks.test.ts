@@ -37,7 +37,8 @@ describe.each(healthChecks.map((check) => [check.id, check] as const))('%s', (id
 
   test(`${check.what}: fires`, () => {
     const findings = judge(check, found.fires) ?? [];
-    // A call for one node or guest skips cluster-wide checks, so their findings must not refer to a node or guest.
+    // Cluster-wide checks are skipped when the caller asks about a single node or guest, so they must never report a finding on
+    // one.
     if (isClusterWide(check)) expect(findings.flatMap((f) => f.on.node ?? f.on.nodes ?? f.on.vmid ?? [])).toEqual([]);
     // A call for one guest runs only the checks whose findings can refer to a guest.
     expect(findings.some(({ on }) => on.vmid !== undefined || (on.vmids ?? []).length > 0)).toBe(canConcernGuest(check));

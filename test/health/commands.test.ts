@@ -73,7 +73,7 @@ test("the commands that change a token's permissions are valid", async () => {
 
 function existsIn({ guests, nodes, storages, access }: HealthFacts): Exists {
   const users = access.data?.facts.users ?? [];
-  // Commands can't reach a guest whose node is down.
+  // Leave out guests on offline nodes, because a suggested command wouldn't work on them.
   const reached = guests.data?.filter((g) => isOnline(nodes.data ?? [], g.node)) ?? [];
   const kinds: Readonly<Record<string, readonly string[]>> = {
     vm: reached.filter((g) => g.type === 'qemu').map((g) => String(g.vmid)),

@@ -109,7 +109,11 @@ export function faultsOf(command: string, exists: Exists): readonly string[] {
     });
 }
 
-/** @param node the node that the command runs on, or undefined for any node */
+/**
+ * Returns what is wrong with a suggested command, or undefined if it is valid.
+ *
+ * @param node the node that the command runs on, or undefined for any node
+ */
 function faultOf(part: string, exists: Exists, node?: string): string | undefined {
   if (/<\w+>|undefined/.test(part)) return 'not filled in';
   const [first = '', second = '', ...rest] = part.split(' ');

@@ -1,4 +1,7 @@
-/** A user name may contain any character but spaces, colons and slashes, and suggested commands run in a root shell. */
+/**
+ * Tests that suggested commands quote user names safely. The commands are run in a root shell, and a user name can contain any
+ * character except spaces, colons and slashes.
+ */
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { openHarness } from '../support/harness.ts';

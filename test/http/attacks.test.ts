@@ -177,7 +177,7 @@ describe('a series of invalid Proxmox tokens', () => {
 
   it("doesn't block the configured token or another caller's new token", async () => {
     await callTool(server.url, 'list_nodes', {}, alice.headers);
-    // Lists are cached for two seconds.
+    // Wait for the two-second cache to expire, so that the next calls reach the cluster.
     await sleep(2_200);
     const guesses = Array.from({ length: 14 }, (_, i) =>
       callTool(server.url, 'list_nodes', {}, { ...alice.headers, ...wrong(i) }),

@@ -161,7 +161,7 @@ describe('a reverse proxy', () => {
       isError: false,
     });
     expect((await post(server.url, ping)).status).toBe(401);
-    // A proxy that adds to the client's header instead of replacing it sends two names.
+    // If a proxy appends to a client-supplied header instead of replacing it, the header contains two names.
     expect((await post(server.url, ping, { 'x-forwarded-user': 'mallory, carol' })).status).toBe(401);
     await server.close();
     const log = readFileSync(server.auditFile, 'utf8').trim().split('\n');

@@ -24,7 +24,7 @@ describe.runIf(existsSync(cli))('the MCPB bundle', () => {
       );
       const { command, args, env } = manifest.server.mcp_config;
       expect(command).toBe('node');
-      // Substitutes the directory as a client would, and leaves all settings empty, as if the user had entered nothing.
+      // Expand the `__dirname` placeholder as a client would, and leave all settings empty, as if the user had entered nothing.
       const here = args.map((arg) => arg.replace('$' + '{__dirname}', unpacked));
       const settings = Object.fromEntries(Object.keys(env).map((name) => [name, '']));
       expect(await talkTo(process.execPath, [...here, '--demo'], settings)).toContain('3 nodes, 2 online');

@@ -14,7 +14,7 @@ beforeAll(async () => {
   sessions = await openReplaySessions(() => RECORDED_AT * 1000);
   for (const role of RECORDED_ROLES) {
     const asked: Asked[] = [];
-    // `noacl` sees nothing, so one call per tool is enough.
+    // The `noacl` token has no privileges, so one call per tool is enough.
     for (const [tool, list] of Object.entries(HOMELAB_QUESTIONS))
       for (const args of role === 'noacl' ? list.slice(0, 1) : list)
         asked.push({ tool, args, ...(await sessions.ask(role, tool, args)) });

@@ -155,7 +155,8 @@ function guestTruth(g: Row, { nodes }: Raw, section: string, row: Row): Row {
     lock: g['lock'],
     memory_bytes: g['maxmem'],
     boot_disk_bytes: g['maxdisk'],
-    // Only lists are compared with `maxcpu`, because the details show the configured CPUs and the CPU limit separately.
+    // Compare `cpus` with `maxcpu` only in guest lists. Answers about a single guest show the configured CPUs and the CPU limit
+    // separately.
     ...(section === 'guests' ? { ...moving, cpus: g['maxcpu'] } : {}),
   };
 }
@@ -171,7 +172,11 @@ function nodeTruth(n: Row): Row {
   };
 }
 
-/** @param asked the node specified in the call */
+/**
+ * Computes the expected values for a storage row from the raw API data.
+ *
+ * @param asked the node specified in the call
+ */
 function storageTruth(row: Row, { storages, free, nodes }: Raw, asked: unknown): Row {
   const isUp = (name: unknown): boolean => nodes.some((n) => n['node'] === name && n['status'] === 'online');
   const named: unknown[] = isUp(asked) ? [asked] : [row['nodes'] ?? row['node'] ?? 'shared'].flat();

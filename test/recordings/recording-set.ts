@@ -66,7 +66,7 @@ const Line = z.strictObject({
 export interface RecordingSet {
   readonly role: RecordedRole;
   readonly all: readonly Recording[];
-  /** Finds the recording for a path and query. In the second cluster, a recorded 403 matches any query on that path. */
+  /** Finds the recording for a path and query. For the "basement" cluster, a recorded 403 matches any query on that path. */
   find(path: string, params?: QueryValues): Recording | undefined;
 }
 
@@ -74,9 +74,10 @@ const dataDirectory = new URL('./data/', import.meta.url);
 const loaded = new Map<RecordedRole, RecordingSet>();
 
 /**
- * Loads one token's recordings. The `full` file holds only the responses that differ from `readonly`, and 403s are never inherited.
- * In the second cluster, responses common to all tokens are in a separate file, and a 403 is recorded once per path. One-day
- * metrics keep only every fifth data point.
+ * Loads one token's recorded API responses. To keep the files small:
+ * - `full` stores only what differs from `readonly`, and inherits its other responses except 403s
+ * - the second recorded cluster has a separate file for responses common to all tokens, and stores one 403 per path
+ * - one-day metrics keep only every fifth data point
  */
 export function loadRecordings(role: RecordedRole): RecordingSet {
   const known = loaded.get(role);

@@ -41,7 +41,10 @@ export function nodeTasks(set: RecordingSet, { path, query }: ReplayRequest): Re
   return { ...everything, body: { data: page, ...(matches.length > 0 ? { total: matches.length } : {}) } };
 }
 
-/** Derives a task's status from the node's task list. A token whose list is empty gets a 403, as `noacl` did in the recordings. */
+/**
+ * Derives a task's status from the node's task list. If the token can't see any tasks, returns the 403 that was recorded for the
+ * `noacl` token.
+ */
 export function taskStatus(set: RecordingSet, { path, query, params }: ReplayRequest): Recording | undefined {
   const list = set.find(`/nodes/${params.node}/tasks`, { limit: '500', source: 'all' });
   const rows = rowsOf(list);

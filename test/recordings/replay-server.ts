@@ -52,7 +52,7 @@ interface Answer {
   readonly reason: string;
   /** Undefined for responses without a body, such as 401 and 595, which also have no Content-Length or Content-Type. */
   readonly body: string | undefined;
-  /** HTTP-layer errors are plain text without a Content-Type. */
+  /** True if the body is JSON. HTTP-layer errors are sent as plain text without a Content-Type. */
   readonly json?: boolean;
 }
 

@@ -55,7 +55,8 @@ describe('derived responses match the recorded ones', () => {
         body: comparable(recording.body),
       });
     }
-    // The loop above skips anything it can't derive, so check that it covered at least these endpoints.
+    // The loop above skips responses that can't be derived from the other recordings, so check that it covered at least these
+    // endpoints.
     const proved = [...derived.keys()];
     const everywhere = ['/cluster/resources', '/nodes/{node}/storage', '/nodes/{node}/tasks', '/access/permissions', '/storage'];
     expect(proved).toEqual(expect.arrayContaining(everywhere));
@@ -201,7 +202,8 @@ describe('permissions', () => {
       status: 403,
       reason: 'Permission check failed (/vms/102, VM.Console)',
     });
-    // A VNet's ACL path contains its zone, which isn't part of the request.
+    // The 403 can't be derived here: it would name the VNet's ACL path, which includes the zone, and the request doesn't give the
+    // zone.
     expect(askAs('noacl', '/cluster/sdn/vnets/v20/subnets')).toBeUndefined();
   });
 });

@@ -142,7 +142,7 @@ function emptyGuestFirewall(set: RecordingSet, { path, query }: ReplayRequest): 
 function currentConfig(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   if (!only(query, ['current']) || query.current !== '1') return undefined;
   const plain = set.find(path);
-  // If the token can't read the configuration (because the container has `env` set), it can't read the running one either.
+  // If reading the saved configuration was denied (as happens for containers with `env` set), deny the running configuration too.
   if (plain?.status === 403) return { ...plain, params: query };
   const pending = rowsOf(set.find(path.replace(/config$/, 'pending')));
   if (!plain || !pending) return undefined;
@@ -268,7 +268,10 @@ function sortedPrivileges(message: string): string {
 
 const ACL_WORDS = new Set('vms nodes storage pool sdn zones access groups realm mapping pci usb dir notifications'.split(' '));
 
-/** Whether the ACL path in a 403 can be built from the request path alone. A VNet's can't, because it includes the zone. */
+/**
+ * Whether the ACL path in a 403 message can be derived from the request path alone. This isn't possible for a VNet, whose ACL path
+ * also includes its zone.
+ */
 function namesOnlyItself(shape: string): boolean {
   const aclPath = /\((\/[^,]*),/.exec(shape)?.[1] ?? '';
   return aclPath.split('/').every((segment) => segment === '' || ACL_WORDS.has(segment) || /^\{[\w-]+\}$/.test(segment));
@@ -291,7 +294,10 @@ function missingGuest(set: RecordingSet, { path, query, params }: ReplayRequest)
   return { path, params: query, status: 500, reason: message, body: { data: null, message: `${message}\n` } };
 }
 
-/** The API checks that the agent is running before sending a command, so every command gets the same error. */
+/**
+ * If the recorded `get-osinfo` call failed with "is not running", returns that error for any agent command on the same VM. The real
+ * API makes this check before every command.
+ */
 function muteAgent(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
   const agent = /^(.*\/agent\/)[\w-]+$/.exec(path)?.[1];
   const recorded = agent === undefined ? undefined : set.find(`${agent}get-osinfo`);

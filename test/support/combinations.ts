@@ -23,8 +23,8 @@ export function everyCall(tool: Tool, examples: readonly Args[]): Args[] {
 }
 
 /**
- * Returns one example of each shape (set of parameter names), plus one call per variation. Each variation is applied to an example
- * that already uses that parameter, or else to the first example.
+ * Returns the arguments for a sample of calls: one example for each distinct set of parameter names, plus one call for each
+ * parameter value to try. Each value is added to an example that already uses that parameter, or else to the first example.
  */
 export function someCalls(tool: Tool, examples: readonly Args[]): Args[] {
   const shapes = representatives(examples, 1);
@@ -34,7 +34,10 @@ export function someCalls(tool: Tool, examples: readonly Args[]): Args[] {
   return [...variations.map((variation) => ({ ...baseOf(variation), ...variation })), ...shapes];
 }
 
-/** Derives the values to try for each parameter from the tool's schema. For a list, the last variation contains all the values. */
+/**
+ * Derives the values to try for each parameter from the tool's schema. A parameter that takes a list of enum values is tried with
+ * each value alone, then with all of them.
+ */
 function variationsOf(tool: Tool): Args[][] {
   const { properties } = z
     .object({ properties: z.record(z.string(), Property).default({}) })
@@ -46,7 +49,7 @@ function variationsOf(tool: Tool): Args[][] {
       return [...all.map((value) => ({ [name]: [value] })), { [name]: all }];
     }
     if (property.type === 'boolean') return [{ [name]: true }, { [name]: false }];
-    // Use a nonexistent name, because tools search in additional places before reporting it as missing.
+    // A nonexistent name exercises the extra lookups that tools make before reporting "not found".
     if (name === 'name' || name === 'snapshot') return [{ [name]: 'not-there' }];
     if (name === 'limit') return [{ limit: 1 }];
     if (name === 'since') return [{ since: '7d' }, { since: '2000-01-01T00:00:00Z' }];

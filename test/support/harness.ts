@@ -12,7 +12,10 @@ import { toolNamed } from './tool-named.ts';
 export interface HarnessOptions extends DemoOptions {
   /** Role of the token used for the calls. Defaults to `auditor`. */
   readonly role?: DemoRole;
-  /** An existing cluster, which `close` doesn't stop. It is called over HTTPS if it has a server. */
+  /**
+   * An existing demo cluster to use; closing the harness leaves it running. A `DemoCluster` is accessed over HTTPS, a
+   * `LocalCluster` in-process.
+   */
   readonly demo?: DemoCluster | LocalCluster;
   readonly cluster?: Partial<ClusterSettings>;
   readonly settings?: Partial<Settings>;

@@ -1,6 +1,8 @@
 import type { LocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 
-/** A demo cluster that records its requests in rounds, to count sequential round trips. */
+/**
+ * A demo cluster that groups concurrent requests into rounds, so that tests can count how many sequential round trips a call takes.
+ */
 export interface RoundRecorder {
   readonly cluster: LocalCluster;
   /**

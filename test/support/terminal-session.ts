@@ -56,7 +56,7 @@ export function openTerminal(command: readonly string[], env: Readonly<Record<st
         const at = typeof wanted === 'string' ? rest.indexOf(wanted) : rest.search(wanted);
         if (at >= 0) {
           seen += at + 1;
-          // The program prints a prompt shortly before it starts reading input.
+          // Wait briefly, because the program prints a prompt slightly before it is ready to read input.
           await new Promise((resolve) => setTimeout(resolve, 100));
           return;
         }

@@ -11,7 +11,10 @@ export function columnsOf({ name, output }: Tool): readonly string[] {
   );
 }
 
-/** Returns the columns that have a value in an answer; `whole` omits empty columns. */
+/**
+ * Returns the columns that have at least one value in an answer. Empty columns are already missing from `whole`, so its keys are
+ * enough.
+ */
 export function filledIn({ name }: Tool, { whole = {} }: ToolOutcome): readonly string[] {
   return Object.entries(whole).flatMap(([section, data]) =>
     typeof data === 'object' && data !== null ? Object.keys(data).map((column) => `${name} ${section}.${column}`) : [],

@@ -33,7 +33,7 @@ import { wrongTimes } from './times.ts';
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
-/** The number of concurrent calls. Their identical reads share one request, which saves time. */
+/** Number of calls to run concurrently. This saves time, because identical in-flight requests are sent only once. */
 const AT_ONCE = 24;
 /** Large enough to avoid truncation, so that the whole answer can be checked. */
 const MAX_CHARS = 40_000;
@@ -64,7 +64,7 @@ const LESS: readonly DemoRole[] = ['noacl', 'scoped', 'blind-one', 'auditor', 'b
 /** Exempt from the check for hidden rows: this tool describes the token itself, so its rows naturally differ between tokens. */
 const ABOUT_ITSELF = 'check_token_access';
 
-/** Ignore one finding, so that answers have an accepted finding to list. */
+/** Ignores one finding, so that the tests also cover how answers list ignored findings. */
 const HEALTH: Settings['health'] = { ignore: [{ id: 'PVE-B01', on: '117', reason: 'retired' }], thresholds: {} };
 
 const clusters = new Map<DemoRelease, LocalCluster>();

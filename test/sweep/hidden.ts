@@ -15,7 +15,12 @@ export function rowsIn({ structured }: ToolOutcome): number {
   return lists.reduce((sum, length) => sum + length, 0);
 }
 
-/** @param all the answer for a token that sees everything */
+/**
+ * Checks that an answer says when data is hidden from the token, instead of implying that there is none. Returns any violations.
+ *
+ * @param less the answer for a restricted token
+ * @param all the answer for a token that sees everything
+ */
 export function hiddenReportedAsNone(less: ToolOutcome, all: ToolOutcome): string[] {
   if (less.isError) {
     const says = less.errorKind !== 'forbidden' || /Needs: \S+[^\n]* on \/|root@pam/.test(less.text);

@@ -14,7 +14,8 @@ test.each([
   ['list_nodes', {}, 2, 1],
   ['list_guests', {}, 2, 1],
   ['search_inventory', { query: 'web-01' }, 2, 1],
-  // For a cluster with problems, the overview also finds out why backups fail and when storages will be full.
+  // The overview needs more round trips because this cluster has problems: it also looks up why backups failed and when storages
+  // will fill up.
   ['get_cluster_overview', {}, 8, 8],
   ['get_guest_status', { vmid: 100 }, 2, 2],
   ['get_guest_config', { vmid: 100 }, 3, 2],

@@ -10,7 +10,8 @@ const UTC = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d)?Z$/;
 export function wrongTimes(seen: Seen): string[] {
   const { text, structured } = seen.outcome;
   const ours = ownWords(text);
-  // The structured form doesn't mark text quoted from Proxmox, which may contain local times.
+  // Look for local times in text output only. Text quoted from Proxmox may contain them, and in structured output it can't be told
+  // apart from our own text.
   const found = (structured === undefined ? [EPOCH, LOCAL] : [EPOCH]).flatMap((pattern) => pattern.exec(ours) ?? []);
   return [...found.map((time) => `shows the time ${time}`), ...oddCells(seen)];
 }

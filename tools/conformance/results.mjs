@@ -24,10 +24,11 @@ export function readFailures(folder) {
 }
 
 /**
- * Compares check by check, so that a scenario with one expected failure can't hide another one.
+ * Compares actual and expected failures per check rather than per scenario, so that an expected failure can't mask a new one in the
+ * same scenario.
  *
  * @param expected list of `{ reason, scenarios: { name: [check ids] } }`
- * @returns unexpected failures, and expected failures that passed (they must be removed from the list)
+ * @returns unexpected failures, and checks that were expected to fail but passed (they must be removed from the list)
  */
 export function compare(failures, expected) {
   const known = new Map();

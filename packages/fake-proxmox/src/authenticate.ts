@@ -39,7 +39,7 @@ function hidesReasons(release: DemoRelease): boolean {
 
 interface PresentedToken {
   readonly id: string;
-  /** Undefined if the value has no `=`. */
+  /** Undefined if the token in the Authorization header has no `=secret` part. */
   readonly secret: string | undefined;
 }
 

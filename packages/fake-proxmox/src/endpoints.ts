@@ -9,7 +9,7 @@ export interface Endpoint {
   readonly parameters: ParameterTest;
   /** The path parameter that names the node to forward to. */
   readonly proxyto: string | undefined;
-  /** Handled by the privileged daemon. */
+  /** True if pvedaemon, which runs as root, handles the endpoint. */
   readonly protected: boolean;
   /** Needs no authentication. */
   readonly open: boolean;

@@ -5,7 +5,7 @@ import { afterAll, expect, test } from 'vitest';
 const cluster = await startDemoCluster({ authDelayMs: 0 });
 afterAll(() => cluster.close());
 
-/** Your client goes here. */
+/** A minimal API client that returns the HTTP status. Replace it with the client that you want to test. */
 function ask(path: string): Promise<number | undefined> {
   const { id, secret } = cluster.token('auditor');
   const headers = { authorization: `PVEAPIToken=${id}=${secret}` };

@@ -27,7 +27,7 @@ const endpointFacts = z.object({
   permissions: permissionFacts.optional(),
   /** The path parameter that names the node to forward to. */
   proxyto: z.string().optional(),
-  /** 1 = handled by the privileged daemon. */
+  /** Set to 1 if the endpoint is handled by pvedaemon, which runs as root. */
   protected: z.number().optional(),
 });
 

@@ -59,7 +59,10 @@ function cutOff(response: ServerResponse): void {
   response.write('{"data":[{"id":"node/pve1","type":"node"}', () => response.destroy());
 }
 
-/** Sends the headers immediately, then one byte per interval. The body would take a day at one byte per second. */
+/**
+ * Sends the headers immediately, then one byte per interval. Content-Length is so large that, at one byte per second, the response
+ * would take a day to finish.
+ */
 function drip(response: ServerResponse, intervalMs: number): void {
   writeHead(response, 200, 'OK', [...JSON_HEADERS, 'Content-Length', String(DRIP_BYTES)]);
   response.flushHeaders();

@@ -29,7 +29,10 @@ interface ActiveFault {
   left: number;
 }
 
-/** Starts with no active faults. If several faults match a request, the oldest applies. `now` is the cluster's clock. */
+/**
+ * Creates an empty registry of injected faults and outages. If several faults match a request, the one added first applies. `now`
+ * is the cluster's clock.
+ */
 export function createFaultBoard(now: () => number): FaultBoard {
   const active = new Set<ActiveFault>();
   const listeners: (() => void)[] = [];
@@ -73,6 +76,6 @@ export function createFaultBoard(now: () => number): FaultBoard {
 
 function matches(match: string | RegExp, path: string): boolean {
   if (typeof match === 'string') return path.startsWith(match);
-  // `search` keeps no state, unlike `test` with a global or sticky expression.
+  // Use `search`, because `test` remembers `lastIndex` between calls if the regex is global or sticky.
   return path.search(match) !== -1;
 }

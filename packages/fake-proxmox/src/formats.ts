@@ -93,8 +93,8 @@ const FORMATS: Readonly<Record<string, FormatTest>> = {
 };
 
 /**
- * Checks a value against a named format; error messages end with a newline, as in the API. Formats without a test here, such as
- * calendar events, accept every value.
+ * Checks a value against a named format. Error messages end with a newline, as in the API. Formats that have no validator here,
+ * such as calendar events, accept any value.
  */
 export function checkFormat(format: string, value: string): string | undefined {
   return FORMATS[format]?.(value);

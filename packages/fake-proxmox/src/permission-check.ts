@@ -52,14 +52,17 @@ function compileExpression(expression: unknown): PermissionTest {
   }
 }
 
-/** `["perm", path, [privileges], "any", 1, "require_param", name]`; without `any`, all privileges are needed. */
+/**
+ * Compiles an expression of the form `["perm", path, [privileges], "any", 1, "require_param", name]`. With `any`, one of the
+ * privileges is enough; otherwise all are required.
+ */
 function compilePerm([template, list, ...options]: readonly unknown[]): PermissionTest {
   const path = stringOf(template);
   const privileges = stringsOf(list);
   const any = optionOf(options, 'any') === 1;
   const requiredParam = optionOf(options, 'require_param');
   return (context) => {
-    // The privilege matters only if the parameter that needs it is present.
+    // With `require_param`, skip the check unless the request includes that parameter.
     if (requiredParam !== undefined && context.params[stringOf(requiredParam)] === undefined) return undefined;
     return check(context, fillPath(path, context.params), privileges, any);
   };

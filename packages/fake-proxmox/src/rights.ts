@@ -70,7 +70,10 @@ function intersect(token: Rights, user: Rights): Rights {
   return both;
 }
 
-/** ACL entries for one subject, by path; `first` overrides `second` on the same path. */
+/**
+ * The roles assigned to a user or token, by ACL path. On the same path, `first` (its own entries) overrides `second` (its groups'
+ * entries).
+ */
 interface SubjectRoles {
   readonly first: RolesByPath;
   readonly second: RolesByPath;

@@ -50,12 +50,15 @@ export interface ChangeableAnswer {
 
 export interface Fault {
   readonly kind: FaultKind;
-  /** Matches the concrete path below /api2/json, such as `/nodes/pve1/storage/nfs/content`; a string is a prefix. */
+  /**
+   * Matched against the request path after /api2/json, such as `/nodes/pve1/storage/nfs/content`. A string matches any path that
+   * starts with it.
+   */
   readonly match: string | RegExp;
   /** The number of requests to affect; unlimited by default. */
   readonly times?: number;
   readonly delayMs?: number;
-  /** For `changed`: returns the parts of the response to replace. */
+  /** For a fault of kind `changed`: takes the normal response and returns the fields to override. */
   readonly change?: (answer: ChangeableAnswer) => Partial<ChangeableAnswer>;
 }
 
@@ -79,7 +82,7 @@ export interface DemoOptions {
   /** Number of nodes. Setting this or `guests` replaces the hand-made cluster with a generated one. */
   readonly nodes?: number;
   readonly guests?: number;
-  /** One node without cluster configuration. */
+  /** Simulates a single node that isn't part of a cluster. */
   readonly standalone?: boolean;
   /** The data set's reference time, in epoch milliseconds. Defaults to the current time. */
   readonly now?: number;

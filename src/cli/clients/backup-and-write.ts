@@ -62,7 +62,7 @@ async function replace(path: string, text: string, options: WriteOptions): Promi
   const old = await stat(target).catch(() => undefined);
   const backup = old === undefined ? undefined : await copyBeside(target, stampOf(now));
   if (backup !== undefined) {
-    // The backup inherits the old file's permissions, which could expose a secret to other users.
+    // Restrict access to the backup too. It was copied with the old file's permissions, which could expose a secret to other users.
     if (mode !== undefined) await chmod(backup, mode);
     await protect?.(backup);
   }

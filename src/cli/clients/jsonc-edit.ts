@@ -142,7 +142,7 @@ function parseScalar(text: string, start: number, word: string): unknown {
   try {
     return JSON.parse(word);
   } catch {
-    // `JSON.parse` counts positions from the start of this token; a line number in the file is more useful.
+    // Report the line number in the file. The position in the `JSON.parse` error is relative to this value, so it wouldn't help.
     throw unexpected(text, start);
   }
 }

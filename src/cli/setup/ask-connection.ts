@@ -23,7 +23,7 @@ interface InspectedNode {
 
 const SYSTEM_TRUST: TlsSettings = { verify: true, fingerprints: [] };
 
-/** Prompts for a URL until it points to a node that the user trusts. */
+/** Prompts for the cluster's URL, and asks again until a trusted connection can be made. */
 export async function askConnection(ui: Dialog, now: () => number): Promise<ConnectionAnswers> {
   let initial: string | undefined;
   for (;;) {

@@ -46,7 +46,7 @@ export function terminalDialog(): Dialog {
     success: (text) => clack.log.success(text),
     warn: (text) => clack.log.warn(text),
     error: (text) => clack.log.error(text),
-    // Omit the left-hand bar and the box, so that commands can be copied.
+    // Omit the vertical line and box that clack draws around messages, so that commands can be copied cleanly.
     show: (title, lines) => clack.log.message([title, ...lines.map((line) => `  ${line}`)].join('\n'), { withGuide: false }),
     text: async ({ message, initial, placeholder, fault }) =>
       answered(

@@ -45,7 +45,7 @@ async function writeTo(ui: Dialog, path: string, wanted: Readonly<Record<string,
     ui.success(`${path} already contains these settings.`);
     return true;
   }
-  // Show only these variables, because anything else in the file may be secret.
+  // Show only the variables being set or removed, because the rest of the file may contain secrets.
   const gone = Object.keys(wanted).filter((name) => wanted[name] === undefined && old.value[name] !== undefined);
   ui.show(before === undefined ? `${path} (new file):` : `${path} (the old file is kept as a backup):`, [
     ...setVariables('', wanted).trimEnd().split('\n').map(masked),

@@ -4,7 +4,7 @@ import type { Tool } from '../../tool/define-tool.ts';
 
 /** A tool parameter, exposed as a command-line flag. */
 export interface Parameter {
-  /** The name in the tool's schema: `guest_type`. */
+  /** The name in the tool's schema, such as `guest_type`. */
   readonly name: string;
   /** `--guest-type`; `--guest_type` works as well. */
   readonly flag: string;

@@ -100,7 +100,7 @@ export const LEVEL_RANK: Readonly<Record<Level, number>> = {
   'read-only': 3,
 };
 
-/** Spells out the `can use` level: `can use mappings and use networks`. */
+/** Describes what the `can use` access level allows with these privileges, e.g. `can use mappings and use networks`. */
 export function describeUseLevel(privileges: Iterable<string>): string {
   return `can ${verbsOf([...privileges].filter((p) => effectOf(p) === 'use')).join(' and ')}`;
 }

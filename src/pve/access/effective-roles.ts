@@ -39,6 +39,6 @@ export function effectiveRoles(acl: readonly AclRow[], principal: Principal, pat
 
 function rolesOf(rows: readonly AclRow[]): readonly string[] {
   const roles = [...new Set(rows.map((row) => row.role))].sort();
-  // NoAccess overrides every other role on its level.
+  // NoAccess overrides any other role assigned on the same ACL path.
   return roles.includes(NO_ACCESS) ? [NO_ACCESS] : roles;
 }

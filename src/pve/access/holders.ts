@@ -35,7 +35,7 @@ export interface Holder {
   readonly privileges: readonly string[];
   /** True if a privilege also applies below the path. */
   readonly inherits: boolean;
-  /** Why the privileges can't be used at the moment. */
+  /** Why the user or token can't currently log in, e.g. because it has expired. */
   readonly blocked: string | undefined;
 }
 
@@ -129,7 +129,8 @@ const MAX_EXCEPTIONS = 2;
 function describeAbilities(held: readonly string[], all: readonly string[]): readonly string[] {
   const missing = all.filter((p) => !held.includes(p));
   if (missing.length === 0 && held.length > 1) return ['everything'];
-  // "fully manage guests" is easier to read than a long list of verbs.
+  // If all the privileges in a family (such as `VM.*`) are held, summarise them ("fully manage guests") instead of listing each
+  // action.
   const whole = PRIVILEGE_FAMILIES.filter(({ kind }) => {
     const ofKind = (list: readonly string[]) => list.filter((p) => p.startsWith(kind)).length;
     return ofKind(held) === ofKind(all) && ofKind(held) > MAX_EXCEPTIONS;

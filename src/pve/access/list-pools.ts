@@ -77,7 +77,7 @@ function describeGuests(guests: readonly Guest[], pools: Gaps, gaps: Gaps): stri
   const loose = guests.filter((g) => g.pool === undefined).length;
   const count = (some: number) => counted(some, `${visiblePrefix(gaps)}guest`);
   const inside = guests.length - loose;
-  // Guests in hidden pools look like guests without a pool.
+  // If the token can't see a pool, its guests appear not to be in any pool.
   return `${inside === 0 ? '' : ` with ${count(inside)}`}${loose === 0 ? '' : `; ${count(loose)} not in any ${visiblePrefix(pools)}pool`}`;
 }
 

@@ -31,7 +31,7 @@ export interface RoleGrant {
   readonly role: string;
   /** Whether the grant also applies to child paths. */
   readonly propagates: boolean;
-  /** Path of the entry. */
+  /** Path of the ACL entry that grants the role. */
   readonly from: string;
   /** The group through which the role applies, if any. */
   readonly group: string | undefined;

@@ -4,7 +4,10 @@ import { guestCoverage, type Inventory } from '../inventory/read-inventory.ts';
 import { readStorageDefinitions } from '../storage/read-storage.ts';
 import type { KnownObjects } from './access-review.ts';
 
-/** Reads which objects exist. A list that may be incomplete stays undefined, because it can't prove that an object is gone. */
+/**
+ * Reads which guests, storages, nodes and pools exist. A list that may be incomplete is left undefined, because an object missing
+ * from it hasn't necessarily been deleted.
+ */
 export async function knownObjects(call: Call, inventory: Inventory): Promise<Reading<KnownObjects>> {
   const [guests, storages, pools] = await Promise.all([
     guestCoverage(call),

@@ -92,7 +92,7 @@ export function reachFrom(gaps: Gaps, read: Read, permissions: ReadonlyMap<strin
   const [privilege] = read.any;
   const holding = [...permissions].flatMap(([path, held]) => (held.has(privilege) ? [path] : [])).sort(byText);
   const inside = holding.filter((path) => path.startsWith(`${read.on}/`));
-  // Pools pass privileges on to their guests and storages, which need no entries of their own.
+  // Guests and storages inherit privileges from their pool, even if they have no ACL entries of their own.
   const pools = read.on === '/vms' || read.on === '/storage' ? holding.filter((path) => path.startsWith('/pool/')) : [];
   const paths = inside.length > 0 ? inside : pools;
   return { held: paths.length === 0 ? 'none' : 'some', paths, why: undefined };

@@ -18,7 +18,7 @@ import { type AccessData, type AccessUser, readAccess } from './read-access.ts';
 import { knownObjects } from './read-known-objects.ts';
 import { guestsIn, readPoolMembers, readPools } from './read-pools.ts';
 
-/** Maximum number of pools to search for a storage. */
+/** Maximum number of pools to read when working out which pools contain a storage. */
 const MAX_POOLS = 20;
 
 /** Findings that come first among those of equal severity: each can let an attacker take over the whole cluster. */
@@ -297,7 +297,10 @@ async function objectPath(call: Call, on: string, inventory: Inventory): Promise
   throw noSuch('guest, node, storage or pool named', given, names, { coverage: 'unknown' });
 }
 
-/** If the token can't see a guest, its pool is unknown, and permissions from that pool would be silently omitted. */
+/**
+ * Marks the result as incomplete if `path` refers to a guest that the token can't see. The guest's pool is then unknown, so
+ * permissions inherited from it are missing.
+ */
 async function guestCoverageAt(call: Call, path: string, inventory: Inventory): Promise<Gaps> {
   const vmid = Number(/^\/vms\/(\d+)$/.exec(path)?.[1]);
   if (Number.isNaN(vmid) || inventory.guests.some((g) => g.vmid === vmid)) return NO_GAPS;

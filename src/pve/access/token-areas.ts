@@ -159,7 +159,7 @@ export interface Reach {
 /** What the API reports about the token's user and the token itself. */
 export interface OwnerFacts {
   readonly enabled: boolean | undefined;
-  /** Epoch seconds. */
+  /** When the user account expires, in epoch seconds. */
   readonly expires: number | 'never' | undefined;
   readonly groups: readonly string[];
   /** Undefined if the user has no token with this name. */

@@ -7,7 +7,7 @@ import { type AreaAccess, isAudit, type ReadAccess, type TokenFacts } from './to
 
 /** Commands that an administrator can run to give the token more access. This program never runs them. */
 export interface Grant {
-  /** True for the single grant that covers all of PVEAuditor. */
+  /** True for the catch-all grant, which assigns the PVEAuditor role on `/`. */
   readonly everything: boolean;
   /** Areas of the cluster that become visible. */
   readonly areas: readonly string[];
@@ -53,7 +53,7 @@ const AUDITOR = 'PVEAuditor';
 const MANY_AREAS = 3;
 const MAX_PATHS = 4;
 
-/** Builds the grants for all missing privileges, core grants first. */
+/** Builds the grants for all missing privileges, starting with those that PVEAuditor covers (`core`). */
 export function grantsFor(areas: readonly AreaAccess[], facts: TokenFacts): readonly Grant[] {
   const lacking = areas.filter((a) => a.lacks.some((r) => r.held !== 'except'));
   const core = lacking.map((a) =>
@@ -200,8 +200,8 @@ function aclLines(
 }
 
 /**
- * Returns the roles for a new ACL entry. An entry below `/` replaces inherited roles, so it must repeat them. It also needs
- * PVEAuditor, because the suggested commands must work in any order.
+ * Returns the roles for a new ACL entry. An entry below `/` overrides inherited roles, so they must be granted again. PVEAuditor is
+ * included too, so that the suggested commands can be run in any order.
  */
 function rolesToGrant(
   role: string,
@@ -230,7 +230,7 @@ function holds(permissions: ReadonlyMap<string, HeldPrivileges>, privilege: stri
   const listed = permissions.get(path);
   if (listed !== undefined) return listed.has(privilege);
   const above = path.slice(0, path.lastIndexOf('/')) || '/';
-  // The API leaves out `/` only if no privilege is held there.
+  // The API lists `/` whenever the token has any privilege there, so a missing entry means it has none.
   if (path === '/') return false;
   const up = permissions.get(above);
   return up === undefined ? holds(permissions, privilege, above) : up.get(privilege) === true;

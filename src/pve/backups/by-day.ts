@@ -16,8 +16,8 @@ export const DAYS_ABOUT = `end of each of the last ${DAYS} days (UTC): b backed 
 const TODAY: Readonly<Record<Restorable, string>> = { fresh: 'f', old: 'o', none: 'n', unseen: '?' };
 
 /**
- * Returns a guest's backup status at the end of each day, oldest first. The task log is the only record of a pruned backup, so days
- * with incomplete logs may be unknown.
+ * Returns one letter per day, oldest first, for a guest's backup status at the end of that day. Only the task logs show backups
+ * that have since been pruned, so the status may be unknown for days that the logs don't cover.
  *
  * @param now seconds since the epoch
  */

@@ -220,7 +220,7 @@ async function readServers(
   const continued = after?.[0] === SCAN;
   const rest = remainingGuests(guests, after, SCAN) ?? [];
   const most = Math.max(1, Math.floor(MAX_SERVER_READS / servers.length));
-  // Small clusters are read in one call whatever the limit, so that their rows can be sorted worst first.
+  // If all guests fit in one call, ignore `limit` and read them all, so that the rows can be sorted worst first.
   const several = continued || rest.length > most;
   const server = await readServerBackups(call, rest, servers, several ? Math.min(most, limit ?? most) : most);
   const { stoppedAfter = Number.POSITIVE_INFINITY } = server;

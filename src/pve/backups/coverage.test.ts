@@ -156,7 +156,7 @@ describe('state', () => {
     // A hidden storage matters only if the job that writes to it is overdue.
     expect(judge({ jobs: [job(), job({ ...monthly, storage: 'far' })], backups: [backup(9 * D)] }).state).toBe('stale');
     expect(judge({ jobs: [job(monthly), job({ storage: 'far' })], backups: [backup(40 * D)] }).state).toBe('hidden');
-    // If the nightly job writes to the unreachable storage, no job is known to have failed.
+    // The result is `unreachable`, not `stale`: the nightly job's storage can't be checked, and the monthly job isn't overdue.
     const away = [job({ storage: 'usb' }), job(monthly)];
     expect(judge({ jobs: away, backups: [backup(9 * D)] })).toMatchObject({ state: 'unreachable', allowed: 36 * H });
   });

@@ -39,7 +39,7 @@ export interface BackupFacts {
   /** Backups from backup servers that this token has to query one guest at a time. */
   readonly server: Pick<ServerBackups, 'backups' | 'asked' | 'failed'>;
   readonly definitions: readonly StorageDefinition[];
-  /** True if no storage is hidden, so a storage without a definition is known not to exist. */
+  /** True if the token can see every storage, in which case a storage missing from `definitions` doesn't exist. */
   readonly allStorages: boolean;
   /** Each guest's volumes that are excluded from backup jobs. */
   readonly volumes?: ReadonlyMap<number, JobVolumes> | undefined;
@@ -66,14 +66,14 @@ export interface GuestCoverage {
   readonly times: readonly number[];
   /** Age in seconds of the backup that determines the state, if there is one. */
   readonly age: number | undefined;
-  /** The limit that `age` was compared with, in seconds, if any. */
+  /** The maximum acceptable backup age in seconds, if a limit applies. */
   readonly allowed: number | undefined;
   /** Number of backups found; undefined instead of zero if the search was incomplete. */
   readonly count: number | undefined;
   readonly protectedCount: number;
   readonly excluded: readonly string[];
   readonly retention: string | undefined;
-  /** Problems and notes that the state doesn't convey. */
+  /** Problems and notes in addition to the guest's coverage state. */
   readonly issues: readonly string[];
 }
 
@@ -84,8 +84,9 @@ const DAY = 86_400;
 export const UNKNOWN_SCHEDULE = 8 * DAY;
 
 /**
- * Returns the maximum age of a job's last backup, in seconds: the longest interval between scheduled runs, plus half as much again
- * (at least two hours, at most a day) for the run itself. Daily: 36 h; weekly: 8 d.
+ * Returns how old a job's last backup is allowed to be, in seconds: the longest interval between scheduled runs, plus a 50% grace
+ * period (at least two hours, at most a day) for the run to finish. This gives 36 hours for a daily job and 8 days for a weekly
+ * one.
  */
 export function allowedAge(job: Pick<BackupJob, 'schedule'>): number {
   const pause = job.schedule === undefined ? undefined : longestPause(job.schedule);
@@ -220,7 +221,8 @@ function verdictOn(
   if (late.some(({ state }) => state === 'hidden') || targets.some(({ state }) => state === 'unasked'))
     return verdict('hidden', late);
   if (byJobs === undefined && unasked) return verdict('hidden', late);
-  // Jobs on an unreachable storage can't be evaluated, but one overdue job on another storage is enough to report a failure.
+  // Ignore jobs that write to an unreachable storage, because their backups can't be checked. Any other overdue job counts as a
+  // failure.
   const failed = late.filter(({ state }) => state !== 'unreachable');
   if (failed.length === 0) return verdict('unreachable', late);
   return verdict(judged === undefined ? 'no-usable-backup-found' : 'stale', failed);
@@ -231,7 +233,7 @@ function wasSkipped({ vmid }: Guest, { server, everywhere }: BackupFacts): boole
   return !server.asked.has(vmid) && !server.failed.has(vmid) && everywhere.places.some(({ state }) => state === 'guests');
 }
 
-/** Determines where a job writes the guest's backups, and whether they could be read. */
+/** Determines which storage a job backs the guest up to, and whether the backups on that storage could be listed. */
 function targetOfJob(job: BackupJob, guest: Guest, facts: BackupFacts): Target {
   const storage = targetOf(job, guest.node);
   if (storage === undefined)
@@ -288,7 +290,7 @@ export interface OrphanGroup {
   /** In bytes; undefined if sizes are hidden. */
   readonly size: number | undefined;
   readonly protectedCount: number;
-  /** True if the vmid was reused, i.e. it now belongs to a visible guest of the other type. */
+  /** True if the vmid was reused: the backups are of a VM but the vmid now belongs to a visible container, or vice versa. */
   readonly numberReused: boolean;
 }
 

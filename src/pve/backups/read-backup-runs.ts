@@ -85,7 +85,8 @@ export async function readBackupRuns(
       const why = guests.find((guest) => guest.vmid === vmid)?.why ?? status;
       add(vmid, { time, ok, why: ok ? undefined : why, storage });
     } else for (const guest of guests) add(guest.vmid, { time, ok: guest.result === 'ok', why: guest.why, storage });
-    // Tasks come newest first, so the history is complete only back to the first run without a usable log.
+    // Without a multi-guest run's log, we can't tell which guests it backed up. Tasks are sorted newest first, so the node's
+    // history counts as incomplete from this run backwards.
     if (vmid === undefined && guests.length === 0) lost.add(node);
     if (!lost.has(node)) oldest.set(node, time);
   }

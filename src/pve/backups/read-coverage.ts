@@ -15,7 +15,7 @@ const MAX_JOBS = 20;
 
 /** A volume that a guest's backups exclude. */
 export interface ExcludedVolume {
-  /** `scsi1`, `mp0` */
+  /** The volume's configuration key, such as `scsi1` or `mp0`. */
   readonly key: string;
   readonly reason: string;
 }
@@ -81,7 +81,7 @@ export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, JobVolu
   return guests;
 }
 
-/** EFI variables and TPM state are not user data. */
+/** Whether a volume is an EFI disk or TPM state, neither of which holds user data. */
 function isFirmware(id: string | undefined): boolean {
   return /:(?:efidisk|tpmstate)\d+$/.test(id ?? '');
 }
@@ -170,7 +170,7 @@ export interface ServerBackups {
   readonly gaps: Gaps;
 }
 
-/** The empty result, used when no server was queried per guest. */
+/** The empty result, for when no backup server was queried about individual guests. */
 export const NO_SERVER: ServerBackups = {
   backups: [],
   asked: new Set(),
@@ -216,7 +216,7 @@ export async function readServerBackups(
   const failed = new Map<number, readonly string[]>();
   for (const { where } of unread.problems) {
     if (where.vmid === undefined) continue;
-    // If the problem doesn't specify a storage, none of the backup servers could be read for this guest.
+    // A problem that names no storage applies to every backup server for this guest.
     const here = where.storage === undefined ? servers.map((s) => s.storage) : [where.storage];
     failed.set(where.vmid, [...(failed.get(where.vmid) ?? []), ...here]);
   }

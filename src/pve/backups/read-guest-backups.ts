@@ -16,7 +16,7 @@ import { type Backup, filterByGuest, newestFirst, readStorageBackups } from '../
 /** A guest's backups on one storage. */
 export interface StorageBackups {
   readonly storage: string;
-  /** Set for a storage that is not shared. */
+  /** The node that a local storage is on; undefined for a shared storage. */
   readonly node: string | undefined;
   readonly count: number;
   /** The newest backup with no known defects. */
@@ -31,7 +31,7 @@ export interface GuestBackups {
   readonly storages: readonly StorageBackups[];
   /** Backup storages that were skipped to save requests. */
   readonly notAsked: readonly string[];
-  /** Number of other backup storages that couldn't be read. */
+  /** Number of backup storages that couldn't be read, excluding those in `notAsked`. */
   readonly unread: number;
   /** The token can't see every storage, so there may be backups on hidden ones. */
   readonly hidden: boolean;
@@ -46,7 +46,10 @@ export interface GuestBackupQuery {
   readonly thorough: boolean;
 }
 
-/** Hidden storages aren't reported if the newest backup is more recent than this, unless `thorough` is set. */
+/**
+ * If the newest backup is less than this many seconds old, don't report storages that the token can't see, unless `thorough` is
+ * set.
+ */
 const RECENT_SECONDS = 2 * 86_400;
 
 /**

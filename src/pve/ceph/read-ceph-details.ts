@@ -107,7 +107,8 @@ export interface CephConfig {
 /** Source: GET /nodes/{node}/ceph/cfg/raw, /cfg/db. */
 export function readCephConfig(call: Call, nodes: readonly string[]): Promise<CephReading<Reading<CephConfig>>> {
   return firstWithCeph(call, nodes, async (node) => {
-    // Only nodes with Ceph can read the database. On any other node, this request fails, and the next node is tried.
+    // The Ceph configuration database can only be read on nodes with Ceph. On other nodes this request fails, and the next node is
+    // tried.
     const settings = parseCephSettings((await call.get('/nodes/{node}/ceph/cfg/db', { node })).data);
     const file = await attempt({ node }, async () => textOf((await call.get('/nodes/{node}/ceph/cfg/raw', { node })).data));
     return { data: { file: file.data, settings }, ...mergeGaps(file) };
@@ -142,7 +143,7 @@ export interface CephOsdDetail {
   readonly front: string | undefined;
   readonly back: string | undefined;
   readonly version: string | undefined;
-  /** `vg/lv` */
+  /** The OSD's LVM logical volume, in the form `vg/lv`. */
   readonly volume: string | undefined;
   /** Creation time, in epoch seconds. */
   readonly created: number | undefined;

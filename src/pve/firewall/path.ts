@@ -6,7 +6,7 @@ import type { FirewallOptions, FirewallRule } from './read-rules.ts';
 
 /** A guest's firewall as it applies to one interface. Parts that can't be read are `undefined`. */
 export interface GuestSide {
-  /** `guest 100` */
+  /** The display name, such as `guest 100`. */
   readonly label: string;
   /** The interface's configuration key, e.g. `net0`. */
   readonly nic: string;
@@ -260,7 +260,7 @@ function evaluateRule(
 ): Decision | undefined {
   const nic = at.includes('.') ? undefined : chain.nic;
   const match = matchRule(rule, facts.packet, chain.names, chain.direction, nic);
-  // Rules for other directions are not shown as steps.
+  // Leave rules for other traffic directions out of the trace.
   if (match.result === 'no-match' && rule.type !== chain.direction) return undefined;
   const step: PathStep = {
     level: chain.level,

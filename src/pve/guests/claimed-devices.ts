@@ -3,7 +3,7 @@ import type { GuestConfig } from './read-guest-config.ts';
 
 /** A host device or directory that a guest uses. */
 export interface ClaimedDevice {
-  /** `hostpci0` */
+  /** The configuration key, such as `hostpci0`. */
   readonly key: string;
   /** As in the configuration: `mapping=gpu-a`, `host=10c4:ea60`, `/dev/ttyUSB0`. */
   readonly device: string;

@@ -4,7 +4,7 @@ import { type GuestConfig, summarizeConfig } from './read-guest-config.ts';
 /** Formats a guest for use in a headline, e.g. `web-01 (VM 100) on pve1`. */
 export function guestTitle(guest: Guest): string {
   const id = `${guest.type === 'qemu' ? 'VM' : 'CT'} ${guest.vmid}`;
-  // Proxmox VE gives unnamed guests a name like "VM 105", so avoid printing it twice.
+  // Proxmox VE gives unnamed guests a name like "VM 105", so avoid printing "VM 105 (VM 105)".
   return `${guest.name === undefined || guest.name === id ? id : `${guest.name} (${id})`} on ${guest.node}`;
 }
 

@@ -131,7 +131,9 @@ interface Filters {
   readonly query?: string | undefined;
 }
 
-/** Rejects filter values that can't match anything, because an empty list would suggest that no such guest exists. */
+/**
+ * Throws if a filter names an unknown node, pool or tag. Returning an empty list would suggest that it exists but has no guests.
+ */
 async function requireFilters(call: Call, filters: Filters, inventory: Inventory, coverage: Gaps): Promise<void> {
   const { node, pool, tag } = filters;
   const { guests } = inventory;
@@ -245,7 +247,7 @@ const KEYS = {
   uptime: (row) => [row.started ?? Number.MAX_SAFE_INTEGER, row.vmid],
 } satisfies Record<(typeof SORTS)[number], (row: Row) => SortKey>;
 
-/** One function per sort order, so that the session can cache the sorted list. */
+/** Each sort order has its own function, because the session uses the function as the cache key for the sorted list. */
 const IN_ORDER = {
   vmid: (all) => inOrder(all, ({ row }) => KEYS.vmid(row)),
   name: (all) => inOrder(all, ({ row }) => KEYS.name(row)),

@@ -28,7 +28,7 @@ export interface GuestConfig {
 }
 
 export interface ConfigQuery {
-  /** Read this snapshot's configuration instead. */
+  /** If set, read the configuration saved in this snapshot. */
   readonly snapshot?: string | undefined;
   /** If true, read the running configuration; otherwise pending changes are included. */
   readonly current?: boolean | undefined;
@@ -75,7 +75,10 @@ export async function withPermissionHint<T>(guest: Guest, read: () => Promise<T>
 export const ENVIRONMENT_HINT =
   'VM.Config.Options allows reading the configuration and pending changes, but also editing them. get_guest_status, get_guest_network and list_snapshots work without it.';
 
-/** True if access to a container's configuration was denied because of its environment variables. */
+/**
+ * Detects the Proxmox VE bug that makes a container's configuration unreadable without VM.Config.Options if it sets environment
+ * variables.
+ */
 export function isEnvironmentBug(error: { readonly kind: string; readonly needs?: string | undefined }, guest: Guest): boolean {
   return guest.type === 'lxc' && error.kind === 'forbidden' && (error.needs ?? '').includes('VM.Config.Options');
 }

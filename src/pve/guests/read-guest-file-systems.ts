@@ -81,7 +81,7 @@ function systemOf(
     : [{ guest, mount, used: share, free: total - used }];
 }
 
-/** Maximum number of unread guests to list per failure reason. */
+/** Maximum number of vmids in each message about guests whose file systems couldn't be read. */
 const MAX_NAMED = 20;
 
 function unseenGaps(why: string, vmids: readonly number[]): Gaps {

@@ -33,7 +33,7 @@ export interface GuestNetwork {
   /** Addresses of interfaces in the guest's configuration come first. */
   readonly addresses: readonly GuestAddress[];
   readonly nics: readonly GuestNic[];
-  /** False if the configuration could not be read, in which case interfaces can't be matched. */
+  /** False if the guest's configuration could not be read, in which case its live addresses can't be matched to configured NICs. */
   readonly nicsKnown: boolean;
   /** Source of the live addresses; undefined if only the configuration could be read. */
   readonly liveSource: AddressSource | undefined;

@@ -32,7 +32,7 @@ export interface GuestStatus {
   readonly maxDisk: number | undefined;
   /** Seconds. */
   readonly uptime: number | undefined;
-  /** Bytes since the guest was started. */
+  /** Network and disk I/O since the guest started, in bytes. */
   readonly netIn: number | undefined;
   readonly netOut: number | undefined;
   readonly diskRead: number | undefined;

@@ -8,7 +8,7 @@ import { configValues, withPermissionHint } from './read-guest-config.ts';
 /** A configuration value that takes effect at the guest's next start. */
 export interface PendingChange {
   readonly key: string;
-  /** The running value; undefined if the key is new. */
+  /** The value currently in effect; undefined if the pending change adds the key. */
   readonly now: string | undefined;
   /** The new value; undefined if the key will be removed. */
   readonly after: string | undefined;

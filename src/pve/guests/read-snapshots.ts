@@ -19,7 +19,7 @@ export interface Snapshot {
 }
 
 export interface SnapshotTree {
-  /** Depth first, older branches before newer ones. */
+  /** The snapshots in depth-first order, with older branches before newer ones. */
   readonly snapshots: readonly Snapshot[];
   /** The snapshot on which the guest's current state is based. */
   readonly parentOfCurrent: string | undefined;

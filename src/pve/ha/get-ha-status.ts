@@ -18,7 +18,7 @@ import {
 
 /** Resource states that always indicate a problem. */
 const BAD_STATES: ReadonlySet<string> = new Set(['error', 'fence', 'recovery', 'freeze']);
-/** Requested states in which a stopped guest is expected. */
+/** Requested HA states in which it is normal for the guest not to be running. */
 const REQUESTED_DOWN: ReadonlySet<string> = new Set(['stopped', 'disabled', 'ignored']);
 
 export const getHaStatus = defineTool({
@@ -129,7 +129,7 @@ function resourceRow(resource: HaResource, { rules, groups }: HaOverview, invent
   const guest = inventory?.guests.find((g) => g.vmid === resource.vmid);
   const problem = resourceProblem(resource, inventory);
   const named = (rules ?? []).filter((r) => r.enabled && r.errors.length === 0 && r.resources.includes(resource.sid));
-  // After groups have been migrated to rules, a resource keeps its group's name, but the group has no effect.
+  // After HA groups have been migrated to rules, a resource still refers to its old group, but that setting has no effect.
   const group = groups !== undefined && resource.group !== undefined ? [resource.group] : [];
   return {
     ...resource,

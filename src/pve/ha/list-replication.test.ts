@@ -31,7 +31,7 @@ describe('list_replication', () => {
       error: expect.stringContaining('zfs snapshot'),
       lag: '3 h',
     });
-    // This job has no error and runs again in minutes, but its copy is 26 hours old.
+    // This job has no error and is due to run again within minutes, but its last sync was 26 hours ago.
     expect(job('203-0')).toMatchObject({ state: 'late', interval: '15 min', lag: '1.1 d', error: '' });
     // This job takes a minute, and is on time.
     expect(job('101-0')).toMatchObject({ state: 'ok', interval: '30 min', took: '1 min', comment: 'database – täglich geprüft' });

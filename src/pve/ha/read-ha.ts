@@ -12,7 +12,7 @@ const HEARTBEAT_LIMIT_S = 120;
 
 /** A guest under HA management, as the manager sees it. */
 export interface HaResource {
-  /** `vm:100`, `ct:203` */
+  /** The HA resource ID, e.g. `vm:100` or `ct:203`. */
   readonly sid: string;
   readonly vmid: number | undefined;
   /** State reported by the manager: `started`, `error`, `fence`, `recovery`, `not found`, ... */

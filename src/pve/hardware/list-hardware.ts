@@ -33,7 +33,10 @@ import {
 const SECTIONS = ['pci', 'usb', 'mappings', 'mdev', 'guests', 'emulated'] as const;
 type Section = (typeof SECTIONS)[number];
 
-/** Sections read by default. `guests` costs one request per guest and `mdev` one per card with mediated devices. */
+/**
+ * Sections read by default. `guests` and `mdev` are left out because they are expensive: one request per guest and one per card
+ * with mediated devices, respectively.
+ */
 const DEFAULT_SECTIONS: readonly Section[] = ['pci', 'usb', 'mappings'];
 const MAX_MACHINES = 5;
 /** The `guests` section is also read by default if there are no more than this many guests. */

@@ -99,7 +99,7 @@ export function parseMediatedTypes(data: unknown): readonly MediatedType[] {
 }
 
 export interface UsbDevice {
-  /** `1-2`: bus and port, as in guest configurations; undefined if not reported. */
+  /** Bus and port in the format used by guest configurations, e.g. `1-2`; undefined if not reported. */
   readonly port: string | undefined;
   /** Vendor and product IDs, e.g. `10c4:ea60`. */
   readonly ids: string | undefined;

@@ -241,7 +241,7 @@ describe('the embedded cluster', () => {
     const shallow = found(parsed(outcome));
     expect(Object.keys(shallow).length).toBeGreaterThan(40);
     for (const [key, on] of Object.entries(shallow)) {
-      // Without `deep=true`, only the newest logs are read.
+      // Without `deep=true`, only the newest backup logs are read, so PVE-B14 may report only some of its findings.
       expect(AUDITOR[key], key).toEqual(key.startsWith('PVE-B14') ? expect.arrayContaining([...on]) : on);
     }
   });
@@ -537,9 +537,11 @@ describe('5 nodes and 500 guests', () => {
   });
 
   test.each([
-    // Other requests: inventory and privileges, storage definitions, and the thin pools of each node.
+    // `besides` counts the requests that aren't per guest: the inventory and privileges, the storage definitions, and each node's
+    // thin pools.
     { check: ['S07', 'pve-g20'], perGuest: 1, besides: 6 + 1 + 5, finds: ['PVE-G20'] },
-    // Other requests: inventory and privileges, firewalls of the datacenter, nodes and VNets, and the security groups.
+    // `besides` counts the requests that aren't per guest: the inventory and privileges, the datacenter, node and VNet firewalls,
+    // and the security groups.
     { check: ['F10'], perGuest: 2, besides: 6 + 2 + 10 + 25 + 31, finds: ['PVE-F10'] },
   ])('check=$check reads only what it needs, and fits into one call', async ({ check, perGuest, besides, finds }) => {
     large.session.forget();
@@ -669,7 +671,7 @@ test.each([
 test('checking one guest includes backup servers that must be queried per guest', async () => {
   const answer = await ask(auditor, { vmid: 122 });
   expect(found(answer)['PVE-B09 warning']).toEqual(['122']);
-  // The age and the limit may round to the same value, so the wording must make sense even then.
+  // The backup's age and the age limit may round to the same value, so the message must make sense even then.
   expect(answer.findings.find((f) => f.id === 'PVE-B09')?.evidence).toMatch(/ old, should be under 1\.5 d$/);
   expect(answer.incomplete_checks.filter((row) => row.why.includes('pbs-main'))).toEqual([]);
 });
@@ -712,7 +714,7 @@ test('no findings are lost if the first page times out and is also truncated', a
       const outcome = await (count % 2 === 0 ? harness : other).call(
         'check_health',
         { ...args, limit: 8, ...(cursor === undefined ? {} : { cursor }) },
-        // Time runs out only for the first page, after it has read some guests.
+        // Simulate running out of time on the first page only, after some guests have been read.
         {
           ...WHOLE,
           budgetMs: 60_000,
@@ -736,7 +738,7 @@ test('no findings are lost if the first page times out and is also truncated', a
     const all = found(parsed(await harness.call('check_health', args, { ...WHOLE, budgetMs: 60_000 })));
     expect(Object.keys(all).length).toBeGreaterThan(20);
     for (const [id, on] of Object.entries(all)) {
-      // Checks that compare all guests can't be split into pages.
+      // These checks compare all guests with each other, so they report nothing when the guests are read a page at a time.
       if (/^PVE-(?:G20|F10) /.test(id)) {
         expect(pages[id]).toBeUndefined();
         continue;

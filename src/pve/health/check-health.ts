@@ -92,7 +92,7 @@ export const checkHealth = defineTool({
     const base = await readHealthBase(call);
     if (args.node !== undefined) requireNode(base.inventory, args.node);
     const target = args.vmid === undefined ? undefined : (await resolveGuest(call, { vmid: args.vmid })).guest;
-    // Everything about a guest can be read from its own node.
+    // When checking a single guest, only the node that hosts it needs to be queried.
     const onNode = args.node ?? target?.node;
     const deep = args.deep === true || args.vmid !== undefined || namesChecks(args);
     const checks = from === 0 ? asked : asked.filter(isPerGuestCheck);
@@ -113,7 +113,7 @@ export const checkHealth = defineTool({
     const { health } = call.session;
     const scope = { minimum: args.severity ?? 'info', node: args.node, vmid: args.vmid, inventory: base.inventory };
     const verdict = judgeHealth(checks, facts, checkContext(call.now(), health.thresholds), scope, health.ignore);
-    // Only per-guest checks can resume on the next page with the remaining guests.
+    // Continue with the remaining guests on another page only if a per-guest check was requested.
     const unfinished = asked.some(isPerGuestCheck) ? (scan?.stoppedAfter ?? upTo) : undefined;
     // When continuing a truncated page, keep its guest range, even if this call managed to read fewer guests.
     const mark = segment.end ?? unfinished ?? OPEN_END;
@@ -193,10 +193,10 @@ export const checkHealth = defineTool({
   },
 });
 
-/** The `end` of a segment that reaches the last guest. */
+/** Sentinel for `Segment.end`: the vmid range has no upper limit. */
 const OPEN_END = 0;
 
-/** A range of guests: vmids after `from`, up to `end`. Its findings fill one page, or several if they don't fit. */
+/** A range of guests by vmid, from `from` (exclusive) to `end` (inclusive). The findings for one range may span several pages. */
 interface Segment {
   readonly from: number;
   /** The last vmid in the range, or `OPEN_END`. Undefined on the range's first page, where the end isn't known yet. */
@@ -271,7 +271,7 @@ function notesOf(call: Call, { verdict, deep, asked, guests, from, only }: NoteF
   const notes: string[] = [];
   const left = verdict.unchecked.filter((u) => u.skipped === 'area' || u.skipped === 'deep');
   const comparing = comparingIds(asked);
-  // If no guest can be read, for example because its node is down, a deep check would not help.
+  // Suggest a deep check only if there are guests to read. There may be none, for example if their node is down.
   if (!deep && left.length > 0 && guests > 0) {
     const each = requestsPerGuest(guestFacts(asked));
     const checks = [...new Set(left.flatMap((u) => u.checks))].filter((c) => isPerGuestCheck(c) && c.severity !== 'info');

@@ -114,7 +114,7 @@ interface CheckDefinition<N extends FactName, A extends FactName, U extends Fact
   readonly command?: string;
   /** Facts that the check requires. */
   readonly needs: readonly N[];
-  /** Optional facts that are also checked. If one is missing, the check is reported as partly run. */
+  /** Additional facts that the check examines if they are available. If one is missing, the check is reported as partly run. */
   readonly also?: readonly A[];
   /** Optional facts that only add detail to a finding's message. */
   readonly uses?: readonly U[];
@@ -162,7 +162,7 @@ export interface Usage {
   readonly on: Target;
   /** The fraction in use, from 0 to 1; undefined if unknown. */
   readonly share: number | undefined;
-  /** The total, as shown in the evidence, e.g. `64 GiB`. */
+  /** The total capacity, formatted for display in a finding, e.g. `64 GiB`. */
   readonly of?: string | undefined;
   /** Overrides the check's default severity. Ignored if the check has a critical threshold. */
   readonly severity?: Severity | undefined;

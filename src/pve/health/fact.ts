@@ -22,8 +22,10 @@ export interface Omission {
   readonly kind?: ErrorKind | undefined;
   readonly broken?: Broken | undefined;
   /**
-   * Set if the fact was deliberately skipped, because it needs a deep check (`deep`) or an area-specific check (`area`), or doesn't
-   * apply to this call, release or cluster (`asked`).
+   * Why the fact was deliberately not read, if that is the case:
+   * - `deep`: it is only read in a deep check
+   * - `area`: it is only read if the caller requests its area
+   * - `asked`: it doesn't apply to this call, release or cluster
    */
   readonly skipped?: 'deep' | 'area' | 'asked' | undefined;
 }
@@ -40,7 +42,7 @@ export type PerNode<T> = ReadonlyMap<string, T>;
 /** Data that is read first, because everything else depends on it. */
 export interface HealthBase {
   readonly inventory: Inventory;
-  /** Gaps in the guest list. */
+  /** Describes what is missing from the guest list. */
   readonly guests: Gaps;
   /** Describes what is missing from the storage list. */
   readonly storages: Gaps;
@@ -57,7 +59,7 @@ export interface Scope {
   readonly thorough: boolean;
   /** Whether to also read details of each guest and storage. */
   readonly deep: boolean;
-  /** Set if the call is limited to this guest, which is on `node`. */
+  /** The guest that the call is limited to, if any. In that case, `node` is the node that hosts it. */
   readonly vmid?: number | undefined;
   /** Only guests with a vmid above this one. */
   readonly after?: number | undefined;

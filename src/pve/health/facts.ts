@@ -115,7 +115,7 @@ export const FACTS = {
     },
   },
   release: { read: async ({ call }: ReadContext) => ({ data: await call.release(), omissions: [] }) },
-  /** Only set if the call covers all nodes. */
+  /** A precondition for checks that compare nodes. Only set if the call covers all nodes. */
   everyNode: known<true>(({ inventory }, { node }) =>
     node === undefined || inventory.nodes.length === 1
       ? { data: true, omissions: [] }
@@ -261,7 +261,10 @@ export const FACTS = {
   guestFirewalls,
   /** Only set if all guests in the cluster, or on the requested node, could be read in a single call. */
   fullScan: { from: [details], read: readFullScan },
-  /** Only set if the firewall of every guest on an online node could be read. Its data is the list of guests on offline nodes. */
+  /**
+   * Available only if the firewall settings of all guests on online nodes were read. The value lists the guests that were skipped
+   * because their node is offline.
+   */
   everyFirewall: { from: [guestFirewalls], read: (context: ReadContext) => readEveryFirewall(context, guestFirewalls) },
 } as const satisfies Readonly<Record<string, FactEntry<unknown>>>;
 

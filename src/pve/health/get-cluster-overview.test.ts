@@ -45,12 +45,12 @@ describe('get_cluster_overview', () => {
     expect(guests['suspended']).toMatch(/^125 sleepy[,;] 107 hibernated \(to disk, locked\)$/);
     expect(guests['locked']).toMatch(/^109 .*, 110 .*, 116 mail-gw \(backup\), 202 /);
     expect(guests['busy']).toContain('vzdump 116 mail-gw for');
-    // The impact of another node failing.
+    // Each online node's row predicts what would happen if that node failed too.
     const nodes = tableOf(text, 'nodes');
     expect(nodes.map((n) => [n['node'], n['if_node_fails']])).toEqual([
       ['pve3', ''],
       ['pve2', '7 guests stop; quorum lost, so HA also fences pve1; qmclone 123 would be aborted'],
-      // pve2's HA manager is dead, so its watchdog isn't active.
+      // Losing quorum wouldn't fence pve2, because its HA manager is dead and so its watchdog isn't active.
       ['pve1', '13 guests stop; quorum lost; vzdump 116 would be aborted'],
     ]);
   });
@@ -93,7 +93,7 @@ describe('get_cluster_overview', () => {
     const { text, isError } = await callAs(h.demo, 'scoped', 'get_cluster_overview');
     expect(isError).toBe(false);
     expect(text).toMatch(/\d+ visible guests/);
-    // What HA would restart depends on the quorum votes, which this token can't see.
+    // Predicting which guests HA would restart requires the quorum votes, which this token can't see.
     expect(text).not.toContain('if_node_fails');
   });
 

@@ -194,7 +194,7 @@ function targetsOf(targets: readonly Target[]): readonly Target[] {
   return [...new Map(targets.map((t) => [t.name, t])).values()].sort((a, b) => compareNames(a.name, b.name));
 }
 
-/** Compares numbers by value and other names by code unit. */
+/** Compares two names numerically if both are numbers, otherwise as plain strings (ignoring the locale). */
 function compareNames(a: string, b: string): number {
   const x = Number(a);
   const y = Number(b);

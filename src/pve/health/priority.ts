@@ -1,8 +1,8 @@
 import type { Area, Check, Severity } from './check.ts';
 
 /**
- * Order of areas among findings of equal severity: problems that stop the cluster, then those that will stop many guests, then lost
- * redundancy, HA and nodes. All other areas come last.
+ * Sort order for findings of equal severity. Areas whose problems can stop the whole cluster or many guests come first, followed by
+ * those that affect redundancy, then HA and nodes. Unlisted areas come last.
  */
 const AREA_ORDER: readonly Area[] = ['cluster', 'storage', 'ceph', 'disks', 'replication', 'ha', 'nodes'];
 
@@ -46,7 +46,7 @@ export function verdictOf(found: readonly Found[], broken: readonly string[] = [
   return first.check.id === LAST_VOTE ? sentences(lastVote) : sentences([template.replace('<on>', () => on), ...lastVote]);
 }
 
-/** Like `verdictOf`, but for a single guest, which doesn't need to be named. */
+/** Like `verdictOf`, but for an answer about a single guest, so the verdict can leave out the guest's name. */
 export function guestVerdictOf([first]: readonly Found[]): string {
   if (first === undefined || first.severity === 'info') return 'No problems found in the available data.';
   return sentences([`${first.check.what}: ${first.evidence ?? first.on.join('; ')}`]);

@@ -28,14 +28,14 @@ export interface Briefing {
   /** The inventory, with `reportedAgo` set on nodes whose data is stale. */
   readonly inventory: Inventory;
   readonly facts: HealthFacts;
-  /** Whether some of the last day's failures may be missing. */
+  /** Whether the list of tasks that failed in the last 24 hours may be incomplete. */
   readonly isCut: boolean;
   /** Data that was left out to save requests or time, such as `certificates`. */
   readonly unread: readonly string[];
   readonly gaps: Gaps;
 }
 
-/** If the cluster is slow or has no quorum, only the essentials are read. */
+/** Reads the data for the cluster overview. Optional data is skipped if the cluster is slow or has no quorum. */
 export async function readBriefing(call: Call): Promise<Briefing> {
   const started = call.remaining();
   const { base, facts, day, gaps } = await readCoreFacts(call);
@@ -146,7 +146,7 @@ function optionalReads(
     optional('disks'),
     optional('fillings', outlookCost(nearlyFull(facts.storages.data ?? [], MAX_OUTLOOKS))),
     ...(hasCeph ? [ceph] : []),
-    // A degraded ZFS pool matters more than the Proxmox VE version.
+    // Read the ZFS pools before the Proxmox VE version: if the request budget runs short, finding a degraded pool matters more.
     optional('zfsPools'),
     optional('release', 1),
     ...NODE_FACTS.map((name) => optional(name)),

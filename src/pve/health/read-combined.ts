@@ -37,8 +37,7 @@ import {
 import type { GuestDetail } from './read-guests.ts';
 
 /**
- * Backup runs are read from at most this many of the nodes where a backup failed. Doesn't apply to small clusters or thorough
- * checks.
+ * Maximum number of nodes with failed backups whose backup runs are read. Small clusters and thorough checks have no such limit.
  */
 const MAX_FAILING = 2;
 /** Up to this cluster size, every node is queried for backup runs. */
@@ -61,7 +60,8 @@ export async function readCeph(context: ReadContext): Promise<Reading<CephFacts 
   const { call } = context;
   const { inventory, storages } = context.base;
   const nodes = nodesInScope(context);
-  // If there is no Ceph storage, query only the node serving the API, unless some storages may be hidden from the token.
+  // Ceph may be in use if there is a Ceph storage or the token can't see all storages. Otherwise, query only the node serving the
+  // API.
   const hidden = storages.coverage !== 'complete';
   const used = hidden || inventory.storages.some((s) => s.plugin === 'rbd' || s.plugin === 'cephfs');
   const status = await attempt({}, () => readCephStatus(call, used ? nodes.slice(0, MAX_CEPH_NODES) : []));
@@ -94,14 +94,14 @@ export async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<
 }
 
 /**
- * Maximum number of guests to look up on backup servers. The lookup targets guests with no backup elsewhere, because a missing
- * backup matters most.
+ * Maximum number of guests to look up individually on backup servers. Only guests with no backup on any other storage are looked
+ * up, because they are most at risk.
  */
 export const MAX_MISSING = 24;
 
 /**
- * Reads the backups on all storages. Some backup servers can only be queried one guest at a time; on those, it looks up the
- * requested guest or, if there is none, the guests with no backup elsewhere.
+ * Reads the backups on all storages. Some backup servers can only be queried one guest at a time. These are queried for `vmid` if
+ * it is given, and otherwise for the guests that have no backup elsewhere.
  */
 export async function readBackups({
   call,
@@ -142,7 +142,10 @@ export async function readNetworks(context: ReadContext): Promise<Fact<PerNode<N
   return { data, omissions: [...omissions, ...omissionsOf(mergeGaps(...hidden))] };
 }
 
-/** Reading updates needs a privilege that auditors don't have, so a node is queried only if the token has it. */
+/**
+ * Reads the available updates. This needs Sys.Modify, which PVEAuditor lacks, so nodes on which the token doesn't have it are
+ * skipped.
+ */
 export async function readUpdateLists(context: ReadContext): Promise<Fact<PerNode<readonly Update[]>>> {
   const { call } = context;
   const nodes = nodesInScope(context);

@@ -1,4 +1,4 @@
-/** Chooses which facts to read, and reads them. */
+/** Selects and reads the cluster data ("facts") that the health checks need. */
 import type { Call } from '../../api/call.ts';
 import { attempt } from '../../api/reading.ts';
 import { guestCoverage, type Inventory, readInventory, storageCoverage, withAges } from '../inventory/read-inventory.ts';

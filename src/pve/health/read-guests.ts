@@ -65,7 +65,7 @@ export function guestFact(
       const problems = problemsOf(fact);
       const silent = new Set(problems.map(({ where }) => where.vmid));
       return seen({
-        // If no guest could be read, the whole fact is missing, not just a part of it.
+        // If every guest failed to load, report the data as missing rather than incomplete.
         data: [...details.keys()].every((vmid) => silent.has(vmid)) ? new Map() : details,
         omissions: [...problemOmissions(problems), ...offlineGuestOmissions(context), ...omissionsOf(context.base.guests)],
       });
@@ -185,7 +185,7 @@ export async function readEveryFirewall(
     return lacking({ why: "needs every guest's firewall rules; leave out node= and vmid=", skipped: 'asked' });
   const { cut, problemsOf } = await context.once(scanGuests);
   if (cut !== undefined) return lacking({ why: `${cut}: ${advice.everyFirewall}` });
-  // `kind` is left out, because the `rules` fact already reports it.
+  // Omit the error's `kind`, because it is already reported with the guests' firewall rules (the `rules` fact).
   const unread = problemOmissions(problemsOf(rules)).map(({ why, needs }) => ({
     why: `needs every guest's firewall rules; ${why}`,
     needs,

@@ -91,7 +91,7 @@ function compares(check: Check): boolean {
   return BY_CONFIG.includes(check) || BY_RULES.includes(check);
 }
 
-/** Whether a check continues on the next page if one page can't cover all guests. */
+/** Whether a check evaluates each guest independently, so that it can be split across pages. */
 export function isPerGuestCheck(check: Check): boolean {
   return check.needs.some(isPerGuestFact) && !compares(check);
 }
@@ -106,7 +106,10 @@ export function comparingIds(checks: readonly Check[]): string {
   return idList(checks.filter(compares));
 }
 
-/** Suggests calls, grouped by cost, e.g. `check=S07,G20 (1 request per guest) or check=F01,F10 (2 requests per guest)`. */
+/**
+ * Suggests the arguments that run the cross-guest checks, grouped by cost, e.g. `check=S07,G20 (1 request per guest) or
+ * check=F01,F10 (2 requests per guest)`.
+ */
 export function howToCompare(checks: readonly Check[]): string {
   return [BY_CONFIG, BY_RULES]
     .map((group) => group.filter((c) => checks.includes(c)))
@@ -115,7 +118,10 @@ export function howToCompare(checks: readonly Check[]): string {
     .join(' or ');
 }
 
-/** Builds the advice for checks that timed out: run them separately or, if the caller already did, try another approach. */
+/**
+ * Builds the advice shown when checks that compare guests can't finish in one call. Suggests running them on their own or, if the
+ * caller already did, an alternative.
+ */
 export function compareAdvice(checks: readonly Check[], node: string | undefined): Scope['advice'] {
   const alone = (group: readonly Check[]): string | undefined =>
     checks.every((c) => group.includes(c)) ? undefined : `ask for ${howToCompare(group.filter((c) => checks.includes(c)))}`;

@@ -38,9 +38,11 @@ export function runningText(guests: readonly { readonly status?: string | undefi
 }
 
 export interface GuestCount {
-  /** Undefined instead of 0 if the node may have guests that the token can't see. */
+  /** Number of guests on the node. Undefined if none are visible but some may be hidden from the token. */
   readonly guests: number | undefined;
-  /** Like `guests`, but also undefined if the node is offline or doesn't report its guests' states. */
+  /**
+   * Number of running guests. Undefined if `guests` is undefined, or if the node is offline or doesn't report its guests' states.
+   */
   readonly running: number | undefined;
 }
 

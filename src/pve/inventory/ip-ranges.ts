@@ -34,7 +34,7 @@ export function parseIpRange(text: string): IpRange | undefined {
 }
 
 function parseAddress(text: string): { readonly family: Family; readonly value: bigint } | undefined {
-  // A zone (`fe80::1%eth0`) doesn't change the address.
+  // Strip any IPv6 zone ID, such as the `%eth0` in `fe80::1%eth0`.
   const ip = text.trim().replace(/%.*$/, '');
   const family = isIP(ip);
   if (family === 4) return { family, value: ip.split('.').reduce((sum, part) => sum * 256n + BigInt(part), 0n) };

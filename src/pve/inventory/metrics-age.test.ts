@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
 import { metricsAge, type UptimeSample } from './metrics-age.ts';
 
-/** Computes the age for each successive sample of one node. A sample is the local time and the node's reported uptime. */
+/**
+ * Runs `metricsAge` on successive samples from one node and returns the ages. Each sample pairs the time on our clock with the
+ * uptime that the node reported.
+ */
 function looks(...pairs: readonly (readonly [at: number, uptime: number])[]): (number | undefined)[] {
   let seen: UptimeSample | undefined;
   return pairs.map(([at, uptime]) => {

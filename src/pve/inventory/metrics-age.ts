@@ -33,7 +33,8 @@ export function metricsAge(
   // The API never returns metrics this old, so the node must have restarted since the previous sample.
   if (age > OLDEST_S) return fresh;
   if (passed <= NORMAL_AGE_S) return { age, seen: before };
-  // The uptime is increasing, so the node is still reporting: a clock was changed, or the node restarted twice within minutes.
+  // The uptime is still increasing, so the metrics aren't stale. The calculated boot time moved because a clock was changed, or
+  // because the node restarted twice within minutes.
   if (uptime - before.uptime >= passed - NORMAL_AGE_S) return fresh;
   return { age, seen: { started: before.started, uptime, at } };
 }

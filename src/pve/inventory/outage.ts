@@ -59,7 +59,10 @@ function noQuorum({ nodes, guests }: Inventory): Broken {
   };
 }
 
-/** An offline node has no contact with the cluster, but the node and its guests may still be running. */
+/**
+ * Describes the outage caused by offline nodes. "Offline" only means that the cluster has lost contact with a node; the node and
+ * its guests may still be running.
+ */
 function gone(nodes: readonly string[], guests: number): Broken {
   const names = nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(' and ');
   const [are, their] = nodes.length === 1 ? ['is', 'its'] : ['are', 'their'];

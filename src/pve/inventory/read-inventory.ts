@@ -45,7 +45,10 @@ export interface Guest {
   /** Bytes. */
   readonly mem: number | undefined;
   readonly maxMem: number | undefined;
-  /** Bytes. Used space is known only for running containers; the size is that of the boot disk or root file system. */
+  /**
+   * In bytes. `disk` is the used space, known only for running containers; `maxDisk` is the size of the boot disk or root file
+   * system.
+   */
   readonly disk: number | undefined;
   readonly maxDisk: number | undefined;
   /** Seconds. */
@@ -65,7 +68,7 @@ export interface Node extends NodeState {
   readonly disk: number | undefined;
   readonly maxDisk: number | undefined;
   readonly uptime: number | undefined;
-  /** Subscription level: `c`, `b`, `s`, `p` or empty. */
+  /** Subscription level: `c` (Community), `b` (Basic), `s` (Standard), `p` (Premium), or empty if there is no subscription. */
   readonly level: string | undefined;
   readonly haState: string | undefined;
 }
@@ -79,12 +82,12 @@ export interface StorageRow {
   readonly status: ReturnType<typeof storageStatus>;
   readonly shared: boolean;
   readonly content: readonly string[];
-  /** Bytes. */
+  /** Used and total space, in bytes. */
   readonly used: number | undefined;
   readonly total: number | undefined;
 }
 
-/** The sorted contents of the cluster's resource list, from a single read. */
+/** A snapshot of `/cluster/resources`, grouped by resource type and sorted. */
 export interface Inventory {
   readonly guests: readonly Guest[];
   readonly nodes: readonly Node[];

@@ -27,7 +27,7 @@ describe('get_cluster_config', () => {
     expect(tableOf(text, 'mappings')).toHaveLength(6);
     expect(text).toContain('Hidden: ACME plugins: needs Sys.Modify on /');
     expect(text).not.toContain('## notes');
-    // Some of these requests only read the token's privileges.
+    // The count includes the requests that look up the token's privileges.
     expect(stats.requests).toBeLessThanOrEqual(22);
     // No request was denied.
     expect(h.demo.requests.filter((r) => r.status === 403)).toEqual([]);

@@ -71,7 +71,7 @@ function nodesText(nodes: readonly string[]): string {
   return nodes.length === 1 ? `node ${nodes[0]}` : `${nodes.length} nodes`;
 }
 
-/** Whole days; -1 or less for an expired certificate. */
+/** Converts the remaining validity to whole days. The result is always negative for an expired certificate. */
 function daysLeft(seconds: number): number {
   return seconds < 0 ? Math.floor(seconds / DAY) : Math.round(seconds / DAY);
 }

@@ -6,7 +6,7 @@ export interface NodeCapacity {
   readonly node: string;
   readonly status: string;
   readonly cores: number | undefined;
-  /** Fraction of all cores in use. */
+  /** CPU utilisation across all cores (0..1). */
   readonly cpu: number | undefined;
   /** Total vCPUs assigned to active guests. */
   readonly vcpus: number;
@@ -49,7 +49,10 @@ export type FailoverVerdict = 'fits' | 'fits-by-use' | 'does-not-fit' | 'nothing
 export interface Failover {
   readonly node: string;
   readonly verdict: FailoverVerdict;
-  /** Guests that don't fit on any other node, based on current memory usage for `does-not-fit` and on assigned memory otherwise. */
+  /**
+   * Guests that wouldn't fit on any other node. If the verdict is `does-not-fit`, this is based on their current memory usage;
+   * otherwise, on their assigned memory.
+   */
   readonly leftOut: readonly Guest[];
 }
 
@@ -79,7 +82,7 @@ export function failovers(nodes: readonly Node[], guests: readonly Guest[], allG
       (g) => g.maxMem ?? 0,
       others.map((n) => free.get(n) ?? 0),
     );
-    // Any hidden guests would need room too, so with an incomplete list only "does not fit" is certain.
+    // Guests that the token can't see would need memory too, so if the guest list is incomplete, "fits" becomes "unknown".
     if (byAllocation.length === 0) return verdict(allGuests ? 'fits' : 'unknown');
     const byUse = place(
       moving,

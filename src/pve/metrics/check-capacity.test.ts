@@ -23,7 +23,7 @@ describe('check_capacity', () => {
     const { text } = await as('auditor');
     const world = worldOf(h.demo);
     const row = tableOf(text, 'nodes').find((r) => r['node'] === 'pve1');
-    // Paused guests hold their memory, too.
+    // Paused guests still use memory.
     const active = [...world.guests.values()].filter((g) => g.node === 'pve1' && g.power !== 'stopped' && !g.template);
     const pve1 = world.nodes.find((n) => n.node === 'pve1');
     const share = active.reduce((sum, g) => sum + g.maxmem, 0) / (pve1?.maxmem ?? 1);

@@ -73,7 +73,7 @@ test('a gap is a run of points with no values at all, or none for the requested 
     { from: 120, to: 240 },
     { from: 300, to: 300 },
   ]);
-  // For a stopped guest, values such as its memory size are still recorded, but no CPU load.
+  // Proxmox VE still records values such as memory size for a stopped guest, but not CPU load.
   expect(holesOf(points, [CPU]).map(({ from, to }) => to - from)).toEqual([60, 180]);
 });
 

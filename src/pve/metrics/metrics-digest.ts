@@ -8,7 +8,7 @@ export interface Hole {
   readonly to: number;
 }
 
-/** Consecutive points at equal intervals. */
+/** A run of evenly spaced data points. */
 export interface Resolution {
   readonly points: number;
   /** Seconds. */
@@ -41,7 +41,7 @@ export function gridOf(points: readonly Point[]): Grid {
   const slots: Point[] = [];
   const resolutions: { points: number; step: number }[] = [];
   points.forEach((point, index) => {
-    // The newest point covers as much time as the one before it.
+    // A point lasts until the next one. The newest point has no successor, so reuse the previous interval.
     const lasts = steps[index] ?? steps.at(-1) ?? step;
     const current = resolutions.at(-1);
     if (current?.step === lasts) current.points += 1;

@@ -17,7 +17,7 @@ export interface ResolvedTarget {
   readonly target: MetricsTarget;
   /** Display name, such as `guest 100 web-01 on pve1`. */
   readonly words: string;
-  /** Whether the node is online. The history of nodes and guests is available even if it isn't. */
+  /** Whether the target's node is online. Historical metrics for a node and its guests remain available while it is offline. */
   readonly nodeOnline: boolean;
   readonly notes: readonly string[];
 }

@@ -104,7 +104,7 @@ export async function readThinPoolUse(
   const data = items.map(({ node, pool, on }): ThinPoolUse => {
     const sizes = on.map((s) => promised?.results.find((r) => r.item.node === node && r.item.storage === s)?.data);
     const known = sizes.length > 0 && sizes.every((s) => s !== undefined);
-    // Every storage on a pool lists all of the pool's volumes, so deduplicate them.
+    // Storages that share a thin pool each list all of its volumes, so remove the duplicates.
     const volumes = new Map(sizes.flatMap((s) => [...(s ?? [])]));
     return {
       ...pool,
@@ -113,7 +113,7 @@ export async function readThinPoolUse(
       provisioned: known ? [...volumes.values()].reduce((sum, size) => sum + size, 0) : undefined,
     };
   });
-  // Hidden volumes don't make the rest of the answer incomplete.
+  // Report the volumes that the token can't see, but don't mark the whole answer as incomplete because of them.
   const unseen: Gaps = { ...NO_GAPS, hidden: disks.hidden };
   return { data, ...mergeGaps(pools.gaps, promised?.gaps ?? NO_GAPS, seesDisks ? NO_GAPS : unseen) };
 }

@@ -30,7 +30,10 @@ export function nearlyFull(storages: readonly Storage[], most: number): readonly
     .map(({ storage }) => storage);
 }
 
-/** Expected number of requests: one per node with a local storage (at least one), and one for each storage's history. */
+/**
+ * Expected number of requests: one per node that hosts a local storage (or one in total if all storages are shared), plus one for
+ * each storage's history.
+ */
 export function outlookCost(storages: readonly Storage[]): number {
   const homes = new Set(storages.flatMap(({ shared, nodes }) => (shared ? [] : nodes)));
   return storages.length === 0 ? 0 : Math.max(1, homes.size) + storages.length;

@@ -4,7 +4,7 @@ import { byText, listOf, propertiesOf } from '../../api/lenient.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
 import { cleaned, oneLineOf } from '../../api/shown-text.ts';
 
-/** A cluster-wide name for a device or directory, with its location on one node. */
+/** One node's entry in a resource mapping (a cluster-wide name for a device or directory). */
 export interface MappingEntry {
   readonly kind: 'pci' | 'usb' | 'dir';
   readonly id: string;
@@ -37,7 +37,7 @@ export async function readMappings(call: Call): Promise<Reading<readonly Mapping
         ]);
         return { data: parseMappings(data, kind), ...gaps };
       } catch (thrown) {
-        // If the release doesn't support this kind of mapping, the empty list is complete.
+        // A release that doesn't support this kind of mapping can't have any, so don't report missing data.
         if (toApiError(thrown).kind === 'unsupported-by-this-release') return { data: [], ...NO_GAPS };
         throw thrown;
       }

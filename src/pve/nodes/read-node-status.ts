@@ -145,7 +145,7 @@ export interface Subscription {
   readonly product: string | undefined;
   readonly key: string | undefined;
   readonly sockets: number | undefined;
-  /** Dates in the Proxmox shop's format (`2026-06-01`). */
+  /** The subscription's registration date and next due date, such as `2026-06-01`. */
   readonly registered: string | undefined;
   readonly due: string | undefined;
   /** When the subscription was last verified with the Proxmox shop, in epoch seconds. */
@@ -257,7 +257,7 @@ export function parsePressure(data: unknown): Pressure | undefined {
     .sort((a, b) => (timeOf(a['time']) ?? 0) - (timeOf(b['time']) ?? 0));
   const last = samples.at(-1);
   if (last === undefined) return undefined;
-  // The API reports percentages.
+  // Convert the API's percentages to fractions (0..1).
   const share = (key: string): number | undefined => {
     const value = numberOf(last[key]);
     return value === undefined ? undefined : value / 100;

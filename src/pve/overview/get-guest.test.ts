@@ -57,7 +57,7 @@ describe('get_guest', () => {
     const first = async (harness: Harness, vmid: number) => (await harness.call('get_guest', { vmid })).text.split('\n')[0];
     expect(await first(h, 106)).toContain("stopped; CAN'T START: scsi0 is on nosuchstore, which is not defined;");
     expect(await first(h, 110)).toContain("stopped; CAN'T START: locked (backup);");
-    // An auditor can't see the disks, so only the log of the last start shows the reason.
+    // An auditor can't list disk images, so the reason has to come from the log of the last start attempt.
     expect(await first(h, 107)).toMatch(/CAN'T START: .*Could not open: No such file or directory \(last attempt 2 d ago\);/);
     expect(await first(h, 108)).not.toMatch(/start/i);
     const full = h.as('full');

@@ -323,7 +323,7 @@ function headlineText(
   if (failing > 0) parts.push(`${counted(failing, 'replication job')} failing`);
   const failed = openTasks(tasks ?? []).filter((task) => task.state === 'failed');
   const [newest] = failed;
-  // If `starting` is set, the headline already says what is wrong.
+  // Skip the failed task if the headline already reports a problem with starting the guest.
   if (newest !== undefined && starting === undefined) {
     const ago = newest.start === undefined ? '' : ` ${formatDuration(Math.max(0, nowMs / 1000 - newest.start))} ago`;
     const rest = failed.length === 1 ? '' : ` (${counted(failed.length - 1, 'earlier task')} failed, too)`;

@@ -102,7 +102,7 @@ export function replicationRows({ replication }: Dossier, now: number, intervals
   }));
 }
 
-/** Shows only the guest's own settings, which have no effect while the datacenter firewall is off. */
+/** Summarises the guest's own firewall settings, without checking whether the datacenter firewall is on. */
 export function firewallRow({ firewall, config }: Dossier) {
   if (config !== undefined && !config.nics.some((nic) => nic.firewall)) {
     return { state: config.nics.length === 0 ? 'off (no network interface)' : 'off (not enabled on any interface)' };

@@ -12,7 +12,7 @@ export type Effect = 'blocks' | 'blocks live migration' | 'needs copying' | 'unk
 
 export interface MigrationFinding {
   readonly effect: Effect;
-  /** `local disks`, `host devices`, ... */
+  /** What the finding is about, such as `local disks` or `host devices`. */
   readonly what: string;
   readonly detail: string;
 }

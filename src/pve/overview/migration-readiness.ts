@@ -7,15 +7,15 @@ import type { MigrationFacts } from './read-migration-facts.ts';
 export interface MigrationReadiness {
   /** Blockers first. */
   readonly findings: readonly MigrationFinding[];
-  /** Best first. */
+  /** The candidate target nodes, most suitable first. */
   readonly targets: readonly TargetVerdict[];
   /** Bytes of local disk data that a migration would copy over the network. */
   readonly copies: number;
-  /** Best verdict for a live migration to any checked node. */
+  /** Whether the guest can be live-migrated: the most favourable result among the target nodes that were checked. */
   readonly live: Verdict;
   /** Best verdict for an offline migration. */
   readonly off: Verdict;
-  /** Best verdict for HA recovery on another node. */
+  /** Whether HA could recover the guest on another node: the best verdict among the nodes checked. */
   readonly recovery: Verdict;
   /** Number of other online nodes that were not checked. */
   readonly left: number;

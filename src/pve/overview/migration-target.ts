@@ -185,7 +185,7 @@ function plainCpu(model: string): string {
     .trim();
 }
 
-/** HA rules only apply to guests managed by HA. */
+/** Checks whether HA rules and groups allow the guest on the target node. Skips guests that aren't managed by HA. */
 function judgeRules({ ha, guest }: MigrationFacts, { node }: TargetFacts, judged: Judgement): void {
   if (!isManaged(guest.haState)) return;
   if (ha === undefined || (ha.rules === undefined && ha.groups === undefined)) {

@@ -4,7 +4,7 @@ import { isManaged } from '../inventory/guest-state.ts';
 import { type Inventory, type Node, offlineGaps } from '../inventory/read-inventory.ts';
 import type { LostGuest } from './read-lost-guests.ts';
 
-/** Builds the answer for an offline node, which is limited to its status, its guests and any copies of them elsewhere. */
+/** Builds the answer for an offline node. It shows only the node's status, its guests and any copies of those guests elsewhere. */
 export function offlineAnswer(
   inventory: Inventory,
   name: string,
@@ -51,7 +51,7 @@ function isWithoutCopy({ backup, unasked, disks }: LostGuest): boolean {
   return !unasked && backup === undefined && (disks ?? []).length === 0;
 }
 
-/** True if the guest has no backups or disks outside its node, and no replication job. */
+/** True if the guest has no replication job, and no backups or disks anywhere but on the offline node. */
 function isGone(lost: LostGuest): boolean {
   return isWithoutCopy(lost) && lost.replication?.length === 0;
 }

@@ -16,7 +16,7 @@ export interface StartFacts {
   readonly disks: readonly GuestDisk[];
   /** Entries of `disks` that are missing from their storage. Unreadable storages are skipped. */
   readonly lost: readonly GuestDisk[];
-  /** Undefined if some definitions may be hidden. */
+  /** The storage definitions; undefined if the token might not be able to see all of them. */
   readonly definitions: readonly StorageDefinition[] | undefined;
   readonly storages: readonly Storage[];
   /** Host devices that this guest needs but a running guest is using. */
@@ -66,7 +66,7 @@ export function describeStartObstacles(facts: StartFacts, nowMs: number): string
   if (failure !== undefined) {
     const ago = failure.start === undefined ? '' : ` ${formatDuration(Math.max(0, nowMs / 1000 - failure.start))} ago`;
     const why = oneLine((failure.why ?? 'no reason given').replace(/^kvm: -drive file=/, ''), 160);
-    // The file will still be missing, so the next start would fail too.
+    // If the last start failed because a file or volume was missing, assume that the next one will fail too.
     return GONE.test(why) ? `CAN'T START: ${why} (last attempt${ago})` : `its last start failed${ago}: ${why}`;
   }
   const free = node?.maxMem === undefined || node.mem === undefined ? undefined : node.maxMem - node.mem;

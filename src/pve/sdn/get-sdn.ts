@@ -107,7 +107,8 @@ export const getSdn = defineTool({
       gaps: mergeGaps(
         reading,
         ...[inventory, ipam].filter((part) => part !== undefined),
-        // The configuration is cluster-wide, but zone status comes from each node.
+        // Offline nodes only affect the zones section: each node reports its own zone status, whereas the configuration is
+        // cluster-wide.
         ...(inventory?.data === undefined || !wanted.has('zones') ? [] : [offlineGaps(inventory.data)]),
       ),
       notes: [...notesFor(sdn, wanted), ...foreignNotes(ipam?.data.foreign ?? [])],

@@ -152,7 +152,7 @@ async function readMembership(call: Call): Promise<Reading<readonly NodeAddress[
     attempt({}, () => readClusterStatus(call)),
     attempt({}, async () => parseCorosyncNodes((await call.get('/cluster/config/nodes', {})).data)),
   ]);
-  // A standalone node has no cluster links, so their absence isn't a gap.
+  // A standalone node has no corosync links, so a failure to read them isn't reported as missing data.
   const alone = status.data?.clustered === false;
   return {
     data: [

@@ -13,7 +13,7 @@ export type AddressQuery =
 
 const MAC = /^[0-9a-f]{2}(?:[:-][0-9a-f]{2}){2,5}$/i;
 const VLAN = /^(?:vlan|tag)[\s:=-]*(\d{1,4})$/i;
-/** `10.20.0` or `10.20.`: an address prefix. */
+/** Matches a partial IPv4 address, such as `10.20.0` or `10.20.`. */
 const ADDRESS_PREFIX = /^(\d{1,3}\.\d{1,3})(?:\.|(\.\d{1,3})\.?)$/;
 
 /**

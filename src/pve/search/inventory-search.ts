@@ -30,7 +30,7 @@ export interface Search {
   readonly ip: boolean;
   /** Hexadecimal digits of a MAC address or MAC prefix, without separators. */
   readonly mac: string | undefined;
-  /** True for values that only occur in configurations, such as addresses and volumes. */
+  /** True if the query looks like an address or a volume name, which can only be found by searching guest configurations. */
   readonly inConfigs: boolean;
 }
 

@@ -169,12 +169,13 @@ async function readNetworkFacts(call: Call, target: Target, inventory: Inventory
     sdn,
     networks ?? NO_GAPS,
     deniedAsHidden(status ?? NO_GAPS, "the nodes' cluster addresses"),
-    // An offline node's interfaces matter even if it has no known guests.
+    // If node networks were read, report every offline node, because its interfaces are unknown. Otherwise report only those that
+    // host guests.
     networks === undefined ? othersOffline(inventory) : offlineGaps(inventory),
   );
 }
 
-/** Guests on offline nodes can't be checked. */
+/** Reports the offline nodes that host guests, because those guests can't be checked. */
 function othersOffline(inventory: Inventory): Gaps {
   const down = new Set(inventory.nodes.filter((n) => n.status !== 'online').map((n) => n.node));
   const holding = new Set(inventory.guests.filter((g) => down.has(g.node)).map((g) => g.node));

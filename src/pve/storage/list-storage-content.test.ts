@@ -37,7 +37,7 @@ describe('list_storage_content', () => {
     ]);
     expect(rows.find((r) => r['vmid'] === '9001')).toMatchObject({ guest: '(no such guest)', backups: '1' });
     expect(text.length).toBeLessThan(3_000);
-    // The default token can't see sizes, so the answer must not call any backup good.
+    // The default token can't see backup sizes, so the answer must not claim that any backup is intact.
     expect((await h.call('list_storage_content', { content: 'backup' })).text).toMatch(
       /; their size and verification state are hidden$/m,
     );

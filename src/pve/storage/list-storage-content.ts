@@ -358,7 +358,7 @@ function detailsOf(call: Call, volumes: readonly Volume[]): Promise<Gaps> {
   );
 }
 
-/** On a backup server, backups that are missing from the list can still be found guest by guest. */
+/** Suggests querying one guest at a time if a Proxmox Backup Server storage has backups that the token can't list. */
 function nextFor({ storage: id, plugin }: Storage, { hidden }: Gaps, vmid: number | undefined): string[] {
   if (plugin !== 'pbs' || vmid !== undefined || hidden.length === 0) return [];
   return [`list_storage_content storage=${id} vmid=... finds the backups of one guest; check_backup_coverage checks all guests`];

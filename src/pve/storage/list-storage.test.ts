@@ -61,7 +61,7 @@ describe('list_storage', () => {
 
   test('filters by state and content', async () => {
     expect(new Set((await rowsFor({ state: 'inactive' })).map((r) => r['state']))).toEqual(new Set(['inactive']));
-    // Storages on the offline node may be inactive too.
+    // The state of the offline node's storages is unknown, so the answer must warn that the filter may have missed some.
     expect((await h.call('list_storage', { state: 'inactive' })).text).toMatch(
       /^Note: The state of \d+ more storages is currently unknown/m,
     );

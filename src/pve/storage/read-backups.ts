@@ -58,14 +58,15 @@ export async function readStorageBackups(call: Call, query: BackupQuery): Promis
     : undefined;
   const fromContent = listed?.data ?? [];
   if (rights.listedAll) return { ...(listed ?? NO_GAPS), data: newestFirst(fromContent) };
-  // If the storage didn't respond, the dry run would fail too.
+  // If the storage didn't respond, don't fall back to listing backups with a prune dry run, which would fail too.
   if (listed !== undefined && listed.data === undefined) return { ...listed, data: [] };
 
   const narrowed = vmid !== undefined && query.type !== undefined;
   if (query.plugin === 'pbs' && !narrowed) {
-    // On PBS, every backup name includes the vmid, so nothing is hidden from a token with the backup privileges.
+    // The content list is complete if the token has the backup privileges: these apply per guest, and on PBS every backup name
+    // includes a vmid.
     if (rights.missing.length === 0) return { ...(listed ?? NO_GAPS), data: newestFirst(fromContent) };
-    // Without a vmid, the prune dry run would invoke the PBS client on the node once per backup group.
+    // Don't fall back to the prune dry run: without a vmid, it would run the PBS client on the node once per backup group.
     return { data: newestFirst(fromContent), problems: [], coverage: 'partial', hidden: rights.missing };
   }
   const dryRun = await attempt(where, () => readDryRun(call, where, { vmid, type: vmid === undefined ? undefined : query.type }));
@@ -105,7 +106,7 @@ export async function readDryRunOf(
   return filterByGuest(await readDryRun(call, where, { vmid, type }), { vmid, type });
 }
 
-/** Removes the backups of other guests, in case a release ignores the filter. */
+/** Filters out other guests' backups, in case some Proxmox VE release ignores the filter in the request. */
 export function filterByGuest(backups: readonly Backup[], guest: Pick<Guest, 'vmid' | 'type'>): readonly Backup[] {
   return backups.filter(
     (b) => (b.vmid === undefined || b.vmid === guest.vmid) && (b.type === undefined || b.type === guest.type),
@@ -154,7 +155,7 @@ async function backupRights(call: Call, { storage, vmid, type }: BackupQuery): P
   if (!space) missing.push({ what, privilege: 'Datastore.AllocateSpace', path });
   if (guests.coverage !== 'complete')
     missing.push({ what, privilege: 'VM.Backup', path: vmid === undefined ? '/vms' : `/vms/${vmid}` });
-  // A renamed backup has no vmid in its name, so guest privileges can't make it visible.
+  // A renamed backup file has no vmid in its name, so it stays hidden even from a token with VM.Backup on every guest.
   if (vmid === undefined) return { listedAll: false, some: space, missing };
   return { listedAll: missing.length === 0, some: missing.length === 0, missing };
 }
@@ -162,7 +163,7 @@ async function backupRights(call: Call, { storage, vmid, type }: BackupQuery): P
 async function backupOfGuests(call: Call, vmid: number | undefined, type: GuestType | undefined): Promise<Gaps> {
   if (vmid === undefined) return call.rights.over({ privilege: 'VM.Backup', under: '/vms', what: 'backups' });
   const path = `/vms/${vmid}`;
-  // If the guest's type is known, the token can see the guest, so `atVisible` is enough.
+  // A known type means that the guest is visible to the token, which is the precondition for using `atVisible`.
   const held = await (type === undefined ? call.rights.at(path) : call.rights.atVisible(path));
   return held.has('VM.Backup') ? NO_GAPS : { ...NO_GAPS, coverage: 'partial' };
 }

@@ -13,10 +13,10 @@ export interface GuestVolumes {
 }
 
 /**
- * Reads the guests' volumes, with at most two requests per storage (per node for a local storage). Undefined unless the token
+ * Reads the guests' volumes, with at most two requests per storage (per node for a local storage). Returns no data unless the token
  * can see all volumes.
  *
- * Source: GET /nodes/{node}/storage/{storage}/content (VM.Config.Disk on each guest; others are left out silently).
+ * Source: GET /nodes/{node}/storage/{storage}/content (silently omits guests on which the token lacks VM.Config.Disk).
  */
 export async function readGuestVolumes(call: Call, inventory: Inventory): Promise<Reading<GuestVolumes | undefined>> {
   const visible = await call.rights.over({ privilege: 'VM.Config.Disk', under: '/vms', what: 'guest disks' });

@@ -102,8 +102,8 @@ export interface Storage {
   readonly plugin: string;
   readonly shared: boolean;
   /**
-   * The nodes that have this storage. A local storage has just one, unless only its definition is known, in which case all its
-   * nodes are listed.
+   * The nodes that have this storage. Each entry for a local storage normally has one node, but if no node reports the storage, a
+   * single entry lists all the nodes it is configured for.
    */
   readonly nodes: readonly string[];
   /**
@@ -116,7 +116,7 @@ export interface Storage {
   /** Online nodes that can't reach a shared storage although others can. */
   readonly unreachableFrom: readonly string[];
   readonly content: readonly string[];
-  /** Bytes. */
+  /** Used and total space, in bytes. */
   readonly used: number | undefined;
   readonly total: number | undefined;
   readonly place: string | undefined;
@@ -146,7 +146,7 @@ export function mergeStorages(inventory: Inventory, definitions: readonly Storag
   for (const d of definitions) {
     if (seen.has(d.storage)) continue;
     const nodes = d.nodes.length > 0 ? d.nodes : inventory.nodes.map((n) => n.node);
-    // An enabled storage has a row for each of its nodes, unless its usage is hidden from this token.
+    // This storage is defined but missing from the inventory, so either it is disabled or the token can't see its usage.
     storages.push({
       ...d,
       nodes,
@@ -159,7 +159,7 @@ export function mergeStorages(inventory: Inventory, definitions: readonly Storag
   return storages.sort((a, b) => byText(a.storage, b.storage) || byText(a.nodes[0], b.nodes[0]));
 }
 
-/** Returns the storages from one node's point of view, since its guests can't use a storage that only other nodes can reach. */
+/** Returns one node's storages. Any that this node can't reach are marked inactive, even if other nodes can reach them. */
 export function storagesOf(node: string, storages: readonly Storage[]): readonly Storage[] {
   return storages
     .filter((s) => s.nodes.includes(node))

@@ -15,6 +15,6 @@ function explainsLock(task: Task, guest: Guest, lock: string): boolean {
   if (taskVmid(task) === guest.vmid) return true;
   // A backup task that covers several guests has no vmid.
   if (lock === 'backup') return task.type === 'vzdump' && task.id === undefined && task.node === guest.node;
-  // The clone is locked as well, but the task has the source guest's vmid.
+  // Cloning also locks the new guest, but the task is listed under the source guest's vmid.
   return lock === 'clone' && /^(?:qm|vz)clone$/.test(task.type);
 }

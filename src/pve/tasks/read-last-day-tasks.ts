@@ -13,9 +13,12 @@ import {
 } from './read-tasks.ts';
 
 const DAY = 86_400;
-/** Number of tasks per node in the cluster task list. */
+/** The cluster task list includes only this many recent tasks from each node. */
 const RECENT = 25;
-/** Maximum number of busy nodes to query for more tasks. */
+/**
+ * Maximum number of busy nodes to query individually. A node is busy if its tasks from the last day may not all fit in the cluster
+ * task list.
+ */
 const MAX_BUSY = 4;
 /** Maximum number of tasks to read from each busy node. */
 const PER_NODE = 500;

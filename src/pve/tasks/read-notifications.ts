@@ -6,7 +6,7 @@ import { cleaned, commentOf, namedRows } from '../../api/shown-text.ts';
 
 export interface NotificationTarget {
   readonly name: string;
-  /** `sendmail`, `smtp`, `gotify`, `webhook`. */
+  /** The target type: `sendmail`, `smtp`, `gotify` or `webhook`. */
   readonly type: string;
   readonly enabled: boolean;
   readonly comment: string | undefined;
@@ -19,7 +19,10 @@ export interface NotificationMatcher {
   readonly name: string;
   readonly enabled: boolean;
   readonly targets: readonly string[];
-  /** `severity error,warning`, `field exact:type=vzdump`, `calendar mon..fri`; empty matches everything. */
+  /**
+   * The match conditions, such as `severity error,warning`, `field exact:type=vzdump` or `calendar mon..fri`. An empty list matches
+   * every notification.
+   */
   readonly conditions: readonly string[];
   /** Whether `all` or `any` of the conditions must match. */
   readonly mode: string;
@@ -58,7 +61,7 @@ async function readPlaces(call: Call): Promise<Reading<ReadonlyMap<string, strin
         try {
           return parsePlaces((await call.get(`/cluster/notifications/endpoints/${kind}`, {})).data);
         } catch (thrown) {
-          // Older releases don't support webhook targets, so this is not a gap.
+          // Older releases have no webhook targets, so don't report this error as missing data.
           if (toApiError(thrown).kind === 'unsupported-by-this-release') return undefined;
           throw thrown;
         }

@@ -10,7 +10,7 @@ const PAGE = 5_000;
 export const MAX_SEARCHED = 20_000;
 
 export interface LogLine {
-  /** 1-based. */
+  /** The line number, starting at 1. */
   readonly n: number;
   readonly text: string;
 }

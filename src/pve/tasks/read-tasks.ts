@@ -30,7 +30,7 @@ export interface Task {
 /** The API filters by start time only, so look back this many extra seconds for tasks that were already running. */
 export const LONG_TASK_S = 6 * 3_600;
 
-/** Note for a guest's task list, which doesn't include multi-guest backup jobs, even failed ones. */
+/** The note added to a guest's task list to explain that it omits multi-guest backup tasks, even failed ones. */
 export const JOBS_NAME_NO_GUEST =
   "Backup tasks that cover several guests don't appear in a guest's task history: use list_recent_tasks type=vzdump without vmid=.";
 
@@ -126,9 +126,9 @@ export interface TaskQuery {
 export interface TaskList {
   /** Newest first. */
   readonly tasks: readonly Task[];
-  /** Number of nodes that responded. If zero, an empty list is meaningless. */
+  /** Number of nodes that responded. If none did, an empty list doesn't mean that there are no tasks. */
   readonly answered: number;
-  /** True if nodes may have older matching tasks. The list is complete back to its oldest row. */
+  /** True if the nodes may have older matching tasks. No tasks newer than the oldest one listed were cut off. */
   readonly more: boolean;
 }
 

@@ -23,7 +23,7 @@ export interface Streak {
  */
 export function taskStreaks(tasks: readonly Task[], states: readonly TaskState[]): readonly Streak[] {
   const streaks: Streak[] = [];
-  /** Maps the newest task of each open streak to the streak's index in `streaks`. */
+  /** The streaks that older tasks can still extend. Maps each streak's newest task to the streak's index in `streaks`. */
   const open = new Map<Task, number>();
   for (const task of tasks) {
     const newest = [...open.keys()].find((one) => isRepeat(task, one));

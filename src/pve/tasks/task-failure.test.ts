@@ -75,7 +75,7 @@ describe('extra detail from the log', () => {
       ['kvm: Could not open disk', 'TASK ERROR: start failed: exit code 1'],
       'kvm: Could not open disk',
     ],
-    // The log adds nothing to the status.
+    // No cause is reported if the log only repeats the exit status.
     ['no such storage', ['INFO: starting', 'TASK ERROR: no such storage'], undefined],
     [undefined, [], undefined],
   ])('%s', (status, lines, cause) => {

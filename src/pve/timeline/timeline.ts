@@ -124,7 +124,7 @@ function gradeOf(priority: number | undefined): Grade {
   return priority <= 3 ? 'error' : priority === 4 ? 'warning' : 'info';
 }
 
-/** Guests that start on the same node within this many seconds are reported as one event. */
+/** Guests that start on the same node within this many seconds of each other are reported as one event. */
 const MERGE_WINDOW_S = 120;
 
 /**
@@ -228,16 +228,18 @@ interface Watched {
   readonly words: string;
   /** Name of the series that holds the total. If set, the value is tracked as a fraction of that total. */
   readonly of?: string;
-  /** A change by this fraction of the total counts as a jump. */
+  /** The smallest change that is reported as a jump, as a fraction of the total. */
   readonly jump?: number;
-  /** For byte rates, a change by this factor counts as a jump if the higher rate reaches `least`. */
+  /**
+   * For byte rates, a rise or fall by this factor counts as a jump, provided that the higher of the two rates is `least` or more.
+   */
   readonly factor?: number;
   readonly least?: number;
 }
 
 const MIB = 2 ** 20;
 
-/** Series that are searched for jumps. */
+/** The metrics that are checked for sudden changes ("jumps"), with their thresholds. */
 const WATCHED: readonly Watched[] = [
   { name: 'cpu', words: 'CPU', jump: 0.35 },
   { name: 'iowait', words: 'waiting for storage', jump: 0.15 },
@@ -249,7 +251,7 @@ const WATCHED: readonly Watched[] = [
   { name: 'netout', words: 'outgoing traffic', factor: 6, least: 30 * MIB },
 ];
 
-/** Number of points averaged before a possible jump, for comparison with the average after it. */
+/** Number of data points averaged to get the baseline before a possible jump in a metric. */
 const BEFORE = 5;
 /** Number of points averaged after a possible jump. */
 const AFTER = 3;
@@ -324,7 +326,7 @@ function jumpsOf(points: readonly Point[], watched: Watched): readonly Jump[] {
   return found;
 }
 
-/** The size of a change relative to the jump threshold: 1 or more is a jump. */
+/** Returns the size of a change as a multiple of the metric's threshold. A result of 1 or more counts as a sudden jump. */
 function sizeOf(before: number, after: number, { jump, factor, least }: Watched): number {
   if (jump !== undefined) return Math.abs(after - before) / jump;
   const high = Math.max(before, after);

@@ -108,7 +108,7 @@ export function openAuthFile(options: AuthFileOptions): AuthFile {
   };
   const interval = options.pollMs ?? POLL_MS;
   watchFile(first.path, { interval, persistent: false }, reload);
-  // `watchFile` misses changes made before its first poll, so the file is read once more.
+  // Reload once after the first polling interval, because `watchFile` misses changes made before its first poll.
   const early = setTimeout(reload, interval).unref();
   if (first.mode !== undefined && (first.mode & 0o022) !== 0) {
     options.printLine(`warning: --auth-file: ${first.shown} can be changed by other users; chmod 600 it`);

@@ -37,7 +37,8 @@ export function authenticate(
     case 'proxy': {
       // A client that bypasses the proxy could claim to be anyone.
       if (!isPeer(mode.peers, request.socket.remoteAddress)) return unknown('Requests must come through the proxy.');
-      // If the proxy appends to the client's own header instead of replacing it, the first value may be forged.
+      // Reject a repeated header: if the proxy appends its value instead of replacing the client's, the first value could be
+      // forged.
       const [value = '', another] = request.headersDistinct[mode.header] ?? [];
       const name = value.trim();
       if (another !== undefined || !PROXY_NAME.test(name)) return unknown('The proxy did not identify the caller.');
@@ -105,7 +106,7 @@ export function takeOwnTokens(
   const sent = names.map((name) => ({ name, value: request.headers[name] }));
   for (const name of names) delete request.headers[name];
   for (const { name, value } of sent) {
-    // Ignoring the token would run the call with privileges that the caller didn't intend.
+    // Reject the request rather than ignore the caller's token, which would run the call with the server's privileges instead.
     if (!enabled) return refuse("This server doesn't accept Proxmox tokens from callers.");
     const suffix = name.slice(OWN_TOKEN.length + 1);
     if (suffix === '' && configured > 1) return refuse('There are several clusters: send X-Proxmox-Token-<cluster>.');

@@ -11,7 +11,7 @@ export function checkRepeated(request: IncomingMessage): Refusal | undefined {
   return { status: 400, reason: 'repeated-header', message: `The header ${repeated} must appear only once.` };
 }
 
-/** Blocks DNS rebinding: if an attacker points their host name at this server, the browser still sends that name. */
+/** Blocks DNS rebinding by checking the Host header, which would contain the attacker's domain rather than an allowed name. */
 export function checkHost(request: IncomingMessage, { hosts }: Pick<HttpOptions, 'hosts'>): Refusal | undefined {
   const name = hostName(request.headers.host ?? '');
   if (name !== undefined && hosts.has(name)) return undefined;

@@ -9,7 +9,10 @@ export interface Overload {
 
 export interface Admitted {
   readonly refused?: undefined;
-  /** Counts the remaining messages of a batch request; returns undefined if they are within the limits. */
+  /**
+   * Counts a batch's additional messages (all but the first) against the caller's limits. Returns undefined if no limit is
+   * exceeded.
+   */
   add(messages: number): Overload | undefined;
   /** Must be called when the request has ended. */
   release(): void;

@@ -57,7 +57,7 @@ const DEFAULT_LIMITS: CallerLimits = { ratePerMinute: 600, maxConcurrent: 32 };
 /** The host names that local clients use to reach this server. */
 export const LOCAL_HOSTS: readonly string[] = ['localhost', '127.0.0.1', '[::1]'];
 const HEADER_NAME = /^[a-z][a-z0-9-]{1,63}$/;
-/** Reserved headers that can't be used for the caller's name. */
+/** Reserved headers, which can't be configured as the header that identifies the caller. */
 const TAKEN_HEADERS = new Set(['authorization', 'host', 'origin', 'cookie', 'content-type', 'content-length', 'accept']);
 
 /**

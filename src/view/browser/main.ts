@@ -13,7 +13,10 @@ const card = main.classList.contains('card');
 /** The cluster's name, taken from the settings or, failing that, from an answer. */
 let cluster = document.body.dataset['cluster'] ?? '';
 const replies = new Map<string, Reply>();
-/** The URL fragment. In a chat, it is undefined until the client reports which tool call opened the view. */
+/**
+ * The current route, taken from the URL fragment. When the view is embedded in a chat, it is undefined until the MCP client reports
+ * which tool call opened the view.
+ */
 let route: string | undefined = card ? undefined : location.hash.slice(1);
 /** The message shown during a refresh, or after a failed one. */
 let notice = '';

@@ -10,7 +10,7 @@ import { badParameter, directory, parameter, requirePrivilege } from './answers.
 export function accessHandlers(world: DemoWorld): HandlerTable {
   const { access } = world.areas;
 
-  /** Whether the caller can see this user. A token needs the privilege even to see its own owner. */
+  /** Whether the caller can see this user. A token needs one of the `anyOf` privileges even to see the user it belongs to. */
   const mayRead = (request: HandlerRequest, user: Pick<WorldUser, 'groups'>, ...anyOf: string[]): boolean =>
     request.may('/access/groups', ...anyOf) || user.groups.some((group) => request.may(`/access/groups/${group}`, ...anyOf));
 
@@ -176,7 +176,7 @@ function listedRealm(realm: Realm): Row {
 function permissionsOf(world: DemoWorld, request: HandlerRequest): unknown {
   const { path, userid } = request.query;
   const identity = userid ?? request.identity;
-  // Without Sys.Audit, a user can also query their own tokens, but a token can query only itself.
+  // Without Sys.Audit, users can query only their own privileges and those of their tokens, and a token can query only its own.
   if (identity !== request.identity && identity.split('!')[0] !== request.identity)
     requirePrivilege(request, '/access', 'Sys.Audit');
   if (path !== undefined && normalizeAclPath(path) === undefined) throw badParameter('path', `invalid ACL path '${path}'`);

@@ -75,7 +75,7 @@ export function requireEnvPrivilege(request: HandlerRequest, guest: DemoGuest, c
     requirePrivilege(request, `/vms/${guest.vmid}`, 'VM.Config.Options');
 }
 
-/** Filters container configuration values by release; the OCI keys were added in 9.1. */
+/** Omits the OCI container keys (`env` and `entrypoint`) when simulating a release older than 9.1. */
 export function containerValues(request: HandlerRequest): ValueRule {
   return (key, value) => ((key === 'env' || key === 'entrypoint') && request.release !== '9.2.11' ? undefined : value);
 }

@@ -36,7 +36,7 @@ export function logsHandlers(world: DemoWorld): HandlerTable {
 
 type Entry = NodeMaintenance['journal'][number];
 
-/** `Nov 30 07:00:01 pve1 systemd[1]: text` */
+/** Formats a journal entry as a syslog line: `Nov 30 07:00:01 pve1 systemd[1]: text`. */
 function lineOf(entry: Entry, node: string): string {
   const [, month, day, , clock] = new Date(entry.time * 1000)
     .toUTCString()
@@ -59,7 +59,10 @@ function hasPriority(entry: Entry, wanted: string | undefined): boolean {
   return high === undefined ? entry.priority <= Number(low) : entry.priority >= Number(low) && entry.priority <= Number(high);
 }
 
-/** Returns the matching journal lines between a start and an end cursor, as the API does. There is no default limit. */
+/**
+ * Returns the matching journal lines, with a cursor added before the first line and after the last, as the API does. There is no
+ * default limit.
+ */
 function journal(entries: readonly Entry[], node: string, request: HandlerRequest): string[] {
   const { since, until, lastentries, startcursor, endcursor, service, unit, priority } = request.query;
   const wanted = (service ?? unit)?.replace(/\.service$/, '');

@@ -167,7 +167,7 @@ function volumeRow(volume: DemoVolume): Row {
   };
 }
 
-/** A guest's disk. Some fields depend on the storage type. */
+/** Builds the storage content row for a guest's disk. Some fields depend on the storage type. */
 function diskRow(storage: DemoStorage, volume: GuestVolume, now: number): Row {
   const { guest, name } = volume;
   const row: Row = {
@@ -277,7 +277,8 @@ function volumeDetail(world: DemoWorld, request: HandlerRequest): Row {
     check(disk.guest.type === 'lxc' ? 'rootdir' : 'images', disk.guest.vmid);
     return { path, size: disk.size, used: Math.floor(disk.size * 0.43), format: /\.(qcow2|vmdk)$/.exec(volid)?.[1] ?? 'raw' };
   }
-  // A missing file has no known owner, so only callers with a privilege on the storage learn that it is missing.
+  // A volume that doesn't exist has no owning guest to check permissions on, so require a storage privilege before revealing that
+  // it is missing.
   requirePrivilege(request, `/storage/${storage.storage}`, 'Datastore.Allocate', 'Datastore.AllocateSpace');
   throw new DemoHttpError(500, `volume '${volid}' does not exist`);
 }

@@ -3,7 +3,7 @@ import { extendRights, moveGuest, revokeRights, revokeTokens } from './changes.t
 
 /** The components of a node that can be broken, and how. Omitted components work normally. */
 export interface BrokenParts {
-  /** The web server on port 8006. `dying`: it aborts the next request and stays stopped. */
+  /** The web server on port 8006. With `dying`, it crashes during the next request and stays down. */
   readonly pveproxy?: 'frozen' | 'stopped' | 'without TLS' | 'dying';
   /** The daemon behind the web server that handles privileged requests. */
   readonly pvedaemon?: 'stopped';

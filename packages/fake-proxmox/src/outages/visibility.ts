@@ -31,7 +31,7 @@ export function seenFrom(world: DemoWorld, asked: string, active: readonly Activ
   return {
     ...changed,
     nodes: world.nodes.map((node) => nodeSeenFrom(asked, node, active)),
-    // Users and tokens are stored in the cluster file system.
+    // Users and tokens are stored in the cluster file system, so a node sees none while its pmxcfs is stopped.
     users: brokenPart(active, asked, 'pmxcfs')?.how === 'stopped' ? [] : changed.users,
     // Without corosync, the node doesn't notice that it has lost quorum.
     quorate: quorumLostAt === undefined || brokenPart(active, asked, 'corosync') !== undefined,

@@ -146,7 +146,7 @@ export interface HaArea {
 }
 
 export interface ReplicationJob {
-  /** `100-0` */
+  /** The job ID, made up of the vmid and a job number, such as `100-0`. */
   readonly id: string;
   readonly guest: number;
   readonly vmtype: 'qemu' | 'lxc';
@@ -179,7 +179,7 @@ export interface SdnObject {
   readonly type: string;
   /** As configured; undefined if the object's deletion is pending. */
   readonly configured: Row | undefined;
-  /** As last applied; undefined if it is new and not applied yet. */
+  /** The object's last applied configuration; undefined if the object is new and hasn't been applied yet. */
   readonly running: Row | undefined;
 }
 
@@ -279,7 +279,7 @@ export interface CephPool {
   readonly application: string;
   /** Bytes. */
   readonly used: number;
-  /** Fraction of the pool's capacity. */
+  /** Fraction of the pool's capacity that is in use. */
   readonly usedFraction: number;
 }
 

@@ -155,7 +155,7 @@ export interface GuestLoad {
   readonly diskUse: number;
 }
 
-/** Combines identity, capacity and load; `detail` is computed once, on first use. */
+/** Builds a demo guest from its identity, capacity and load. `detail` is called once, on first use. */
 export function assembleGuest(
   identity: GuestIdentity,
   figures: GuestCapacity,

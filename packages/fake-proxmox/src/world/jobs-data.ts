@@ -29,8 +29,8 @@ export function handMadePools(): DemoPool[] {
 }
 
 /**
- * Sample vzdump jobs, both enabled and disabled. They select guests by pool, by node, by vmid, or all guests with exclusions. One
- * legacy job has a hash as its id.
+ * Sample vzdump jobs, both enabled and disabled. They select guests by pool, node or vmid, or cover all guests except an exclusion
+ * list. One legacy job has a hash as its ID.
  */
 export function handMadeBackupJobs(): DemoBackupJob[] {
   return [

@@ -91,7 +91,7 @@ export interface DemoGuest {
   readonly node: string;
   readonly name?: string;
   readonly pool?: string;
-  /** `a;b`, as stored. */
+  /** Semicolon-separated, as in the configuration file: `a;b`. */
   readonly tags?: string;
   readonly lock?: string;
   readonly template: boolean;
@@ -140,7 +140,7 @@ export interface DemoNode {
   /** SHA-256 of the node's certificate, `AA:BB:...`. */
   readonly fingerprint: string;
   readonly maxcpu: number;
-  /** Fraction of all cores. */
+  /** CPU usage across all cores, from 0 to 1. */
   readonly cpu: number;
   readonly iowait: number;
   readonly loadavg: readonly [number, number, number];
@@ -162,7 +162,7 @@ export interface DemoNode {
   readonly network: readonly Readonly<Record<string, unknown>>[];
   /** Unified diff of pending network changes. */
   readonly networkChanges?: string;
-  /** Rows of /nodes/{node}/services that differ from the usual state. */
+  /** Overrides for /nodes/{node}/services: lists only the services that aren't in their default state. */
   readonly services: Readonly<Record<string, { readonly state: string; readonly active: string; readonly unit: string }>>;
   readonly config: Readonly<Record<string, string>>;
   readonly timezone: string;
@@ -312,7 +312,7 @@ export interface Canary {
   readonly forms: readonly string[];
 }
 
-/** Collects the planted secrets. */
+/** Collects the fake secrets (canaries) that are planted in the data to detect leaks. */
 export interface CanarySink {
   readonly canaries: Canary[];
 }

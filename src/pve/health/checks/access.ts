@@ -119,10 +119,13 @@ const RULES: readonly AccessCheck[] = [
   },
 ];
 
-/** Rules that need only the permissions and roles. */
+/** Access review rules that can run without the user list, because they need only permissions and roles. */
 const WITHOUT_USERS: ReadonlySet<string> = new Set(['unused-role']);
 
-/** Facts that list the existing objects. Permissions on deleted objects can only be detected if every object is visible. */
+/**
+ * The facts that list the existing guests, storages and pools. An ACL entry for a deleted object can only be detected if the token
+ * can see the whole list.
+ */
 const OBJECTS = ['guests', 'definitions', 'pools'] as const;
 
 /** ACL paths that normally have no children for a permission to propagate to. */
@@ -181,7 +184,7 @@ export const accessChecks: readonly Check[] = [
     command: 'pveum acl list (a role without VM.GuestAgent.FileRead is enough for starting and stopping)',
     needs: ['access'],
     judge: ({ access: { facts } }) => {
-      // Anyone who can change a guest's disks can read its files anyway.
+      // Skip roles with VM.Config.Disk, because anyone who can change a guest's disks can already read its files.
       const roles = new Set(
         facts.roles
           .filter(

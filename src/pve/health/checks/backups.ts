@@ -103,7 +103,7 @@ export const backupChecks: readonly Check[] = [
     what: "Backup job lists guests that don't exist",
     why: 'stale entry; a new guest with that VMID would be backed up unintentionally',
     command: 'pvesh get /cluster/backup/<name>',
-    // Only a complete list can show that a guest is gone.
+    // Needs the complete guest list; otherwise a guest that the token can't see would appear to be deleted.
     needs: ['jobs', 'allGuests'],
     judge: ({ jobs, allGuests }) => {
       const vmids = new Set(allGuests.map((g) => g.vmid));

@@ -57,8 +57,8 @@ export const clusterChecks: readonly Check[] = [
     judge: ({ membership, quorum: { votes, nodes } }) => {
       if (votes === undefined || nodes.length < 2 || membership.quorate === false) return [];
       const down = votes.expected - votes.present;
-      // If all votes are present, only a two-node cluster without a QDevice is one failure away from losing quorum, and PVE-Q05
-      // reports that.
+      // Report nothing if all votes are present. The only cluster at risk in that case has two nodes and no QDevice, which PVE-Q05
+      // covers.
       if (down === 0 || votes.present - 1 >= votes.needed) return [];
       return [{ on: CLUSTER, evidence: `${votes.present} of ${votes.expected} votes present, ${votes.needed} needed` }];
     },

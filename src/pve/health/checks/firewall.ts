@@ -6,7 +6,7 @@ import { type Check, CLUSTER, defineCheck, type Finding, onGuest, onNode, onObje
 import type { FactData } from '../facts.ts';
 import type { GuestDetail } from '../read-guests.ts';
 
-/** Services that should not be open to the whole world, by macro and by port. */
+/** Services that shouldn't be reachable from everywhere, listed by firewall macro name and by port. */
 const ADMIN_MACROS: ReadonlySet<string> = new Set([
   'SSH',
   'RDP',
@@ -66,7 +66,7 @@ export const firewallChecks: readonly Check[] = [
         const own = active(f.rules).length;
         const rules = [
           ...(own === 0 ? [] : [counted(own, 'node rule')]),
-          // Even without rules, the datacenter's policy would protect the node.
+          // Report the node even if it has no rules, because disabling its firewall also bypasses the datacenter's default policy.
           ...(clusterFirewall !== undefined && levelEnabled('cluster', clusterFirewall.options)
             ? ["the datacenter's rules and policy"]
             : []),
