@@ -7,7 +7,7 @@ import { createTargets } from './targets.ts';
 import { type Phase, TransportError } from './transport-error.ts';
 
 /** How an entry node responds to a direct request, a relayed request and a relayed `/status` request. */
-interface Manner {
+interface Behaviour {
   readonly own: number | Phase;
   readonly relayed?: number | Phase;
   readonly status?: Phase;
@@ -22,10 +22,10 @@ const TIMEOUT_MS = 100;
 beforeEach(() => void vi.useFakeTimers().setTimerTickMode('nextTimerAsync'));
 afterEach(() => void vi.useRealTimers());
 
-const WELL: Manner = { own: 200 };
-const HANGING: Manner = { own: 'timeout' };
+const WELL: Behaviour = { own: 200 };
+const HANGING: Behaviour = { own: 'timeout' };
 
-function doesWith(manner: Manner, path: string): number | Phase {
+function doesWith(manner: Behaviour, path: string): number | Phase {
   if (!path.includes('/pve3/')) return manner.own;
   return (path.endsWith('/status') ? manner.status : undefined) ?? manner.relayed ?? manner.own;
 }
@@ -39,7 +39,7 @@ function resources(online = 3): string {
  * Sends the same request through simulated entry nodes, as often as `times` specifies. Returns the last result and all the requests
  * that the nodes received.
  */
-async function ask(path: EndpointPath, a: Manner, b?: Manner, times = 1, c?: Manner) {
+async function ask(path: EndpointPath, a: Behaviour, b?: Behaviour, times = 1, c?: Behaviour) {
   const manners = new Map(
     [a, b, c].flatMap((manner, i) => (manner === undefined ? [] : [[`${'abc'[i]}:8006` as string, manner] as const])),
   );
@@ -72,7 +72,7 @@ async function ask(path: EndpointPath, a: Manner, b?: Manner, times = 1, c?: Man
 const OWN = '/cluster/resources';
 const RELAYED = '/nodes/{node}/status';
 
-test.each<[string, EndpointPath, Manner, string, string[]]>([
+test.each<[string, EndpointPath, Behaviour, string, string[]]>([
   ['refuses the token', OWN, { own: 401 }, '200 from b', ['a /cluster/resources', 'b /cluster/resources']],
   ['cannot be trusted', OWN, { own: 'tls' }, '200 from b', ['a /cluster/resources', 'b /cluster/resources']],
   ['has no pvedaemon', OWN, { own: 595 }, '200 from b', ['a /cluster/resources', 'b /cluster/resources']],
@@ -100,7 +100,7 @@ test('a failed entry node is skipped for a while if another one worked', async (
   expect(asked).toEqual(['a /cluster/resources', ...Array(3).fill('b /cluster/resources')]);
 });
 
-test.each<[string, Manner, Manner, string, string]>([
+test.each<[string, Behaviour, Behaviour, string, string]>([
   ['that sees more of the cluster is used from then on', { own: 200, sees: 1 }, { own: 200, sees: 2 }, 'b', 'abbb'],
   ['that sees no more is only asked now and then', { own: 200, sees: 1 }, { own: 200, sees: 1 }, 'a', 'abaa'],
   ['that cannot be reached is only asked now and then', { own: 200, sees: 1 }, { own: 'connect' }, 'a', 'abaa'],
@@ -121,7 +121,7 @@ test('a token rejected by every entry node is reported, without backing off from
   expect(asked).toEqual(['a', 'b', 'a', 'b'].map((host) => `${host} /cluster/resources`));
 });
 
-test.each<[string, Manner, string, string, string[]]>([
+test.each<[string, Behaviour, string, string, string[]]>([
   [
     'a node that hangs',
     { own: 200, relayed: 'timeout' },

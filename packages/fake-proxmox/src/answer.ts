@@ -196,7 +196,7 @@ function answeringNode(world: World, endpoint: Endpoint, route: Route): string |
   throw new DemoHttpError(500, lookupFailure(world, name));
 }
 
-/** Name resolution ignores case, so a node name in the wrong case and an unknown name get different errors. */
+/** Node names are case-sensitive but DNS isn't, so a name in the wrong case fails differently from an unknown name. */
 function lookupFailure(world: World, name: string): string {
   const wanted = name.toLowerCase();
   return world.nodes.some((candidate) => candidate.node.toLowerCase() === wanted)

@@ -11,7 +11,7 @@ import { openSettings } from '../open-settings.ts';
 import { widthOf } from '../terminal.ts';
 import { progressLine } from './progress.ts';
 import { toolHelp } from './tool-help.ts';
-import { type CallWords, readCallWords, WordError } from './tool-words.ts';
+import { type CallWords, parseCallArgs, UsageError } from './tool-words.ts';
 
 function printLine(line: string): void {
   process.stderr.write(`mcp-proxmox call: ${line}\n`);
@@ -23,7 +23,7 @@ function printLine(line: string): void {
  */
 export async function runCall(words: readonly string[]): Promise<ExitCode> {
   try {
-    const typed = readCallWords(words, findTool);
+    const typed = parseCallArgs(words, findTool);
     if (typed.tool === undefined) {
       if (typed.flags.help !== undefined) process.stdout.write(`${USAGE}\n`);
       else printLine('specify a tool; mcp-proxmox tools lists them');
@@ -36,7 +36,7 @@ export async function runCall(words: readonly string[]): Promise<ExitCode> {
     }
     return await ask(tool, typed);
   } catch (thrown) {
-    if (!(thrown instanceof WordError || thrown instanceof ConfigErrors)) throw thrown;
+    if (!(thrown instanceof UsageError || thrown instanceof ConfigErrors)) throw thrown;
     printLine(thrown.message);
     return EXIT.usage;
   }
@@ -66,14 +66,14 @@ function findTool(name: string): Tool {
     wanted,
     catalog.map((t) => t.name),
   );
-  throw new WordError(
+  throw new UsageError(
     `there is no tool ${JSON.stringify(name.slice(0, 60))}; ${near === undefined ? 'mcp-proxmox tools lists them' : `did you mean ${near}?`}`,
   );
 }
 
 async function ask(tool: Tool, { flags, params }: CallWords): Promise<ExitCode> {
   const { output = 'text' } = flags;
-  if (output !== 'text' && output !== 'json') throw new WordError('--output: use text or json');
+  if (output !== 'text' && output !== 'json') throw new UsageError('--output: use text or json');
   const args = flags.json === undefined ? params : await argumentsFromJson(flags.json, params);
   const given = {
     toolsets: flags.toolsets,
@@ -129,7 +129,7 @@ function forOutput(text: string, structured: Readonly<Record<string, unknown>> |
 }
 
 async function argumentsFromJson(given: string, params: CallWords['params']): Promise<unknown> {
-  if (Object.keys(params).length > 0) throw new WordError("--json can't be combined with individual parameters");
+  if (Object.keys(params).length > 0) throw new UsageError("--json can't be combined with individual parameters");
   const text = given === '-' ? await readStandardInput() : given;
   try {
     const value: unknown = JSON.parse(text);
@@ -137,7 +137,7 @@ async function argumentsFromJson(given: string, params: CallWords['params']): Pr
   } catch {
     // Fall through to the error below: the parser's message would echo part of the input.
   }
-  throw new WordError('--json needs a JSON object, such as \'{"vmid": 100}\'');
+  throw new UsageError('--json needs a JSON object, such as \'{"vmid": 100}\'');
 }
 
 async function readStandardInput(): Promise<string> {

@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { catalog } from '../../pve/catalog.ts';
 import type { Tool } from '../../tool/define-tool.ts';
-import { CALL_FLAGS, parametersOf, readCallWords, WordError } from './tool-words.ts';
+import { CALL_FLAGS, parametersOf, parseCallArgs, UsageError } from './tool-words.ts';
 
 function toolOf(name: string): Tool {
   const found = catalog.find((tool) => tool.name === name);
-  if (found === undefined) throw new WordError(`no tool ${name}`);
+  if (found === undefined) throw new UsageError(`no tool ${name}`);
   return found;
 }
 
-const read = (...words: string[]) => readCallWords(words, toolOf);
+const read = (...words: string[]) => parseCallArgs(words, toolOf);
 
-describe('readCallWords', () => {
+describe('parseCallArgs', () => {
   it('accepts --name value and --name=value, with hyphens or underscores', () => {
     expect(read('list_guests', '--guest-type', 'lxc', '--guest_type=qemu', '--limit', '3', '--query=a=b')).toEqual({
       tool: 'list_guests',

@@ -38,8 +38,8 @@ export interface CallWords {
   readonly params: Readonly<Record<string, string | boolean | readonly string[]>>;
 }
 
-export class WordError extends Error {
-  override readonly name = 'WordError';
+export class UsageError extends Error {
+  override readonly name = 'UsageError';
 }
 
 /** Extracts a tool's parameters from its schema. `cluster` is always included. */
@@ -75,9 +75,9 @@ export function flagOf(name: string): string {
  * Parses `TOOL --param value --other=value --flag --no-flag`. The command's own flags can appear anywhere. Finds the tool name
  * first, because parsing the parameters depends on the tool.
  *
- * @throws WordError
+ * @throws UsageError
  */
-export function readCallWords(words: readonly string[], toolOf: (name: string) => Tool): CallWords {
+export function parseCallArgs(words: readonly string[], toolOf: (name: string) => Tool): CallWords {
   const flags: Partial<Record<CallFlag, string>> = {};
   const params: Record<string, string | boolean | string[]> = {};
   const toolIndex = findTool(words);
@@ -90,7 +90,7 @@ export function readCallWords(words: readonly string[], toolOf: (name: string) =
       if (attached !== undefined) return attached;
       i += 1;
       const value = words[i];
-      if (value === undefined) throw new WordError(`--${key} needs a value`);
+      if (value === undefined) throw new UsageError(`--${key} needs a value`);
       return value;
     };
     if (isCallFlag(key)) {
@@ -130,7 +130,7 @@ function findTool(words: readonly string[]): number | undefined {
 /** Splits `--vmid`, `--vmid=100` or `vmid=100` (the form used in answers) into name and value. */
 function splitWord(word: string): { key: string; attached: string | undefined } {
   const match = /^--([A-Za-z][\w-]*)(?:=([\s\S]*))?$/.exec(/^[a-z]\w*=/.test(word) ? `--${word}` : word);
-  if (match === null) throw new WordError(`${JSON.stringify(word)} is not a parameter; write --name value`);
+  if (match === null) throw new UsageError(`${JSON.stringify(word)} is not a parameter; write --name value`);
   return { key: (match[1] ?? '').replaceAll('_', '-'), attached: match[2] };
 }
 
@@ -152,10 +152,10 @@ function parameterFor(
   if (parameter !== undefined) return { parameter, negated: false };
   const positive = key.startsWith('no-') ? named(`--${key.slice(3)}`) : undefined;
   if (positive?.type === 'boolean') return { parameter: positive, negated: true };
-  if (tool === undefined) throw new WordError('specify a tool; mcp-proxmox tools lists them');
+  if (tool === undefined) throw new UsageError('specify a tool; mcp-proxmox tools lists them');
   const flags = known.map((p) => p.flag);
   const near = closest(`--${key}`, flags);
-  throw new WordError(
+  throw new UsageError(
     `${tool.name} has no --${key}; ${near === undefined ? `it takes ${flags.join(', ')}` : `did you mean ${near}?`}`,
   );
 }

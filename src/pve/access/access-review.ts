@@ -264,7 +264,7 @@ function factorFindings(facts: AccessFacts, user: AccessUser, level: Level | und
       severity: 'warning',
       code: 'admin-without-second-factor',
       subject: user.user,
-      what: 'is an administrator, and needs only a password to log in',
+      what: 'is an administrator, and can log in with just a password',
       evidence: 'password only',
       fix: undefined,
     });

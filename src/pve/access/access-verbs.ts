@@ -3,7 +3,7 @@ import { effectOf } from './token-areas.ts';
 /** A plain-language description of each privilege. */
 const VERBS: Readonly<Record<string, string>> = {
   'Datastore.Allocate': 'remove storages and volumes',
-  'Datastore.AllocateSpace': 'store disks and backups',
+  'Datastore.AllocateSpace': 'allocate storage space',
   'Datastore.AllocateTemplate': 'upload images',
   'Group.Allocate': 'manage groups',
   'Mapping.Modify': 'change mappings',

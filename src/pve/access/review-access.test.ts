@@ -60,7 +60,7 @@ describe('review_access', () => {
     const { text } = await h.call('review_access', { on: '/pool/prod' });
     expect(tableOf(text).find((r) => r['who'] === 'carla@pve')?.['can']).toBe('fully manage guests');
     expect(tableOf(text).find((r) => r['who'] === 'mcp@pve!logs')?.['can']).toBe(
-      'view, back up and restore, store disks and backups',
+      'view, allocate storage space, back up and restore',
     );
   });
 

@@ -105,6 +105,6 @@ test('a cluster without HA is not an error', async () => {
   const h = await openHarness({ standalone: true });
   const { text, isError } = await h.call('get_ha_status');
   expect(isError).toBe(false);
-  expect(text).toMatch(/^HA is not in use: no guest is managed, quorate/);
+  expect(text).toMatch(/^HA is not in use: no guest is managed; quorum OK/);
   await h.close();
 });

@@ -214,7 +214,7 @@ function headline(
   rules: readonly HaRule[] | undefined,
 ): string {
   if (status === undefined) return 'HA: the current state could not be read, only its configuration';
-  const quorum = status.quorate === undefined ? '' : status.quorate ? ', quorate' : ', NO QUORUM';
+  const quorum = status.quorate === undefined ? '' : status.quorate ? '; quorum OK' : '; NO QUORUM';
   const managed = resources.filter((r) => isManaged(r.state)).length;
   const ignored = resources.length === managed ? '' : ` and ${resources.length - managed} ignored`;
   if (managed === 0) return `HA is not in use: no guest is managed${ignored}${quorum}`;

@@ -133,7 +133,7 @@ export async function readHaStatus(call: Call): Promise<HaStatus> {
 interface Part<T> {
   readonly data: T | undefined;
   readonly gaps: Gaps;
-  /** True if the release doesn't support HA rules, or if HA groups were migrated to rules. */
+  /** True if the endpoint is unavailable: HA rules on older releases, or HA groups after their migration to rules. */
   readonly absent: boolean;
 }
 

@@ -159,7 +159,7 @@ const ENDINGS: Readonly<Record<TaskState, string>> = {
   warning: 'ended with warnings',
   failed: 'failed',
   unknown: 'ended with an unknown result',
-  closed: 'was closed',
+  closed: 'ended when its console was closed',
 };
 
 function headline(parts: { type: string; id: string; node: string }, status: TaskStatus, total: number | undefined): string {

@@ -57,7 +57,7 @@ export function serverBackup(
 }
 
 /**
- * Creates the hand-written cluster's backups: recent, stale, orphaned, protected, encrypted, verified, with notes, and with a
+ * Creates the hand-made cluster's backups: recent, stale, orphaned, protected, encrypted, verified, with notes, and with a
  * failed verification. Some guests have no backup. `now` is in epoch seconds.
  */
 export function handMadeBackups(sink: CanarySink, now: number): DemoBackup[] {

@@ -20,7 +20,7 @@ const FLAGS: readonly (readonly [name: string, description: string])[] = [
 const OSD_BYTES = 1_920_383_410_176;
 
 /**
- * Sets up Ceph on the hand-written cluster's online nodes, with a health warning, one OSD down and mixed versions. Generated and
+ * Sets up Ceph on the hand-made cluster's online nodes, with a health warning, one OSD down and mixed versions. Generated and
  * standalone clusters have no Ceph. `state` can be changed afterwards.
  */
 export function createCeph(core: WorldCore): CephArea {
