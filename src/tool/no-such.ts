@@ -34,7 +34,7 @@ export function noSuch(
           ? all
             ? 'search_inventory shows what exists.'
             : 'check_token_access shows what this token can see.'
-          : `${names.length === 1 ? 'The only valid value is' : 'Use one of these:'} ${some}${names.length > MAX_NAMES ? ', ...' : '.'}`,
+          : `${all && names.length === 1 ? 'The only valid value is' : 'Use one of these:'} ${some}${names.length > MAX_NAMES ? ', ...' : '.'}`,
   });
 }
 
