@@ -34,6 +34,9 @@ export interface Search {
   readonly inConfigs: boolean;
 }
 
+type Candidate = Omit<Finding, 'match' | 'rank'>;
+type Fields = readonly (readonly [what: string, value: string | undefined])[];
+
 const NO_GUEST_FIELDS = { name: undefined, pool: undefined, tags: [] };
 const MAC = /^[0-9a-f]{2}(?:[:-][0-9a-f]{2}){2,5}$/;
 const VOLUME = /^[a-z][\w.-]*:\S|(?:vm|base|subvol)-\d+-/;
@@ -50,7 +53,7 @@ function hexOf(text: string): string {
 }
 
 /** Builds a guest's row, regardless of how the guest was found. */
-export function foundGuest(guest: Guest): Omit<Finding, 'match' | 'rank'> {
+export function foundGuest(guest: Guest): Candidate {
   const { vmid, name, node, pool, tags } = guest;
   return { kind: 'guest', id: String(vmid), name, node, status: statusOf(guest), pool, tags };
 }
@@ -59,15 +62,7 @@ export function foundGuest(guest: Guest): Omit<Finding, 'match' | 'rank'> {
 export function searchInventory(inventory: Inventory, search: Search): readonly Finding[] {
   const { text } = search;
   const findings: Finding[] = [];
-  const add = (
-    base: Omit<Finding, 'match' | 'rank'>,
-    fields: readonly (readonly [what: string, value: string | undefined])[],
-  ) => {
-    const hits = fields.filter(([, value]) => value?.toLowerCase().includes(text) === true);
-    if (hits.length === 0) return;
-    const ranks = hits.map(([, value]) => rankOf(value ?? '', text));
-    findings.push({ ...base, match: hits.map(([what]) => what), rank: ranks.includes(0) ? 0 : ranks.includes(1) ? 1 : 2 });
-  };
+  const add = (base: Candidate, fields: Fields) => findings.push(...matchFields(base, fields, text));
   for (const g of inventory.guests) {
     add(foundGuest(g), [
       ['name', g.name],
@@ -88,17 +83,17 @@ export function searchInventory(inventory: Inventory, search: Search): readonly 
 }
 
 export function searchDisabledStorages(names: readonly string[], { text }: Search): readonly Finding[] {
-  return names
-    .filter((id) => id.toLowerCase().includes(text))
-    .map((id) => ({
-      ...NO_GUEST_FIELDS,
-      kind: 'storage',
-      id,
-      node: undefined,
-      status: 'disabled',
-      match: ['name'],
-      rank: rankOf(id, text),
-    }));
+  return names.flatMap((id) =>
+    matchFields({ ...NO_GUEST_FIELDS, kind: 'storage', id, node: undefined, status: 'disabled' }, [['name', id]], text),
+  );
+}
+
+/** Returns the candidate as a finding if any of its fields contains the text. */
+function matchFields(base: Candidate, fields: Fields, text: string): readonly Finding[] {
+  const hits = fields.filter(([, value]) => value?.toLowerCase().includes(text) === true);
+  if (hits.length === 0) return [];
+  const ranks = hits.map(([, value]) => rankOf(value ?? '', text));
+  return [{ ...base, match: hits.map(([what]) => what), rank: ranks.includes(0) ? 0 : ranks.includes(1) ? 1 : 2 }];
 }
 
 function rankOf(value: string, text: string): 0 | 1 | 2 {
