@@ -12,7 +12,7 @@ import { outageOf } from '../inventory/outage.ts';
 import { reportGaps } from '../inventory/read-inventory.ts';
 import { requireNode, resolveGuest } from '../inventory/resolve.ts';
 import { healthChecks } from './catalog.ts';
-import { AREAS, type Check, checkContext, SEVERITIES, type Severity, shortList } from './check.ts';
+import { AREAS, type Check, checkContext, SEVERITIES, type Severity } from './check.ts';
 import { type FindingGroup, factsOf, judgeHealth, type Verdict } from './judge.ts';
 import { guestVerdictOf, priorityOf, verdictOf } from './priority.ts';
 import { readHealthBase, readHealthFacts, requestsPerGuest, withLiveAges } from './read-facts.ts';
@@ -251,7 +251,7 @@ function missingNodes({ unchecked }: Verdict, partly: ReadonlySet<Check>): strin
   const checks = new Set(unreachable.flatMap((u) => u.checks).filter((c) => partly.has(c)));
   if (checks.size === 0) return '';
   const nodes = [...new Set(unreachable.flatMap((u) => u.nodes))].sort();
-  return ` (${checks.size === partly.size ? '' : `${checks.size} `}because ${nodes.length > 4 ? shortList(nodes) : inSentence(nodes)} can't be read)`;
+  return ` (${checks.size === partly.size ? '' : `${checks.size} `}because ${inSentence(nodes, 'and', 4)} can't be read)`;
 }
 
 /** Maximum number of skipped checks to name in the `deep=true` note. If there are more, none are named. */

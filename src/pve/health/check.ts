@@ -1,5 +1,5 @@
 import { shellWord } from '../../answer/shell-word.ts';
-import { formatBytes, shareOf } from '../../answer/units.ts';
+import { formatBytes, inSentence, shareOf } from '../../answer/units.ts';
 import { type ThresholdName, thresholdOf } from '../../config/health-thresholds.ts';
 import type { Guest, GuestType } from '../inventory/read-inventory.ts';
 import type { FactData, FactName, HealthFacts } from './facts.ts';
@@ -223,6 +223,5 @@ export function commandFor(check: Pick<Check, 'command'>, { on, command = check.
 
 /** Formats a truncated list, e.g. `a, b, c and 4 more`. */
 export function shortList(items: readonly (string | number)[], most = 4): string {
-  const shown = items.slice(0, most).join(', ');
-  return items.length > most ? `${shown} and ${items.length - most} more` : shown;
+  return items.length > most ? inSentence(items, 'and', most) : items.join(', ');
 }

@@ -372,12 +372,8 @@ function backupNotes({ backups }: Dossier, thorough: boolean): readonly string[]
   const without = backups?.storages.filter((s) => s.count === 0).map(placeOf) ?? [];
   const flaws = backups?.flaws.map((flaw) => `${flaw.charAt(0).toUpperCase()}${flaw.slice(1)}.`) ?? [];
   if (without.length === 0) return flaws;
-  const rest = without.length > 8 ? ` and ${without.length - 8} more` : '';
   const all = !thorough && without.length === backups?.storages.length ? '; sections=backups checks all storages' : '';
-  return [
-    ...flaws,
-    `No backups of this guest on ${rest === '' ? inSentence(without, 'or') : `${without.slice(0, 8).join(', ')}${rest}`}${all}.`,
-  ];
+  return [...flaws, `No backups of this guest on ${inSentence(without, 'or', 8)}${all}.`];
 }
 
 function nonEmpty<T>(rows: readonly T[] | undefined): readonly T[] | undefined {
