@@ -15,6 +15,7 @@ import {
   readHa,
   silentFor,
 } from './read-ha.ts';
+import { ruleStatus } from './rule-status.ts';
 
 /** Resource states that always indicate a problem. */
 const BAD_STATES: ReadonlySet<string> = new Set(['error', 'fence', 'recovery', 'freeze']);
@@ -128,7 +129,7 @@ type ResourceRow = ReturnType<typeof resourceRow>;
 function resourceRow(resource: HaResource, { rules, groups }: HaOverview, inventory: Inventory | undefined) {
   const guest = inventory?.guests.find((g) => g.vmid === resource.vmid);
   const problem = resourceProblem(resource, inventory);
-  const named = (rules ?? []).filter((r) => r.enabled && r.errors.length === 0 && r.resources.includes(resource.sid));
+  const named = (rules ?? []).filter((r) => ruleStatus(r) === 'enabled' && r.resources.includes(resource.sid));
   // After HA groups have been migrated to rules, a resource still refers to its old group, but that setting has no effect.
   const group = groups !== undefined && resource.group !== undefined ? [resource.group] : [];
   return {
@@ -220,7 +221,7 @@ function headline(
   if (managed === 0) return `HA is not in use: no guest is managed${ignored}${quorum}`;
   const faulty = resources.filter((r) => r.problem !== undefined).length;
   const silent = managers.filter((m) => m.problem !== undefined);
-  const broken = (rules ?? []).filter((r) => r.enabled && r.errors.length > 0).length;
+  const broken = (rules ?? []).filter((r) => ruleStatus(r) === 'ignored').length;
   return [
     `HA: ${counted(managed, 'managed resource')}${ignored}, ${faulty === 0 ? 'all in their requested state' : `${faulty} ${faulty === 1 ? 'needs' : 'need'} attention`}${quorum}`,
     ...(silent.length === 0

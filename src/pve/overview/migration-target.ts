@@ -3,6 +3,7 @@ import { byText } from '../../api/lenient.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
 import { deviceDependencies, isNeeded, isReplicated, localityOf } from '../ha/guest-dependencies.ts';
+import { ruleStatus } from '../ha/rule-status.ts';
 import { isManaged } from '../inventory/guest-state.ts';
 import { zoneNodes } from '../sdn/read-sdn.ts';
 import { copiedDisks, total } from './migration-obstacles.ts';
@@ -195,7 +196,7 @@ function judgeRules({ ha, guest }: MigrationFacts, { node }: TargetFacts, judged
   const sid = `${guest.type === 'qemu' ? 'vm' : 'ct'}:${guest.vmid}`;
   const where = new Map(ha.status?.resources.map((r) => [r.sid, r.node]));
   for (const r of ha.rules ?? []) {
-    if (!r.enabled || r.errors.length > 0 || !r.resources.includes(sid)) continue;
+    if (ruleStatus(r) !== 'enabled' || !r.resources.includes(sid)) continue;
     const others = r.resources.filter((other) => other !== sid);
     if (r.nodes.length > 0 && r.strict === true && !names(r.nodes).includes(node))
       rule(judged, 'no', `HA rule ${r.rule} allows only ${names(r.nodes).join(', ')}`);

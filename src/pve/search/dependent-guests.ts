@@ -12,6 +12,7 @@ import {
   localIsos,
 } from '../ha/guest-dependencies.ts';
 import { neverSynced, type ReplicationState } from '../ha/read-replication.ts';
+import { ruleStatus } from '../ha/rule-status.ts';
 import { isActive, isManaged, statusOf } from '../inventory/guest-state.ts';
 import { keepsQuorum } from '../inventory/read-cluster-status.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
@@ -211,12 +212,7 @@ function sidOf(guest: Guest): string {
 /** The HA rule or group that ties a guest to the target node. */
 function strictRule({ ha, target }: ImpactFacts, guest: Guest): string | undefined {
   const rule = ha?.rules?.find(
-    (r) =>
-      r.enabled &&
-      r.errors.length === 0 &&
-      r.strict === true &&
-      r.resources.includes(sidOf(guest)) &&
-      onlyNode(r.nodes, target.id),
+    (r) => ruleStatus(r) === 'enabled' && r.strict === true && r.resources.includes(sidOf(guest)) && onlyNode(r.nodes, target.id),
   );
   if (rule !== undefined) return `HA rule ${rule.rule} allows no other node`;
   const resource = ha?.status?.resources.find((r) => r.sid === sidOf(guest));

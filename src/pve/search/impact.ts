@@ -4,6 +4,7 @@ import { targetsOf } from '../backups/read-jobs.ts';
 import { fencedWith } from '../ha/fencing.ts';
 import type { HaGroup, HaRule } from '../ha/read-ha.ts';
 import { neverSynced } from '../ha/read-replication.ts';
+import { ruleStatus } from '../ha/rule-status.ts';
 import { keepsQuorum, votesWithout } from '../inventory/read-cluster-status.ts';
 import { isOnline } from '../inventory/read-inventory.ts';
 import { type SdnObject, zoneNodes } from '../sdn/read-sdn.ts';
@@ -85,7 +86,7 @@ function rulesOf({ ha, target }: ImpactFacts): Dependent[] {
   };
   return [
     ...(ha?.rules ?? []).filter(hits).map((rule): Dependent => {
-      const status = !rule.enabled ? 'disabled' : rule.errors.length > 0 ? 'ignored' : 'enabled';
+      const status = ruleStatus(rule);
       return {
         ...bare,
         kind: 'HA rule',

@@ -1,5 +1,6 @@
 import { formatDuration } from '../../../answer/units.ts';
 import { type HaGroup, type HaManager, type HaRule, type HaStatus, silentFor } from '../../ha/read-ha.ts';
+import { ruleStatus } from '../../ha/rule-status.ts';
 import { isManaged } from '../../inventory/guest-state.ts';
 import { isOnline } from '../../inventory/read-inventory.ts';
 import {
@@ -194,7 +195,7 @@ function silent(manager: HaManager, status: HaStatus, by: CheckContext): readonl
 
 /** Reports a rule that the online nodes can't satisfy. Skips disabled rules and rules that HA ignores because of a conflict. */
 function unsatisfiable(rule: HaRule, known: ReadonlySet<string>, online: readonly string[]): readonly Finding[] {
-  if (!rule.enabled || rule.errors.length > 0) return [];
+  if (ruleStatus(rule) !== 'enabled') return [];
   const on = onObject(`rule ${rule.rule}`);
   const managed = rule.resources.filter((sid) => known.has(sid));
   if (rule.affinity === 'apart' && managed.length > online.length)
