@@ -77,7 +77,7 @@ describe('rejected URLs', () => {
 
 test('a URL list is deduplicated in order, and an invalid URL is identified by its position', () => {
   expect(parseBaseUrls('https://b, https://a:8006 ,https://b:8006/')).toEqual({ value: ['https://b:8006', 'https://a:8006'] });
-  expect(parseBaseUrls('https://a,,https://b').fault?.what).toBe('entry 2 of 3: is empty');
-  expect(parseBaseUrls('https://a,b').fault?.what).toBe('entry 2 of 2: does not start with https://');
+  expect(parseBaseUrls('https://a,,https://b').fault?.what).toBe('entry 2 of 3 is empty');
+  expect(parseBaseUrls('https://a,b').fault?.what).toBe('entry 2 of 2 does not start with https://');
   expect(parseBaseUrls(Array(65).fill('https://a').join(',')).fault?.what).toContain('more than 64');
 });

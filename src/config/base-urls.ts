@@ -17,7 +17,7 @@ export function parseBaseUrls(list: string): Parsed<readonly string[]> {
       urls.add(parsed.value);
       continue;
     }
-    const where = entries.length === 1 ? '' : `entry ${index + 1} of ${entries.length}: `;
+    const where = entries.length === 1 ? '' : `entry ${index + 1} of ${entries.length} `;
     return { fault: { ...parsed.fault, what: where + parsed.fault.what } };
   }
   return { value: [...urls] };

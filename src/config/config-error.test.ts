@@ -13,5 +13,5 @@ test('anything that looks like a token secret is redacted', () => {
   const secret = 'c0ffee00-1234-4abc-8def-5ec2e75ec2e7';
   const error = new ConfigError(`clusters.${secret}`, { what: `x${secret}x ${secret.toUpperCase()}`, accepts: secret });
   expect(JSON.stringify({ ...error, message: error.message, stack: error.stack })).not.toMatch(/c0ffee/i);
-  expect(error.message).toBe('clusters.[redacted]: x[redacted]x [redacted]; use [redacted]');
+  expect(error.message).toBe('clusters.[redacted] x[redacted]x [redacted]; use [redacted]');
 });

@@ -1,6 +1,9 @@
 import type { ValueProblem } from './parsed.ts';
 import { withoutUuids } from './quoted.ts';
 
+/** Matches problems that have their own subject (`"flase" is not a boolean`). In the others, the variable is the subject. */
+const HAS_SUBJECT = /^(?:"|(?:the|this|a|entry) )/;
+
 /**
  * An invalid setting. `variable` is its name as the user supplied it (`PROXMOX_URL`, `--toolsets`, `clusters.main.urls[0]`), and
  * `accepts` describes the valid values. UUIDs are removed from all messages, because token secrets are UUIDs.
@@ -12,7 +15,7 @@ export class ConfigError extends Error {
   readonly accepts: string;
 
   constructor(variable: string, fault: ValueProblem) {
-    super(withoutUuids(`${variable}: ${fault.what}; use ${fault.accepts}`));
+    super(withoutUuids(`${variable}${HAS_SUBJECT.test(fault.what) ? ':' : ''} ${fault.what}; use ${fault.accepts}`));
     this.variable = withoutUuids(variable);
     this.accepts = withoutUuids(fault.accepts);
   }

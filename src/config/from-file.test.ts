@@ -113,7 +113,7 @@ describe('a valid configuration file', () => {
     const fromFile = await load({ ...options, flags: { ...options.flags, envFile: '/e.env' } });
     expect(fromFile.clusters.get('a')?.tokenSecret.reveal()).toBe(OTHER_SECRET);
     const error = await failure({ ...options, flags: { ...options.flags, envFile: '/empty.env' } });
-    expect(error.message).toContain('clusters.a.tokenSecretEnv: refers to a variable that is not set');
+    expect(error.message).toContain('clusters.a.tokenSecretEnv refers to a variable that is not set');
   });
 
   test('causes a warning if it contains a secret and others can read it', async () => {

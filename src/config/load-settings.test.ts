@@ -156,7 +156,8 @@ describe('the error for an invalid value gives the variable and its accepted val
     expect(error.problems).toHaveLength(1);
     const [problem] = error.problems;
     expect(problem?.variable).toBe(name);
-    expect(problem?.message.startsWith(`${name}: `)).toBe(true);
+    // A colon follows the name only if the rest of the message has its own subject.
+    expect(problem?.message).toMatch(new RegExp(`^${name}(?:: (?:"|the |entry )| (?:is|has|does|contains|names|points|lists) )`));
     expect(problem?.message).toMatch(what);
     expect(problem?.accepts).toMatch(accepts);
     expect(problem?.message.endsWith(`; use ${problem.accepts}`)).toBe(true);
@@ -183,8 +184,8 @@ describe('the error for an invalid value gives the variable and its accepted val
 
   test('if a variable is missing, the error mentions a similar variable used by another program', async () => {
     const error = await failure({ env: { PROXMOX_HOST: 'pve1', PROXMOX_TOKEN_VALUE: SECRET } });
-    expect(error.message).toContain('PROXMOX_URL: is not set (PROXMOX_HOST is set, but not used)');
-    expect(error.message).toContain('PROXMOX_TOKEN_SECRET: is not set (PROXMOX_TOKEN_VALUE is set, but not used)');
+    expect(error.message).toContain('PROXMOX_URL is not set (PROXMOX_HOST is set, but not used)');
+    expect(error.message).toContain('PROXMOX_TOKEN_SECRET is not set (PROXMOX_TOKEN_VALUE is set, but not used)');
   });
 });
 

@@ -30,5 +30,5 @@ test("report: exits with 3 and writes nothing if the cluster can't be read", asy
 
 test('view: rejects an unknown --cluster and lists the configured clusters', async () => {
   const { code, stderr } = await runCliInProcess(['view', '--demo', '--cluster', 'prod', '--no-open']);
-  expect([code, stderr]).toEqual([2, expect.stringContaining('--cluster: is not a configured cluster; use demo')]);
+  expect([code, stderr]).toEqual([2, expect.stringContaining('--cluster is not a configured cluster; use demo')]);
 });

@@ -57,7 +57,7 @@ describe('the callers file', () => {
   });
 
   it.each<[string, object[], RegExp]>([
-    ['no hash', [{ name: 'a' }], /callers\[0\]\.sha256: is missing/],
+    ['no hash', [{ name: 'a' }], /callers\[0\]\.sha256 is missing/],
     ['a token in place of the hash', [{ name: 'a', sha256: alice.token }], /64 hex digits/],
     [
       'the same name twice',
@@ -78,13 +78,13 @@ describe('the callers file', () => {
     [
       'an unknown cluster',
       [{ name: 'a', sha256: alice.sha256, clusters: ['mars'] }],
-      /clusters: names a cluster that is not configured/,
+      /clusters names a cluster that is not configured/,
     ],
     ['an unknown toolset', [{ name: 'a', sha256: alice.sha256, toolsets: ['gusts'] }], /toolsets/],
     ['an unknown key', [{ name: 'a', sha256: alice.sha256, expiry: '2030-01-01' }], /use only name, sha256/],
-    ['an expiry that is not a time', [{ name: 'a', sha256: alice.sha256, expires: 'soon' }], /expires: is not a time/],
-    ['an ambiguous time', [{ name: 'a', sha256: alice.sha256, expires: '31' }], /expires: is not a time/],
-    ['a date in another format', [{ name: 'a', sha256: alice.sha256, expires: '31.01.2027' }], /expires: is not a time/],
+    ['an expiry that is not a time', [{ name: 'a', sha256: alice.sha256, expires: 'soon' }], /expires is not a time/],
+    ['an ambiguous time', [{ name: 'a', sha256: alice.sha256, expires: '31' }], /expires is not a time/],
+    ['a date in another format', [{ name: 'a', sha256: alice.sha256, expires: '31.01.2027' }], /expires is not a time/],
     ['no callers', [], /callers/],
   ])('refuses to start with %s', (_what, callers, words) => {
     const open = () => openAuthFile({ path: authFile(callers), clusters: ['lab'], tokens: true, printLine: () => {} });

@@ -13,11 +13,11 @@ const PROGRAM = fileURLToPath(new URL('../../dist/mcp-proxmox.mjs', import.meta.
 
 describe('serve --http as a process', () => {
   it.each<[string, string[], RegExp]>([
-    ['no way to tell callers apart', ['serve', '--http', '--demo'], /--http: needs an authentication method/],
+    ['no way to tell callers apart', ['serve', '--http', '--demo'], /--http needs an authentication method/],
     [
       '--no-auth beyond loopback',
       ['--http', '0.0.0.0:0', '--demo', '--no-auth', '--allowed-host', 'x'],
-      /--no-auth: works only on a loopback address/,
+      /--no-auth works only on a loopback address/,
     ],
     ['a flag of HTTP without it', ['serve', '--demo', '--no-auth'], /--no-auth works only with --http/],
     ['no file of callers', ['serve', '--http', ':0', '--demo', '--auth-file', '/nowhere.json'], /does not exist/],
@@ -96,7 +96,7 @@ describe('serve --http as a process', () => {
     const path = join(tmpdir(), 'mcp-audit-none', 'x', 'audit.jsonl');
     const { code, stderr } = await runCli(['serve', '--demo', '--audit-log', path, ...flags]);
     expect(code).toBe(2);
-    expect(stderr).toContain("--audit-log: can't be used (ENOENT)");
+    expect(stderr).toContain("--audit-log can't be used (ENOENT)");
   });
 
   it('keeps an audit log over stdio as well', async () => {

@@ -27,7 +27,7 @@ function refusal(flags: HttpFlags): string {
 
 describe('serve --http flags', () => {
   it('refuse to start without authentication', () => {
-    expect(refusal({ http: '' })).toMatch(/--http: needs an authentication method; use --auth-file/);
+    expect(refusal({ http: '' })).toMatch(/--http needs an authentication method; use --auth-file/);
   });
 
   it('accept --no-auth on loopback', () => {
@@ -36,7 +36,7 @@ describe('serve --http flags', () => {
   });
 
   it.each(['0.0.0.0:8765', '[::]:8765', '192.168.1.5', 'mcp.example.com:80', '::'])('reject --no-auth on %s', (http) => {
-    expect(refusal({ http, noAuth: true, allowedHost: ['a.example'] })).toMatch(/--no-auth: works only on a loopback address/);
+    expect(refusal({ http, noAuth: true, allowedHost: ['a.example'] })).toMatch(/--no-auth works only on a loopback address/);
   });
 
   it('reject --no-auth combined with an authentication method', () => {
@@ -49,11 +49,11 @@ describe('serve --http flags', () => {
   });
 
   it('refuse to expose metrics to other machines', () => {
-    expect(refusal({ http: '', noAuth: true, metrics: '0.0.0.0:9765' })).toMatch(/--metrics: has no authentication/);
+    expect(refusal({ http: '', noAuth: true, metrics: '0.0.0.0:9765' })).toMatch(/--metrics has no authentication/);
   });
 
   it.each<[string, Partial<HttpFlags>, RegExp]>([
-    ['half of TLS', { tlsCert: 'c' }, /--tls-cert: can't be used on its own/],
+    ['half of TLS', { tlsCert: 'c' }, /--tls-cert can't be used on its own/],
     ['a header that means something else', { trustProxyHeader: 'Authorization' }, /--trust-proxy-header/],
     ['a peer that is no address', { trustProxyHeader: 'X-User', trustedProxy: ['proxy.example'] }, /--trusted-proxy/],
     ['an origin with a path', { noAuth: true, allowedOrigin: ['https://a.example/app'] }, /--allowed-origin/],
@@ -100,7 +100,7 @@ describe('a local host name that resolves to another machine', () => {
     }) as never);
     try {
       await expect(openHttp(offline, { noAuth: true, ...flags })).rejects.toThrow(
-        `${flag}: can be reached from other machines: localhost is 0.0.0.0 here`,
+        `${flag} can be reached from other machines: localhost is 0.0.0.0 here`,
       );
     } finally {
       lookup.mockRestore();

@@ -195,7 +195,7 @@ describe('the audit log', () => {
 
   it('must be writable', async () => {
     await expect(openHttp(settings(), { noAuth: true, auditLog: '/nowhere/audit.log' })).rejects.toThrow(
-      /--audit-log: can't be used \(ENOENT\)/,
+      /--audit-log can't be used \(ENOENT\)/,
     );
   });
 });
@@ -227,7 +227,7 @@ describe('TLS', () => {
     expect(server.url).toMatch(/^https:/);
     expect((await post(server.url, ping, {}, { ca: made.cert, servername: 'localhost' } as object)).status).toBe(200);
     await server.close();
-    await expect(openHttp(settings(), { noAuth: true, tlsCert, tlsKey: tlsCert })).rejects.toThrow(/--tls-cert: can't be used/);
+    await expect(openHttp(settings(), { noAuth: true, tlsCert, tlsKey: tlsCert })).rejects.toThrow(/--tls-cert can't be used/);
   });
 });
 
@@ -235,7 +235,7 @@ describe('an address that is already in use', () => {
   it('is reported as such', async () => {
     const server = await openHttp(settings());
     const { host } = new URL(server.url);
-    await expect(openHttp(settings(), { noAuth: true, http: host })).rejects.toThrow(/--http: can't be used \(EADDRINUSE\)/);
+    await expect(openHttp(settings(), { noAuth: true, http: host })).rejects.toThrow(/--http can't be used \(EADDRINUSE\)/);
     await server.close();
   });
 });
