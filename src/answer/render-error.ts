@@ -6,7 +6,7 @@ import { shorten } from './cut.ts';
 /** The default next step for each error kind, used if the error has no hint. */
 const NEXT: Readonly<Record<ErrorKind, string | undefined>> = {
   unauthenticated: 'Check the token id and its secret in the configuration; the token may have expired or been deleted.',
-  forbidden: 'Use check_token_access to see what this token lacks and the command that grants it.',
+  forbidden: 'Use check_token_access to see which privileges are missing and how to grant them.',
   'not-found': 'Use search_inventory to find what exists.',
   'wrong-node': 'Omit node=; the guest is located automatically.',
   'node-unreachable': 'Use get_cluster_overview to see which nodes are online.',

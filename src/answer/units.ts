@@ -166,6 +166,11 @@ export function formatCell(kind: Kind | undefined, value: unknown, options: Cell
   return oneLine(String(value), options.max);
 }
 
+/** Joins names with commas: `a, b, c`, or `a, b and 3 more` if there are more than `most`. */
+export function shortList(names: readonly (string | number)[], most = 4): string {
+  return names.length > most ? inSentence(names, 'and', most) : names.join(', ');
+}
+
 /** Joins names for use in a sentence: `a, b and c`, or `a, b and 3 more` if there are more than `most`. */
 export function inSentence(names: readonly (string | number)[], word: 'and' | 'or' = 'and', most = names.length): string {
   if (names.length > most) return `${names.slice(0, most).join(', ')} and ${names.length - most} more`;

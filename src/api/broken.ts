@@ -20,7 +20,7 @@ export function silentNode(node: string): Broken {
 export function daemonDown(node: string): Broken {
   return {
     what: `pvedaemon on ${node} is not responding`,
-    next: `On ${node}: systemctl restart pvedaemon. Everything else on this node can still be read.`,
+    next: `Run systemctl restart pvedaemon on that node. Everything else there can still be read.`,
   };
 }
 
@@ -29,7 +29,7 @@ export function cutOffNode(node: string): Broken {
   return {
     node,
     what: `${node} refuses the token, which the rest of the cluster accepts`,
-    next: `It has probably lost contact with the cluster. On ${node}: pvecm status; systemctl status pve-cluster.`,
+    next: `It has probably lost contact with the cluster. Run pvecm status and systemctl status pve-cluster on ${node}.`,
   };
 }
 

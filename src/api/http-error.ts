@@ -141,7 +141,7 @@ function proxyError(
 }
 
 function restartProxyHint(node: string): string {
-  return `On ${node}: systemctl restart pveproxy. Other nodes can still be read.`;
+  return `Run systemctl restart pveproxy on ${node}. Other nodes can still be read.`;
 }
 
 function badParameter(errors: Readonly<Record<string, string>>, apiMessage: string, detail: { status: number }): ApiError {

@@ -166,7 +166,7 @@ export function truncationGaps(cut: boolean, why: string): Gaps {
  */
 export function errorOf({ kind, message, needs }: Problem, what?: string): ApiError {
   // The missing privilege is shown on a separate line of the error, so the "not permitted" message would be redundant.
-  const why = needs === undefined ? `: ${message}` : '';
+  const why = needs === undefined ? `: ${message}` : ' with this token.';
   return new ApiError(kind, what === undefined ? message : `${what} can't be read${why}`, { needs });
 }
 

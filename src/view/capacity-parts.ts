@@ -1,6 +1,6 @@
-import { formatBytes } from '../answer/units.ts';
+import { formatBytes, shortList } from '../answer/units.ts';
 import { emptyMessage, items, number, type Question, type Replies, type Row, record, rows, text, texts } from './answers.ts';
-import { byName, count, roughDuration, shortList } from './format.ts';
+import { byName, count, roughDuration } from './format.ts';
 import { headerOf } from './not-seen.ts';
 import { bar, link, part, partOf, route, type ViewContext } from './parts.ts';
 import { table, used } from './table.ts';

@@ -1,5 +1,6 @@
+import { shortList } from '../answer/units.ts';
 import { type Row, text, texts } from './answers.ts';
-import { capital, shortList } from './format.ts';
+import { capital } from './format.ts';
 import { type Element, h } from './tree.ts';
 
 const MARKS: Readonly<Record<string, string>> = { critical: 'x', warning: 's', info: 'o' };

@@ -39,9 +39,3 @@ export function byName(a: string, b: string): number {
 export function capital(word: string): string {
   return word.slice(0, 1).toUpperCase() + word.slice(1);
 }
-
-/** Lists the first few names and counts the rest: `pve1, pve2 and 4 more`. */
-export function shortList(names: readonly string[], most = 4): string {
-  const more = names.length - most;
-  return more > 0 ? `${names.slice(0, most).join(', ')} and ${more} more` : names.join(', ');
-}

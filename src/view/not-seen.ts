@@ -1,5 +1,6 @@
+import { shortList } from '../answer/units.ts';
 import { type Answer, answersIn, items, number, type Replies, type Row, record, rows, text, texts } from './answers.ts';
-import { count, shortList } from './format.ts';
+import { count } from './format.ts';
 import { readAt, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 

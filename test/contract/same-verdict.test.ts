@@ -43,7 +43,7 @@ test.each(['io-error', 'internal-error', 'guest-panicked'])('a VM in state %s co
   change(/\/cluster\/resources$/, (rows) => rows.map((row) => (row['vmid'] === 115 ? { ...row, status } : row)));
   expect(await findings('G02')).toContain('115 oversized');
   expect(await ask('list_guests', { status: 'paused' })).toMatch(/^115\t/m);
-  expect(await ask('search_inventory', { depends_on: 'node:pve1' })).toMatch(/\t115\t.*\tstops/);
+  expect(await ask('search_inventory', { depends_on: 'node:pve1' })).toMatch(/\t115\t.*\twould be down/);
 });
 
 test('a snapshot is not stuck while its task is running', async () => {
@@ -84,7 +84,7 @@ test.each([
   const own = await openHarness({ demo: h.demo, settings: { health } });
   expect((await own.call('check_health', { check: ['C01'] })).text.includes('PVE-C01')).toBe(soon);
   expect((await own.call('list_certificates')).text).toContain(
-    soon ? `expiring within ${days} days` : `none expires within ${days} days`,
+    soon ? `expiring within ${days} days` : `none expiring within ${days} days`,
   );
   await own.close();
 });

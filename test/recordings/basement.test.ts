@@ -67,7 +67,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('a replica that was never created is reported as missing', () => {
-    expect(answer(role, 'list_replication')).toContain('Note: No copy on the target yet: 305-0.');
+    expect(answer(role, 'list_replication')).toContain('Note: These jobs have not created a replica yet: 305-0.');
   });
 
   it('task rows label a template as a template', () => {
@@ -101,7 +101,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('every answer reports the same number of guests and storages', () => {
-    expect(answer(role, 'get_cluster_overview')).toContain('16 guests, 8 running, and 2 templates');
+    expect(answer(role, 'get_cluster_overview')).toContain('16 guests (8 running) and 2 templates');
     expect(answer(role, 'list_guests')).toMatch(/^18 guests: 8 running/);
     expect(answer(role, 'list_storage')).toMatch(/^7 storages: 1 inactive, 1 disabled, 2 unknown/);
     expect(answer(role, 'list_storage', { node: 'pve1' })).toMatch(/^6 of 7 storages: /);
@@ -114,13 +114,13 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
 
   it('the overview and the search both say that HA fences the other node', () => {
     expect(answer(role, 'get_cluster_overview')).toContain('HA also fences pve2');
-    expect(answer(role, 'search_inventory', { depends_on: 'node:pve1' })).toContain('HA then also fences pve2,');
+    expect(answer(role, 'search_inventory', { depends_on: 'node:pve1' })).toContain('HA would then also fence pve2,');
   });
 
   it("a missing disk for monthly backups doesn't hide nine failed nightly ones", () => {
     expect(answer(role, 'check_backup_coverage', { state: 'stale' })).toMatch(/^302\t/m);
     expect(answer(role, 'check_health', { vmid: 302 })).toContain('PVE-B09');
-    const nights = /office-nightly\t9 failures in a row since 2026-12-08, on pve1; 302 fileserv: .*No space left on device/;
+    const nights = /office-nightly\t9 failures in a row since 2026-12-08 on pve1; 302 fileserv: .*No space left on device/;
     expect(answer(role, 'get_cluster_overview')).toMatch(nights);
   });
 
@@ -159,7 +159,9 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   it("a replication that never succeeded doesn't count as a replica", () => {
     const lost = answer(role, 'search_inventory', { depends_on: 'node:pve1' });
     expect(lost).toMatch(/^stopped\tguest\t304\t.*from its replica/m);
-    expect(lost).toMatch(/^stopped\tguest\t305\t.*replication to pve2 never succeeded\tnot available until the node is back/m);
+    expect(lost).toMatch(
+      /^stopped\tguest\t305\t.*replication to pve2 never succeeded\twould be unavailable until the node is back/m,
+    );
     expect(answer(role, 'search_inventory', { depends_on: 'node:pve2' })).toMatch(
       /\t305-0\t.*no effect: the job has never succeeded/,
     );
@@ -172,7 +174,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
 
   it('a backup is reported as definitely missing only if every storage that could hold it was read', () => {
     expect(answer(role, 'get_guest', { vmid: 310 })).toContain('; NO BACKUP on the storages checked');
-    expect(answer(role, 'get_guest', { vmid: 340 })).toContain("; no backup found on vault; 1 storage couldn't be read");
+    expect(answer(role, 'get_guest', { vmid: 340 })).toContain("; no backup found on vault (1 other storage couldn't be read)");
   });
 
   it("a guest's task list notes that it omits multi-guest backup jobs", () => {
@@ -242,7 +244,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
 
 it('a container depends on the storage whose directory it mounts', () => {
   expect(answer('admin', 'search_inventory', { depends_on: 'storage:vault' })).toMatch(
-    /^running\tguest\t402\t.*mp1: I\/O errors$/m,
+    /^running\tguest\t402\t.*would get I\/O errors on mp1$/m,
   );
 });
 
@@ -273,8 +275,13 @@ describe('as saver, who can see two guests and a storage', () => {
 describe('data that only an administrator can see is reported as hidden for an auditor', () => {
   it.each([
     ['check_health', { deep: true }, /PVE-B11.*only 1041 bytes/, /^Hidden: data for checks B09-B11: needs VM\.Backup/m],
-    ['get_guest', { vmid: 401 }, /only 1041 bytes/, /newest backup found: [^;]*size and verification state hidden/],
-    ['get_guest', { vmid: 305 }, /CAN'T START/, /^Hidden: the check for missing disks: needs VM\.Config\.Disk on \/vms\/305/m],
+    ['get_guest', { vmid: 401 }, /only 1041 bytes/, /newest backup found is [^;]*size and verification state hidden/],
+    [
+      'get_guest',
+      { vmid: 305 },
+      /CAN'T START/,
+      /^Hidden: whether the guest's disks exist: needs VM\.Config\.Disk on \/vms\/305/m,
+    ],
   ])('%s %j', (tool, args, found, hidden) => {
     expect(answer('admin', tool, args)).toMatch(found);
     expect(answer('admin', tool, args)).not.toMatch(hidden);

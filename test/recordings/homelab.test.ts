@@ -62,7 +62,9 @@ it('a disk on a directory storage has no replica, even if its guest has a replic
 });
 
 it('HA is not expected to recover a resource in the error state', () => {
-  expect(answer('full', 'search_inventory', { depends_on: 'node:pve2' })).toMatch(/\t203\t.*its configuration was not read$/m);
+  expect(answer('full', 'search_inventory', { depends_on: 'node:pve2' })).toMatch(
+    /\t203\t.*would be down; can't tell whether it can start elsewhere \(configuration not checked\)$/m,
+  );
 });
 
 it('the timeline includes failed tasks that appear only in the cluster log', () => {

@@ -255,13 +255,18 @@ describe('who can do what', () => {
 
   test('guest access accounts for groups, pools, NoAccess and disabled users', () => {
     expect(holdersOf(f, '/vms/100').map((h) => [h.principal, h.level, h.through, h.blocked])).toEqual([
-      ['a@pve', 'can administer', 'group g on /', undefined],
-      ['a@pve!all', 'can administer', 'inherited from its user: group g on /', undefined],
+      ['a@pve', 'has admin rights', 'group g on /', undefined],
+      ['a@pve!all', 'has admin rights', 'inherited from its user: group g on /', undefined],
       ['b@pve', 'can make changes', 'permission on /vms', 'user disabled'],
-      ['d@pve', 'can make changes', 'pool prod: permission on /pool/prod', undefined],
+      ['d@pve', 'can make changes', 'permission on /pool/prod', undefined],
       ['c@pve', 'locked out', 'permission on /vms/100', undefined],
     ]);
     expect(holdersOf(f, '/vms/100').find((h) => h.principal === 'd@pve')?.inherits).toBe(false);
+  });
+
+  test('names the pool if the permission is inherited from a path above it', () => {
+    const [holder] = holdersOf({ ...f, acl: [entry('/pool', 'd@pve', 'Operator')] }, '/vms/100');
+    expect(holder?.through).toBe('permission on /pool, via pool prod');
   });
 
   test('rights that have no effect at a path are left out', () => {

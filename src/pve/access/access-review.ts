@@ -127,13 +127,13 @@ function pathsOf(facts: AccessFacts, user: AccessUser, token?: AccessToken): rea
 const FULL_CONTROL_PATHS = /^\/(?:$|access(?:\/|$)|nodes(?:\/|$))/;
 
 /**
- * Returns the highest access level on any path. Outside FULL_CONTROL_PATHS, for example on a pool, `can administer` is downgraded
+ * Returns the highest access level on any path. Outside FULL_CONTROL_PATHS, for example on a pool, `has admin rights` is downgraded
  * to `can make changes`.
  */
 function levelIn(facts: AccessFacts, resolution: Resolution, user: AccessUser, token?: AccessToken): Level | undefined {
   const levels = pathsOf(facts, user, token).flatMap((path) => {
     const level = levelOf(heldAt(resolution, token?.id ?? user.user, path));
-    return level === 'can administer' && !FULL_CONTROL_PATHS.test(path) ? 'can make changes' : (level ?? []);
+    return level === 'has admin rights' && !FULL_CONTROL_PATHS.test(path) ? 'can make changes' : (level ?? []);
   });
   return levels.sort((one, other) => LEVEL_RANK[one] - LEVEL_RANK[other])[0];
 }
@@ -174,7 +174,7 @@ function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly Acc
         });
       if (usable && token.expires === 'never' && level !== undefined && level !== 'read-only')
         findings.push({
-          severity: level === 'can administer' ? 'warning' : 'info',
+          severity: level === 'has admin rights' ? 'warning' : 'info',
           code: 'token-never-expires',
           subject: token.id,
           what: `never expires, and ${can}`,
@@ -196,7 +196,7 @@ function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly Acc
 }
 
 const LEVEL_WORDS: Readonly<Record<Exclude<Level, 'can use'>, string>> = {
-  'can administer': 'can take over the cluster',
+  'has admin rights': 'can take over the cluster',
   'can make changes': 'can make changes',
   'read-only': 'is read-only',
 };
@@ -241,7 +241,7 @@ function userFindings(facts: AccessFacts, resolution: Resolution): readonly Acce
         severity: 'info',
         code: blocked === 'user disabled' ? 'disabled-with-rights' : 'expired-with-rights',
         subject: user.user,
-        what: `${blocked.replace('user ', '')}, but still has: ${still}`,
+        what: `${blocked.replace('user ', '')}, but still has ${still}`,
         evidence: still,
         fix: `pveum user delete ${shellWord(user.user)}`,
       });
@@ -259,7 +259,7 @@ export function groupsText({ groups }: AccessUser): string {
 function factorFindings(facts: AccessFacts, user: AccessUser, level: Level | undefined): readonly AccessFinding[] {
   const factor = factorOf(facts, user);
   const findings: AccessFinding[] = [];
-  if (level === 'can administer' && factor === 'none')
+  if (level === 'has admin rights' && factor === 'none')
     findings.push({
       severity: 'warning',
       code: 'admin-without-second-factor',
@@ -268,7 +268,7 @@ function factorFindings(facts: AccessFacts, user: AccessUser, level: Level | und
       evidence: 'password only',
       fix: undefined,
     });
-  if (factor === 'recovery-only' && (level === 'can administer' || level === 'can make changes'))
+  if (factor === 'recovery-only' && (level === 'has admin rights' || level === 'can make changes'))
     findings.push({
       severity: 'warning',
       code: 'recovery-keys-only',
@@ -327,6 +327,8 @@ export function administrators(facts: AccessFacts): readonly string[] {
   return (facts.users ?? []).flatMap((user) => {
     if (blockedUser(user, facts.now) !== undefined) return [];
     const all = [undefined, ...user.tokens.filter((t) => blockedToken(t, facts.now) === undefined)];
-    return all.flatMap((token) => (levelIn(facts, resolution, user, token) === 'can administer' ? [token?.id ?? user.user] : []));
+    return all.flatMap((token) =>
+      levelIn(facts, resolution, user, token) === 'has admin rights' ? [token?.id ?? user.user] : [],
+    );
   });
 }

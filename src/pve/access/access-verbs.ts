@@ -78,13 +78,13 @@ const ADMINISTERS: ReadonlySet<string> = new Set([
   'User.Modify',
 ]);
 
-export type Level = 'can administer' | 'can make changes' | 'can use' | 'read-only';
+export type Level = 'has admin rights' | 'can make changes' | 'can use' | 'read-only';
 
 /** Returns the highest access level that these privileges grant. */
 export function levelOf(privileges: Iterable<string>): Level | undefined {
   let level: Level | undefined;
   for (const privilege of privileges) {
-    if (ADMINISTERS.has(privilege)) return 'can administer';
+    if (ADMINISTERS.has(privilege)) return 'has admin rights';
     const effect = privilege.endsWith('.Audit') ? 'read' : effectOf(privilege);
     if (effect === 'write') level = 'can make changes';
     else if (effect === 'use' && level !== 'can make changes') level = 'can use';
@@ -94,7 +94,7 @@ export function levelOf(privileges: Iterable<string>): Level | undefined {
 }
 
 export const LEVEL_RANK: Readonly<Record<Level, number>> = {
-  'can administer': 0,
+  'has admin rights': 0,
   'can make changes': 1,
   'can use': 2,
   'read-only': 3,

@@ -44,7 +44,7 @@ describe('check_token_access', () => {
     expect(text).not.toContain('## excess');
     expect(text).not.toContain('MCPUpdateView');
     // The user lacks only one of the privileges that the commands grant.
-    expect(text).toContain('Run the --users lines, too: they give mcp@pve the missing privileges.');
+    expect(text).toContain('Also run the commands with --users, which give mcp@pve the missing privileges.');
     expect(data).toMatchObject({ token: { can_write: false, owner_expires: 'never' } });
     expect(text.length).toBeLessThan(2_500);
     expect(requests).toBeLessThanOrEqual(7);
@@ -58,13 +58,13 @@ describe('check_token_access', () => {
   it('noacl: sees no areas, and is shown the commands to grant them all', async () => {
     const { text, requests } = await as('noacl');
     expect(text.split('\n')[0]).toBe(
-      'mcp@pve!noacl can fully see 0 of the 11 areas that PVEAuditor covers (logs and updates need extra privileges); it has no privileges',
+      'mcp@pve!noacl has full read access to 0 of the 11 areas that PVEAuditor covers (logs and updates need extra privileges); it has no privileges',
     );
     expect(row(text, 'guests')).toEqual(expect.arrayContaining(['guests', 'none', 'VM.Audit on /vms']));
     expect(text).toContain(
-      "everything that PVEAuditor shows\tcore\tpveum acl modify / --tokens 'mcp@pve!noacl' --roles PVEAuditor",
+      "everything that PVEAuditor can see\tcore\tpveum acl modify / --tokens 'mcp@pve!noacl' --roles PVEAuditor",
     );
-    expect(text).toContain("everything that PVEAuditor shows\tcore\tpveum acl modify / --users 'mcp@pve' --roles PVEAuditor");
+    expect(text).toContain("everything that PVEAuditor can see\tcore\tpveum acl modify / --users 'mcp@pve' --roles PVEAuditor");
     expect(text).toContain("The token can't read its own expiry date or privilege separation setting");
     expect(requests).toBeLessThanOrEqual(15);
   });
@@ -77,7 +77,7 @@ describe('check_token_access', () => {
     const closed = demo.world.acl.find((entry) => entry.ugid === 'mcp@pve!blind-one' && entry.roleid === 'NoAccess')?.path;
     const blind = (await as('blind-one')).text;
     expect(row(blind, 'guests')).toEqual(
-      expect.arrayContaining(['guests', 'except', `VM.Audit on ${closed}`, `closed: ${closed}`]),
+      expect.arrayContaining(['guests', 'except', `VM.Audit on ${closed}`, `no access to ${closed}`]),
     );
   });
 

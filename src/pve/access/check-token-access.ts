@@ -99,14 +99,14 @@ function grantsToShow(grants: readonly Grant[]): readonly Grant[] {
 }
 
 function opensText(grant: Grant): string {
-  return grant.everything ? 'everything that PVEAuditor shows' : grant.areas.join(', ');
+  return grant.everything ? 'everything that PVEAuditor can see' : grant.areas.join(', ');
 }
 
 function notesOf(access: TokenAccess, grants: readonly Grant[]): readonly string[] {
   const notes = grants.flatMap((g) => g.notes);
   if (grants.length > 0 && access.areas.some(({ sees }) => sees === 'some'))
     notes.push(
-      'This token sees only part of the cluster, which may be intended. A role on / or /vms would let it see every guest.',
+      'This token sees only part of the cluster, which may be intentional. A role on / or /vms would let it see every guest.',
     );
   if (access.owner === undefined)
     notes.push(

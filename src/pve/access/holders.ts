@@ -152,7 +152,7 @@ function describeGrantSource(principal: string, grants: readonly RoleGrant[]): s
   const words = grants.map((g) => {
     const source = g.group === undefined ? 'permission' : `group ${g.group}`;
     const only = g.propagates || g.pool !== undefined ? '' : ', this path only';
-    return `${g.pool === undefined ? '' : `pool ${g.pool}: `}${source} on ${g.from}${only}`;
+    return `${source} on ${g.from}${only}${g.pool === undefined || g.from === `/pool/${g.pool}` ? '' : `, via pool ${g.pool}`}`;
   });
   return [...new Set(words)].join('; ');
 }

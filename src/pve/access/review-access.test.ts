@@ -152,12 +152,12 @@ describe('review_access', () => {
     const rows = tableOf((await h.call('review_access', { on: 100 })).text);
     const of = (who: string) => rows.find((r) => r['who'] === who);
     expect(of('anna@pve!deploy')).toMatchObject({
-      level: 'can administer',
+      level: 'has admin rights',
       through: 'inherited from its user: group admins on /',
     });
     expect(of('carla@pve')).toMatchObject({
       level: 'can make changes',
-      through: 'pool prod: group operators on /pool/prod',
+      through: 'group operators on /pool/prod',
     });
     expect(of('carla@pve')).not.toHaveProperty('propagates');
     expect(of('erik@pve!script')).toMatchObject({ blocked: 'user disabled' });
@@ -172,11 +172,19 @@ describe('review_access', () => {
     expect(tableOf(text).find((r) => r['who'] === 'mcp@pve!blind-one')?.['level']).toBe('locked out');
   });
 
+  test("doesn't report a name as unknown if the storage list can't be read", async () => {
+    const broken = await openHarness();
+    broken.demo.faults.add({ match: '/storage', kind: 'html' });
+    expect((await broken.call('review_access', { on: 'old-smb' })).text).toContain("The storage list can't be read");
+    expect((await broken.call('review_access', { on: 'web-01' })).text).toContain('have permissions on /vms/100');
+    await broken.close();
+  });
+
   test('shows storage permissions inherited from a pool', async () => {
     const rows = tableOf((await h.call('review_access', { on: 'nas-media' })).text);
     expect(rows.map((r) => r['who'])).toContain('root@pam');
     const withPool = tableOf((await h.call('review_access', { on: '/storage/local' })).text);
-    expect(withPool.find((r) => r['who'] === 'mcp@pve!scoped')?.['through']).toContain('pool prod');
+    expect(withPool.find((r) => r['who'] === 'mcp@pve!scoped')?.['through']).toBe('permission on /pool/prod');
   });
 
   test('privilege= shows only who holds the privilege, and suggests a correction for a typo', async () => {
@@ -194,7 +202,7 @@ describe('review_access', () => {
     expect(
       readers.find((r) => r['who'] === 'root@pam'),
       'more than that one privilege',
-    ).toMatchObject({ level: 'can administer' });
+    ).toMatchObject({ level: 'has admin rights' });
     const wrong = await h.call('review_access', { on: '/', privilege: 'VM.Backups' });
     expect(wrong).toMatchObject({ isError: true });
     expect(wrong.text).toContain('VM.Backup?');
@@ -256,7 +264,7 @@ describe('review_access', () => {
     expect((await h.call('review_access')).text).not.toMatch(/were not checked|^Hidden/m);
     const { text } = await as('blind-one');
     expect(text).toMatch(/^\d+ access findings/);
-    expect(text).toContain('Entries for deleted guests were not checked');
+    expect(text).toContain('ACL entries for deleted guests were not checked');
     expect(text).toMatch(/^Hidden: guests at \/vms\/\d+/m);
   });
 

@@ -3,7 +3,7 @@ import { bool, extra, int, list, record, table, text } from '../../answer/spec.t
 import { counted } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { attempt, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { attempt, errorOf, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { labelOf } from '../inventory/guest-names.ts';
@@ -51,7 +51,7 @@ export const reviewAccess = defineTool({
     holders: table({
       who: text(),
       kind: text('user or token'),
-      level: text('can administer, can make changes, can use, read-only, or locked out (NoAccess)'),
+      level: text('has admin rights, can make changes, can use, read-only, or locked out (NoAccess)'),
       roles: list(),
       through: text(),
       can: list(),
@@ -184,7 +184,7 @@ async function listed(wanted: AccessList, args: { readonly on?: unknown; readonl
   return { headline: `This token can't read the ${wanted === 'acl' ? 'access control list' : wanted}`, sections: {}, gaps };
 }
 
-const LEVELS = ['can administer', 'can make changes', 'can use', 'read-only', 'locked out'] as const;
+const LEVELS = ['has admin rights', 'can make changes', 'can use', 'read-only', 'locked out'] as const;
 const LEVEL_ORDER: readonly string[] = LEVELS;
 
 async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inventory) {
@@ -223,7 +223,7 @@ async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inven
 }
 
 const FACTORS = {
-  yes: ' (second factor)',
+  yes: ' (has a second factor)',
   none: ' (NO second factor)',
   'recovery-only': ' (recovery keys only)',
   legacy: ' (old second factor)',
@@ -252,7 +252,9 @@ function reviewNotes(facts: AccessFacts, known: KnownObjects): readonly string[]
         ]),
     ...(unsure.length === 0
       ? []
-      : [`Entries for deleted ${unsure.join(', ')} were not checked, because some may be hidden from this token.`]),
+      : [
+          `ACL entries for deleted ${unsure.join(', ')} were not checked, because this token can't tell deleted ones from hidden ones.`,
+        ]),
   ];
 }
 
@@ -275,7 +277,8 @@ async function objectPath(call: Call, on: string, inventory: Inventory): Promise
   }
   const vmid = /^(?:(?:qemu|lxc|vm|ct)[/:])?(\d{3,9})$/i.exec(given)?.[1];
   if (vmid !== undefined) return `/vms/${vmid}`;
-  const storages = new Set([...inventory.storages.map((s) => s.storage), ...(await readDisabledStorages(call)).data]);
+  const disabled = await readDisabledStorages(call);
+  const storages = new Set([...inventory.storages.map((s) => s.storage), ...disabled.data]);
   const candidates = [
     ...inventory.guests.filter((g) => g.name === given).map((g) => `/vms/${g.vmid}`),
     ...inventory.nodes.filter((n) => n.node === given).map((n) => `/nodes/${n.node}`),
@@ -288,6 +291,9 @@ async function objectPath(call: Call, on: string, inventory: Inventory): Promise
     throw new ApiError('bad-argument', `on: ${JSON.stringify(given)} could be ${candidates.join(' or ')}.`, {
       hint: 'Give one of these paths.',
     });
+  // The name may belong to a disabled storage, so don't report it as unknown if those couldn't be listed.
+  const [failure] = disabled.problems;
+  if (failure !== undefined) throw errorOf(failure, 'The storage list');
   const names = [
     ...inventory.guests.flatMap((g) => g.name ?? []),
     ...inventory.nodes.map((n) => n.node),
@@ -354,7 +360,7 @@ function holdersHeadline(path: string, holders: readonly Holder[], privilege: st
   const users = able.filter((h) => h.kind === 'user').length;
   const holderCounts = `${counted(users, 'user')} and ${counted(able.length - users, 'token')}`;
   if (privilege !== undefined) return `${holderCounts} hold ${privilege} on ${path}`;
-  const changing = able.filter((h) => h.level === 'can administer' || h.level === 'can make changes').length;
+  const changing = able.filter((h) => h.level === 'has admin rights' || h.level === 'can make changes').length;
   const closed = holders.filter((h) => h.level === 'locked out').length;
   const locked = closed === 0 ? '' : `; ${closed} locked out by NoAccess`;
   const blocked = holders.filter((h) => h.blocked !== undefined && h.level !== 'locked out').length;

@@ -128,7 +128,7 @@ describe('grants', () => {
     expect(assessToken(facts({}, { ownerPermissions: new Map() })).grants[0]?.lines).toEqual(both);
     const unknown = assessToken(facts({}, { ownerPermissions: undefined, acl: undefined, owner: undefined })).grants[0];
     expect(unknown?.lines).toEqual(both);
-    expect(unknown?.notes.join()).toContain('so run the --users line unless mcp@pve already has the role there');
+    expect(unknown?.notes.join()).toContain('so also run the command with --users, unless mcp@pve already has the role there');
   });
 
   it('contain only the command for the user if the token has no privilege separation', () => {

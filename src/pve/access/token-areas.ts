@@ -72,7 +72,7 @@ export function areasOf(release: Release): readonly Area[] {
     {
       area: 'nodes',
       reads: [
-        core('node metrics, status, services and metrics', 'Sys.Audit', '/nodes'),
+        core('node status, services and metrics', 'Sys.Audit', '/nodes'),
         core('disks, hardware and hosts file', 'Sys.Audit', '/', 'path'),
       ],
     },

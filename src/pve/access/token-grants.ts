@@ -102,7 +102,7 @@ function everythingGrant(lacking: readonly AreaAccess[], facts: TokenFacts): Gra
   return {
     everything: true,
     areas: lacking.map((a) => a.area),
-    opens: ['everything that PVEAuditor shows'],
+    opens: ['everything that PVEAuditor can see'],
     needs: [`${AUDITOR} on /`],
     kind: 'core',
     lines,
@@ -191,8 +191,8 @@ function aclLines(
     if (privsep !== false && !ownerHasIt) {
       notes.add(
         facts.ownerPermissions === undefined
-          ? `A privilege-separated token never has more privileges than its user. This token can't read the user's permissions, so run the --users line unless ${user} already has the role there.`
-          : `A privilege-separated token never has more privileges than its user. Run the --users lines, too: they give ${user} the missing privileges.`,
+          ? `A privilege-separated token never has more privileges than its user. This token can't read the user's permissions, so also run the command with --users, unless ${user} already has the role there.`
+          : `A privilege-separated token never has more privileges than its user. Also run the commands with --users, which give ${user} the missing privileges.`,
       );
     }
   }
@@ -251,7 +251,7 @@ function revokedBelow(area: AreaAccess, facts: TokenFacts): readonly Grant[] {
         needs: r.paths.map((path) => `${r.read.any[0]} on ${path}`),
         kind: 'core' as const,
         lines: rows.map((row) => `pveum acl delete ${aclArguments(row)}`),
-        notes: ['These entries hide something that the token could otherwise see. That may be intended.'],
+        notes: ['These ACL entries hide objects that the token could otherwise see, which may be intentional.'],
       };
     });
 }

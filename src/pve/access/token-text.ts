@@ -1,4 +1,4 @@
-import { formatTime } from '../../answer/units.ts';
+import { formatTime, shortList } from '../../answer/units.ts';
 import type { TokenAccess } from './token-access.ts';
 import type { AreaAccess, ReadAccess } from './token-areas.ts';
 
@@ -26,15 +26,14 @@ const NAMED_PATHS = 4;
 export function reachText(area: AreaAccess): string | undefined {
   const words = area.reads.flatMap((r) => {
     if (r.held === 'some') return [`only ${pathsText(r.paths)}`];
-    if (r.held === 'except') return [`closed: ${pathsText(r.paths)}`];
+    if (r.held === 'except') return [`no access to ${pathsText(r.paths)}`];
     return r.held === 'unknown' && r.why !== undefined ? [r.why] : [];
   });
   return words.length === 0 ? undefined : [...new Set(words)].join('; ');
 }
 
 export function pathsText(paths: readonly string[]): string {
-  const rest = paths.length - NAMED_PATHS;
-  return `${paths.slice(0, NAMED_PATHS).join(', ')}${rest > 0 ? ` and ${rest} more` : ''}`;
+  return shortList(paths, NAMED_PATHS);
 }
 
 /** A one-line summary of a token's access. */
@@ -45,7 +44,7 @@ export function tokenHeadline(access: TokenAccess): string {
   const sees =
     whole === core.length
       ? `can see all ${core.length} areas that PVEAuditor covers`
-      : `can fully see ${whole} of the ${core.length} areas that PVEAuditor covers`;
+      : `has full read access to ${whole} of the ${core.length} areas that PVEAuditor covers`;
   const others = access.areas.filter((a) => !isCore(a) && a.sees !== 'all').map((a) => a.area);
   const more = others.length === 0 ? '' : ` (${others.join(' and ')} need extra privileges)`;
   return `${access.identity.id} ${sees}${more}; ${writeText(access)}`;

@@ -41,7 +41,7 @@ export function daysOf(c: GuestCoverage, today: Restorable, runs: BackupRuns, no
 
 /** Briefly explains why a guest has no fresh backup, or what its backup excludes. */
 export function reasonOf(c: GuestCoverage, today: Restorable, runs: BackupRuns): string | undefined {
-  if (today === 'fresh') return c.excluded.length === 0 ? undefined : `without ${c.excluded.join(', ')}`;
+  if (today === 'fresh') return c.excluded.length === 0 ? undefined : `backups exclude ${c.excluded.join(', ')}`;
   const own = runs.byGuest.get(c.guest.vmid) ?? [];
   const good = own.findIndex(({ ok }) => ok);
   const failed = good < 0 ? own : own.slice(0, good);
@@ -56,5 +56,7 @@ export function reasonOf(c: GuestCoverage, today: Restorable, runs: BackupRuns):
   if (issue !== undefined) return issue;
   const job = c.jobs?.join(', ');
   if (job === undefined) return undefined;
-  return c.age === undefined ? `never backed up by ${job}` : `missed by ${job}, last backup ${formatDuration(c.age)} ago`;
+  return c.age === undefined
+    ? `never backed up by ${job}`
+    : `no recent backup from job ${job}; the last backup is ${formatDuration(c.age)} old`;
 }

@@ -50,7 +50,7 @@ describe('check_backup_coverage', () => {
     const rows = guestsOf((await noon.call('check_backup_coverage', { fields: ['vmid', 'days', 'reason'] })).text);
     await noon.close();
     const of = (vmid: number) => rows.find((row) => row['vmid'] === String(vmid));
-    expect(of(100)).toMatchObject({ days: 'b'.repeat(14), reason: 'without scsi1' });
+    expect(of(100)).toMatchObject({ days: 'b'.repeat(14), reason: 'backups exclude scsi1' });
     expect(of(122)?.['days']).toMatch(/^b+o+$/);
     expect(of(122)?.['reason']).toMatch(/^failed \d+ times: not running after/);
     expect(of(124)).toMatchObject({ days: expect.stringMatching(/n$/), reason: 'not in any job' });
@@ -83,13 +83,13 @@ describe('check_backup_coverage', () => {
     expect(full.rows.find((r) => r['vmid'] === '220')).toMatchObject({
       state: 'stale',
       backup_on: 'local',
-      issues: expect.stringMatching(/^newest backup unusable: only 161 bytes \(backup-dir, \d{4}-\d\d-\d\dT\d\d:\d\dZ\)$/),
+      issues: expect.stringMatching(/^newest backup is unusable: only 161 bytes \(backup-dir, \d{4}-\d\d-\d\dT\d\d:\d\dZ\)$/),
     });
     expect(full.rows.find((r) => r['vmid'] === '200')?.['issues']).toContain('failed verification');
     const auditor = await as('auditor');
     expect(auditor.rows.find((r) => r['vmid'] === '220')).toMatchObject({ backup_on: 'backup-dir' });
     expect(auditor.text).toContain('Hidden: backup size, verification, encryption and notes: needs VM.Backup on /vms');
-    expect(auditor.text).toContain('assumed to be usable if their size and verification state are hidden');
+    expect(auditor.text).toContain("can't see a backup's size and verification state, the backup is assumed to be usable");
   });
 
   test('orphans on the backup server are only found with the backup privileges', async () => {

@@ -274,7 +274,7 @@ function headlineOf({ covered, visible, asked, soFar, orphans }: HeadlineFacts):
   const orphanClause = orphans.some(({ label }) => label === '(deleted or hidden)')
     ? 'whose guest is deleted or hidden'
     : 'with no matching guest';
-  const left = vmids === 0 ? '' : `; backups of ${counted(vmids, 'VMID')} ${orphanClause}`;
+  const left = vmids === 0 ? '' : `; also found backups of ${counted(vmids, 'VMID')} ${orphanClause}`;
   const states = counts.length === 0 ? '' : `: ${counts.join(', ')}`;
   return `${soFar ? 'On this page: ' : ''}${counted(judged.length, `${visible}guest`)}${states}${disks}${left}`;
 }
@@ -325,10 +325,11 @@ interface NoteFacts {
 
 function notesOf({ templates, everywhere, scan, orphans, maxAge }: NoteFacts): readonly string[] {
   const notes: string[] = [];
-  if (maxAge !== undefined) notes.push(`"stale" means older than ${formatDuration(maxAge)} here (max_age).`);
+  if (maxAge !== undefined) notes.push(`Backups older than ${formatDuration(maxAge)} (max_age) count as stale.`);
   if (templates > 0) notes.push(`${counted(templates, 'template')} not checked (state=template lists them).`);
   const servers = everywhere.byGuest.map((s) => s.storage).join(', ');
-  if (everywhere.bare) notes.push('Backups are assumed to be usable if their size and verification state are hidden.');
+  if (everywhere.bare)
+    notes.push("If this token can't see a backup's size and verification state, the backup is assumed to be usable.");
   if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they span several pages.');
   if (servers !== '' && !scan.continued)
     notes.push(`On ${servers}, this token sees only the backups of visible guests, not those of deleted guests.`);

@@ -74,8 +74,18 @@ const run = (ago: number, more: Partial<GuestRun> = {}): GuestRun => ({
 test.each<[string, readonly GuestRun[], readonly Backup[], readonly RegExp[]]>([
   ['the last backup exists', [run(5 * H)], [backup(4 * H)], []],
   ['the last backup was deleted', [run(5 * H)], [backup(30 * H)], [/^the successful backup from 2033-.*Z has been deleted$/]],
-  ['the storage of the last backup is silent', [run(5 * H, { storage: 'usb' })], [], [/^some storages couldn't/]],
-  ['the storage of the last backup is unknown', [run(5 * H, { storage: undefined })], [], [/^some storages couldn't/]],
+  [
+    'the storage of the last backup is silent',
+    [run(5 * H, { storage: 'usb' })],
+    [],
+    [/^there may be a backup on a storage that couldn't/],
+  ],
+  [
+    'the storage of the last backup is unknown',
+    [run(5 * H, { storage: undefined })],
+    [],
+    [/^there may be a backup on a storage that couldn't/],
+  ],
   ['the last run failed', [run(H, { ok: false, why: 'full' }), run(30 * H)], [backup(30 * H)], [/^last run failed: full$/]],
 ])('reports the expected issues if %s', (_, runs, backups, issues) => {
   const said = judge({ backups, runs: new Map([[100, runs]]) }).issues;
@@ -207,8 +217,8 @@ describe('details', () => {
       ],
     });
     expect(c.issues).toEqual([
-      'newest backup unusable: only 161 bytes (dir, 2033-05-18T02:33Z)',
-      '2 older backups unusable: failed verification (pbs, 2033-05-18T01:33Z)',
+      'newest backup is unusable: only 161 bytes (dir, 2033-05-18T02:33Z)',
+      '2 older backups are unusable: failed verification (pbs, 2033-05-18T01:33Z)',
     ]);
     expect(c).toMatchObject({ state: 'covered', count: 4, last: { time: NOW - 5 * H } });
   });

@@ -137,7 +137,7 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
         ...runIssues(facts.runs?.get(guest.vmid) ?? [], backups, (storage) => isAllRead(guest, facts, storage)),
         ...flawsOf(backups),
         ...(verdict.state === 'no-usable-backup-found' && !isAllRead(guest, facts)
-          ? ["some storages couldn't be read; they may hold a backup"]
+          ? ["there may be a backup on a storage that couldn't be read"]
           : []),
         ...(verdict.state === 'stale' && judged !== good[0]
           ? [`the last scheduled backup is ${formatDuration(verdict.age ?? 0)} old`]

@@ -1,8 +1,9 @@
 import { int, record, table, text, time } from '../../answer/spec.ts';
-import { counted, formatPercent, shareOf } from '../../answer/units.ts';
+import { counted, formatPercent, shareOf, shortList } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { deniedAsHidden, mergeGaps, type Reading, visiblePrefix, whole } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
+import { labelOf } from '../inventory/guest-names.ts';
 import { type Guest, guestCoverage, type Inventory, readInventory } from '../inventory/read-inventory.ts';
 import { RESERVED, readFreeSpace } from '../storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, type StorageDefinition } from '../storage/read-storage.ts';
@@ -70,7 +71,7 @@ export const listBackupJobs = defineTool({
       },
       gaps: mergeGaps(gaps, coverage, targets, definitions, deniedAsHidden(notifications, 'who is notified')),
       notes: [
-        ...[...missing].map(([id, vmids]) => `Job ${id} includes ${vmids.join(', ')}, but no such guest is visible.`),
+        ...[...missing].map(([id, vmids]) => `Job ${id} includes VMID ${vmids.join(', ')}, but no such guest is visible.`),
         ...targets.data,
       ],
       next: uncovered.length === 0 ? [] : ["check_backup_coverage shows the age of each guest's latest backup"],
@@ -139,7 +140,5 @@ async function readTargets(call: Call, inventory: Inventory, jobs: readonly Back
 }
 
 function guestList(guests: readonly Guest[]): string {
-  const shown = guests.slice(0, MAX_NAMED).map((g) => (g.name === undefined ? String(g.vmid) : `${g.vmid} ${g.name}`));
-  const rest = guests.length - shown.length;
-  return shown.join(', ') + (rest > 0 ? ` and ${rest} more` : '');
+  return shortList(guests.map(labelOf), MAX_NAMED);
 }

@@ -1,3 +1,4 @@
+import { inSentence } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { byText } from '../../api/lenient.ts';
@@ -93,7 +94,7 @@ export async function readGuestBackups(
     hidden: [],
     why:
       notAsked.length > 0
-        ? `backups on ${notAsked.join(', ')} were not read`
+        ? `backups on ${inSentence(notAsked)} were not checked`
         : unsure
           ? `backups on ${coverage.hidden.length > 0 ? 'hidden storages or on ' : ''}other nodes' local storages were not checked`
           : undefined,
@@ -190,8 +191,8 @@ function unreachableStorage(rows: readonly StorageRow[], home: string, online: R
       where: shared ? { storage } : { node, storage },
       kind: down ? 'node-unreachable' : 'unreachable',
       message: down
-        ? `${node} is offline, so backups there can't be read now.`
-        : "The storage is not active, so its backups can't be read now.",
+        ? `${node} is offline, so the backups stored on it can't be listed.`
+        : "The storage is not active, so its backups can't be listed.",
     },
   ];
 }

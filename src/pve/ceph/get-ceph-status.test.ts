@@ -31,7 +31,7 @@ describe('get_ceph_status', () => {
         .sort(),
     ).toEqual(ceph.pools.map((p) => p.name).sort());
     expect(tableOf(text, 'pools')[0]).toMatchObject({ pool: 'vm-pool', copies: '3, min 2', pgs: '128', pgs_optimal: '32' });
-    expect(text).toContain('Note: Daemons run 2 versions: 19.2.2, 19.2.3.');
+    expect(text).toContain('Note: The daemons are running 2 different versions: 19.2.2, 19.2.3.');
   });
 
   test('shows the requested sections, with secrets redacted', async () => {

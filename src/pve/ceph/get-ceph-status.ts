@@ -193,8 +193,8 @@ function cephRecord(s: CephStatus, flags: readonly string[] | undefined) {
         : `${s.inQuorum.length} of ${s.monitors.length} in quorum (${s.inQuorum.join(', ')})${out.length === 0 ? '' : `; OUT: ${out.join(', ')}`}`,
     managers: managerText(s),
     mds: s.mdsMax === undefined ? undefined : `${s.mdsUp ?? 0} of ${s.mdsMax} active, ${s.mdsStandby ?? 0} standby`,
-    osds: s.osds === undefined ? undefined : `${s.osds}: ${s.osdsUp ?? '?'} up, ${s.osdsIn ?? '?'} in`,
-    pgs: s.groups === undefined ? undefined : `${s.groups}: ${s.groupStates.map((g) => `${g.count} ${g.state}`).join(', ')}`,
+    osds: s.osds === undefined ? undefined : `${s.osds} (${s.osdsUp ?? '?'} up, ${s.osdsIn ?? '?'} in)`,
+    pgs: s.groups === undefined ? undefined : `${s.groups} (${s.groupStates.map((g) => `${g.count} ${g.state}`).join(', ')})`,
     size: s.total,
     full: s.used === undefined || !s.total ? undefined : s.used / s.total,
     reading: s.readRate,
@@ -231,5 +231,7 @@ function versionRow(v: CephVersion) {
 
 function mixedVersions(versions: readonly CephVersion[]): string[] {
   const running = new Set(versions.filter((v) => v.kind !== 'node').map((v) => v.version));
-  return running.size > 1 ? [`Daemons run ${running.size} versions: ${[...running].sort().join(', ')}.`] : [];
+  return running.size > 1
+    ? [`The daemons are running ${running.size} different versions: ${[...running].sort().join(', ')}.`]
+    : [];
 }

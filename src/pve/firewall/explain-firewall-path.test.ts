@@ -153,7 +153,7 @@ describe('explain_firewall_path for a guest on a VNet', () => {
   test.each([
     [1, 443, 'allowed', 'VNet labnet: rule 0 (ACCEPT tcp port 443)'],
     [1, 80, 'blocked', 'VNet labnet: policy_forward DROP'],
-    [0, 80, 'not filtered', 'the node does not use nftables, so VNet rules do nothing'],
+    [0, 80, 'not filtered', 'the node does not use nftables, so VNet rules have no effect'],
   ] as const)('nftables %d, port %d: %s', async (nftables, port, verdict, by) => {
     const h = await onVnet(nftables);
     try {

@@ -133,7 +133,7 @@ function noVnet(vnet: string, [problem]: readonly Problem[]): ApiError {
   });
 }
 
-const VNETS_HINT = 'get_sdn (toolset sdn) lists them.';
+const VNETS_HINT = 'get_sdn (in the sdn toolset) lists the VNets.';
 
 const DATACENTER = 'datacenter';
 
@@ -169,12 +169,15 @@ async function locate(args: FirewallQuery, call: Call): Promise<Located> {
     return {
       level: { scope, vnet: args.vnet },
       label: `VNet ${args.vnet}`,
-      notes: ['VNet rules need nftables on the nodes (node option nftables).', ...unused(scope, args, ['node', 'vmid', 'name'])],
+      notes: [
+        'VNet rules only apply on nodes that have the nftables firewall option enabled.',
+        ...unused(scope, args, ['node', 'vmid', 'name']),
+      ],
     };
   }
   if (scope === 'node') {
     if (args.node === undefined)
-      throw new ApiError('bad-argument', 'Which node? Give node=.', { hint: 'list_nodes shows them.' });
+      throw new ApiError('bad-argument', 'Which node? Give node=.', { hint: 'list_nodes shows the node names.' });
     const target = requireOnlineNode(await readInventory(call), args.node);
     return { level: { scope, node: target }, label: `node ${target}`, notes: unused(scope, args, ['vmid', 'name', 'vnet']) };
   }

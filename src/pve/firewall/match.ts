@@ -75,8 +75,8 @@ export function unusable(
   nic: string | undefined,
 ): RuleMatch | undefined {
   if (rule.type !== 'group' && rule.type !== direction) return { result: 'no-match', why: 'for another direction' };
-  if (!rule.enabled) return { result: 'off', why: 'switched off' };
-  if (rule.errors !== undefined) return { result: 'ignored', why: `the firewall skips it: ${rule.errors}` };
+  if (!rule.enabled) return { result: 'off', why: 'the rule is disabled' };
+  if (rule.errors !== undefined) return { result: 'ignored', why: `invalid rule: ${rule.errors}` };
   if (nic !== undefined && rule.iface !== undefined && rule.iface !== nic)
     return { result: 'no-match', why: `only on ${rule.iface}` };
   return undefined;
@@ -108,7 +108,7 @@ function patternOf(pattern: Partial<MacroPattern>, packet: Packet): RuleMatch {
     // iptables can't match ports without a protocol, so the firewall skips such a rule.
     return dport === undefined && sport === undefined
       ? MATCH
-      : { result: 'ignored', why: 'the firewall skips it: ports without a protocol' };
+      : { result: 'ignored', why: 'invalid rule: ports without a protocol' };
   }
   if (protoName(proto) !== packet.proto) return { result: 'no-match', why: `only matches ${protoName(proto)}` };
   const port =
@@ -119,9 +119,9 @@ function patternOf(pattern: Partial<MacroPattern>, packet: Packet): RuleMatch {
       : portsRelation(dport, packet.port, packet.port);
   const client = sport === undefined ? 'inside' : portsRelation(sport, ...CLIENT_PORTS);
   const type = icmpType === undefined ? 'inside' : icmpRelation(icmpType);
-  if (port === 'outside') return { result: 'no-match', why: `only port ${dport}` };
-  if (client === 'outside') return { result: 'no-match', why: `only from port ${sport}` };
-  if (type === 'outside') return { result: 'no-match', why: `only ICMP ${icmpType}` };
+  if (port === 'outside') return { result: 'no-match', why: `only matches port ${dport}` };
+  if (client === 'outside') return { result: 'no-match', why: `only matches source port ${sport}` };
+  if (type === 'outside') return { result: 'no-match', why: `only matches ICMP ${icmpType}` };
   if (port === 'partly') return { result: 'unknown', why: `port ${dport} is an unknown name or list` };
   if (client === 'partly') return { result: 'unknown', why: `it depends on the source port (${sport})` };
   return type === 'partly' ? { result: 'unknown', why: `ICMP type ${icmpType} is unknown to this server` } : MATCH;
@@ -225,7 +225,7 @@ function addressOf(side: 'source' | 'dest', spec: string | undefined, packet: Pa
   if (spec === undefined) return MATCH;
   const word = side === 'source' ? 'source' : 'destination';
   const target = resolve(spec, names);
-  if (target.kind === 'missing') return { result: 'ignored', why: `the firewall skips it: ${spec} does not exist` };
+  if (target.kind === 'missing') return { result: 'ignored', why: `invalid rule: ${spec} does not exist` };
   if (target.kind === 'hidden') return { result: 'unknown', why: `${target.what} can't be read` };
   const addresses = packet[side];
   if (addresses.length === 0) return { result: 'unknown', why: `the ${word} address is not known` };

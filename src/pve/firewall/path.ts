@@ -79,7 +79,7 @@ export function tracePath(facts: PathFacts): PathResult {
     return {
       verdict: 'not filtered',
       by,
-      levels: [single('datacenter', 'firewall on/off setting', 'unfiltered', 'the firewall is off')],
+      levels: [single('datacenter', 'firewall option', 'unfiltered', 'the firewall is off')],
     };
   }
   const levels = [
@@ -140,13 +140,13 @@ function guestRules(side: GuestSide, direction: 'in' | 'out', facts: PathFacts):
   if (direction === 'in' && side.nicFirewall === true && before?.outcome === 'drop') return before;
   const on = options === undefined ? undefined : (boolOf(options['enable']) ?? false);
   if (on === false) {
-    const off = single(level, 'firewall on/off setting', 'unfiltered', "the guest's firewall is off");
+    const off = single(level, 'firewall option', 'unfiltered', "the guest's firewall is off");
     if (direction === 'out' || before === undefined) return off;
     const by = side.nicFirewall === undefined ? `${before.by}, which applies if the interface has firewall=1` : before.by;
     return { ...before, outcome: 'unknown', by: `${off.by}; ${by}`, steps: [...before.steps, ...off.steps].map(undecided) };
   }
   if (on === undefined || options === undefined)
-    return single(level, 'firewall on/off setting', 'unknown', "the guest's firewall options can't be read");
+    return single(level, 'firewall option', 'unknown', "the guest's firewall options can't be read");
   if (side.nicFirewall === undefined)
     return single(level, "interface's firewall flag", 'unknown', "the guest's configuration can't be read");
   if (dhcp(options, direction, facts.packet)) return single(level, 'dhcp option', 'accept', 'the dhcp option allows DHCP');
@@ -191,11 +191,10 @@ function dhcp(options: FirewallOptions, direction: 'in' | 'out', packet: Packet)
 
 function vnetLevel(side: VnetSide, facts: PathFacts): LevelResult {
   const { label: level, options } = side;
-  if (options === undefined) return single(level, 'firewall on/off setting', 'unknown', "the VNet's firewall can't be read");
-  if (boolOf(options['enable']) !== true)
-    return single(level, 'firewall on/off setting', 'unfiltered', "the VNet's firewall is off");
+  if (options === undefined) return single(level, 'firewall option', 'unknown', "the VNet's firewall can't be read");
+  if (boolOf(options['enable']) !== true) return single(level, 'firewall option', 'unfiltered', "the VNet's firewall is off");
   if (side.nftables === false)
-    return single(level, "node's nftables option", 'unfiltered', 'the node does not use nftables, so VNet rules do nothing');
+    return single(level, "node's nftables option", 'unfiltered', 'the node does not use nftables, so VNet rules have no effect');
   if (side.nftables === undefined)
     return single(level, "node's nftables option", 'unknown', 'it is not known whether the node uses nftables');
   if (side.rules === undefined) return single(level, 'rules', 'unknown', "the VNet's rules can't be read");
@@ -239,7 +238,7 @@ function walk(chain: Chain, facts: PathFacts): LevelResult {
     rule: undefined,
     what: `${key} ${action}`,
     result: 'match',
-    why: uncertainRules.length === 0 ? 'no rule matched' : 'only if no rule matches',
+    why: uncertainRules.length === 0 ? 'no rule matched' : 'applies if no rule matches',
     decides: true,
   };
   return settle(chain, { action, step }, steps, uncertainRules);
@@ -300,7 +299,7 @@ function enterGroup(
     return undefined;
   }
   if (rules === undefined) {
-    steps.push(note('ignored', 'the firewall skips it: there is no such group'));
+    steps.push(note('ignored', 'invalid rule: there is no such group'));
     return undefined;
   }
   if (rules === 'hidden') {

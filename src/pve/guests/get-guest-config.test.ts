@@ -32,7 +32,9 @@ describe('get_guest_config', () => {
     // Two of the changes are also pending for the next cloud-init image, but must be counted only once.
     const pending = tableOf(text, 'pending');
     expect(text.split('\n')[0]).toMatch(new RegExp(`; ${pending.length} pending changes \\(shown as if applied\\)$`));
-    expect(pending.find((p) => p['key'] === 'searchdomain')).toMatchObject({ applies: 'next start, next cloud-init image' });
+    expect(pending.find((p) => p['key'] === 'searchdomain')).toMatchObject({
+      applies: 'at next start, when the cloud-init image is regenerated',
+    });
     expect(pending.map((p) => p['key'])).toEqual([...(worldOf(h.demo).guests.get(100)?.detail.changes.keys() ?? [])].sort());
     expect(pending.find((p) => p['key'] === 'memory')).toMatchObject({ now: '4096 MiB', after: '8192 MiB' });
     expect(pending.find((p) => p['key'] === 'net1')).toMatchObject({ after: '(removed)' });

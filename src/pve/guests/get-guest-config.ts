@@ -289,11 +289,11 @@ function otherEntries(config: GuestConfig): Readonly<Record<string, Cell>> | und
 
 /** A change that is pending for both the next start and the next cloud-init image gets a single row. */
 function pendingRows(changes: readonly PendingChange[], outdated: readonly PendingChange[]) {
-  const inImage = outdated.map((change) => pendingRow(change, 'next cloud-init image'));
+  const inImage = outdated.map((change) => pendingRow(change, 'when the cloud-init image is regenerated'));
   const rows = changes.map((change) => {
-    const row = pendingRow(change, 'next start');
+    const row = pendingRow(change, 'at next start');
     const same = inImage.findIndex(({ key, after }) => key === row.key && after === row.after);
-    return same < 0 ? row : { ...row, applies: `next start, ${inImage.splice(same, 1)[0]?.applies}` };
+    return same < 0 ? row : { ...row, applies: `at next start, ${inImage.splice(same, 1)[0]?.applies}` };
   });
   return [...rows, ...inImage];
 }

@@ -36,7 +36,7 @@ describe('get_guest_network', () => {
   test('a stopped guest shows its configured addresses, and says that it is not running', async () => {
     const { text } = await h.call('get_guest_network', { vmid: 205 });
     expect(addresses(text)).toMatchObject([{ address: '10.20.0.60/24', nic: 'net0', source: 'config' }]);
-    expect(text).toMatch(/^Coverage: unknown - while a guest is not running/m);
+    expect(text).toMatch(/^Coverage: unknown - only configured addresses are known for guests that are not running/m);
   });
 
   test('without an agent the addresses are unknown, not "none"', async () => {
@@ -59,7 +59,7 @@ describe('get_guest_network', () => {
     });
     try {
       const { text } = await callAs(h.demo, 'auditor', 'get_guest_network', { vmid: 103 });
-      expect(text).toMatch(/^Coverage: unknown - while a guest is not running/m);
+      expect(text).toMatch(/^Coverage: unknown - only configured addresses are known for guests that are not running/m);
     } finally {
       off();
     }

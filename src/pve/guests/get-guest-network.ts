@@ -48,8 +48,8 @@ export function describeAddresses(network: GuestNetwork): string {
   const live = network.addresses.filter((a) => a.source !== 'config').length;
   const configured = network.addresses.length - live;
   if (network.liveSource === undefined) {
-    if (configured > 0) return counted(configured, 'configured address', 'configured addresses');
+    if (configured > 0) return counted(configured, 'configured IP address', 'configured IP addresses');
     return network.nicsKnown && network.nics.length === 0 ? 'no network interface configured' : 'no known IP address';
   }
-  return `${counted(live, 'address', 'addresses')} (from the ${network.liveSource})${configured === 0 ? '' : `, ${configured} more in its configuration`}`;
+  return `${counted(live, 'IP address', 'IP addresses')} reported by the ${network.liveSource}${configured === 0 ? '' : `, ${configured} more in its configuration`}`;
 }

@@ -68,7 +68,10 @@ export const getGuestStatus = defineTool({
             ? ['These are the last values reported to the cluster, and may be up to 5 minutes old.']
             : []),
         ],
-        next: [offlineNodeHint(target), `get_metrics vmid=${target.vmid} timeframe=week`],
+        next: [
+          offlineNodeHint(target),
+          `get_metrics vmid=${target.vmid} timeframe=week shows its metrics from before the node went offline`,
+        ],
       };
     }
     const where = { node: target.node, vmid: target.vmid };
@@ -103,7 +106,7 @@ export const getGuestStatus = defineTool({
 
 /** The next step to suggest while a guest's node is down. */
 export function offlineNodeHint({ node }: Guest): string {
-  return `get_node_status node=${node} shows which of its guests have a backup or copy elsewhere`;
+  return `get_node_status node=${node} shows which guests on that node have a backup or replica elsewhere`;
 }
 
 /** True unless the node is known to be online. Used to skip requests that are bound to fail. */

@@ -63,7 +63,10 @@ export const listSnapshots = defineTool({
             ]
           : []),
       ],
-      next: unfinished.length > 0 ? [`list_recent_tasks vmid=${target.vmid}`] : undefined,
+      next:
+        unfinished.length > 0
+          ? [`list_recent_tasks vmid=${target.vmid} shows whether a snapshot task is still running`]
+          : undefined,
     };
   },
 });

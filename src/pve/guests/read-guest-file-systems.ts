@@ -1,4 +1,4 @@
-import { counted, shareOf } from '../../answer/units.ts';
+import { counted, shareOf, shortList } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
 import { readByGuest, unreadGuestGaps } from '../../tool/guest-by-guest.ts';
@@ -86,8 +86,7 @@ const MAX_NAMED = 20;
 
 function unseenGaps(why: string, vmids: readonly number[]): Gaps {
   if (vmids.length === 0) return NO_GAPS;
-  const rest = vmids.length > MAX_NAMED ? ` and ${vmids.length - MAX_NAMED} more` : '';
-  return { ...NO_GAPS, coverage: 'partial', why: `${why}: ${vmids.slice(0, MAX_NAMED).join(', ')}${rest}` };
+  return { ...NO_GAPS, coverage: 'partial', why: `${why}: ${shortList(vmids, MAX_NAMED)}` };
 }
 
 /** Before 9.0, querying agents requires VM.Monitor, which also gives access to the QEMU monitor, so don't suggest granting it. */

@@ -33,7 +33,7 @@ describe('addresses', () => {
     const notes = networkNotes(network, guestOf()).join(' ');
     expect(notes).toContain('Configured but not seen in the guest: 2001:db8::10/64 (net0)');
     expect(notes).toContain('no matching network device in the configuration: "docker0"');
-    expect(notes).toContain('net1: DHCP, currently no address');
+    expect(notes).toContain('No DHCP address is currently assigned to net1');
     expect(notes).toContain('4 loopback and link-local');
   });
 
@@ -41,7 +41,7 @@ describe('addresses', () => {
     const network = assembleNetwork(nics, undefined);
     expect(new Set(network.addresses.map((a) => a.source))).toEqual(new Set(['config']));
     expect(networkNotes(network, guestOf({ status: 'stopped' }))).toEqual([
-      'net1: DHCP, address unknown while the guest is not running.',
+      'The DHCP address of net1 is unknown while the guest is not running.',
     ]);
   });
 

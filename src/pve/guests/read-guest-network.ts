@@ -99,7 +99,7 @@ function notLive(guest: Guest): Gaps {
   const running = guest.status === 'running';
   const why = running
     ? 'without a guest agent, only configured addresses are known'
-    : 'while a guest is not running, only its configured addresses are known';
+    : 'only configured addresses are known for guests that are not running';
   return { problems: [], coverage: 'unknown', hidden: [], why };
 }
 
@@ -212,8 +212,8 @@ export function networkNotes(network: GuestNetwork, guest: Guest): readonly stri
     const names = dynamic.map((nic) => nic.key).join(', ');
     notes.push(
       network.liveSource === undefined
-        ? `${names}: DHCP, address unknown${guest.status === 'running' ? '' : ' while the guest is not running'}.`
-        : `${names}: DHCP, currently no address.`,
+        ? `The DHCP address of ${names} is unknown${guest.status === 'running' ? '' : ' while the guest is not running'}.`
+        : `No DHCP address is currently assigned to ${names}.`,
     );
   }
   if (network.leftOut > 0)

@@ -1,5 +1,5 @@
 import { bool, duration, int, list, record, table, text } from '../../answer/spec.ts';
-import { counted, formatDuration } from '../../answer/units.ts';
+import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { attempt, mergeGaps } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
@@ -120,8 +120,10 @@ function nameKnown(resource: HaResource, inventory: Inventory | undefined): bool
 }
 
 function sids(resources: readonly HaResource[]): string {
-  const named = resources.slice(0, 8).map((r) => r.sid);
-  return named.join(', ') + (resources.length > named.length ? ` and ${resources.length - named.length} more` : '');
+  return shortList(
+    resources.map((r) => r.sid),
+    8,
+  );
 }
 
 type ResourceRow = ReturnType<typeof resourceRow>;
@@ -226,7 +228,7 @@ function headline(
     `HA: ${counted(managed, 'managed resource')}${ignored}, ${faulty === 0 ? 'all in their requested state' : `${faulty} ${faulty === 1 ? 'needs' : 'need'} attention`}${quorum}`,
     ...(silent.length === 0
       ? []
-      : [`no heartbeat: ${silent.map((m) => `${m.role === 'lrm' ? 'LRM' : m.role} on ${m.node}`).join(', ')}`]),
+      : [`no heartbeat from ${silent.map((m) => `${m.role === 'lrm' ? 'LRM' : m.role} on ${m.node}`).join(', ')}`]),
     ...(broken === 0 ? [] : [`${counted(broken, 'rule')} ignored because of errors`]),
   ].join('; ');
 }

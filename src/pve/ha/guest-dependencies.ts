@@ -1,5 +1,6 @@
 /** Finds the disks and devices that tie a guest to its node. */
 
+import { shortList } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { type ClaimedDevice, claimedDevices } from '../guests/claimed-devices.ts';
 import type { DiskKind, GuestDisk } from '../guests/guest-disks.ts';
@@ -90,7 +91,7 @@ export function deviceDependencies(config: GuestConfig): readonly ClaimedDevice[
 /** Lists up to four disks and counts the rest, e.g. `scsi0 on tank, virtio0 (/dev/disk/by-id/..)`. */
 export function diskNames(disks: readonly GuestDisk[]): string {
   const names = disks.map((d) => (d.storage === undefined ? `${d.key} (${short(d.volume)})` : `${d.key} on ${d.storage}`));
-  return names.length <= 4 ? names.join(', ') : `${names.slice(0, 4).join(', ')} and ${names.length - 4} more`;
+  return shortList(names);
 }
 
 function short(text: string): string {

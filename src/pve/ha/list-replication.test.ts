@@ -60,7 +60,7 @@ describe('list_replication', () => {
   });
 
   test('lists the existing jobs for an unknown id, and rejects an invalid id', async () => {
-    expect((await h.call('list_replication', { job: '112-9' })).text).toContain('Jobs: 101-0');
+    expect((await h.call('list_replication', { job: '112-9' })).text).toContain('Use one of these: 101-0');
     expect(await h.call('list_replication', { job: '../x' })).toMatchObject({ isError: true, errorKind: 'bad-argument' });
     const hidden = await callAs(h.demo, 'noacl', 'list_replication', { job: '112-0' });
     expect(hidden.text).toContain('No replication job 112-0 is visible');

@@ -76,7 +76,7 @@ export const listReplication = defineTool({
       gaps: mergeGaps(reading, coverage, ...[...logs.values()].map((read) => read?.gaps ?? NO_GAPS)),
       notes: [
         ...(log?.lines.length === 0 && log.gaps.problems.length === 0 ? ['The source node has no log for this job.'] : []),
-        ...(never.length === 0 ? [] : [`No copy on the target yet: ${never.join(', ')}.`]),
+        ...(never.length === 0 ? [] : [`These jobs have not created a replica yet: ${never.join(', ')}.`]),
         ...(rows.some((r) => r.state === 'late')
           ? [`A job is late if its last sync is older than ${intervals} schedule intervals plus the duration of the last run.`]
           : []),
@@ -112,7 +112,7 @@ function noSuchJob(id: string, jobs: readonly Replication[], gaps: Gaps): ApiErr
   return new ApiError('not-found', whole ? `There is no replication job ${id}.` : `No replication job ${id} is visible.`, {
     hint:
       jobs.length > 0
-        ? `Jobs: ${jobs
+        ? `Use one of these: ${jobs
             .slice(0, 12)
             .map(({ job }) => job.id)
             .join(', ')}.`
@@ -143,7 +143,7 @@ function toRow({ job, state, interval }: Replication, inventory: Inventory, now:
 }
 
 function headline(rows: readonly JobRow[], visible: string, source: string | undefined, failed: boolean): string {
-  const where = source === undefined ? '' : ` with source ${source}`;
+  const where = source === undefined ? '' : ` from ${source}`;
   if (rows.length === 0)
     return failed ? `No replication job${where} seen, but not everything could be read` : `No ${visible}replication jobs${where}`;
   const counts = REPLICATION_STATUSES.flatMap((state) => {

@@ -56,7 +56,7 @@ describe('list_hardware', () => {
       ['112', 'hostpci0', 'not found on pve1'],
     ]);
     expect(text).toContain('needs VM.Config.Options on /vms/200');
-    expect(text.split('\n')[0]).toBe('5 devices used by guests (1 configuration not read)');
+    expect(text.split('\n')[0]).toBe('5 devices used by guests (1 guest not checked)');
   });
 
   test('with many guests, reads configurations only on request and suggests that option', async () => {
@@ -64,7 +64,7 @@ describe('list_hardware', () => {
     const { text, stats } = await large.call('list_hardware', { node: 'pve1' });
     await large.close();
     expect(stats.requests).toBeLessThan(20);
-    expect(text).toMatch(/Next: list_hardware sections=guests shows which guests use devices \(reads \d+ configurations\)/);
+    expect(text).toMatch(/Next: list_hardware sections=guests shows which guests use devices \(reads \d+ guest configurations\)/);
   });
 
   test('with the privilege, shows USB devices, mediated device types and emulated hardware', async () => {

@@ -147,7 +147,7 @@ export const listHardware = defineTool({
         wanted.has('guests') || entries.length === 0
           ? []
           : [
-              `list_hardware sections=guests shows which guests use devices (reads ${claimants(inventory, args.node).length} configurations)`,
+              `list_hardware sections=guests shows which guests use devices (reads ${claimants(inventory, args.node).length} guest configurations)`,
             ],
     };
   },
@@ -289,7 +289,7 @@ function headline(wanted: ReadonlySet<Section>, pci: number, nodes: number, mapp
 
 function heldText(claims: Reading<Claims>, count: number): string {
   const { unread } = claims.data;
-  const rest = unread === 0 ? '' : ` (${counted(unread, 'configuration')} not read)`;
+  const rest = unread === 0 ? '' : ` (${counted(unread, 'guest')} not checked)`;
   return `${counted(count, 'device')} used by ${visiblePrefix(claims)}guests${rest}`;
 }
 

@@ -254,7 +254,7 @@ describe('the embedded cluster', () => {
     const severities = [...text.matchAll(/^(critical|warning|info)\tPVE-/gm)].map((m) => m[1]);
     expect(severities).toEqual([...severities].sort((a = '', b = '') => SEVERITIES.indexOf(a) - SEVERITIES.indexOf(b)));
     expect(text.length).toBeLessThan(6_000);
-    expect(text).toMatch(/^Next: check_health check=\w+ explains this finding and how to fix it/m);
+    expect(text).toMatch(/^Next: check_health check=\w+ explains that finding and how to fix it/m);
     expect((await auditor.call('check_health', { check: ['D01'] })).text).toContain('ssh pve1 smartctl -a /dev/sdb');
     expect(text).toMatch(/Note: deep=true makes at most 6 requests per guest \(174 in total\)/);
     expect(text).not.toMatch(/undefined|NaN|\[object/);
@@ -594,7 +594,7 @@ describe('5 nodes and 500 guests', () => {
     expect(answer.summary).toContain('2 of 3 checks run');
     expect(answer.incomplete_checks).toEqual(
       expect.arrayContaining([
-        { checks: 'G20', run: 'partly', why: 'these checks compare nodes: leave out node= and vmid=' },
+        { checks: 'G20', run: 'partly', why: 'these checks compare nodes; omit node= and vmid= to run them' },
         { checks: 'F10', run: 'no', why: "needs every guest's firewall rules; leave out node= and vmid=" },
       ]),
     );
@@ -646,7 +646,7 @@ test('checks that compare nodes are not run for a single node, nor counted as ru
   expect(left(answer, 'V01')).toEqual({
     checks: 'N12, N14, V01, V02, V05',
     run: 'no',
-    why: 'these checks compare nodes: leave out node= and vmid=',
+    why: 'these checks compare nodes; omit node= and vmid= to run them',
   });
   // V04 and C03 are cluster-wide, so they are not among the 22 checks.
   expect(answer.summary).toContain('17 of 22 checks run');
@@ -756,7 +756,7 @@ test('a cursor is enough to continue, and nothing is repeated', async () => {
   const ids = [first, second].map(({ text }) => tableOf(text).map((row) => `${row['severity']} ${row['id']}`));
   expect(ids[0]).toHaveLength(4);
   expect(second.text).toMatch(/starting at row 5/);
-  expect(second.text).not.toMatch(/## incomplete_checks|^Note: |explains this finding/m);
+  expect(second.text).not.toMatch(/## incomplete_checks|^Note: |explains that finding/m);
   expect(new Set(ids.flat()).size).toBe(ids.flat().length);
 });
 

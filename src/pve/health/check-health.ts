@@ -181,9 +181,7 @@ export const checkHealth = defineTool({
       next:
         worst === undefined || isContinuation || namesChecks(args)
           ? []
-          : [
-              `check_health check=${worst.check.id.slice(4)} explains this finding and how to fix it; other ids work the same way`,
-            ],
+          : [`check_health check=${worst.check.id.slice(4)} explains that finding and how to fix it (works with any id)`],
     };
     read.set(call.session, {
       id,

@@ -1,5 +1,5 @@
 import { shellWord } from '../../answer/shell-word.ts';
-import { formatBytes, inSentence, shareOf } from '../../answer/units.ts';
+import { formatBytes, shareOf } from '../../answer/units.ts';
 import { type ThresholdName, thresholdOf } from '../../config/health-thresholds.ts';
 import type { Guest, GuestType } from '../inventory/read-inventory.ts';
 import type { FactData, FactName, HealthFacts } from './facts.ts';
@@ -219,9 +219,4 @@ export function commandFor(check: Pick<Check, 'command'>, { on, command = check.
   return command?.replace(/(?<!\w)(?:'[^']*'|\\')+|<(\w+)>/g, (match, key = '') =>
     values[key] === undefined ? match : shellWord(String(values[key])),
   );
-}
-
-/** Formats a truncated list, e.g. `a, b, c and 4 more`. */
-export function shortList(items: readonly (string | number)[], most = 4): string {
-  return items.length > most ? inSentence(items, 'and', most) : items.join(', ');
 }

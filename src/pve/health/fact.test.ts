@@ -16,7 +16,7 @@ describe('omissionsOf', () => {
       { why: 'needs Sys.Audit on /nodes/n1', needs: 'Sys.Audit on /nodes/n1', nodes: ['n1'] },
       { why: 'node n2: no answer', nodes: ['n2'], kind: 'timeout' },
       { why: 's: Not active', nodes: ['n2'], kind: 'unreachable' },
-      { why: 'guests: needs VM.Audit on /vms', needs: 'VM.Audit on /vms' },
+      { why: 'reading guests needs VM.Audit on /vms', needs: 'VM.Audit on /vms' },
     ]);
   });
 

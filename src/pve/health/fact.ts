@@ -175,7 +175,10 @@ export function seen<T>({ data, omissions }: Fact<T>): Fact<T> {
 export function omissionsOf(gaps: Gaps): readonly Omission[] {
   const omissions: Omission[] = [
     ...gaps.problems.map(omissionOf),
-    ...gaps.hidden.map((h) => ({ why: `${h.what}: needs ${h.privilege} on ${h.path}`, needs: `${h.privilege} on ${h.path}` })),
+    ...gaps.hidden.map((h) => ({
+      why: `reading ${h.what} needs ${h.privilege} on ${h.path}`,
+      needs: `${h.privilege} on ${h.path}`,
+    })),
   ];
   if (gaps.coverage === 'complete') return omissions;
   return omissions.length > 0 && gaps.why === undefined

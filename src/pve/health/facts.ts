@@ -121,7 +121,7 @@ export const FACTS = {
       ? { data: true, omissions: [] }
       : {
           data: undefined,
-          omissions: [{ why: 'these checks compare nodes: leave out node= and vmid=', skipped: 'asked' }],
+          omissions: [{ why: 'these checks compare nodes; omit node= and vmid= to run them', skipped: 'asked' }],
         },
   ),
   membership,
@@ -206,7 +206,7 @@ export const FACTS = {
     return waits.length === 0 ? undefined : waits.reduce((sum, wait) => sum + wait, 0) / waits.length;
   }),
   fillings: {
-    what: 'usage forecast for the fullest storages',
+    what: 'storage forecasts',
     cluster: 2 * MAX_OUTLOOKS,
     read: async (context: ReadContext) => {
       const full = nearlyFull(mergeStorages(context.base.inventory, []), MAX_OUTLOOKS);
@@ -339,7 +339,7 @@ function poolFact<T>(what: string, plugin: string, read: (call: Call, node: stri
     async read(context) {
       const asked = nodes(context);
       const left = nodesInScope(context).filter((n) => !asked.includes(n));
-      const why = `skipped ${what} on nodes where no storage uses them`;
+      const why = `${what} are only checked on nodes where a storage uses them`;
       const skipped = left.length === 0 ? [] : [{ why, nodes: left, skipped: 'asked' as const }];
       if (asked.length === 0 && left.length > 0)
         return { data: new Map(), omissions: [...offlineOmissions(context), ...skipped] };

@@ -21,12 +21,12 @@ describe('get_cluster_overview', () => {
     expect(text.length).toBeLessThan(3_500);
     expect(text).not.toMatch(/undefined|NaN|\[object/);
     expect(text.split('\n')[0]).toMatch(
-      /\. Cluster demo: quorate, 2 of 3 nodes online; 32 guests, 17 running, and 3 templates; /,
+      /\. Cluster demo: quorate, 2 of 3 nodes online; 32 guests \(17 running\) and 3 templates; /,
     );
     const findings = tableOf(text, 'findings').map((row) => `${row['what']}: ${row['on']} ${row['evidence']}`);
     const says = (words: RegExp) => expect(findings.filter((finding) => words.test(finding))).toHaveLength(1);
     // The count covers only the findings omitted from this table; a full check_health run finds more.
-    expect(text).toMatch(/^Note: check_health lists \d+ findings omitted here, and also covers /m);
+    expect(text).toMatch(/^Note: check_health lists \d+ more findings and also covers /m);
     // Failures, and when they started.
     says(/^Node offline: pve3 .*HA last heard from it .*1\.1 d ago/);
     says(/^Disk failing: pve1 \/dev\/sdb/);
@@ -34,9 +34,7 @@ describe('get_cluster_overview', () => {
     says(/^Backup job failing: backup-nightly 12 failures in a row .*122 dc01: not running after guest-agent freeze/);
     says(/^Guest not in any backup job: 102 WIN11-desktop, 106 broken, .*205 samba/);
     // Storages that are full or filling up.
-    says(
-      /^Storage full or nearly full: nas-backup \(95% .*nothing can be written\)[,;] pve2\/local-lvm \(96% .*full in [\d.]+ d\)/,
-    );
+    says(/^Storage full or nearly full: nas-backup \(95% .*so writes fail\)[,;] pve2\/local-lvm \(96% .*full in [\d.]+ d\)/);
     // Which guests are locked, paused or off.
     says(/^Guest with a stale lock: 109 .*110 .*202/);
     says(/^VM paused, crashed or stuck: 102 .*114/);
@@ -44,7 +42,7 @@ describe('get_cluster_overview', () => {
     expect(guests['off']).toContain('205 samba');
     expect(guests['suspended']).toMatch(/^125 sleepy[,;] 107 hibernated \(to disk, locked\)$/);
     expect(guests['locked']).toMatch(/^109 .*, 110 .*, 116 mail-gw \(backup\), 202 /);
-    expect(guests['busy']).toContain('vzdump 116 mail-gw for');
+    expect(guests['busy']).toContain('vzdump 116 mail-gw (started');
     // Each online node's row predicts what would happen if that node failed too.
     const nodes = tableOf(text, 'nodes');
     expect(nodes.map((n) => [n['node'], n['if_node_fails']])).toEqual([
@@ -193,7 +191,7 @@ test('describes a healthy cluster in under 800 characters', async () => {
   await runtime.close();
   expect(isError, text).toBe(false);
   expect(text).toMatch(
-    /^Cluster home \(Proxmox VE 9\.2\.11\): quorate, 3 of 3 nodes online; 12 guests, 12 running; .*no problems found in the available data/,
+    /^Cluster home \(Proxmox VE 9\.2\.11\): quorate, 3 of 3 nodes online; 12 guests \(12 running\); .*no problems found in the available data/,
   );
   expect(text).not.toMatch(/## findings|\(empty\)|Problem|Hidden|Coverage/);
   expect(text.length, text).toBeLessThan(800);

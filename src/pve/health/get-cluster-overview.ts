@@ -167,7 +167,7 @@ function headline({ base, inventory, facts, isCut, unread }: Briefing, { groups 
       : `Cluster${status?.name === undefined ? '' : ` ${status.name}`}${version}: ${quorate(status)}${online} of ${total} nodes online`,
     inventory.guests.length === 0 && base.guests.coverage !== 'complete'
       ? "this token can't see any guests"
-      : `${counted(real.length, `${visiblePrefix(base.guests)}guest`)}, ${runningText(real)}${templates === 0 ? '' : `, and ${counted(templates, 'template')}`}`,
+      : `${counted(real.length, `${visiblePrefix(base.guests)}guest`)} (${runningText(real)})${templates === 0 ? '' : ` and ${counted(templates, 'template')}`}`,
   ];
   const failed = facts.ended.data?.filter((task) => task.state === 'failed').length;
   if (failed !== undefined) parts.push(`${isCut ? 'at least ' : ''}${counted(failed, 'failed task')} in the last 24 h`);
@@ -284,7 +284,7 @@ function guestSummary({ guests }: Inventory, { running }: HealthFacts, now: numb
       tasks.map((task) => {
         const vmid = taskVmid(task);
         const who = vmid === undefined ? (task.id ?? task.node) : labelled(vmid, guests);
-        return `${task.type} ${who}${task.start === undefined ? '' : ` for ${formatDuration(now - task.start)}`}`;
+        return `${task.type} ${who}${task.start === undefined ? '' : ` (started ${formatDuration(now - task.start)} ago)`}`;
       }),
     ),
   };
@@ -299,7 +299,7 @@ function firstOf(items: readonly string[]): readonly string[] | undefined {
 function notes({ inventory: { nodes }, unread }: Briefing, more: number): readonly string[] {
   const messages: string[] = [];
   if (nodes.length > MAX_NODES) messages.push(`${MAX_NODES} of ${nodes.length} nodes shown; list_nodes shows them all.`);
-  const rest = more > 0 ? `lists ${counted(more, 'finding')} omitted here, and also covers` : 'also covers';
+  const rest = more > 0 ? `lists ${counted(more, 'more finding')} and also covers` : 'also covers';
   messages.push(`check_health ${rest} ${inSentence([...unread, 'firewalls', 'users', 'updates'].slice(0, MAX_UNREAD))}.`);
   return messages;
 }

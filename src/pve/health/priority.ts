@@ -1,3 +1,4 @@
+import { shortList } from '../../answer/units.ts';
 import type { Area, Check, Severity } from './check.ts';
 
 /**
@@ -40,8 +41,7 @@ export function verdictOf(found: readonly Found[], broken: readonly string[] = [
   if (broken.length > 0) return sentences([...broken.slice(0, 2), ...lastVote]);
   if (first === undefined || first.severity === 'info') return 'No problems found in the available data.';
   const names = first.targets.map(({ name }) => name);
-  const more = names.length - MAX_NAMED;
-  const on = more > 0 ? `${names.slice(0, MAX_NAMED).join(', ')} and ${more} more` : names.join(', ');
+  const on = shortList(names, MAX_NAMED);
   const template = SENTENCES[first.check.id] ?? `${first.check.what}: <on>`;
   return first.check.id === LAST_VOTE ? sentences(lastVote) : sentences([template.replace('<on>', () => on), ...lastVote]);
 }

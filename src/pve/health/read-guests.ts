@@ -110,7 +110,7 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
     for (const fact of sources) {
       const right = await fact.right?.(call);
       const needs = `${right?.privilege} on /vms`;
-      if (right?.held === false) denied.set(fact, { why: `${fact.what}: needs ${needs}`, needs });
+      if (right?.held === false) denied.set(fact, { why: `reading ${fact.what} needs ${needs}`, needs });
     }
     if (!sources.some((fact) => denied.has(fact))) for (const fact of sources) parts.set(fact, []);
   }

@@ -331,7 +331,7 @@ export function offlineGaps(inventory: Inventory, only?: ReadonlySet<string>): G
     problems: down.map((n) => ({
       where: { node: n.node },
       kind: 'node-unreachable' as const,
-      message: "The node is offline, so it can't be read.",
+      message: "The node is offline and can't be queried.",
     })),
     coverage: down.length === 0 ? 'complete' : 'partial',
     hidden: [],

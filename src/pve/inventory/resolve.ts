@@ -38,7 +38,9 @@ export interface ResolvedGuest {
 export async function resolveGuest(call: Call, query: GuestQuery): Promise<ResolvedGuest> {
   if (query.node !== undefined) checkSegment('node', query.node);
   if (query.vmid === undefined && query.name === undefined) {
-    throw new ApiError('bad-argument', 'Which guest? Give vmid or name.', { hint: 'list_guests shows both.' });
+    throw new ApiError('bad-argument', 'Which guest? Give vmid or name.', {
+      hint: 'list_guests shows the vmid and name of each guest.',
+    });
   }
   const inventory = await readInventory(call);
   const found = inventory.guests.filter(
@@ -77,7 +79,7 @@ async function notFound(call: Call, inventory: Inventory, query: GuestQuery): Pr
       return new ApiError(
         'bad-argument',
         `Guest ${query.vmid} is named ${JSON.stringify(named.name ?? '')}, not ${JSON.stringify(query.name)}.`,
-        { hint: 'Give only one of vmid and name.' },
+        { hint: 'Give either vmid or name, not both.' },
       );
     }
     const exists = await existsButHidden(call, query.vmid);

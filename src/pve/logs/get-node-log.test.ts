@@ -20,7 +20,7 @@ describe('get_node_log with Sys.Syslog', () => {
   test('T12 journal: the newest lines, newest first, in one request to the node', async () => {
     const before = h.demo.requests.length;
     const { text } = await h.call('get_node_log', { node: 'pve1', lines: 5 });
-    expect(text).toMatch(/^Journal for pve1: newest 5 lines, newest first/);
+    expect(text).toMatch(/^Journal for pve1: last 5 lines, newest first/);
     expect(fenced(text)).toHaveLength(5);
     expect(fenced(text)[0]).toContain(newest('pve1'));
     expect(h.demo.requests.slice(before).filter((r) => r.path.startsWith('/nodes/'))).toMatchObject([
@@ -36,7 +36,7 @@ describe('get_node_log with Sys.Syslog', () => {
     const now = h.demo.now() / 1000;
     const inside = journal('pve2').filter((line) => line.time >= now - 3 * 3600).length;
     const { text } = await h.call('get_node_log', { node: 'pve2', since: '3h', lines: 4 });
-    expect(text).toMatch(new RegExp(`^Journal for pve2 since .*: newest 4 of ${inside} lines`));
+    expect(text).toMatch(new RegExp(`^Journal for pve2 since .*: last 4 of ${inside} lines`));
     expect(fenced(text)).toHaveLength(4);
   });
 
@@ -55,7 +55,7 @@ describe('get_node_log with Sys.Syslog', () => {
     const asked = h.demo.requests.slice(before).filter((r) => r.path.endsWith('/syslog'));
     expect(asked).toHaveLength(2);
     expect(asked.every((r) => r.query['since'] !== undefined)).toBe(true);
-    const total = Number(/newest 3 of (\d+) lines/.exec(text)?.[1]);
+    const total = Number(/last 3 of (\d+) lines/.exec(text)?.[1]);
     expect(asked[1]?.query['start']).toBe(String(total - 3));
     expect(fenced(text)[0]).toContain(newest('pve1'));
   });
@@ -63,14 +63,14 @@ describe('get_node_log with Sys.Syslog', () => {
   test('firewall log: the newest lines', async () => {
     const { text } = await h.call('get_node_log', { node: 'pve1', source: 'firewall', lines: 2 });
     const lines = h.demo.world.areas.firewall.log('pve1');
-    expect(text).toMatch(new RegExp(`^Firewall log for pve1: newest 2 of ${lines.length} lines`));
+    expect(text).toMatch(new RegExp(`^Firewall log for pve1: last 2 of ${lines.length} lines`));
     expect(fenced(text)[0]).toBe(lines.at(-1)?.line);
   });
 
   test('Ceph log: the newest lines, from a node with a monitor', async () => {
     const { log } = h.demo.world.areas.ceph;
     const { text } = await h.call('get_node_log', { node: 'pve1', source: 'ceph', lines: 3 });
-    expect(text).toMatch(new RegExp(`^Ceph log for pve1: newest 3 of ${log.length} lines`));
+    expect(text).toMatch(new RegExp(`^Ceph log for pve1: last 3 of ${log.length} lines`));
     expect(fenced(text)).toHaveLength(3);
     for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
   });
@@ -78,9 +78,9 @@ describe('get_node_log with Sys.Syslog', () => {
   test('guest firewall log: is looked up by vmid and needs VM.Console', async () => {
     const full = await openHarness({ demo: h.demo, role: 'full' });
     const { text } = await full.call('get_node_log', { vmid: 100, lines: 2 });
-    expect(text).toMatch(/^Firewall log for guest 100: newest 2/);
+    expect(text).toMatch(/^Firewall log for guest 100: last 2/);
     for (const line of fenced(text)) expect(line).toMatch(/^100 /);
-    expect((await full.call('get_node_log', { vmid: 200 })).text).toContain('Firewall log for guest 200: no lines');
+    expect((await full.call('get_node_log', { vmid: 200 })).text).toContain('Firewall log for guest 200: no entries');
     await full.close();
     const { isError, text: refused } = await h.call('get_node_log', { vmid: 100 });
     expect(isError).toBe(true);

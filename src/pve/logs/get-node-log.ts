@@ -101,7 +101,7 @@ async function read(
     return readClusterLog(call, { ...query, node: wantedNode });
   }
   if (wantedNode === undefined)
-    throw new ApiError('bad-argument', `Which node's ${source}?`, { hint: 'Give node=; list_nodes shows them.' });
+    throw new ApiError('bad-argument', `Which node's ${source}?`, { hint: 'Give node=; list_nodes shows the node names.' });
   const name = requireOnlineNode(await readInventory(call), wantedNode);
   await requireSyslog(call, name);
   const readers = { journal: readJournal, syslog: readSyslog, firewall: readFirewallLog, ceph: readCephLog };
@@ -128,10 +128,14 @@ async function readGuestLog(
 async function requireSyslog(call: Call, name: string): Promise<void> {
   const allowed = await attempt({}, () => call.rights.has('Sys.Syslog', `/nodes/${name}`));
   if (allowed.data !== false) return;
-  throw new ApiError('forbidden', `The logs of node ${name} are hidden from this token: PVEAuditor does not include them.`, {
-    needs: `Sys.Syslog on /nodes/${name}`,
-    hint: 'check_token_access shows how to grant Sys.Syslog; get_task shows task logs without that privilege.',
-  });
+  throw new ApiError(
+    'forbidden',
+    `The logs of node ${name} are hidden from this token: the PVEAuditor role does not allow reading logs.`,
+    {
+      needs: `Sys.Syslog on /nodes/${name}`,
+      hint: 'check_token_access shows how to grant Sys.Syslog; get_task shows task logs without that privilege.',
+    },
+  );
 }
 
 function matching(lines: readonly string[], grep: string): readonly string[] {
@@ -161,7 +165,7 @@ function headline(
     const some = shown < found ? `, newest ${shown} shown` : '';
     return `${of}: ${found} of ${part.lines.length} searched lines contain ${JSON.stringify(grep)}${some}${found === 0 ? '' : ', newest first'}`;
   }
-  if (shown === 0) return `${of}: no lines`;
+  if (shown === 0) return `${of}: no entries`;
   const total = part.total === undefined || part.total === shown ? '' : ` of ${part.total}`;
-  return `${of}: ${total === '' && part.total !== undefined ? 'all' : 'newest'} ${shown}${total} lines, newest first`;
+  return `${of}: ${total === '' && part.total !== undefined ? 'all' : 'last'} ${shown}${total} lines, newest first`;
 }

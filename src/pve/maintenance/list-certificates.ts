@@ -113,6 +113,6 @@ function headline(rows: readonly Row[], nodes: number, now: number, warnDays: nu
         .map((r) => `${name(r)}: ${r.days_left} d`)
         .join('; ')})`,
     );
-  else if (expired.length === 0 && rows.length > 0) parts.push(`none expires within ${warnDays} days`);
+  else if (expired.length === 0 && rows.length > 0) parts.push(`none expiring within ${warnDays} days`);
   return parts.join('; ');
 }

@@ -87,7 +87,7 @@ export function tightPools(pools: readonly ThinPoolUse[]): readonly string[] {
 
 export function storageHeadline(forecasts: readonly StorageForecast[]): string {
   const words = forecasts.map(({ storage: s, forecast: f }) => {
-    if (s.total === undefined) return `${placeName(s)}: ${s.state === 'unknown' ? "can't be read now" : s.state}`;
+    if (s.total === undefined) return `${placeName(s)}: ${s.state === 'unknown' ? "can't be read right now" : s.state}`;
     const when =
       f?.fullIn === undefined ? `no forecast (${f?.trend ?? 'history not read'})` : describeTimeToFull(f.fullIn, f.confidence);
     const used = shareOf(s.used, s.total);
@@ -104,7 +104,7 @@ export function overviewNotes(
   const notes: string[] = [];
   if (nodes.some((n) => n.down !== undefined)) {
     notes.push(
-      'if_node_fails compares memory only (HA guests are placed first; each guest counts at its full memory). CPU type, local disks, passthrough, affinity and ballooning are ignored. Only HA guests restart automatically.',
+      'if_node_fails only checks memory: it places HA guests first and assumes that every guest uses all its memory. CPU type, local disks, passthrough, affinity and ballooning are ignored. Only HA guests restart automatically.',
     );
     if (guests.coverage !== 'complete')
       notes.push('Only visible guests are counted. Hidden ones may need memory, too, so if_node_fails can be "unknown".');

@@ -308,7 +308,7 @@ async function rightSizing(call: Call, inventory: Inventory, onNode: string | un
   const found =
     looked.length === tooNew && rest.length > 0
       ? `None of the ${rest.length} ${active} could be assessed`
-      : `${wrong.length} of ${looked.length} ${active} ${wrong.length === 1 ? 'looks' : 'look'} oversized or undersized${tooNew === 0 ? '' : `; ${tooNew} ${tooNew === 1 ? 'has' : 'have'} too little history`}`;
+      : `${wrong.length} of ${looked.length} ${active} ${wrong.length === 1 ? 'looks' : 'look'} oversized or undersized${tooNew === 0 ? '' : `; not enough history to assess ${counted(tooNew, 'guest')}`}`;
   return {
     headline: `${scan.stoppedAfter !== undefined || continued ? 'On this page: ' : ''}${found}`,
     sections: {
@@ -320,7 +320,7 @@ async function rightSizing(call: Call, inventory: Inventory, onNode: string | un
     },
     gaps: mergeGaps(guests, scan.gaps, reportGaps(inventory, onNode === undefined ? undefined : new Set([onNode]))),
     notes: [
-      'Paused and suspended guests count as active. The values are half-hour averages over a week, so short peaks are missed. VMs without a balloon driver count their caches as used memory.',
+      'Paused and suspended guests count as active. The values are half-hour averages over a week, so short peaks are missed. For VMs without a balloon driver, cache counts as used memory.',
     ],
   };
 }

@@ -19,7 +19,7 @@ describe('get_metrics', () => {
     await h.call('list_nodes');
     const { text, stats } = await h.call('get_metrics', { node: 'pve1' });
     expect(stats.requests).toBe(1);
-    expect(text).toMatch(/^Metrics for node pve1, last day: 1439 points 1 min apart, no gaps/);
+    expect(text).toMatch(/^Metrics for node pve1, last day: 1439 samples at 1 min intervals, no gaps/);
     const node = h.demo.world.nodes.find((n) => n.node === 'pve1');
     const cpu = tableOf(text, 'percentages').find((r) => r['series'] === 'cpu');
     // The demo's measurements vary around the node's current load.
@@ -41,7 +41,7 @@ describe('get_metrics', () => {
 
   test('a gap in the measurements is reported, and does not count as zero', async () => {
     const { text } = await h.call('get_metrics', { node: 'pve2', series: ['cpu'] });
-    expect(text).toMatch(/^Metrics for node pve2, last day: 1439 points 1 min apart, 1 gap of 4[45] min/);
+    expect(text).toMatch(/^Metrics for node pve2, last day: 1439 samples at 1 min intervals, 1 gap of 4[45] min/);
     expect(recordOf(text, 'span')['gaps']).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\dZ to .*Z \(4[45] min\)$/);
     const [cpu] = tableOf(text, 'percentages');
     expect(Number.parseFloat(cpu?.['min'] ?? '')).toBeGreaterThan(1);
@@ -129,7 +129,7 @@ describe('get_metrics', () => {
 test.each(['8.4', '7.4'] as const)('release %s: reads the old format and its sampling intervals', async (release) => {
   const h = await openHarness({ release });
   const { text } = await h.call('get_metrics', { node: 'pve1', series: ['cpu', 'pressureiosome'] });
-  expect(text).toContain('69 points 30 min apart');
+  expect(text).toContain('69 samples at 30 min intervals');
   expect(text).toContain('Note: Nothing was recorded for pressureiosome');
   const decade = await h.call('get_metrics', { node: 'pve1', timeframe: 'decade' });
   expect(decade.text).toContain('Error (unsupported-by-this-release)');
@@ -139,6 +139,6 @@ test.each(['8.4', '7.4'] as const)('release %s: reads the old format and its sam
 test('release 9.0: shows old and new measurements together, and the interval of each', async () => {
   const h = await openHarness({ release: '9.0' });
   const { text } = await h.call('get_metrics', { node: 'pve1', timeframe: 'month', series: ['cpu'] });
-  expect(text).toMatch(/\d+ points 12 h apart, then \d+ points 30 min apart/);
+  expect(text).toMatch(/\d+ samples at 12 h intervals, then \d+ samples at 30 min intervals/);
   await h.close();
 });

@@ -202,7 +202,8 @@ function spanOf(measured: readonly Point[], grid: Grid, holes: readonly Hole[]) 
 function resolutionText({ resolutions }: Grid): string {
   return resolutions
     .map(
-      ({ points, step }) => `${points} ${points === 1 ? 'point' : 'points'}${step === 0 ? '' : ` ${formatDuration(step)} apart`}`,
+      ({ points, step }) =>
+        `${points} ${points === 1 ? 'sample' : 'samples'}${step === 0 ? '' : ` at ${formatDuration(step)} intervals`}`,
     )
     .join(', then ');
 }

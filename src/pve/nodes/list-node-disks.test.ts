@@ -31,7 +31,7 @@ describe('list_node_disks', () => {
   test('sleeping disks are not woken unless health=true', async () => {
     const before = h.demo.requests.length;
     const quiet = await h.call('list_node_disks', { node: 'pve2', sections: ['disks'] });
-    expect(quiet.text).toContain('Health and wear were not read');
+    expect(quiet.text).toContain('SMART health and wear were not checked');
     expect(tableOf(quiet.text)[0]).not.toHaveProperty('health');
     const health = await h.call('list_node_disks', { node: 'pve2', sections: ['disks'], health: true });
     expect(tableOf(health.text)[0]).toMatchObject({ health: 'PASSED', life_left: '38%' });
@@ -105,7 +105,7 @@ describe('list_node_disks', () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: '/nodes/pve1/disks/zfs' });
     const { text } = await fresh.call('list_node_disks', { node: 'pve1' });
     const alone = await fresh.call('list_node_disks', { node: 'pve1', sections: ['zfs'] });
-    expect(alone.text.split('\n')[0]).toBe("Node pve1: its disks can't be read now");
+    expect(alone.text.split('\n')[0]).toBe("Node pve1: its disks can't be read right now");
     off();
     expect(tableOf(text, 'disks')).toHaveLength(6);
     expect(text).toContain('Problem: pve1 (upstream)');

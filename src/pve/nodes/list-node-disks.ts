@@ -145,7 +145,7 @@ export const listNodeDisks = defineTool({
       notes:
         disks === undefined || health || disks.length === 0
           ? []
-          : ['Health and wear were not read, because that can wake sleeping disks. health=true reads them.'],
+          : ['SMART health and wear were not checked, because that can wake sleeping disks. Use health=true to include them.'],
     };
   },
 });
@@ -178,7 +178,7 @@ function headline(name: string, part: NodeDisks | undefined, gaps: Gaps): string
     part === undefined ? [] : [...(part.disks === undefined ? [] : [counted(part.disks.length, 'disk')]), ...diskIssues(part)];
   if (parts.length === 0) {
     if (gaps.hidden.length > 0) return `Node ${name}: this token can't see its disks`;
-    return `Node ${name}: ${amounts(part) || "its disks can't be read now"}`;
+    return `Node ${name}: ${amounts(part) || "its disks can't be read right now"}`;
   }
   return `Node ${name}: ${parts.join('; ')}${hiddenClause(gaps)}`;
 }

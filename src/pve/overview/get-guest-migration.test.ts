@@ -29,22 +29,22 @@ describe('get_guest, section migration', () => {
       live_migration: 'no',
       offline_migration: 'no',
       ha_recovery: 'no',
-      remarks: 'offline now',
+      remarks: 'the node is offline',
     });
   });
 
   test.each<[number, string, readonly string[]]>([
     [
       101,
-      "can't migrate (host devices, host paths)",
+      "can't migrate (blocked by host devices, host paths)",
       ['blocks: host devices', 'blocks: host paths', 'blocks live migration: RAM state', 'blocks live migration: mapped devices'],
     ],
-    [104, "can't migrate (linked clone)", ['blocks: linked clone']],
-    [109, "can't migrate (lock)", ['blocks: lock', 'blocks live migration: snapshots']],
-    [111, "can't migrate (local ISO)", ['blocks: local ISO']],
-    [112, "can't migrate (host devices)", ['blocks: host devices']],
-    [116, "can't migrate (lock)", ['blocks: lock']],
-    [117, "can't migrate (snapshots)", ['blocks: snapshots']],
+    [104, "can't migrate (blocked by linked clone)", ['blocks: linked clone']],
+    [109, "can't migrate (blocked by lock)", ['blocks: lock', 'blocks live migration: snapshots']],
+    [111, "can't migrate (blocked by local ISO)", ['blocks: local ISO']],
+    [112, "can't migrate (blocked by host devices)", ['blocks: host devices']],
+    [116, "can't migrate (blocked by lock)", ['blocks: lock']],
+    [117, "can't migrate (blocked by snapshots)", ['blocks: snapshots']],
     [122, 'can migrate live to pve1', []],
     [221, 'can migrate in restart mode to pve1', ['blocks live migration: container']],
   ])('guest %i: %s', async (vmid, words, blocking) => {

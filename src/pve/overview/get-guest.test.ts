@@ -81,7 +81,9 @@ describe('get_guest', () => {
     const guest = world.guests.get(100);
     const facts = guest?.detail.agent.kind === 'answers' ? guest.detail.agent.facts : undefined;
     const { text } = await h.call('get_guest', { name: 'web-01' });
-    expect(text.split('\n')[0]).toContain('web-01 (VM 100) on pve1: running; 3 addresses (from the agent); newest backup found:');
+    expect(text.split('\n')[0]).toContain(
+      'web-01 (VM 100) on pve1: running; 3 IP addresses reported by the agent; newest backup found is',
+    );
     expect(recordOf(text, 'guest')).toMatchObject({
       status: 'running',
       cpus: String(guest?.cpus),
@@ -140,7 +142,7 @@ describe('get_guest', () => {
   test('sections=agent also shows the clock and the CPUs', async () => {
     const { text, stats } = await h.call('get_guest', { vmid: 100, sections: ['agent'] });
     const { cpus } = worldOf(h.demo).guests.get(100) ?? {};
-    expect(recordOf(text, 'guest')).toMatchObject({ clock_offset_to_entry_node: '0 s', cpus_online: `${cpus} of ${cpus}` });
+    expect(recordOf(text, 'guest')).toMatchObject({ clock_offset_to_api_node: '0 s', cpus_online: `${cpus} of ${cpus}` });
     expect(stats.requests).toBeLessThanOrEqual(9);
   });
 
@@ -177,7 +179,7 @@ describe('get_guest', () => {
     const { text } = await callAs(h.demo, 'full', 'get_guest', { vmid: 220 });
     const [newest] = tableOf(text, 'backups');
     expect([newest?.['newest'], newest?.['storage']]).toEqual([coverage?.['last_backup'], coverage?.['backup_on']]);
-    expect(text).toMatch(/^Note: Newest backup unusable: only 161 bytes \(backup-dir, \d{4}-\d\d-\d\dT[\d:]+Z\)\.$/m);
+    expect(text).toMatch(/^Note: Newest backup is unusable: only 161 bytes \(backup-dir, \d{4}-\d\d-\d\dT[\d:]+Z\)\.$/m);
   });
 
   test('size and verification of backups are shown with the privilege', async () => {
@@ -191,7 +193,7 @@ describe('get_guest', () => {
     const before = h.demo.requests.length;
     const { text, isError } = await h.call('get_guest', { vmid: 130 });
     expect(isError).toBe(false);
-    expect(text.split('\n')[0]).toContain('state unknown (pve3 is offline); newest backup found:');
+    expect(text.split('\n')[0]).toContain('state unknown (pve3 is offline); newest backup found is');
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(text).toContain('Problem: pve3/local (node-unreachable)');
     expect(text).not.toContain('no snapshots');
@@ -201,7 +203,7 @@ describe('get_guest', () => {
   test('the first line says how many storages were not searched for backups', async () => {
     const { text } = await h.call('get_guest', { vmid: 104 });
     expect(text.split('\n')[0]).toMatch(
-      /; newest backup found: [\d.]+ d old, on nas-backup \(3 storages not read\), size and verification state hidden;/,
+      /; newest backup found is [\d.]+ d old, on nas-backup \(size and verification state hidden\); 3 storages not checked for newer backups;/,
     );
   });
 
@@ -217,7 +219,7 @@ describe('get_guest', () => {
     const world = worldOf(h.demo);
     expect(world.storages.some((s) => world.backups(s.storage, 'pve1').some((b) => b.vmid === 102))).toBe(false);
     const { text } = await h.call('get_guest', { vmid: 102 });
-    expect(text.split('\n')[0]).toContain("no backup found on 5 storages; 1 storage couldn't be read");
+    expect(text.split('\n')[0]).toContain("no backup found on the 5 storages checked (1 other storage couldn't be read)");
     expect(text).toMatch(/^Note: No backups of this guest on backup-dir \(pve1\), .*sections=backups checks all storages/m);
     const thorough = await h.call('get_guest', { vmid: 102, sections: ['backups'] });
     expect(thorough.text).toContain('local (pve2)');

@@ -89,7 +89,7 @@ export const getGuest = defineTool({
       kernel: text(),
       host_name: text(),
       timezone: text(),
-      clock_offset_to_entry_node: duration(),
+      clock_offset_to_api_node: duration(),
       cpus_online: text('CPUs visible inside the guest'),
       dns: text(),
       machine: text(),
@@ -326,7 +326,7 @@ function headlineText(
   // Skip the failed task if the headline already reports a problem with starting the guest.
   if (newest !== undefined && starting === undefined) {
     const ago = newest.start === undefined ? '' : ` ${formatDuration(Math.max(0, nowMs / 1000 - newest.start))} ago`;
-    const rest = failed.length === 1 ? '' : ` (${counted(failed.length - 1, 'earlier task')} failed, too)`;
+    const rest = failed.length === 1 ? '' : ` (${counted(failed.length - 1, 'earlier task')} also failed)`;
     parts.push(`${newest.type} failed${ago}: ${oneLine(newest.status ?? 'no reason given', 100)}${rest}`);
   }
   return parts.join('; ');
@@ -339,7 +339,7 @@ function plainAddresses(network: Dossier['network']): readonly string[] {
 }
 
 /**
- * Summarises the backups, e.g. `newest backup found: 14 h old, on pbs-main (1 storage not read)`. Never claims that an unchecked
+ * Summarises the backups, e.g. `newest backup found is 14 h old, on pbs-main`. Never claims that an unchecked
  * storage has no backups.
  */
 function describeBackups({ backups }: Dossier, nowMs: number): string {
@@ -350,14 +350,15 @@ function describeBackups({ backups }: Dossier, nowMs: number): string {
     // The storages that were not read may hold a newer backup.
     const left = backups.notAsked.length + backups.unread;
     const age = formatDuration(Math.max(0, nowMs / 1000 - newest.newest.time));
-    const unread = left === 0 ? '' : ` (${counted(left, 'storage')} not read)`;
-    const hidden = newest.newest.source === 'dry-run' ? ', size and verification state hidden' : '';
-    return `newest ${good}backup found: ${age} old, on ${newest.storage}${unread}${hidden}`;
+    const unread = left === 0 ? '' : `; ${counted(left, 'storage')} not checked for newer backups`;
+    const hidden = newest.newest.source === 'dry-run' ? ' (size and verification state hidden)' : '';
+    return `newest ${good}backup found is ${age} old, on ${newest.storage}${hidden}${unread}`;
   }
   // The storages that couldn't be read may hold a good backup.
   if (backups.unread > 0 && (good !== '' || backups.storages.every((s) => s.count === 0))) {
-    const read = backups.storages.length > 3 ? `${backups.storages.length} storages` : backups.storages.map(placeOf).join(', ');
-    return `no ${good}backup found on ${read}; ${counted(backups.unread, 'storage')} couldn't be read`;
+    const read =
+      backups.storages.length > 3 ? `the ${backups.storages.length} storages checked` : backups.storages.map(placeOf).join(', ');
+    return `no ${good}backup found on ${read} (${counted(backups.unread, 'other storage')} couldn't be read)`;
   }
   if (good !== '') return 'NO GOOD BACKUP on the storages checked';
   if (backups.storages.some((s) => s.count > 0)) return 'backups of unknown age';

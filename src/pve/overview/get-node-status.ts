@@ -112,7 +112,7 @@ export const getNodeStatus = defineTool({
       time: text("the node's clock"),
       timezone: text(),
       clock_offset_to_mcp_server: duration(),
-      clock_offset_to_entry_node: duration('compared with the node this MCP server is connected to'),
+      clock_offset_to_api_node: duration('compared with the node this MCP server is connected to'),
     }),
     versions: record({
       pve_manager: text(),
@@ -248,7 +248,7 @@ function headline(
   const failed = services?.filter((s) => serviceVerdict(s) === 'failed').length ?? 0;
   const refused = gaps.problems.some((p) => p.kind === 'forbidden');
   if (status === undefined && wanted && !refused)
-    return `Node ${name}: ${known.status} according to the cluster, but its own status can't be read now`;
+    return `Node ${name}: ${known.status} according to the cluster, but its own status can't be read right now`;
   const parts = [`Node ${name} is ${known.status}`];
   if (status !== undefined) {
     if (status.uptime !== undefined) parts.push(`up ${formatDuration(status.uptime)}`);
@@ -319,7 +319,7 @@ function clockRecord(clock: NodeClock) {
     ...clock,
     time: clock.time === undefined ? undefined : isoTime(clock.time),
     clock_offset_to_mcp_server: clock.ahead,
-    clock_offset_to_entry_node: clock.aheadOfEntry,
+    clock_offset_to_api_node: clock.aheadOfEntry,
   };
 }
 

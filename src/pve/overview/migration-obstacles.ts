@@ -144,7 +144,7 @@ function deviceFindings(config: GuestConfig, add: Add): void {
     add(
       'blocks live migration',
       'mapped devices',
-      `${mapped.map((t) => `${t.key} (${t.mapping})`).join(', ')}: passed through, so it can only migrate offline`,
+      `${mapped.map((t) => `${t.key} (${t.mapping})`).join(', ')}: passed through, so the guest can only migrate offline`,
     );
   }
 }

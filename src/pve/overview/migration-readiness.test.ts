@@ -307,11 +307,11 @@ describe('the target', () => {
       host('Intel(R) Xeon(R) CPU E5-2680 v4 @ 2.40GHz'),
       'risky yes yes: different CPU (Intel Xeon E5-2680 v4)',
     ],
-    ['has an unknown processor', host(undefined), 'unknown yes yes: unknown whether it has the same CPU'],
+    ['has an unknown processor', host(undefined), "unknown yes yes: can't tell whether that node has the same CPU"],
     [
       'has little memory',
       facts(vm({}), {}, { maxMem: 100 * GIB }),
-      'risky yes risky: it needs up to 100 GiB of memory, but only 56 GiB is free',
+      'risky yes risky: the guest needs up to 100 GiB of memory, but only 56 GiB is free',
     ],
   ])('%s', (_name, given, expected) => {
     expect(one(given)).toBe(expected);
@@ -376,7 +376,7 @@ describe('HA', () => {
     ['a rule for other guests', [{ ...strict, resources: 'vm:999' }], 'yes yes yes: '],
     ['kept apart from a guest on the target', [apart], 'no no no: HA rule r keeps it apart from vm:101'],
     ['kept apart from a guest elsewhere', [{ ...apart, resources: 'vm:100,vm:102' }], 'yes yes yes: '],
-    ['kept together with a guest', [{ ...apart, affinity: 'positive' }], 'yes yes yes: HA rule r: vm:101 moves with it'],
+    ['kept together with a guest', [{ ...apart, affinity: 'positive' }], 'yes yes yes: HA rule r would also move vm:101'],
   ])('%s', (_name, rules, expected) => {
     expect(ruled(rules)).toBe(expected);
   });
@@ -402,7 +402,10 @@ test.each<[MigrationFacts, string]>([
   [facts(vm({})), 'can migrate live to n2'],
   [facts(ct({})), 'can migrate in restart mode to n2'],
   [facts(vm({}), {}, { status: 'stopped' }), 'can migrate to n2'],
-  [facts(vm({ hostpci0: '0000:01:00.0', ide2: 'lvm:iso/x.iso,media=cdrom' })), "can't migrate (host devices, local ISO)"],
+  [
+    facts(vm({ hostpci0: '0000:01:00.0', ide2: 'lvm:iso/x.iso,media=cdrom' })),
+    "can't migrate (blocked by host devices, local ISO)",
+  ],
   [
     facts(vm({ scsi1: 'zfs:b' }), { snapshots: parseSnapshots([{ name: 'a' }]).snapshots, snapshotVolumes: new Set(['zfs:b']) }),
     'can migrate offline to n2',

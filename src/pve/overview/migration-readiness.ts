@@ -49,7 +49,7 @@ export function judgeMigration(facts: MigrationFacts): MigrationReadiness {
         off: 'no',
         recovery: 'no',
         freeMemory: undefined,
-        remarks: [`${n.status} now`],
+        remarks: [`the node is ${n.status}`],
       }),
     );
   const sorted = [...targets].sort(
@@ -105,7 +105,7 @@ export function describeMigration({ findings, targets, live, off }: MigrationRea
       .slice(0, 4)
       .join(', ');
   const blockers = [...new Set(findings.filter((f) => f.effect === 'blocks').map((f) => f.what))];
-  if (blockers.length > 0) return `can't migrate (${blockers.join(', ')})`;
+  if (blockers.length > 0) return `can't migrate (blocked by ${blockers.join(', ')})`;
   const stopped = isStopped(guest);
   if (!stopped && live === 'yes') return `can migrate live to ${to('live', 'yes')}`;
   // A stopped guest can only migrate offline, so the headline omits the mode.

@@ -1,4 +1,4 @@
-import { formatBytes } from '../../answer/units.ts';
+import { formatBytes, inSentence } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
@@ -59,7 +59,7 @@ export function judgeTarget(
   if (freeMemory !== undefined && needs !== undefined && needs > freeMemory) {
     judged.live = worst(judged.live, 'risky');
     judged.recovery = worst(judged.recovery, 'risky');
-    remark(judged, 'risky', `it needs up to ${formatBytes(needs)} of memory, but only ${formatBytes(freeMemory)} is free`);
+    remark(judged, 'risky', `the guest needs up to ${formatBytes(needs)} of memory, but only ${formatBytes(freeMemory)} is free`);
   }
   // The most serious remarks come first.
   const remarks = judged.remarks.sort((a, b) => WORSE[b.verdict] - WORSE[a.verdict]).map(({ text }) => text);
@@ -174,7 +174,8 @@ function judgeMappings({ mappings }: MigrationFacts, config: GuestConfig, { node
 
 function judgeProcessor({ ownCpu }: MigrationFacts, config: GuestConfig, { cpuModel }: TargetFacts, judged: Judgement): void {
   if (!usesHostCpu(config)) return;
-  if (ownCpu === undefined || cpuModel === undefined) rule(judged, 'unknown', 'unknown whether it has the same CPU', 'live');
+  if (ownCpu === undefined || cpuModel === undefined)
+    rule(judged, 'unknown', "can't tell whether that node has the same CPU", 'live');
   else if (ownCpu !== cpuModel) rule(judged, 'risky', `different CPU (${plainCpu(cpuModel)})`, 'live');
 }
 
@@ -203,7 +204,7 @@ function judgeRules({ ha, guest }: MigrationFacts, { node }: TargetFacts, judged
     const near = others.filter((other) => where.get(other) === node);
     if (r.affinity === 'apart' && near.length > 0) rule(judged, 'no', `HA rule ${r.rule} keeps it apart from ${near.join(', ')}`);
     if (r.affinity === 'together' && others.length > 0)
-      remark(judged, 'yes', `HA rule ${r.rule}: ${others.join(', ')} moves with it`);
+      remark(judged, 'yes', `HA rule ${r.rule} would also move ${inSentence(others)}`);
   }
   const group = ha.groups?.find((g) => g.group === ha.status?.resources.find((r) => r.sid === sid)?.group);
   if (group?.restricted === true && !names(group.nodes).includes(node))

@@ -88,7 +88,7 @@ async function readMissingVolumes(
   );
   const existing = new Map(out.results.map(({ item: [key], data }) => [key, data]));
   const lost = asked.filter((d) => existing.get(`${d.storage} ${kindOf(d)}`)?.has(volumeName(d.volume)) === false);
-  const hidden = { what: 'the check for missing disks', privilege: 'VM.Config.Disk', path: `/vms/${vmid}` };
+  const hidden = { what: "whether the guest's disks exist", privilege: 'VM.Config.Disk', path: `/vms/${vmid}` };
   return withGaps(lost, out.gaps, { ...NO_GAPS, hidden: seesDisks || !disks.some(isNeeded) ? [] : [hidden] });
 }
 

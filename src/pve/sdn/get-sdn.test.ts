@@ -48,7 +48,7 @@ describe('get_sdn', () => {
       { zone: 'campus', pending: 'changed', changes: 'mtu: unset -> 1496', nodes: 'pve1, pve2' },
       { zone: 'overlay', pending: 'new', nodes: 'all' },
     ]);
-    expect(text).toContain('unapplied changes to 6 objects');
+    expect(text).toContain('pending changes to 6 objects');
   });
 
   test('shows the status of a zone on each node, errors first, and reports the offline node', () => {
@@ -91,7 +91,7 @@ describe('get_sdn', () => {
     const rows = tableOf(said);
     expect(rows.map((r) => r['address']).sort()).toEqual(leases.map((l) => String(l['ip'])).sort());
     expect(rows.find((r) => r['gateway'] === 'yes')?.['address']).toBe('10.30.0.1');
-    expect(said).toContain("The API can't read addresses");
+    expect(said).toContain("Addresses in an external IPAM (netbox, phpipam) can't be read");
     expect(text).not.toContain('## addresses');
     const seen = await callAs(h.demo, 'noacl', 'get_sdn', { sections: ['addresses'] });
     expect(seen.text).toMatch(/^SDN: nothing visible to this token$/m);

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { bool, int, list, table, text } from '../../answer/spec.ts';
-import { counted } from '../../answer/units.ts';
+import { counted, shortList } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { attempt, errorOf, mergeGaps } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
@@ -126,7 +126,7 @@ function addressRow(entry: IpamEntry, inventory: Inventory | undefined) {
 }
 
 function foreignNotes(foreign: readonly string[]): readonly string[] {
-  return foreign.length === 0 ? [] : [`The API can't read addresses in ${foreign.join(', ')}.`];
+  return foreign.length === 0 ? [] : [`Addresses in an external IPAM (${foreign.join(', ')}) can't be read through Proxmox VE.`];
 }
 
 function zoneRow(zone: SdnObject, inventory: Inventory | undefined) {
@@ -195,8 +195,8 @@ function headline(sdn: Sdn, complete: boolean, inventory: Inventory | undefined,
   if (complete && objects.length === 0 && sdn.zones !== undefined && sdn.vnets !== undefined)
     return `SDN is not in use: ${counts.join(', ')}`;
   const faults = sdn.zones === undefined ? '' : faultText(inventory);
-  const applied = objects.length === 0 || faults !== '' ? '' : '; all applied';
-  const state = pending === 0 ? applied : `; unapplied changes to ${counted(pending, 'object')}`;
+  const applied = objects.length === 0 || faults !== '' ? '' : '; no pending changes';
+  const state = pending === 0 ? applied : `; pending changes to ${counted(pending, 'object')}`;
   return `SDN: ${counts.join(', ')}${complete ? '' : ' visible'}${state}${faults}`;
 }
 
@@ -206,12 +206,12 @@ function faultText(inventory: Inventory | undefined): string {
   const unhealthy = inventory.networks.filter((n) => !isHealthy(n.status) && isOnline(inventory.nodes, n.node));
   const waiting = [...new Set(unhealthy.filter((n) => n.status === OUTDATED).map((n) => n.node))].sort(byText);
   const faulty = unhealthy.filter((n) => n.status !== OUTDATED);
-  const named = faulty.slice(0, 4).map((n) => `"${n.id}" on ${n.node}${n.status === 'error' ? '' : ` (${n.status})`}`);
+  const named = faulty.map((n) => `"${n.id}" on ${n.node}${n.status === 'error' ? '' : ` (${n.status})`}`);
   return [
     waiting.length === 0
       ? ''
       : `; latest configuration not loaded on ${waiting.length > 4 ? `${waiting.length} nodes` : waiting.join(', ')}`,
-    faulty.length === 0 ? '' : `; errors in ${named.join(', ')}${faulty.length > 4 ? ` and ${faulty.length - 4} more` : ''}`,
+    faulty.length === 0 ? '' : `; errors in ${shortList(named)}`,
   ].join('');
 }
 

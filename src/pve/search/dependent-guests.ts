@@ -62,21 +62,21 @@ function describeDisk(disk: GuestDisk): string {
 function effectWithoutStorage(guest: Guest, config: GuestConfig, disks: readonly GuestDisk[], files: readonly string[]): string {
   const needed = disks.filter((d) => isNeeded(d) || d.kind === 'bind');
   const boot = bootDisk(config);
-  if (guest.template && needed.length > 0) return 'the template and its linked clones are lost';
+  if (guest.template && needed.length > 0) return 'the template and its linked clones would be lost';
   if (needed.length > 0 && isActive(guest)) {
     if (needed.some((d) => d.key === boot))
-      return config.type === 'lxc' ? 'stops working: no root file system' : 'stops working: no boot disk';
-    return `${needed.map((d) => d.key).join(', ')}: I/O errors`;
+      return config.type === 'lxc' ? 'would stop working: no root file system' : 'would stop working: no boot disk';
+    return `would get I/O errors on ${needed.map((d) => d.key).join(', ')}`;
   }
-  if (needed.length > 0) return "can't start";
-  if (disks.some((d) => d.kind === 'state')) return 'loses its hibernation state and boots from scratch';
+  if (needed.length > 0) return 'would fail to start';
+  if (disks.some((d) => d.kind === 'state')) return 'would lose its hibernation state and boot from scratch';
   const drive = disks.find((d) => d.kind === 'cdrom' || d.kind === 'cloud-init');
   if (drive !== undefined || files.length > 0) {
     const what =
       drive === undefined ? `its ${inSentence(files)} ${files.length === 1 ? 'file' : 'files'}` : `the image in ${drive.key}`;
-    return isActive(guest) ? `keeps running, but can't be restarted without ${what}` : `can't start without ${what}`;
+    return isActive(guest) ? `would keep running, but couldn't restart without ${what}` : `would fail to start without ${what}`;
   }
-  return 'loses only a volume that is not in use';
+  return 'would only lose an unused volume';
 }
 
 /** Finds a guest's boot disk from its boot order, falling back to the first disk. */
@@ -90,7 +90,7 @@ function onMapping(mapping: string, guest: Guest, config: GuestConfig): Dependen
   const claims = deviceDependencies(config).filter((dependency) => dependency.mapping === mapping);
   if (claims.length === 0) return undefined;
   const keys = claims.map((dependency) => dependency.key);
-  const effect = isActive(guest) ? `${keys.join(', ')}: device lost, so the guest can't be restarted` : "can't start";
+  const effect = isActive(guest) ? `would lose ${keys.join(', ')} and fail to restart` : 'would fail to start';
   return row(guest, keys, effect);
 }
 
@@ -130,14 +130,14 @@ function routeOf({ target, vnets, zones }: ImpactFacts, nic: GuestNic): string |
 }
 
 function effectWithoutNetwork({ target }: ImpactFacts, guest: Guest, config: GuestConfig, nics: readonly GuestNic[]): string {
-  if (guest.template) return 'no immediate effect, but new clones would use it';
+  if (guest.template) return 'no immediate effect, but new clones would be affected';
   // A guest can't start without its bridge, whereas a missing VLAN only stops its traffic.
-  if (!isActive(guest)) return target.kind === 'vlan' ? 'no immediate effect' : "can't start";
+  if (!isActive(guest)) return target.kind === 'vlan' ? 'no immediate effect' : 'would fail to start';
   const up = nics.filter((nic) => !nic.linkDown);
   if (up.length === 0) return 'no effect: link down';
   const rest = config.nics.filter((nic) => !nic.linkDown && !nics.includes(nic));
-  if (rest.length === 0) return 'loses network access';
-  return `loses ${up.map((nic) => nic.key).join(', ')}, keeps ${rest.map((nic) => nic.key).join(', ')}`;
+  if (rest.length === 0) return 'would lose network access';
+  return `would lose ${up.map((nic) => nic.key).join(', ')} but keep ${rest.map((nic) => nic.key).join(', ')}`;
 }
 
 /** HA states in which a managed guest isn't kept running. */
@@ -175,11 +175,11 @@ function effectWithoutNode(
   replicas: readonly string[],
 ): string {
   const managed = isManaged(guest.haState) && !HA_IDLE.has(guest.haState);
-  const stops = isActive(guest) || managed ? 'stops' : guest.template ? "can't be cloned" : 'not available';
+  const stops = isActive(guest) || managed ? 'would be down' : guest.template ? "couldn't be cloned" : 'would be unavailable';
   if (config === undefined)
     return managed
-      ? `${stops}; its configuration was not read, so it is not known whether HA can start it elsewhere`
-      : `${stops}; its configuration was not read`;
+      ? `${stops}; can't tell whether HA can start it elsewhere (configuration not checked)`
+      : `${stops}; can't tell whether it can start elsewhere (configuration not checked)`;
   const dependencies = diskDependencies(config, facts.storages, facts.inventory);
   const devices = deviceDependencies(config).filter((dependency) => dependency.mapping === undefined);
   const has = (storage: string, node: string): boolean => isOnNode(storage, node, facts.storages, facts.inventory);

@@ -68,7 +68,7 @@ export async function dependentsOf(call: Call, text: string, page: PageRequest):
       all,
       page.after !== undefined,
       unfinished,
-    )}${losesQuorum(facts.data) ? '; without it QUORUM IS LOST' : ''}`,
+    )}${losesQuorum(facts.data) ? '; without it the cluster would LOSE QUORUM' : ''}`,
     rows: paged(rows, unfinished),
     gaps: all,
     notes: impactNotes(facts.data),
@@ -115,7 +115,7 @@ function headlineOf(
   const guests = dependents.filter((d) => d.kind === 'guest');
   const running = runningText(guests.filter((d) => d.status !== 'template'));
   const others = dependents.length - guests.length;
-  const scope = `${counted(read, 'guest configuration')} read`;
+  const scope = `${counted(read, 'guest configuration')} checked`;
   const title = `${target.kind} ${target.id}`;
   const word = `${continued ? 'further ' : ''}${visiblePrefix(gaps)}`;
   if (dependents.length === 0) {

@@ -45,35 +45,40 @@ describe('a storage', () => {
   const nas = facts('storage:nas');
   const stopped = { status: 'stopped' };
   test.each<[string, Partial<Guest>, GuestConfig, string | undefined]>([
-    ['boot disk', {}, vm({ boot: 'order=scsi0', scsi0: 'nas:100/a.raw,size=8G' }), 'stops working: no boot disk'],
-    ['second disk', {}, vm({ boot: 'order=scsi0', scsi0: 'lvm:a', scsi1: 'nas:100/b.raw' }), 'scsi1: I/O errors'],
-    ['root file system', {}, ct({ rootfs: 'nas:subvol' }), 'stops working: no root file system'],
-    ['mount point', {}, ct({ rootfs: 'lvm:a', mp0: 'nas:b,mp=/srv' }), 'mp0: I/O errors'],
-    ['a directory on it', {}, ct({ rootfs: 'lvm:a', mp0: '/mnt/pve/nas/scans,mp=/srv' }), 'mp0: I/O errors'],
+    ['boot disk', {}, vm({ boot: 'order=scsi0', scsi0: 'nas:100/a.raw,size=8G' }), 'would stop working: no boot disk'],
+    ['second disk', {}, vm({ boot: 'order=scsi0', scsi0: 'lvm:a', scsi1: 'nas:100/b.raw' }), 'would get I/O errors on scsi1'],
+    ['root file system', {}, ct({ rootfs: 'nas:subvol' }), 'would stop working: no root file system'],
+    ['mount point', {}, ct({ rootfs: 'lvm:a', mp0: 'nas:b,mp=/srv' }), 'would get I/O errors on mp0'],
+    ['a directory on it', {}, ct({ rootfs: 'lvm:a', mp0: '/mnt/pve/nas/scans,mp=/srv' }), 'would get I/O errors on mp0'],
     ['a directory beside it', {}, ct({ rootfs: 'lvm:a', mp0: '/mnt/pve/nas2/scans,mp=/srv' }), undefined],
-    ['EFI variables', {}, vm({ scsi0: 'lvm:a', efidisk0: 'nas:e' }), 'efidisk0: I/O errors'],
-    ['not running', stopped, vm({ scsi0: 'nas:100/a.raw' }), "can't start"],
+    ['EFI variables', {}, vm({ scsi0: 'lvm:a', efidisk0: 'nas:e' }), 'would get I/O errors on efidisk0'],
+    ['not running', stopped, vm({ scsi0: 'nas:100/a.raw' }), 'would fail to start'],
     [
       'template',
       { ...stopped, template: true },
       vm({ scsi0: 'nas:base-100-disk-0' }),
-      'the template and its linked clones are lost',
+      'the template and its linked clones would be lost',
     ],
     [
       'ISO, running',
       {},
       vm({ scsi0: 'lvm:a', ide2: 'nas:iso/x.iso,media=cdrom' }),
-      "keeps running, but can't be restarted without the image in ide2",
+      "would keep running, but couldn't restart without the image in ide2",
     ],
-    ['ISO, stopped', stopped, vm({ scsi0: 'lvm:a', ide2: 'nas:iso/x.iso,media=cdrom' }), "can't start without the image in ide2"],
+    [
+      'ISO, stopped',
+      stopped,
+      vm({ scsi0: 'lvm:a', ide2: 'nas:iso/x.iso,media=cdrom' }),
+      'would fail to start without the image in ide2',
+    ],
     [
       'snippet',
       {},
       vm({ scsi0: 'lvm:a', hookscript: 'nas:snippets/h.pl' }),
-      "keeps running, but can't be restarted without its hookscript file",
+      "would keep running, but couldn't restart without its hookscript file",
     ],
-    ['saved memory', stopped, vm({ scsi0: 'lvm:a', vmstate: 'nas:s' }), 'loses its hibernation state and boots from scratch'],
-    ['unused volume', {}, vm({ scsi0: 'lvm:a', unused0: 'nas:u' }), 'loses only a volume that is not in use'],
+    ['saved memory', stopped, vm({ scsi0: 'lvm:a', vmstate: 'nas:s' }), 'would lose its hibernation state and boot from scratch'],
+    ['unused volume', {}, vm({ scsi0: 'lvm:a', unused0: 'nas:u' }), 'would only lose an unused volume'],
     ['nothing on it', {}, vm({ scsi0: 'lvm:a', ide2: 'none,media=cdrom' }), undefined],
     ['a storage with a similar name', {}, vm({ scsi0: 'nas2:a' }), undefined],
   ])('%s', (_name, guest, config, expected) => {
@@ -132,85 +137,95 @@ describe('a node', () => {
   const shared = vm({ scsi0: 'nas:a' });
   const local = vm({ scsi0: 'lvm:a' });
   test.each<[string, Partial<Guest>, GuestConfig | undefined, string | undefined]>([
-    ['shared disks', {}, shared, 'stops; you can start it on another node'],
-    ['HA', { haState: 'started' }, shared, 'stops; HA can start it on another node'],
-    ['HA set to ignore it', { haState: 'ignored' }, shared, 'stops; you can start it on another node'],
-    ['local disks', {}, local, 'stops until the node is back (disks only on this node: scsi0 on lvm)'],
+    ['shared disks', {}, shared, 'would be down; you can start it on another node'],
+    ['HA', { haState: 'started' }, shared, 'would be down; HA can start it on another node'],
+    ['HA set to ignore it', { haState: 'ignored' }, shared, 'would be down; you can start it on another node'],
+    ['local disks', {}, local, 'would be down until the node is back (disks only on this node: scsi0 on lvm)'],
     [
       'HA with local disks',
       { haState: 'started' },
       local,
-      "stops; HA can't start it elsewhere (disks only on this node: scsi0 on lvm)",
+      "would be down; HA can't start it elsewhere (disks only on this node: scsi0 on lvm)",
     ],
     [
       'HA with a device',
       { haState: 'started' },
       vm({ scsi0: 'nas:a', hostpci0: '0000:01:00.0' }),
-      "stops; HA can't start it elsewhere (host devices: hostpci0)",
+      "would be down; HA can't start it elsewhere (host devices: hostpci0)",
     ],
     [
       'a mapped device',
       { haState: 'started' },
       vm({ scsi0: 'nas:a', hostpci0: 'mapping=gpu' }),
-      'stops; HA can start it on another node',
+      'would be down; HA can start it on another node',
     ],
     [
       'local disks with a replica',
       { vmid: 101 },
       local,
-      'stops; you can start it on another node from its replica, losing changes since the last sync',
+      'would be down; you can start it on another node from its replica, losing changes since the last sync',
     ],
     [
       'a replication that never succeeded',
       { vmid: 107 },
       local,
-      'stops until the node is back (disks only on this node: scsi0 on lvm)',
+      'would be down until the node is back (disks only on this node: scsi0 on lvm)',
     ],
     [
       'a disk excluded from replication',
       { vmid: 101, haState: 'started' },
       vm({ scsi0: 'lvm:a', scsi1: 'lvm:b,replicate=0' }),
-      "stops; HA can't start it elsewhere (disks not replicated: scsi1 on lvm)",
+      "would be down; HA can't start it elsewhere (disks not replicated: scsi1 on lvm)",
     ],
     [
       'a replica on a node without the storage',
       { vmid: 101 },
       vm({ scsi0: 'only:a' }),
-      'stops until the node is back (disks not replicated: scsi0 on only)',
+      'would be down until the node is back (disks not replicated: scsi0 on only)',
     ],
-    ['pinned by a rule', { vmid: 102, haState: 'started' }, shared, "stops; HA can't start it elsewhere"],
-    ['pinned by a disabled rule', { vmid: 103, haState: 'started' }, shared, 'stops; HA can start it on another node'],
-    ['not running', { status: 'stopped' }, local, 'not available until the node is back (disks only on this node: scsi0 on lvm)'],
-    ['configuration not read', {}, undefined, 'stops; its configuration was not read'],
+    ['pinned by a rule', { vmid: 102, haState: 'started' }, shared, "would be down; HA can't start it elsewhere"],
+    ['pinned by a disabled rule', { vmid: 103, haState: 'started' }, shared, 'would be down; HA can start it on another node'],
+    [
+      'not running',
+      { status: 'stopped' },
+      local,
+      'would be unavailable until the node is back (disks only on this node: scsi0 on lvm)',
+    ],
+    [
+      'configuration not read',
+      {},
+      undefined,
+      "would be down; can't tell whether it can start elsewhere (configuration not checked)",
+    ],
     [
       'configuration not read, HA',
       { haState: 'started' },
       undefined,
-      'stops; its configuration was not read, so it is not known whether HA can start it elsewhere',
+      "would be down; can't tell whether HA can start it elsewhere (configuration not checked)",
     ],
     [
       'storage not visible',
       {},
       vm({ scsi0: 'secret:a' }),
-      "stops; can't tell whether it can start elsewhere (scsi0 on secret: storage hidden or not defined)",
+      "would be down; can't tell whether it can start elsewhere (scsi0 on secret: storage hidden or not defined)",
     ],
     [
       'a directory of the node',
       {},
       ct({ rootfs: 'nas:a', mp0: '/mnt/x,mp=/x' }),
-      'stops until the node is back (disks only on this node: mp0 (/mnt/x))',
+      'would be down until the node is back (disks only on this node: mp0 (/mnt/x))',
     ],
     [
       'a directory marked as shared',
       {},
       ct({ rootfs: 'nas:a', mp0: '/mnt/x,mp=/x,shared=1' }),
-      'stops; you can start it on another node',
+      'would be down; you can start it on another node',
     ],
     [
       'a directory on a shared storage',
       {},
       ct({ rootfs: 'nas:a', mp0: '/mnt/pve/nas/x,mp=/x' }),
-      'stops; you can start it on another node',
+      'would be down; you can start it on another node',
     ],
     ['on another node', { node: 'n2' }, shared, undefined],
   ])('%s', (_name, guest, config, expected) => {
@@ -220,7 +235,7 @@ describe('a node', () => {
   test('a restricted HA group pins a guest, too', () => {
     const groups = parseHaGroups([{ group: 'g', nodes: 'n1:1', restricted: 1 }]);
     const old = facts('node:n1', { ha: { ...ha, rules: undefined, groups, placement: 'groups' } });
-    expect(effect(old, { node: 'n1', haState: 'started' }, shared)).toBe("stops; HA can't start it elsewhere");
+    expect(effect(old, { node: 'n1', haState: 'started' }, shared)).toBe("would be down; HA can't start it elsewhere");
   });
 
   test('lists jobs, rules, replication and resources unique to this node', () => {
@@ -244,14 +259,14 @@ describe('a node', () => {
     });
     expect(all.map((d) => `${d.kind} ${d.id}: ${d.effect}`)).toEqual([
       'HA rule off: no effect: the rule is disabled',
-      "HA rule pinned: its resources can't run anywhere else",
-      'HA rule prefers: loses one of its nodes; n2 remains',
-      'backup job j: does not run',
-      "mapping gpu: guests that use it can't start anywhere",
-      "replication 105-0: replication stops, and the replica on this node can't be used",
+      'HA rule pinned: its resources would have no node to run on',
+      'HA rule prefers: would lose one of its nodes; n2 remains',
+      'backup job j: the job would not run',
+      "mapping gpu: guests that use it couldn't start on any node",
+      'replication 105-0: replication would stop, and the replica would be unavailable',
       'replication 106-0: no effect: the job is disabled',
       'replication 108-0: no effect: the job has never succeeded',
-      'storage only: its contents become unavailable',
+      'storage only: its contents would be unavailable',
       'zone z: its VNets exist only here',
     ]);
   });
@@ -264,9 +279,9 @@ describe('a node', () => {
   });
   test("without quorum, HA can't start guests elsewhere", () => {
     const guest = { node: 'n1', haState: 'started' };
-    expect(effect({ ...n1, quorum: quorum(3) }, guest, shared)).toBe('stops; HA can start it on another node');
+    expect(effect({ ...n1, quorum: quorum(3) }, guest, shared)).toBe('would be down; HA can start it on another node');
     expect(effect({ ...n1, quorum: quorum(2) }, guest, shared)).toBe(
-      'stops; once quorum is restored, HA can start it on another node',
+      'would be down; once quorum is restored, HA can start it on another node',
     );
   });
 
@@ -279,10 +294,10 @@ describe('a node', () => {
 
   test('reports whether the cluster stays quorate', () => {
     expect(impactNotes({ ...n1, quorum: quorum(3) })[0]).toBe(
-      'Without n1 the cluster has 2 of 3 votes (2 needed): it keeps its quorum.',
+      'Without n1 the cluster would have 2 of 3 votes (2 needed): it would keep quorum.',
     );
     expect(impactNotes({ ...n1, quorum: quorum(2) })[0]).toMatch(
-      /^Without n1 the cluster has 1 of 3 votes \(2 needed\): quorum is lost/,
+      /^Without n1 the cluster would have 1 of 3 votes \(2 needed\): it would lose quorum/,
     );
     expect(impactNotes({ ...facts('node:n3'), quorum: quorum(2) })).toEqual([
       'n3 is currently offline, so its guests are already affected.',
@@ -303,7 +318,7 @@ describe('a node', () => {
       const known = { ...n1, quorum: quorum(present), inventory: { ...inventory, guests }, ha: { ...ha, status } };
       return impactNotes(known).join();
     };
-    const fences = 'HA then also fences n2, which stops all guests there.';
+    const fences = 'HA would then also fence n2, stopping all guests there.';
     expect(notes(2, 'started')).toContain(fences);
     expect(notes(2, 'started', 'armed')).toContain(fences);
     expect(notes(2, 'started', 'disarmed')).not.toContain('fences');
@@ -345,12 +360,12 @@ describe('networks', () => {
     return found === undefined ? undefined : [...found.why, found.effect];
   };
   test.each<[string, string, GuestConfig, readonly string[] | undefined]>([
-    ['the only interface', 'bridge:vmbr0', vm({ net0: 'virtio=A,bridge=vmbr0' }), ['net0', 'loses network access']],
+    ['the only interface', 'bridge:vmbr0', vm({ net0: 'virtio=A,bridge=vmbr0' }), ['net0', 'would lose network access']],
     [
       'one of two interfaces',
       'bridge:vmbr0',
       vm({ net0: 'virtio=A,bridge=vmbr0,tag=5', net1: 'virtio=B,bridge=vmbr1' }),
-      ['net0 VLAN 5', 'loses net0, keeps net1'],
+      ['net0 VLAN 5', 'would lose net0 but keep net1'],
     ],
     [
       'a link that is down',
@@ -362,18 +377,28 @@ describe('networks', () => {
       'a VNet that uses the bridge',
       'bridge:vmbr0',
       ct({ net0: 'name=eth0,bridge=office' }),
-      ['net0 via VNet office', 'loses network access'],
+      ['net0 via VNet office', 'would lose network access'],
     ],
     ['a VNet in a tunnel', 'bridge:vmbr0', vm({ net0: 'virtio=A,bridge=far' }), undefined],
-    ['the VNet itself', 'vnet:far', vm({ net0: 'virtio=A,bridge=far' }), ['net0', 'loses network access']],
-    ['a VLAN by its tag', 'vlan:20', vm({ net0: 'virtio=A,bridge=vmbr0,tag=20' }), ['net0 on vmbr0', 'loses network access']],
-    ['a VLAN by its VNet', 'vlan:20', vm({ net0: 'virtio=A,bridge=office' }), ['net0 via VNet office', 'loses network access']],
+    ['the VNet itself', 'vnet:far', vm({ net0: 'virtio=A,bridge=far' }), ['net0', 'would lose network access']],
+    [
+      'a VLAN by its tag',
+      'vlan:20',
+      vm({ net0: 'virtio=A,bridge=vmbr0,tag=20' }),
+      ['net0 on vmbr0', 'would lose network access'],
+    ],
+    [
+      'a VLAN by its VNet',
+      'vlan:20',
+      vm({ net0: 'virtio=A,bridge=office' }),
+      ['net0 via VNet office', 'would lose network access'],
+    ],
     ['a VXLAN with the same number', 'vlan:20', vm({ net0: 'virtio=A,bridge=far' }), undefined],
     [
       'a trunk',
       'vlan:20',
       vm({ net0: 'virtio=A,bridge=vmbr0,trunks=10;15-25' }),
-      ['net0 as a trunk on vmbr0', 'loses network access'],
+      ['net0 as a trunk on vmbr0', 'would lose network access'],
     ],
     ['another bridge', 'bridge:vmbr0', vm({ net0: 'virtio=A,bridge=vmbr01' }), undefined],
   ])('%s', (_name, on, config, expected) => {
@@ -381,7 +406,7 @@ describe('networks', () => {
   });
   test("a stopped guest can't start without its bridge", () => {
     const config = vm({ net0: 'virtio=A,bridge=vmbr0,tag=20' });
-    expect(why('bridge:vmbr0', config, { status: 'stopped' })?.at(-1)).toBe("can't start");
+    expect(why('bridge:vmbr0', config, { status: 'stopped' })?.at(-1)).toBe('would fail to start');
     expect(why('vlan:20', config, { status: 'stopped' })?.at(-1)).toBe('no immediate effect');
   });
   test('lists affected node addresses, zones and VNets', () => {
@@ -390,12 +415,12 @@ describe('networks', () => {
         (d) => `${d.kind} ${d.id}: ${d.why.join()}: ${d.effect}`,
       );
     expect(objects('bridge:vmbr0')).toEqual([
-      'node n1: vmbr0: 10.0.0.1/24,vmbr0.20: 10.2.0.1/24: loses its cluster address',
-      'zone campus: uses this bridge: cuts off VNet "office"',
+      'node n1: vmbr0: 10.0.0.1/24,vmbr0.20: 10.2.0.1/24: would lose its cluster address',
+      'zone campus: uses this bridge: would cut off VNet "office"',
     ]);
     expect(objects('vlan:20')).toEqual([
-      'node n1: vmbr0.20: 10.2.0.1/24: loses this address',
-      'vnet office: uses this VLAN in zone campus: stops carrying traffic',
+      'node n1: vmbr0.20: 10.2.0.1/24: would lose this address',
+      'vnet office: uses this VLAN in zone campus: would stop carrying traffic',
     ]);
     expect(objects('bridge:vmbr9')).toEqual([]);
   });
@@ -410,15 +435,10 @@ describe('networks', () => {
 describe('a mapping', () => {
   const gpu = facts('mapping:gpu', { mappings: parseMappings([{ id: 'gpu', map: ['node=n2', 'node=n1'] }], 'pci') });
   test.each<[string, Partial<Guest>, GuestConfig, string | undefined]>([
-    ['running', {}, vm({ hostpci0: 'mapping=gpu,pcie=1' }), "hostpci0: device lost, so the guest can't be restarted"],
-    ['stopped', { status: 'stopped' }, vm({ usb0: 'mapping=gpu' }), "can't start"],
-    ['a directory', {}, vm({ virtiofs0: 'dirid=gpu,cache=auto' }), "virtiofs0: device lost, so the guest can't be restarted"],
-    [
-      'a directory without its key',
-      {},
-      vm({ virtiofs0: 'gpu,cache=auto' }),
-      "virtiofs0: device lost, so the guest can't be restarted",
-    ],
+    ['running', {}, vm({ hostpci0: 'mapping=gpu,pcie=1' }), 'would lose hostpci0 and fail to restart'],
+    ['stopped', { status: 'stopped' }, vm({ usb0: 'mapping=gpu' }), 'would fail to start'],
+    ['a directory', {}, vm({ virtiofs0: 'dirid=gpu,cache=auto' }), 'would lose virtiofs0 and fail to restart'],
+    ['a directory without its key', {}, vm({ virtiofs0: 'gpu,cache=auto' }), 'would lose virtiofs0 and fail to restart'],
     ['another mapping', {}, vm({ hostpci0: 'mapping=gpu2' }), undefined],
     ['a device by its address', {}, vm({ hostpci0: '0000:01:00.0' }), undefined],
   ])('%s', (_name, guest, config, expected) => {

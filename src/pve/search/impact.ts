@@ -71,7 +71,7 @@ function jobsOf({ jobs, target }: ImpactFacts): Dependent[] {
       ? 'no effect: the job is disabled'
       : target.kind === 'storage'
         ? 'the job would fail'
-        : 'does not run';
+        : 'the job would not run';
     return [{ ...bare, kind: 'backup job', id: job.id, status: job.enabled ? 'enabled' : 'disabled', why: [why], effect }];
   });
 }
@@ -80,9 +80,11 @@ function rulesOf({ ha, target }: ImpactFacts): Dependent[] {
   const hits = (r: HaRule | HaGroup) => r.nodes.some((n) => plainNode(n) === target.id);
   const effectOn = (nodes: readonly string[], strict: boolean): string => {
     if (onlyNode(nodes, target.id))
-      return strict ? "its resources can't run anywhere else" : 'loses its preferred node; its resources can run elsewhere';
+      return strict
+        ? 'its resources would have no node to run on'
+        : 'would lose its preferred node; its resources can run elsewhere';
     const left = nodes.map(plainNode).filter((n) => n !== target.id);
-    return `loses one of its nodes; ${left.join(', ')} ${left.length === 1 ? 'remains' : 'remain'}`;
+    return `would lose one of its nodes; ${left.join(', ')} ${left.length === 1 ? 'remains' : 'remain'}`;
   };
   return [
     ...(ha?.rules ?? []).filter(hits).map((rule): Dependent => {
@@ -92,7 +94,7 @@ function rulesOf({ ha, target }: ImpactFacts): Dependent[] {
         kind: 'HA rule',
         id: rule.rule,
         status,
-        why: [`lists this node for ${rule.resources.join(', ')}`],
+        why: [`assigns ${rule.resources.join(', ')} to this node`],
         effect: status === 'enabled' ? effectOn(rule.nodes, rule.strict === true) : `no effect: the rule is ${status}`,
       };
     }),
@@ -101,7 +103,7 @@ function rulesOf({ ha, target }: ImpactFacts): Dependent[] {
         ...bare,
         kind: 'HA group',
         id: group.group,
-        why: ['lists this node'],
+        why: ['includes this node'],
         effect: effectOn(group.nodes, group.restricted),
       }),
     ),
@@ -113,7 +115,7 @@ function replicationOf({ replication, target }: ImpactFacts): Dependent[] {
     if (job.target !== target.id) return [];
     const now = neverSynced(state)
       ? 'no effect: the job has never succeeded'
-      : "replication stops, and the replica on this node can't be used";
+      : 'replication would stop, and the replica would be unavailable';
     const effect = job.disabled ? 'no effect: the job is disabled' : now;
     const status = job.disabled ? 'disabled' : 'enabled';
     return [
@@ -135,7 +137,7 @@ function onlyOnNode({ storages, mappings, zones, target, inventory }: ImpactFact
         id: s.storage,
         status: s.enabled ? undefined : 'disabled',
         why: ['exists only on this node'],
-        effect: 'its contents become unavailable',
+        effect: 'its contents would be unavailable',
       });
   }
   for (const id of new Set((mappings ?? []).map((m) => m.id))) {
@@ -145,7 +147,7 @@ function onlyOnNode({ storages, mappings, zones, target, inventory }: ImpactFact
         kind: 'mapping',
         id,
         why: ['exists only on this node'],
-        effect: "guests that use it can't start anywhere",
+        effect: "guests that use it couldn't start on any node",
       });
   }
   for (const zone of zones ?? []) {
@@ -171,7 +173,7 @@ function networkObjects(facts: ImpactFacts): Dependent[] {
         effect:
           names.length === 0
             ? 'no effect: no VNets'
-            : `cuts off ${names.length === 1 ? 'VNet' : 'VNets'} ${inSentence(names.map((name) => `"${name}"`))}`,
+            : `would cut off ${names.length === 1 ? 'VNet' : 'VNets'} ${inSentence(names.map((name) => `"${name}"`))}`,
       });
     }
     if (target.kind !== 'vlan' || !isVlanZone(zone)) continue;
@@ -182,7 +184,7 @@ function networkObjects(facts: ImpactFacts): Dependent[] {
           kind: 'vnet',
           id: vnet.id,
           why: [`uses this VLAN in zone ${zone.id}`],
-          effect: 'stops carrying traffic',
+          effect: 'would stop carrying traffic',
         });
     }
   }
@@ -201,7 +203,7 @@ function networkObjects(facts: ImpactFacts): Dependent[] {
       node,
       status: 'online',
       why: addressed.map((i) => `${i.name}: ${i.addresses.join(', ')}`),
-      effect: cluster ? 'loses its cluster address' : 'loses this address',
+      effect: cluster ? 'would lose its cluster address' : 'would lose this address',
     });
   }
   return found;
@@ -240,8 +242,8 @@ function nodeNotes(facts: ImpactFacts): readonly string[] {
   if (status !== 'online') notes.push(`${target.id} is currently ${status}, so its guests are already affected.`);
   else if (quorum !== undefined && votes !== undefined && left !== undefined) {
     const kept = keepsQuorum(quorum, target.id) === true;
-    const end = kept ? 'it keeps its quorum.' : 'quorum is lost, and no guest can be started, not even by HA.';
-    notes.push(`Without ${target.id} the cluster has ${left} of ${votes.expected} votes (${votes.needed} needed): ${end}`);
+    const end = kept ? 'it would keep quorum.' : 'it would lose quorum, and no guest could be started, not even by HA.';
+    notes.push(`Without ${target.id} the cluster would have ${left} of ${votes.expected} votes (${votes.needed} needed): ${end}`);
     if (!kept) notes.push(...fencingNotes(facts));
   }
   return notes;
@@ -250,7 +252,7 @@ function nodeNotes(facts: ImpactFacts): readonly string[] {
 /** Lists the other nodes that HA would fence if the target went down and the cluster lost quorum. */
 function fencingNotes({ target, inventory, ha }: ImpactFacts): readonly string[] {
   const fenced = fencedWith(target.id, inventory, ha?.status, (inventory.readAt - inventory.clockAhead) * 1000);
-  return fenced.length === 0 ? [] : [`HA then also fences ${fenced.join(', ')}, which stops all guests there.`];
+  return fenced.length === 0 ? [] : [`HA would then also fence ${fenced.join(', ')}, stopping all guests there.`];
 }
 
 function storageNotes({ target, inventory, storages }: ImpactFacts): readonly string[] {

@@ -309,7 +309,7 @@ function hostNameHits(vmid: number, hostName: string | undefined, search: Search
 
 function headlineOf(plan: Plan, word: string, count: number, scan: ConfigScan | undefined, asked: LiveScan | undefined): string {
   const read = [
-    scan === undefined ? undefined : `${counted(scan.configs.length, 'guest configuration')} read`,
+    scan === undefined ? undefined : `${counted(scan.configs.length, 'guest configuration')} checked`,
     asked === undefined ? undefined : `${counted(asked.answers.filter((a) => a.asked).length, 'running guest')} queried`,
   ].filter((part) => part !== undefined);
   return `${counted(count, word)} for ${JSON.stringify(plan.text)}${read.length === 0 ? '' : ` (${read.join(', ')})`}`;
@@ -363,6 +363,6 @@ function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: C
   const containers = readable.filter((g) => g.type === 'lxc' && g.status === 'running').length;
   if (agents + containers === 0) return [];
   return [
-    `${call} (also queries ${counted(agents, 'guest agent')} and ${counted(containers, 'container')}; an unresponsive one takes a few seconds)`,
+    `${call} (also queries ${counted(agents, 'guest agent')} and ${counted(containers, 'container')}; may take a few seconds if one doesn't respond)`,
   ];
 }

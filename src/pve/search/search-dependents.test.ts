@@ -27,9 +27,9 @@ describe('search_inventory depends_on', () => {
     expect(new Set(ids)).toEqual(new Set(users.map((g) => `guest ${g.vmid}`)));
     const states = rows.map((r) => r['status']);
     expect(states).toEqual([...states].sort((a, b) => Number(b === 'running') - Number(a === 'running')));
-    expect(lostOf(rows, '101')).toBe('stops working: no boot disk');
-    expect(lostOf(rows, '205')).toBe("can't start");
-    expect(text).toMatch(/^storage tank: 6 guests \(3 running\) depend on it \(23 guest configurations read\)/);
+    expect(lostOf(rows, '101')).toBe('would stop working: no boot disk');
+    expect(lostOf(rows, '205')).toBe('would fail to start');
+    expect(text).toMatch(/^storage tank: 6 guests \(3 running\) depend on it \(23 guest configurations checked\)/);
     // Auditors can't read guest 200, so the answer reports the missing privilege.
     expect(text).toContain('needs VM.Config.Options on /vms/200');
     // tank is on pve1 only, so no other node is queried.
@@ -41,7 +41,7 @@ describe('search_inventory depends_on', () => {
     const { rows, text } = await ask('storage:local');
     expect(rows.find((r) => r['id'] === '111')?.['why']).toBe('ide2: virtio-win-0.1.271.iso mounted');
     expect(lostOf(rows, '101')).toContain('hookscript');
-    expect(lostOf(rows, '103')).toBe('the template and its linked clones are lost');
+    expect(lostOf(rows, '103')).toBe('the template and its linked clones would be lost');
     expect(lostOf(rows, 'backup-lab')).toBe('no effect: the job is disabled');
     expect(text).toContain('Note: Each node has its own "local" storage');
     const nas = await ask('storage:nas-backup');
@@ -52,14 +52,14 @@ describe('search_inventory depends_on', () => {
   test('a node: shows what HA does with its guests, and the effect on rules, replicas and quorum', async () => {
     const { rows, text, requests } = await ask('node:pve2');
     // pve3 is already offline, so the cluster loses quorum if pve2 fails.
-    expect(lostOf(rows, '120')).toBe('stops; once quorum is restored, HA can start it on another node');
-    expect(lostOf(rows, '122')).toMatch(/^stops until the node is back \(disks only on this node: scsi0 on local-lvm/);
-    expect(lostOf(rows, '220')).toBe('stops until the node is back (disks only on this node: rootfs on local-lvm)');
-    expect(lostOf(rows, '101-0')).toBe("replication stops, and the replica on this node can't be used");
-    expect(lostOf(rows, 'vg-fast')).toBe('its contents become unavailable');
+    expect(lostOf(rows, '120')).toBe('would be down; once quorum is restored, HA can start it on another node');
+    expect(lostOf(rows, '122')).toMatch(/^would be down until the node is back \(disks only on this node: scsi0 on local-lvm/);
+    expect(lostOf(rows, '220')).toBe('would be down until the node is back (disks only on this node: rootfs on local-lvm)');
+    expect(lostOf(rows, '101-0')).toBe('replication would stop, and the replica would be unavailable');
+    expect(lostOf(rows, 'vg-fast')).toBe('its contents would be unavailable');
     // pve3 is already offline, so without pve2 only one of three votes is left.
-    expect(text).toContain('Without pve2 the cluster has 1 of 3 votes (2 needed): quorum is lost');
-    expect(text.split('\n')[0]).toMatch(/; without it QUORUM IS LOST$/);
+    expect(text).toContain('Without pve2 the cluster would have 1 of 3 votes (2 needed): it would lose quorum');
+    expect(text.split('\n')[0]).toMatch(/; without it the cluster would LOSE QUORUM$/);
     const mine = [...worldOf(h.demo).guests.values()].filter((g) => g.node === 'pve2').length;
     expect(requests.length).toBeLessThanOrEqual(mine + 20);
   });
@@ -67,7 +67,7 @@ describe('search_inventory depends_on', () => {
   test('an offline node: lists its guests, without a request to the node', async () => {
     const { rows, text, requests } = await ask('node:pve3');
     expect(rows.filter((r) => r['kind'] === 'guest').map((r) => r['id'])).toEqual(['130', '131', '230']);
-    expect(lostOf(rows, '130')).toContain('is not known');
+    expect(lostOf(rows, '130')).toContain("can't tell whether HA can start it elsewhere");
     expect(text).toContain('Note: pve3 is currently offline');
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(requests.filter((r) => r.path.startsWith('/nodes/pve3/'))).toEqual([]);
@@ -77,11 +77,11 @@ describe('search_inventory depends_on', () => {
     const { rows, text } = await ask('bridge:vmbr1');
     // The deletion of net1 is still pending, so the guest still has this interface.
     expect(rows.find((r) => r['id'] === '100')).toMatchObject({ why: 'net1 (link down)', effect: 'no effect: link down' });
-    expect(lostOf(rows, '112')).toBe('loses net1, keeps net0, net2, net3');
-    expect(lostOf(rows, '115')).toBe('loses network access');
+    expect(lostOf(rows, '112')).toBe('would lose net1 but keep net0, net2, net3');
+    expect(lostOf(rows, '115')).toBe('would lose network access');
     expect(text).toContain('vmbr1 is a bridge on pve1');
     const main = await ask('bridge:vmbr0');
-    expect(lostOf(main.rows, 'pve1')).toBe('loses its cluster address');
+    expect(lostOf(main.rows, 'pve1')).toBe('would lose its cluster address');
     expect(lostOf(main.rows, 'campus')).toContain('VNets "office"');
   });
 
@@ -89,18 +89,18 @@ describe('search_inventory depends_on', () => {
     expect((await ask('vlan:20')).ids).toEqual(['guest 100', 'guest 102', 'guest 112', 'guest 116', 'vnet office']);
     expect((await ask('vnet:office')).text).toMatch(/^vnet office: no dependents found/);
     const lab = await ask('vnet:labnet');
-    expect(lab.rows).toMatchObject([{ kind: 'guest', id: '204', why: 'net1', effect: 'loses net1, keeps net0' }]);
+    expect(lab.rows).toMatchObject([{ kind: 'guest', id: '204', why: 'net1', effect: 'would lose net1 but keep net0' }]);
     expect(lab.text).toMatch(/^vnet labnet: 1 guest \(1 running\) depends on it/);
     // A guest on a VNet also depends on the VNet's VLAN and on the bridge of its zone.
     const voice = await ask('vlan:30');
     expect(voice.rows.find((r) => r['id'] === '203')).toMatchObject({
       why: 'net1 via VNet voice',
-      effect: 'loses net1, keeps net0',
+      effect: 'would lose net1 but keep net0',
     });
     const trunk = await ask('bridge:vmbr0');
     expect(trunk.rows.find((r) => r['id'] === '203')).toMatchObject({
       why: 'net0, net1 via VNet voice',
-      effect: 'loses network access',
+      effect: 'would lose network access',
     });
     const gpu = await ask('mapping:gpu-a');
     expect(gpu.ids).toEqual(['guest 101']);

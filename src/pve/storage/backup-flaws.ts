@@ -15,7 +15,7 @@ export function flawOf(backup: Backup): string | undefined {
 }
 
 /**
- * One message per flaw and storage, such as `newest backup unusable: only 161 bytes (nas, 2026-11-29T02:00Z)`. Expects the newest
+ * One message per flaw and storage, such as `newest backup is unusable: only 161 bytes (nas, 2026-11-29T02:00Z)`. Expects the newest
  * backup first.
  */
 export function flawsOf(backups: readonly Backup[]): readonly string[] {
@@ -29,6 +29,9 @@ export function flawsOf(backups: readonly Backup[]): readonly string[] {
   return [...groups].map(([what, group]) => {
     const time = isoTime(group[0]?.time ?? 0)?.slice(0, 16);
     const which = group[0] === backups[0] ? 'newest backup' : counted(group.length, 'older backup');
-    return time === undefined ? `${which} unusable: ${what}` : `${which} unusable: ${what.replace(/\)$/, `, ${time}Z)`)}`;
+    const verb = group[0] === backups[0] || group.length === 1 ? 'is' : 'are';
+    return time === undefined
+      ? `${which} ${verb} unusable: ${what}`
+      : `${which} ${verb} unusable: ${what.replace(/\)$/, `, ${time}Z)`)}`;
   });
 }

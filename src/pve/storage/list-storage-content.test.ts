@@ -22,7 +22,7 @@ describe('list_storage_content', () => {
     ]);
     expect(text).toContain('Problem: storage nas-media (unreachable)');
     expect(text).toContain('Problem: pve3 (node-unreachable)');
-    expect(text).toContain('Note: Nothing on local (pve2).');
+    expect(text).toContain('Note: No matching volumes on local (pve2).');
     const templates = await h.call('list_storage_content', { storage: 'local', content: 'vztmpl' });
     expect(tableOf(templates.text).map((r) => r['node'])).toEqual(['pve2', 'pve1']);
   });
@@ -91,7 +91,7 @@ describe('list_storage_content', () => {
   test('a storage with hidden content is not reported as empty', async () => {
     const { text } = await h.call('list_storage_content', { storage: 'local-lvm', content: 'images' });
     expect(text).toContain('Hidden: ');
-    expect(text).not.toContain('Nothing on');
+    expect(text).not.toContain('No matching volumes');
   });
 
   test('a failed read is not reported as zero backups', async () => {

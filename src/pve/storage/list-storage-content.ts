@@ -154,9 +154,7 @@ function emptyNotes(
   const empty = results
     .filter((r) => r.isWhole && r.volumes.length === 0)
     .map(({ storage: s }) => (s.shared ? s.storage : `${s.storage} (${s.nodes.join()})`));
-  if (empty.length === 0) return [];
-  const rest = empty.length > 8 ? ` and ${empty.length - 8} more` : '';
-  return [`Nothing on ${empty.slice(0, 8).join(', ')}${rest}.`];
+  return empty.length === 0 ? [] : [`No matching volumes on ${inSentence(empty, 'or', 8)}.`];
 }
 
 async function readLocations(call: Call, args: Filters, inventory: Inventory, storages: readonly Storage[]) {
@@ -324,7 +322,7 @@ function requireAvailable(storage: Storage, id: string, where: string): void {
   if (storage.state === 'available') return;
   const text = {
     disabled: `Storage ${id} is disabled in the configuration; its content can't be read.`,
-    inactive: `Storage ${id} is enabled but not reachable from ${where}; its content can't be read now.`,
+    inactive: `Storage ${id} is enabled but not reachable from ${where}; its content can't be read right now.`,
     unknown: `Storage ${id} belongs to an offline node (${where}), or its state is hidden from this token; its content can't be read.`,
   }[storage.state];
   const kind = { disabled: 'not-configured', inactive: 'unreachable', unknown: 'node-unreachable' } as const;
@@ -339,7 +337,7 @@ function describe({ data: volumes, ...gaps }: Reading<readonly Volume[]>): strin
   const partly = word === '' && gaps.problems.length > 0 ? 'Incomplete listing: ' : '';
   const counts = new Map<string, number>();
   for (const v of volumes) counts.set(v.content, (counts.get(v.content) ?? 0) + 1);
-  const kinds = [...counts].map(([kind, n]) => `${n} ${kind}`);
+  const kinds = [...counts].map(([kind, n]) => `${kind}: ${n}`);
   return `${partly}${counted(volumes.length, `${word}volume`)}${kinds.length > 1 ? ` (${kinds.join(', ')})` : ''}`;
 }
 

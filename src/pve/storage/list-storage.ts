@@ -82,7 +82,9 @@ export const listStorage = defineTool({
         ...systems.flatMap((group) =>
           group.length < 2 ? [] : [`These storages share a file system, so their free space is counted once: ${placed(group)}.`],
         ),
-        ...(onRoot.length === 0 ? [] : [`Storage that shares its node's root file system and can fill it: ${placed(onRoot)}.`]),
+        ...(onRoot.length === 0
+          ? []
+          : [`Filling up any of these storages also fills the node's root file system: ${placed(onRoot)}.`]),
         ...(unsure.length === 0
           ? []
           : [`The state of ${counted(names(unsure), 'more storage')} is currently unknown; use state=unknown to list them.`]),

@@ -37,7 +37,7 @@ export async function readFreeSpace(
 }
 
 /** Shown when the only unused space is reserved by the file system or a quota. */
-export const RESERVED = 'the rest is reserved: nothing can be written';
+export const RESERVED = 'the remaining space is reserved, so writes fail';
 
 /** Free bytes by storage, as reported by one node. Source: GET /nodes/{node}/storage. */
 export async function readFreeOn(call: Call, node: string): Promise<ReadonlyMap<string, number>> {

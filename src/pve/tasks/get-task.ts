@@ -164,7 +164,7 @@ const ENDINGS: Readonly<Record<TaskState, string>> = {
 
 function headline(parts: { type: string; id: string; node: string }, status: TaskStatus, total: number | undefined): string {
   const what = `Task ${parts.type}${parts.id === '' ? '' : ` ${parts.id}`} on ${parts.node}`;
-  const detail = status.exitStatus?.replace(/^\d+$/, 'exit status $&').replace(/^(?:OK$|WARNINGS: )/, '') ?? '';
+  const detail = status.exitStatus?.replace(/^\d+$/, 'exit status $&').replace(/^OK$/, '') ?? '';
   return `${what} ${ENDINGS[status.state]}${detail === '' ? '' : ` (${detail})`}${total === undefined ? '' : `; ${counted(total, 'log line')}`}`;
 }
 

@@ -131,7 +131,9 @@ export const listRecentTasks = defineTool({
       notes: [
         ...unmatched(args, reading),
         ...(args.vmid === undefined || !matchesType('vzdump', args.type) ? [] : [JOBS_NAME_NO_GUEST]),
-        ...(unread === 0 ? [] : [`Failure reasons are omitted for ${counted(unread, 'task')}; get_task shows them.`]),
+        ...(unread === 0
+          ? []
+          : [`The cause of failure was not looked up for ${counted(unread, 'task')}; use get_task to see it.`]),
         ...(from === undefined ? ['Each node keeps only its last 1,000 to 2,000 tasks.'] : []),
       ],
     };

@@ -44,7 +44,7 @@ const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = 
   },
   {
     pattern: /guest-fsfreeze|fsfreeze|guest-agent freeze|agent.*(not running|timeout|timed out)|qmp command 'guest-/i,
-    cause: 'The guest agent did not respond in time, which stalls the file system freeze when a running guest is backed up',
+    cause: 'The guest agent did not respond in time; backups of a running guest use it to freeze the file systems',
   },
   {
     pattern: /qmp command '(?!guest-).*timeout/i,
@@ -58,7 +58,7 @@ const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = 
   {
     pattern:
       /storage '[^']*' is not (online|available)|is not online|mount error|mount\.nfs|stale file handle|not mounted|unable to open backup directory/i,
-    cause: 'The storage was not reachable from the node (list_storage shows inactive ones)',
+    cause: 'The storage was not reachable from the node (list_storage shows which storages are inactive)',
   },
   {
     pattern: /permission denied|EACCES|operation not permitted|access denied|401 unauthorized|authentication fail/i,
@@ -117,7 +117,7 @@ export function explainFailure(lines: readonly LogLine[], exitStatus: string | u
 
 function causesOf(text: string): readonly string[] {
   const known = CAUSES.filter(({ pattern }) => pattern.test(text)).map(({ cause }) => cause);
-  if (known.length === 0 && /timed out|timeout/i.test(text)) return ['Something timed out.'];
+  if (known.length === 0 && /timed out|timeout/i.test(text)) return ['An operation timed out'];
   return known.slice(0, 3);
 }
 

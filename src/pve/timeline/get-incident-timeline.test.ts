@@ -45,7 +45,7 @@ describe('get_incident_timeline', () => {
         errors.some((what) => what.startsWith(t.type) && what.includes(t.status ?? '')),
         t.upid,
       ).toBe(true);
-    expect(text).toContain('the HA LRM on pve2 went silent');
+    expect(text).toContain('the HA LRM on pve2 stopped sending heartbeats');
     expect(text).toContain('replication 112-0 to pve2 failed');
     expect(text).toMatch(/authentication failure.*\(2 times in/);
     // Tasks from 2 nodes, metrics for 3, replication status from 2, and one request for each remaining source.

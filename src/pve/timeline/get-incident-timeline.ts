@@ -107,7 +107,7 @@ function headline(events: readonly TimelineEvent[], from: number, to: number, vi
   const begin =
     first === undefined
       ? ''
-      : `; first error ${(isoTime(first.time) ?? '').slice(to - from > DAY_S ? 0 : 11, 16)}Z: ${first.what}`;
+      : `; first error at ${(isoTime(first.time) ?? '').slice(to - from > DAY_S ? 0 : 11, 16)}Z: ${first.what}`;
   return `${counted(events.length, `${visible}event`)} from ${span}: ${counted(count('error'), 'error')}, ${counted(count('warning'), 'warning')}${lacking ? "; some sources couldn't be read" : ''}${begin}`;
 }
 
@@ -118,7 +118,7 @@ function notesOf(data: TimelineSources, vmid: number | undefined): readonly stri
     ...(data.moreTasks ? ['More tasks ran in this period than were read. A shorter period shows them all.'] : []),
     ...(vmid === undefined
       ? [
-          'Only the latest boot of each node or guest, and the latest run of each replication job, can be shown. get_node_log has the journal (needs Sys.Syslog).',
+          'The timeline includes only the latest boot of each node or guest and the latest run of each replication job. For more, read the journal with get_node_log (needs Sys.Syslog).',
         ]
       : [JOBS_NAME_NO_GUEST, 'Omit vmid= to include the cluster log.']),
   ];

@@ -21,7 +21,7 @@ describe('taskEvents', () => {
     );
     expect(events.map((e) => [e.time - NOW, e.grade, e.vmid, e.what])).toEqual([
       [-600, 'error', 100, 'vzdump 100 by root@pam failed after 10 min: no space'],
-      [-900, 'info', 101, 'qmstart 101 by root@pam started, then succeeded after 5 s'],
+      [-900, 'info', 101, 'qmstart 101 by root@pam started (finished OK after 5 s)'],
       [-60, 'info', undefined, 'qmmove by root@pam succeeded after 2 h'],
       [-30, 'info', undefined, 'qmclone by root@pam started and is still running'],
       [-40, 'warning', undefined, 'x by root@pam ended with an unknown result (unexpected status)'],
@@ -89,7 +89,7 @@ test('HA: an unresponsive manager appears at its last heartbeat, and resources i
     },
   ).status;
   expect(haEvents(status, [node('n1', { status: 'offline' })], NOW).map((e) => [e.time - NOW, e.what])).toEqual([
-    [-900, 'the HA LRM on n1 went silent; the node is offline now'],
+    [-900, 'the HA LRM on n1 stopped sending heartbeats; the node is offline now'],
   ]);
   expect(haNow(status)).toEqual(['vm:100 error']);
 });
@@ -113,7 +113,7 @@ describe('metricEvents', () => {
 
   test('a jump is reported once, at its steepest point, with the values before and after', () => {
     const events = metricEvents(series('cpu', [...flat(0.1, 20), ...flat(0.95, 20)]), { node: 'n1' }, SPAN);
-    expect(events.map((e) => [e.time, e.grade, e.what])).toEqual([[NOW - 20 * MIN, 'warning', 'n1: CPU from 11% to 96%']]);
+    expect(events.map((e) => [e.time, e.grade, e.what])).toEqual([[NOW - 20 * MIN, 'warning', 'n1: CPU went from 11% to 96%']]);
   });
 
   test('a short spike or a rise in low traffic is not a jump', () => {
@@ -125,9 +125,9 @@ describe('metricEvents', () => {
   test('memory is shown as a percentage, traffic as a rate', () => {
     expect(
       metricEvents(series('memused', [...flat(20, 20), ...flat(60, 20)], { memtotal: 100 }), { node: 'n1' }, SPAN)[0]?.what,
-    ).toBe('n1: memory from 20% to 60%');
+    ).toBe('n1: memory went from 20% to 60%');
     const traffic = metricEvents(series('netin', [...flat(1e6, 20), ...flat(2e8, 20)]), { node: 'n1', vmid: 100 }, SPAN);
-    expect(traffic[0]).toMatchObject({ vmid: 100, what: 'guest 100: incoming traffic from 976.6 KiB/s to 190.7 MiB/s' });
+    expect(traffic[0]).toMatchObject({ vmid: 100, what: 'guest 100: incoming traffic went from 976.6 KiB/s to 190.7 MiB/s' });
   });
 
   test('reports metrics that are missing for the whole range or at its start', () => {
@@ -140,7 +140,7 @@ describe('metricEvents', () => {
     ]);
     const back = series('cpu', [...flat(0.1, 10), ...Array.from({ length: 15 }, () => undefined), ...flat(0.1, 5)]);
     expect(metricEvents(back, { node: 'n1' }, { from: NOW - 10 * MIN, to: NOW }).map((e) => [e.time - NOW, e.what])).toEqual([
-      [-600, 'no metrics from n1 until 5 min later'],
+      [-600, 'no metrics from n1 for the first 5 min of the period'],
     ]);
     expect(metricEvents(back, { node: 'n1' }, { from: NOW - 2 * MIN, to: NOW }).filter((e) => e.time >= NOW - 2 * MIN)).toEqual(
       [],

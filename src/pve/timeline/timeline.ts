@@ -1,8 +1,9 @@
-import { counted, formatBytes, formatDuration } from '../../answer/units.ts';
+import { counted, formatBytes, formatDuration, shortList } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { type HaStatus, silentFor } from '../ha/read-ha.ts';
 import type { Replication } from '../ha/read-replication.ts';
 import { isFailing } from '../ha/replication-status.ts';
+import { labelOf } from '../inventory/guest-names.ts';
 import type { Guest, Node } from '../inventory/read-inventory.ts';
 import type { ClusterLogEntry } from '../logs/read-node-log.ts';
 import { holesOf } from '../metrics/metrics-digest.ts';
@@ -81,7 +82,7 @@ function describeOutcome(task: Task, atEnd: boolean): string {
   if (task.state === 'unknown') return ` ended with an unknown result (${status ?? 'no status'})`;
   if (task.state === 'running') return ' started and is still running';
   if (task.state === 'closed') return ` closed${after}`;
-  return atEnd ? ` succeeded${after}` : ` started, then succeeded${after}`;
+  return atEnd ? ` succeeded${after}` : ` started (finished OK${after})`;
 }
 
 /** Identical messages that are at most this many seconds apart are merged into one event. */
@@ -158,18 +159,14 @@ export function bootEvents(nodes: readonly Node[], guests: readonly Guest[], rea
   for (const { time, guests: together } of groups) {
     const [first] = together;
     if (first === undefined) continue;
-    const names = together
-      .slice(0, 6)
-      .map((g) => `${g.vmid}${g.name === undefined ? '' : ` ${g.name}`}`)
-      .join(', ');
-    const more = together.length > 6 ? ` and ${together.length - 6} more` : '';
+    const names = shortList(together.map(labelOf), 6);
     events.push({
       time,
       source: 'boot',
       grade: 'info',
       node: first.node,
       vmid: together.length === 1 ? first.vmid : undefined,
-      what: together.length === 1 ? `guest ${names} started` : `${together.length} guests started: ${names}${more}`,
+      what: together.length === 1 ? `guest ${names} started` : `${together.length} guests started: ${names}`,
     });
   }
   return events;
@@ -191,7 +188,7 @@ export function haEvents(status: HaStatus, nodes: readonly Node[], now: number):
         grade: 'error',
         node: m.node,
         vmid: undefined,
-        what: `the ${role} on ${m.node} went silent${down ? '; the node is offline now' : ', although the node is up'}`,
+        what: `the ${role} on ${m.node} stopped sending heartbeats${down ? '; the node is offline now' : ', although the node is up'}`,
       },
     ];
   });
@@ -242,7 +239,7 @@ const MIB = 2 ** 20;
 /** The metrics that are checked for sudden changes ("jumps"), with their thresholds. */
 const WATCHED: readonly Watched[] = [
   { name: 'cpu', words: 'CPU', jump: 0.35 },
-  { name: 'iowait', words: 'waiting for storage', jump: 0.15 },
+  { name: 'iowait', words: 'IO delay', jump: 0.15 },
   { name: 'memused', words: 'memory', of: 'memtotal', jump: 0.15 },
   { name: 'mem', words: 'memory', of: 'maxmem', jump: 0.25 },
   { name: 'swapused', words: 'swap', of: 'swaptotal', jump: 0.2 },
@@ -280,7 +277,7 @@ export function metricEvents(
           ? 'during the whole period'
           : 'after this point'
         : before
-          ? `until ${formatDuration(Math.max(0, h.to - span.from))} later`
+          ? `for the first ${formatDuration(Math.max(0, h.to - span.from))} of the period`
           : `for ${formatDuration(h.to - h.from)}`;
       return {
         ...common,
@@ -296,7 +293,7 @@ export function metricEvents(
         ...common,
         time,
         grade: isSevere ? 'warning' : 'info',
-        what: `${subject}: ${watched.words} from ${formatValue(before, watched)} to ${formatValue(after, watched)}`,
+        what: `${subject}: ${watched.words} went from ${formatValue(before, watched)} to ${formatValue(after, watched)}`,
       };
     }),
   );

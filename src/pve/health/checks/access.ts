@@ -1,7 +1,8 @@
+import { shortList } from '../../../answer/units.ts';
 import { byText } from '../../../api/lenient.ts';
 import type { AclRow } from '../../../api/rights.ts';
 import { type AccessFinding, aclArguments } from '../../access/access-review.ts';
-import { type Check, defineCheck, type Finding, onObject, shortList } from '../check.ts';
+import { type Check, defineCheck, type Finding, onObject } from '../check.ts';
 
 interface AccessCheck {
   readonly id: string;

@@ -1,5 +1,5 @@
 import { shellWord } from '../../../answer/shell-word.ts';
-import { counted, formatDuration } from '../../../answer/units.ts';
+import { counted, formatDuration, shortList } from '../../../answer/units.ts';
 import { backupJudge, backupsByGuest, type GuestCoverage, orphansOf } from '../../backups/coverage.ts';
 import { jobCoverage, jobSelects } from '../../backups/job-coverage.ts';
 import { type BackupJob, selectionText, targetsOf } from '../../backups/read-jobs.ts';
@@ -8,17 +8,7 @@ import { type Guest, isOnline } from '../../inventory/read-inventory.ts';
 import { flawsOf } from '../../storage/backup-flaws.ts';
 import { newestFirst } from '../../storage/read-backups.ts';
 import { describeFailedGuests } from '../../tasks/task-failure.ts';
-import {
-  type Check,
-  type CheckContext,
-  CLUSTER,
-  defineCheck,
-  type Finding,
-  onGuest,
-  onStorage,
-  shortList,
-  type Target,
-} from '../check.ts';
+import { type Check, type CheckContext, CLUSTER, defineCheck, type Finding, onGuest, onStorage, type Target } from '../check.ts';
 import type { FactData } from '../facts.ts';
 
 /** After this many failed runs in a row, the finding is critical. */
@@ -270,7 +260,7 @@ export const backupChecks: readonly Check[] = [
         return {
           on: { ...on, node: last.node, vmids: lost.length === 0 ? on.vmids : lost },
           severity: count < CRITICAL_STREAK ? ('warning' as const) : ('critical' as const),
-          evidence: [`${failureText}, on ${last.node}`, describeFailedGuests(guests, isWhole, known ?? [])]
+          evidence: [`${failureText} on ${last.node}`, describeFailedGuests(guests, isWhole, known ?? [])]
             .filter(Boolean)
             .join('; '),
           // Quoted twice, because ssh hands the command to a second shell.

@@ -1,6 +1,6 @@
-import { counted, shareOf } from '../../../answer/units.ts';
+import { counted, shareOf, shortList } from '../../../answer/units.ts';
 import type { CephCheck } from '../../ceph/read-ceph.ts';
-import { type Check, defineCheck, type Finding, limitCheck, onObject, type Severity, shortList } from '../check.ts';
+import { type Check, defineCheck, type Finding, limitCheck, onObject, type Severity } from '../check.ts';
 import type { CephFacts } from '../read-combined.ts';
 
 const CEPH = onObject('Ceph');

@@ -1,7 +1,7 @@
-import { counted, formatDuration } from '../../../answer/units.ts';
+import { counted, formatDuration, shortList } from '../../../answer/units.ts';
 import { type HaStatus, heartbeatAge } from '../../ha/read-ha.ts';
 import { labelOf } from '../../inventory/guest-names.ts';
-import { type Check, type CheckContext, CLUSTER, defineCheck, onNode, shortList } from '../check.ts';
+import { type Check, type CheckContext, CLUSTER, defineCheck, onNode } from '../check.ts';
 
 /** Quorum, votes and links. */
 export const clusterChecks: readonly Check[] = [
@@ -113,7 +113,7 @@ export const clusterChecks: readonly Check[] = [
       const all = [...new Set(nodes.flatMap((n) => [...n.links.keys()]))].sort((a, b) => a - b);
       return nodes.flatMap((n) => {
         const lacking = all.filter((link) => !n.links.has(link));
-        return lacking.length === 0 ? [] : [{ on: onNode(n.node), evidence: `no link ${lacking.join(', ')}` }];
+        return lacking.length === 0 ? [] : [{ on: onNode(n.node), evidence: `no address for link ${lacking.join(', ')}` }];
       });
     },
   }),

@@ -1,8 +1,8 @@
-import { counted } from '../../../answer/units.ts';
+import { counted, shortList } from '../../../answer/units.ts';
 import { boolOf } from '../../../api/lenient.ts';
 import { portsRelation, protoName } from '../../firewall/match.ts';
 import { type FirewallOptions, type FirewallRule, levelEnabled, policies } from '../../firewall/read-rules.ts';
-import { type Check, CLUSTER, defineCheck, type Finding, onGuest, onNode, onObject, shortList, type Target } from '../check.ts';
+import { type Check, CLUSTER, defineCheck, type Finding, onGuest, onNode, onObject, type Target } from '../check.ts';
 import type { FactData } from '../facts.ts';
 import type { GuestDetail } from '../read-guests.ts';
 

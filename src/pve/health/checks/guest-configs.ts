@@ -1,11 +1,11 @@
-import { formatBytes, formatDuration } from '../../../answer/units.ts';
+import { formatBytes, formatDuration, shortList } from '../../../answer/units.ts';
 import { fullness } from '../../guests/read-agent.ts';
 import { agentEnabled, type GuestConfig } from '../../guests/read-guest-config.ts';
 import { deviceDependencies, isNeeded, isOwnBind, isReplicated } from '../../ha/guest-dependencies.ts';
 import type { Storage } from '../../storage/read-storage.ts';
 import { unusableStorage } from '../../storage/unusable-storage.ts';
 import { taskVmid } from '../../tasks/read-tasks.ts';
-import { type Check, defineCheck, type Finding, limitCheck, onGuest, shortList } from '../check.ts';
+import { type Check, defineCheck, type Finding, limitCheck, onGuest } from '../check.ts';
 import type { FactData } from '../facts.ts';
 import type { GuestDetail } from '../read-guests.ts';
 
@@ -45,7 +45,7 @@ export const guestConfigChecks: readonly Check[] = [
         return old.length === 0
           ? undefined
           : shortList(
-              old.map(({ name, age }) => `${name} ${formatDuration(age)}`),
+              old.map(({ name, age }) => `"${name}" is ${formatDuration(age)} old`),
               2,
             );
       }),
@@ -116,7 +116,7 @@ export const guestConfigChecks: readonly Check[] = [
     needs: ['details', 'ha'],
     judge: ({ details, ha }) =>
       underHa(details, ha, ({ config }) =>
-        /^(?:cputype=)?host\b/.test(config?.values.get('cpu') ?? '') ? `cpu host` : undefined,
+        /^(?:cputype=)?host\b/.test(config?.values.get('cpu') ?? '') ? 'cpu=host' : undefined,
       ),
   }),
   defineCheck({
@@ -161,7 +161,7 @@ export const guestConfigChecks: readonly Check[] = [
         return mounted.length === 0
           ? undefined
           : shortList(
-              mounted.map((d) => `${d.key} ${d.volume}`),
+              mounted.map((d) => `${d.key}: ${d.volume}`),
               2,
             );
       }),
@@ -209,7 +209,9 @@ export const guestConfigChecks: readonly Check[] = [
           (n) => n.bridge !== undefined && unaware.has(n.bridge) && (n.vlan !== undefined || n.trunks !== undefined),
         );
         if (tagged.length === 0) return [];
-        const words = tagged.map((n) => `${n.key} ${n.bridge} ${n.vlan === undefined ? `trunks ${n.trunks}` : `tag ${n.vlan}`}`);
+        const words = tagged.map(
+          (n) => `${n.key} on ${n.bridge} ${n.vlan === undefined ? `trunks ${n.trunks}` : `tag ${n.vlan}`}`,
+        );
         const severity = tagged.some((n) => n.trunks !== undefined) ? ('warning' as const) : ('info' as const);
         return [{ on: onGuest(guest), severity, evidence: shortList(words, 2) }];
       }),
@@ -232,7 +234,7 @@ export const guestConfigChecks: readonly Check[] = [
         const lost = (config?.nics ?? []).filter(
           (n) => n.bridge !== undefined && !existing.has(n.bridge) && !vnets.has(n.bridge),
         );
-        return lost.length === 0 ? undefined : shortList(lost.map((n) => `${n.key} ${n.bridge}`));
+        return lost.length === 0 ? undefined : shortList(lost.map((n) => `${n.key} on ${n.bridge}`));
       });
     },
   }),
@@ -266,7 +268,7 @@ export const guestConfigChecks: readonly Check[] = [
         const lost = (config?.disks ?? []).flatMap((d) => {
           if (d.storage === undefined || d.kind === 'unused') return [];
           const why = unusableStorage(d.storage, guest.node, allStorages, storages);
-          return why === undefined ? [] : [`${d.key}: ${d.storage} ${why}`];
+          return why === undefined ? [] : [`${d.key}: ${d.storage} is ${why}`];
         });
         return lost.length === 0 ? undefined : shortList(lost, 2);
       }),
@@ -344,7 +346,7 @@ export const guestConfigChecks: readonly Check[] = [
     judge: ({ details, volumes }) =>
       each(details, ({ config }, guest) => {
         const lost = (config?.disks ?? []).filter((d) => isNeeded(d) && volumes.has(d.volume, guest) === false);
-        return lost.length === 0 ? undefined : shortList(lost.map((d) => `${d.key} ${d.volume}`));
+        return lost.length === 0 ? undefined : shortList(lost.map((d) => `${d.key}: ${d.volume}`));
       }),
   }),
 ];

@@ -1,8 +1,8 @@
-import { counted } from '../../../answer/units.ts';
+import { counted, shortList } from '../../../answer/units.ts';
 import { HALTED } from '../../inventory/guest-state.ts';
 import type { Guest } from '../../inventory/read-inventory.ts';
 import { hasLeftOverLock } from '../../tasks/left-over-lock.ts';
-import { bytesUsed, type Check, defineCheck, limitCheck, onGuest, shortList } from '../check.ts';
+import { bytesUsed, type Check, defineCheck, limitCheck, onGuest } from '../check.ts';
 
 /** Guest checks that don't need the guest's configuration. */
 export const guestChecks: readonly Check[] = [

@@ -1,19 +1,9 @@
-import { formatDuration } from '../../../answer/units.ts';
+import { formatDuration, shortList } from '../../../answer/units.ts';
 import { type HaGroup, type HaManager, type HaRule, type HaStatus, silentFor } from '../../ha/read-ha.ts';
 import { ruleStatus } from '../../ha/rule-status.ts';
 import { isManaged } from '../../inventory/guest-state.ts';
 import { isOnline } from '../../inventory/read-inventory.ts';
-import {
-  type Check,
-  type CheckContext,
-  CLUSTER,
-  defineCheck,
-  type Finding,
-  onNode,
-  onObject,
-  shortList,
-  type Target,
-} from '../check.ts';
+import { type Check, type CheckContext, CLUSTER, defineCheck, type Finding, onNode, onObject, type Target } from '../check.ts';
 
 export const haChecks: readonly Check[] = [
   defineCheck({
@@ -199,13 +189,18 @@ function unsatisfiable(rule: HaRule, known: ReadonlySet<string>, online: readonl
   const on = onObject(`rule ${rule.rule}`);
   const managed = rule.resources.filter((sid) => known.has(sid));
   if (rule.affinity === 'apart' && managed.length > online.length)
-    return [{ on, evidence: `${managed.length} resources to keep apart, ${online.length} nodes online` }];
+    return [
+      {
+        on,
+        evidence: `${managed.length} resources need separate nodes, but only ${online.length} ${online.length === 1 ? 'is' : 'are'} online`,
+      },
+    ];
   const nodes = rule.nodes.map(withoutPriority);
   if (rule.strict === true && managed.length > 0 && nodes.length > 0 && !nodes.some((n) => online.includes(n)))
     return [
       {
         on,
-        evidence: `${shortList(managed)} only on ${shortList(nodes)}, which ${nodes.length === 1 ? 'is' : 'are'} not online`,
+        evidence: `${shortList(managed)} restricted to ${shortList(nodes)}, which ${nodes.length === 1 ? 'is' : 'are'} not online`,
       },
     ];
   return [];
@@ -218,7 +213,7 @@ function strandedGroup(group: HaGroup, status: HaStatus, online: readonly string
   return [
     {
       on: onObject(`group ${group.group}`),
-      evidence: `${shortList(members)} only on ${shortList(nodes)}, not online`,
+      evidence: `${shortList(members)} restricted to ${shortList(nodes)}, not online`,
       command: 'ha-manager groupconfig',
     },
   ];

@@ -1,7 +1,7 @@
-import { counted } from '../../../answer/units.ts';
+import { counted, shortList } from '../../../answer/units.ts';
 import { isOnline } from '../../inventory/read-inventory.ts';
 import type { SdnObject } from '../../sdn/read-sdn.ts';
-import { type Check, defineCheck, type Finding, onNode, onObject, onPart, shortList } from '../check.ts';
+import { type Check, defineCheck, type Finding, onNode, onObject, onPart } from '../check.ts';
 
 /** Node network and SDN checks. */
 export const networkChecks: readonly Check[] = [

@@ -1,4 +1,4 @@
-import { formatBytes, formatDuration, shareOf } from '../../../answer/units.ts';
+import { formatBytes, formatDuration, shareOf, shortList } from '../../../answer/units.ts';
 import { isActive } from '../../inventory/guest-state.ts';
 import { serviceVerdict } from '../../nodes/read-node-status.ts';
 import { isOnRoot } from '../../storage/file-systems.ts';
@@ -12,7 +12,6 @@ import {
   onNode,
   onObject,
   type Severity,
-  shortList,
 } from '../check.ts';
 
 /** Services that a node needs to work as a cluster member. */
@@ -171,7 +170,7 @@ export const nodeChecks: readonly Check[] = [
           : [
               {
                 on: onNode(node),
-                evidence: stopped.map((s) => `${s.service} ${s.state}`).join(', '),
+                evidence: stopped.map((s) => `${s.service}: ${s.state}`).join(', '),
                 command: `ssh ${node} systemctl status ${stopped.map((s) => s.service).join(' ')}`,
               },
             ];
@@ -189,7 +188,7 @@ export const nodeChecks: readonly Check[] = [
       [...services].flatMap(([node, list]) => {
         const known = list.filter((s) => TIME_SERVICES.has(s.service));
         if (known.length === 0 || known.some((s) => serviceVerdict(s) === 'running')) return [];
-        const installed = known.filter((s) => serviceVerdict(s) !== 'absent').map((s) => `${s.service} ${s.state}`);
+        const installed = known.filter((s) => serviceVerdict(s) !== 'absent').map((s) => `${s.service}: ${s.state}`);
         return [{ on: onNode(node), evidence: installed.length === 0 ? 'none installed' : installed.join(', ') }];
       }),
   }),

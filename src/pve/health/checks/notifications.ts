@@ -1,5 +1,5 @@
-import { counted } from '../../../answer/units.ts';
-import { type Check, CLUSTER, defineCheck, onObject, shortList, type Target } from '../check.ts';
+import { counted, shortList } from '../../../answer/units.ts';
+import { type Check, CLUSTER, defineCheck, onObject, type Target } from '../check.ts';
 
 /** Health checks for notification targets, matchers and metric servers. */
 export const notificationChecks: readonly Check[] = [

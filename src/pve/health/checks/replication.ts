@@ -54,7 +54,7 @@ export const replicationChecks: readonly Check[] = [
     judge: ({ replication }, by) =>
       replication.jobs.flatMap((r) =>
         statusOf(r, replication, by) === 'never ran'
-          ? [{ on: onJob(r), evidence: `to ${r.job.target ?? 'another node'}, ${r.job.schedule}` }]
+          ? [{ on: onJob(r), evidence: `target ${r.job.target ?? 'unknown'}, schedule ${r.job.schedule}` }]
           : [],
       ),
   }),

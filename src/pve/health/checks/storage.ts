@@ -1,10 +1,10 @@
-import { formatBytes, formatDuration, shareOf } from '../../../answer/units.ts';
+import { formatBytes, formatDuration, shareOf, shortList } from '../../../answer/units.ts';
 import { isOnline } from '../../inventory/read-inventory.ts';
 import type { SpaceOutlook } from '../../metrics/read-space-outlooks.ts';
 import { isOnRoot } from '../../storage/file-systems.ts';
 import { RESERVED } from '../../storage/read-space.ts';
 import type { Storage } from '../../storage/read-storage.ts';
-import { bytesUsed, type Check, defineCheck, type Finding, limitCheck, onPart, onStorage, shortList } from '../check.ts';
+import { bytesUsed, type Check, defineCheck, type Finding, limitCheck, onPart, onStorage } from '../check.ts';
 
 export const storageChecks: readonly Check[] = [
   defineCheck({

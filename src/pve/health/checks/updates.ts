@@ -1,6 +1,6 @@
-import { counted } from '../../../answer/units.ts';
+import { counted, shortList } from '../../../answer/units.ts';
 import { coreUpdates, isDebianFix, type Repository } from '../../maintenance/read-updates.ts';
-import { type Check, defineCheck, onNode, shortList } from '../check.ts';
+import { type Check, defineCheck, onNode } from '../check.ts';
 
 /** Updates, subscriptions and package sources. */
 export const updateChecks: readonly Check[] = [

@@ -1,6 +1,7 @@
+import { shortList } from '../../../answer/units.ts';
 import { type Drift, findDrift } from '../../maintenance/read-updates.ts';
 import { kernelPending } from '../../nodes/read-node-versions.ts';
-import { type Check, CLUSTER, defineCheck, onNode, onObject, shortList } from '../check.ts';
+import { type Check, CLUSTER, defineCheck, onNode, onObject } from '../check.ts';
 
 /** End-of-support date of each major release, in seconds since the epoch. */
 const END_OF_SUPPORT: Readonly<Record<number, number>> = {
