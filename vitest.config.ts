@@ -35,7 +35,7 @@ export default defineConfig({
     testTimeout: 30_000,
     hookTimeout: 30_000,
     pool: 'forks',
-    // One more than the core count of the smallest machine we test on, because some tests spend their time waiting for timeouts.
+    // Use three workers even on a two-core machine, because some tests mostly wait for timeouts.
     maxWorkers: 3,
   },
 });

@@ -25,12 +25,12 @@ const [vmid, node] = [100, 'pve1'];
 type Rounds = readonly (readonly string[])[];
 
 const ALL = '/cluster/resources';
-/** The server requests these paths so that the list tools can report what is hidden from the token. */
+/** The endpoints that list tools read to find out what is hidden from the token. */
 const RIGHTS = ['/access/permissions', '/access/acl'];
 const GUEST = `/nodes/${node}/qemu/${vmid}`;
 /**
- * The tool calls to time, each with the minimum API requests it needs as a baseline. The requests in each inner list are sent in
- * parallel.
+ * The tool calls to time. Each call's baseline is the smallest set of API requests that it needs. The requests in each inner list
+ * are sent in parallel.
  */
 const QUESTIONS: readonly (readonly [tool: string, args: Record<string, unknown>, floor: Rounds | undefined])[] = [
   ['list_nodes', {}, [[ALL, ...RIGHTS]]],

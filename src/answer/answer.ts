@@ -4,13 +4,13 @@ import type { OutputSpec, SectionsOf, SortKey } from './spec.ts';
 
 /** A tool's result, before it is rendered as text or structured data. */
 export interface Answer<O extends OutputSpec = OutputSpec> {
-  /** A one-line summary with counts; the renderer adds "N of M shown" if it omits rows. No full stop needed. */
+  /** A one-line summary, without a full stop. The renderer appends "N of M shown" if it omits rows. */
   readonly headline: string;
   /** The answer's sections, in the order that the tool declares them. Sections that weren't requested are absent. */
   readonly sections: SectionsOf<O>;
   /** Records what data is missing and why, across all of the tool's API reads. */
   readonly gaps: Gaps;
-  /** Cluster failures, shown before the headline. By default, they are derived from the problems in `gaps`. */
+  /** Cluster outages to mention before the headline. By default, they are derived from `gaps.problems`. */
   readonly broken?: readonly Broken[] | undefined;
   /** One-sentence notes that help the reader interpret the data. */
   readonly notes?: readonly string[] | undefined;

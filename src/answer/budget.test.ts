@@ -33,7 +33,7 @@ describe('fitted', () => {
     more: () => 5,
     ...other,
   });
-  /** Builds dummy text whose length equals that of the visible parts plus the surrounding `frame`. */
+  /** Builds dummy text as long as the rendered answer would be. `frame` is the length of the fixed text around the parts. */
   const compose = (parts: readonly Part[], frame: (shown: readonly number[]) => number) => (shown: readonly number[]) => {
     const sizes = parts.map((each, index) => {
       const count = shown[index] ?? 0;

@@ -6,12 +6,12 @@ export interface Part {
   readonly weight: number;
   /** Size of the fixed text around the rows or lines, such as a title or brackets. */
   readonly around: number;
-  /** Size of each row, line or entry, up to the last one that could possibly fit. */
+  /** The length of each row, line or entry. The list can stop at the last item that could possibly fit. */
   readonly sizes: readonly number[];
   readonly units: number;
   /** Minimum number of rows, lines or entries to show. */
   readonly least: number;
-  /** Size of the truncation notice when only `shown` rows, lines or entries are included; largest when `shown` is 0. */
+  /** Returns the length of the truncation notice if only `shown` items are included. The notice is longest when `shown` is 0. */
   more(shown: number): number;
 }
 
@@ -33,7 +33,7 @@ export function buildUpTo<T, U>(
   return units;
 }
 
-/** A safety limit. Two or three attempts are enough unless the required text alone is too long. */
+/** Maximum number of attempts to fit an answer within its limit. Two or three are normally enough. */
 const MAX_ATTEMPTS = 12;
 
 /**

@@ -8,7 +8,7 @@ export function shorten(text: string, max: number): string {
   return `${last >= 0xd800 && last <= 0xdbff ? kept.slice(0, -1) : kept}…`;
 }
 
-/** A fraction of `maxChars`, clamped between `least` and `most`. */
+/** Returns a fraction of `maxChars`, clamped between `least` and `most`. */
 export function portion(maxChars: number, share: number, least: number, most: number): number {
   return Math.min(Math.max(Math.floor(maxChars * share), least), most);
 }

@@ -50,8 +50,8 @@ function readSome(all: readonly Row[], after: SortKey | undefined, most: number,
       ...(last === undefined || rest.length <= most ? {} : { unfinished: { after: keyOf(last), why: 'time' } }),
     };
   }
-  // Simulate running out of time between two nodes. The resume key is just the next node's name, so it sorts before all of that
-  // node's rows.
+  // Simulate running out of time after reading one node and before starting the next. The resume key is just the next node's name,
+  // which sorts before all of that node's rows.
   const nodes = [...new Set(rest.map((row) => row.node))];
   const rows = rest.filter((row) => nodes.indexOf(row.node) < most);
   const next = nodes[most];

@@ -13,13 +13,13 @@ export interface ClusterAnswer {
   readonly answer: Answer | ApiError;
 }
 
-/** Where a page begins, and its maximum number of rows. `after` is a merged key: a row's sort key followed by its cluster. */
+/** The start and size of a page. `after` is the sort key of the last row shown, with its cluster appended. */
 export interface PageWindow {
   readonly after?: SortKey | undefined;
   readonly limit?: number | undefined;
 }
 
-/** Default row limit per cluster. No answer has room for this many rows. */
+/** Default row limit per cluster. It is higher than the number of rows that could fit in an answer. */
 const MAX_ROWS = 500;
 
 type Row = Readonly<Record<string, Cell>>;
@@ -150,10 +150,7 @@ function ownRow(cluster: string, row: Row): Row {
   return { cluster, ...Object.fromEntries(Object.entries(row).map(([key, value]) => [ownColumn(key), value])) };
 }
 
-/**
- * Returns the part of a merged sort key that identifies the cluster. The `@` prefix distinguishes it from the parts supplied by the
- * tool.
- */
+/** Returns the sort key element for a cluster. The `@` prefix distinguishes it from the key's other elements. */
 function clusterPart(cluster: string): string {
   return `@${cluster}`;
 }
@@ -186,15 +183,12 @@ function mergeUnfinished(own: readonly ClusterData<Paged<Row>>[]): Paged<Row> {
   return {
     rows: [...keys.keys()],
     key: (row) => keys.get(row) ?? [],
-    // End the page at the earliest key where any cluster's reader stopped. Going further would skip that cluster's unread rows.
+    // If a cluster was only partly read, end the page where its rows end. Otherwise the next page would skip its remaining rows.
     ...(first === undefined ? {} : { unfinished: first }),
   };
 }
 
-/**
- * Returns where reading stopped for a cluster, as a sort key in the merged table: either the last row's key, or a key that falls
- * between two rows.
- */
+/** If a cluster was only partly read, returns the position where reading stopped, as a sort key for the merged table. */
 function endOf(cluster: string, { rows, key, unfinished }: Paged<Row>): { after: SortKey; why: string } | undefined {
   if (unfinished === undefined) return undefined;
   const end = foldKey(unfinished.after);
@@ -203,8 +197,8 @@ function endOf(cluster: string, { rows, key, unfinished }: Paged<Row>): { after:
 }
 
 /**
- * Converts a merged key to the key after which this cluster's reader resumes; undefined means from the start. The reader never
- * misses a row. It may reread a few, which is harmless because the renderer skips rows that were already shown.
+ * Converts a position in the merged table to the position at which to resume reading one cluster, or undefined to start from the
+ * beginning. Some rows may be read twice, which is harmless because the renderer skips rows that were already shown.
  */
 export function resumeAt(after: SortKey | undefined, cluster: string): SortKey | undefined {
   if (after === undefined) return undefined;
@@ -217,8 +211,8 @@ export function resumeAt(after: SortKey | undefined, cluster: string): SortKey |
   const own = after.slice(0, at);
   const order = byText(clusterPart(cluster), part);
   if (order === 0) return orNone([...own, ...after.slice(at + 1)]);
-  // Rows with equal keys are ordered by cluster. If this cluster sorts after the one in the cursor, its rows with this key are
-  // still to be shown, so resume just before the key.
+  // Ties are broken by cluster. If this cluster comes after the cursor's cluster, it may still have unshown rows with the same key,
+  // so resume just before that key.
   return orNone(order < 0 ? own : justBefore(own));
 }
 
@@ -227,8 +221,8 @@ function orNone(key: SortKey): SortKey | undefined {
 }
 
 /**
- * Returns a key that sorts just before `key`. A much earlier key would also give the right page, but a reader that takes a fixed
- * number of rows could then keep rereading the same rows.
+ * Returns a key that sorts immediately before `key`. It has to be close: a tool that reads a fixed number of rows per page could
+ * otherwise keep rereading the same rows.
  */
 function justBefore(key: SortKey): SortKey {
   const rest = key.slice(0, -1);
@@ -237,7 +231,7 @@ function justBefore(key: SortKey): SortKey {
     const before = last - Math.max(Number.MIN_VALUE, Math.abs(last) * Number.EPSILON);
     return Number.isFinite(before) ? [...rest, before] : rest;
   }
-  // `foldKey` keeps only a prefix of a long string, so truncate to fit within that prefix and preserve the sort order.
+  // Truncate the string so that `foldKey` won't replace its end with a hash, which would change the sort order.
   const start = (last ?? '').slice(0, /^[\x20-\x7e]*$/.test(last ?? '') ? 40 : 14);
   const code = start.charCodeAt(start.length - 1);
   return start === '' || code === 0 ? rest : [...rest, `${start.slice(0, -1)}${String.fromCharCode(code - 1)}\uffff`];

@@ -18,7 +18,7 @@ export interface Page<R> {
   readonly before: number;
   /** Total number of known rows. */
   readonly of: number;
-  /** Set if the rows after the key `after` were not read. */
+  /** Set if reading stopped early. `after` is the sort key at which it stopped. */
   readonly unfinished?: { readonly after: SortKey; readonly why: string } | undefined;
 }
 
@@ -58,7 +58,7 @@ export function pageOf<R>(
   const { after } = options;
   if (paged.ordered === true && paged.unfinished === undefined) return pageOfOrdered(paged, options);
   const end = paged.unfinished === undefined ? undefined : foldKey(paged.unfinished.after);
-  // Defer rows that sort after the point where the reader stopped. Showing them now would move the cursor past unread rows.
+  // If reading stopped early, save any rows beyond that point for the next page. Otherwise the cursor would skip the unread rows.
   const all = numbered(sorted(paged.rows, (row) => paged.key(row))).filter(
     ({ key }) => end === undefined || compareFolded(key, end) <= 0,
   );
@@ -84,8 +84,8 @@ function pageOfOrdered<R>(
   const most = Math.max(1, limit ?? rows.length);
   const keyOf = (row: R): SortKey => foldKey(paged.key(row));
   const first = after === undefined ? 0 : firstWhere(rows, (row) => compareFolded(keyOf(row), after) > 0);
-  // Rows with equal keys are told apart by a sequence number. The cursor may point into such a group, so start at its first row to
-  // get the same numbers on every page.
+  // Rows with equal keys are numbered to make them unique. Start at the first of these rows, so that they get the same numbers on
+  // every page.
   const last = rows[first - 1];
   const from = last === undefined ? first : firstWhere(rows, (row) => compareFolded(keyOf(row), keyOf(last)) >= 0);
   const looked = numbered(rows.slice(from, first + most).map((row) => ({ row, key: keyOf(row) })));
@@ -123,7 +123,7 @@ export interface Progress {
   readonly reached: number;
   /** Position of this page's first row, counting from 1. Absent on the first page. */
   readonly from?: number | undefined;
-  /** True if the reader stopped early, so that `of` counts only the rows read so far. */
+  /** True if reading stopped early, in which case the total (`of`) counts only the rows read so far. */
   readonly soFar: boolean;
   /** Sort key that the next page starts after; absent on the last page. */
   readonly after?: SortKey | undefined;

@@ -89,7 +89,7 @@ function jsonSize(value: unknown): number {
   return JSON.stringify(value).length;
 }
 
-/** One top-level property of the answer. `value` returns the first `shown` units, such as rows or lines. */
+/** One top-level property of the answer. `value(shown)` returns its content, truncated to `shown` rows or lines. */
 interface Block extends Part {
   readonly key: string;
   value(shown: number): unknown;
@@ -103,8 +103,8 @@ function block(
   value: (shown: number) => unknown,
   { units = sizes.length, least = 0 }: { readonly units?: number; readonly least?: number } = {},
 ): Block {
-  // `around` is the length of the JSON around the items (`"key":[],`). `more` is the space reserved for the block's entry in the
-  // answer's `shown` field, in case the block is truncated.
+  // `around` is the length of the key and brackets (`"key":[],`). `more` is the space to reserve in the answer's `shown` field in
+  // case the block is truncated.
   return { key, weight, around: key.length + 6, sizes, units, least, more: () => key.length + 30, value };
 }
 
@@ -149,7 +149,7 @@ function sectionBlock(section: Section, total: number, rowMax: number): Block {
         .trimEnd()
         .split('\n')
         .map((line) => shorten(line, rowMax));
-      // `jsonSize` includes two quotes per line, which accounts for the two characters of the escaped `\n` between lines.
+      // `jsonSize` counts two quotes per line. Lines are actually joined with an escaped `\n`, which happens to be the same length.
       return block(key, 3, lines.map(jsonSize), (count) => lines.slice(0, count).join('\n'));
     }
   }

@@ -48,7 +48,7 @@ function limitsOf(options: RenderOptions): Limits {
   };
 }
 
-/** A part of the text that can be shortened. `lines` renders it with only its first `shown` rows or lines. */
+/** A section of text that can be truncated. `lines(n)` renders it with only its first n rows or lines. */
 interface Block extends Part {
   lines(shown: number): readonly string[];
 }
@@ -64,7 +64,7 @@ interface ListParts {
   readonly least?: number;
   /** Returns the truncation notice that follows the first `shown` lines. */
   readonly more?: (shown: number) => string;
-  /** Adds any surrounding text to the lines. `wrapping` is the number of characters added. */
+  /** Wraps the lines in a header and footer, whose combined length is `wrapping`. */
   readonly wrap?: (lines: readonly string[]) => readonly string[];
   readonly wrapping?: number;
 }
@@ -211,10 +211,7 @@ function cursorLine(
   return [`Next: ${rest} with cursor="${cursorFor(progress.after, progress.reached)}"`];
 }
 
-/**
- * Fallback for when even the required text exceeds the budget. Truncates `body` to make room for `end` (the cursor line), or drops
- * `end` if that would leave too little of `body`.
- */
+/** Truncates the text as a last resort. Keeps the cursor line (`end`), unless that would leave too little room for `body`. */
 function clamp(body: readonly string[], end: readonly string[], maxChars: number): string {
   const last = end.join('\n');
   const text = body.join('\n');

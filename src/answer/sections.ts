@@ -62,7 +62,7 @@ function isPaged(value: unknown): value is Paged<Row> {
 /** Returns the requested columns, in the order requested. */
 function pickColumns(columns: Columns, fields: readonly string[]): NamedColumn[] {
   return [...new Set(fields)].map((field) => {
-    // Own keys only: `constructor` isn't a column.
+    // Ignore inherited properties, so that `constructor` isn't mistaken for a column.
     const column = Object.hasOwn(columns, field) ? columns[field] : undefined;
     if (column !== undefined) return [field, column];
     throw new ApiError('bad-argument', `fields: unknown field ${JSON.stringify(field.slice(0, 60))}`, {
@@ -94,7 +94,7 @@ function tableSection(name: string, columns: Columns, data: unknown, options: Se
  * @throws ApiError `bad-argument` if a field is not in the paged table, or if fields are given but there is no paged table
  */
 export function resolveSections<O extends OutputSpec>(output: O, answer: Answer<O>, options: SectionOptions): Section[] {
-  // It is safe to drop the section types, which were checked where the answer was built. The code below relies only on `spec.form`.
+  // The cast is safe: the sections were type-checked when the answer was built, and only `spec.form` is used below.
   const given: ReadonlyMap<string, unknown> = new Map<string, unknown>(Object.entries(answer.sections));
   const sections: Section[] = [];
   let paged = false;

@@ -41,7 +41,7 @@ interface ValueOfKind {
 export type Cell = string | number | boolean | readonly string[] | null | undefined;
 
 export type Columns = Readonly<Record<string, Column>>;
-/** A row may have more properties than there are columns, so a tool can use the objects returned by its read functions as rows. */
+/** A table row. Extra properties are ignored, so tools can use their own data objects as rows. */
 export type RowOf<C extends Columns> = { readonly [K in keyof C]?: ValueOfKind[C[K]['kind']] | null | undefined };
 
 const column =
@@ -111,11 +111,11 @@ export interface Paged<R> {
   readonly rows: readonly R[];
   /** Declared as a method, so that TypeScript also accepts tables with a narrower row type. */
   key(row: R): SortKey;
-  /** Set if the reader ran out of time. Rows after this key have not been read yet. */
+  /** Set if time ran out before all rows were read. Holds the sort key at which reading stopped. */
   readonly unfinished?: { readonly after: SortKey; readonly why: string } | undefined;
   /**
-   * The rows are already in order (see `inOrder`), so that thousands of them need not be sorted for each page. All keys have the
-   * same number of parts.
+   * True if the rows are already sorted (see `inOrder`), which avoids re-sorting them for every page. All sort keys must have the
+   * same length.
    */
   readonly ordered?: boolean | undefined;
   /** If `rows` is only a slice of the full list, the number of rows before and after that slice. */

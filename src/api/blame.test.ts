@@ -11,10 +11,7 @@ const answered = (status: number, reason = '', states: Omit<Outcome, 'received'>
   ...states,
 });
 
-/**
- * Each row gives a request's outcome, then what should be considered at fault if the request was direct, and if it was relayed to
- * another node.
- */
+/** Each row lists a request's outcome and the expected cause, first for a direct request and then for a relayed one. */
 test.each<[string, Outcome, own: string, relayed: string]>([
   ['no connection', failed('connect'), 'entry', 'entry'],
   ['a certificate that is not trusted', failed('tls'), 'entry', 'entry'],

@@ -14,7 +14,7 @@ export interface Outcome {
 }
 
 /**
- * Who is to blame for the outcome of a request.
+ * The component that caused a request to fail.
  * - `entry`: the entry node; another one may work
  * - `node`: the node to which the request was relayed
  * - `part`: the request's target, such as a storage; the node itself is fine
@@ -22,7 +22,7 @@ export interface Outcome {
  */
 export type Blame = 'entry' | 'node' | 'part' | 'nobody';
 
-/** The API's error while a node's cluster file system is down, which leaves it unable to look up tokens or guests. */
+/** Matches the error that a node returns when its cluster file system is down and it can't look up tokens or guests. */
 const NO_FILE_SYSTEM = /ipcc_send_rec/;
 
 /**

@@ -9,13 +9,11 @@ import { ApiError } from './errors.ts';
  */
 export const SILENCE_MS = 8_000;
 
-/** What a request depends on besides the entry node, from general to specific. */
+/** The components that must be working for a request to succeed, apart from the node that we connect to. */
 export interface Dependencies {
   /** Undefined if the entry node handles the request itself. */
   readonly node: string | undefined;
-  /**
-   * A key shared by all of a node's storages, or by all of its disks. They fail together because they block on the same resource.
-   */
+  /** Groups all of a node's storages (or all of its disks), because they tend to hang together. */
   readonly group: string | undefined;
   /** The request's target: a storage, a guest or its agent, Ceph, or an endpoint. It can hang even if its node is healthy. */
   readonly part: string;
@@ -29,14 +27,11 @@ export interface Breaker {
    * @returns name of the unresponsive dependency that this request probes, if any
    */
   check(on: Dependencies): string | undefined;
-  /** Marks one of the request's dependencies as unresponsive. If `silent` is `entry`, all entry nodes are marked. */
+  /** Marks one of the request's dependencies as unresponsive. Passing `entry` marks all of the configured nodes. */
   trip(on: Dependencies, silent: Exclude<Blame, 'nobody'>): void;
   /** Records that all of the request's dependencies responded. */
   reset(on: Dependencies): void;
-  /**
-   * Call this if a probe (a trial request to a dependency marked as unresponsive) was inconclusive, so that the next request is let
-   * through as a new probe.
-   */
+  /** Call this if a trial request was inconclusive, so that the breaker lets another one through. */
   releaseProbe(on: Dependencies): void;
 }
 

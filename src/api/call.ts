@@ -31,13 +31,13 @@ export interface Call {
   get<P extends EndpointPath>(path: P, params: PathParams<P>, query?: QueryOf<P>): Promise<ApiResponse>;
   /** Returns the cluster's release, falling back to the newest known release if it can't be read. */
   release(): Promise<Release>;
-  /** Epoch milliseconds. */
+  /** In epoch milliseconds. */
   now(): number;
   /** Milliseconds left for API requests. A fan-out stops when this reaches zero. */
   remaining(): number;
   /** Returns the first failure if none of the call's requests got a response, otherwise undefined. */
   failure(): ApiError | undefined;
-  /** Whether a guest that was not found has moved to another node. If so, the next read of the inventory finds it there. */
+  /** Checks whether a missing guest has migrated to another node. If so, retrying the call will find it there. */
   guestMoved(): Promise<boolean>;
   /** Reports the progress of a long read to a waiting client. */
   progress(done: number, total: number, what: string): void;
@@ -59,7 +59,7 @@ export function createCall(session: Session, options: CallOptions = {}): Call {
   setMaxListeners(0, signal);
   const stats: CallStats = { requests: 0, redacted: 0 };
   const counted = new Set<ApiResponse>();
-  /** For each guest that wasn't found, the node that was queried. */
+  /** Maps each guest that wasn't found to the node on which we looked for it. */
   const missing = new Map<number, string>();
   let answered = false;
   let firstFailure: ApiError | undefined;

@@ -10,7 +10,7 @@ import type { Privilege } from './privileges.ts';
 
 /** The type of a query parameter; its value is checked before a request is sent. An array lists the accepted values. */
 export type QueryType = 'int' | 'bool' | 'text' | readonly string[];
-/** `since` is the first release with the parameter. */
+/** A query parameter. `since` is the release that introduced it. */
 export type QuerySpec = QueryType | { readonly type: QueryType; readonly since: string };
 
 /** Privilege required by the endpoint itself; `on` is an ACL path and may contain path parameters. */
@@ -41,8 +41,8 @@ export interface EndpointSpec {
   /** Locks the cluster file system: without quorum, the request blocks one of the node's few workers for 10 s, then fails. */
   readonly locks?: true;
   /**
-   * The privilege needed for a complete response. Without it, the API silently omits rows or metrics. The suffix `otherwise
-   * refused` marks endpoints that reject the request instead.
+   * The privilege needed for a complete response. Without it, the API silently omits some data. The suffix `otherwise refused`
+   * marks endpoints that return an error instead.
    */
   readonly rows?: string;
 }

@@ -36,8 +36,8 @@ function resources(online = 3): string {
 }
 
 /**
- * Sends the same request through simulated entry nodes, as often as `times` specifies. Returns the last result and all the requests
- * that the nodes received.
+ * Sends the same request `times` times to a set of simulated nodes. Returns the last result and the requests that the nodes
+ * received.
  */
 async function ask(path: EndpointPath, a: Behaviour, b?: Behaviour, times = 1, c?: Behaviour) {
   const manners = new Map(

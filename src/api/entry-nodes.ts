@@ -103,8 +103,8 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
   }
 
   /**
-   * Sends the request to one entry node. If the response is slow, checks the nodes involved and gives up if one is unresponsive,
-   * unless that node is the last entry node left.
+   * Sends the request to one entry node. If the response is slow, checks whether the nodes involved are alive, and aborts early if
+   * they aren't. The last remaining entry node always gets the full timeout.
    */
   async function outcomeAt(
     index: number,
@@ -170,7 +170,7 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
         failures.push({ host, received, index });
         continue;
       }
-      // Another entry node worked, so back off from those that failed.
+      // The request succeeded on another node, so avoid the failed nodes for a while.
       for (const worse of failures) targets.failed(worse.index);
       targets.worked(index);
       return {
@@ -179,7 +179,7 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
         answer: received instanceof TransportError ? received : await answered(received, index, request),
       };
     }
-    // Prefer the message from an entry node that responded. Failing that, the error describes each node's failure.
+    // If any entry node responded, return its error. Otherwise return an error that lists why each node failed.
     for (const { received, index } of failures)
       if (!(received instanceof TransportError))
         return { index, blame: 'entry', answer: await answered(received, index, request) };
@@ -193,7 +193,7 @@ export function createEntryNodes(targets: Targets, sender: Sender, timeoutMs: nu
     if (visibility === undefined || isMajority(visibility) || others.length === 0) return first;
     const second = await askWithFailover(request, others);
     const isBetter = (visibilityOf(second) ?? 0) > visibility;
-    // Back off from the entry nodes that were not chosen, to avoid sending every request twice.
+    // Temporarily avoid the nodes that weren't chosen. Otherwise every request would be sent twice.
     const asked = second.index === NO_INDEX ? others : [second.index];
     for (const worse of isBetter ? [first.index] : asked) targets.failed(worse);
     return isBetter ? second : first;

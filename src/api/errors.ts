@@ -26,7 +26,7 @@ export interface ApiErrorDetail {
   readonly hint?: string | undefined;
   /** Missing privilege, such as `VM.Audit on /vms/100`, if that is the reason. */
   readonly needs?: string | undefined;
-  /** A noun phrase for the data that the missing privilege hides. Set only if that isn't obvious from the privilege's name. */
+  /** Describes the data that the token can't see, if that isn't obvious from the name of the missing privilege. */
   readonly hides?: string | undefined;
   /** HTTP status of the response, if there was one. */
   readonly status?: number | undefined;

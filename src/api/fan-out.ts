@@ -71,8 +71,8 @@ export function eachNode<T>(
 }
 
 /**
- * Converts a `bad-argument` error to `malformed-answer`. The items being read were listed by the API, so an invalid name is the
- * API's fault, not the caller's.
+ * Converts a `bad-argument` error to `malformed-answer`. The items being read come from the API, so an invalid name isn't the
+ * caller's fault.
  */
 function asReadError(thrown: unknown): unknown {
   const error = toApiError(thrown);

@@ -11,16 +11,22 @@ import { TIMED_OUT, within } from './within.ts';
 
 /** Connection timeout in milliseconds. Short if there is another entry node to try, otherwise long enough for a distant node. */
 const CONNECT_MS = { several: 4_000, only: 12_000 };
-/** If a call gives up on a component after waiting at least this many milliseconds, the component is marked unresponsive. */
+/**
+ * If a tool call ends while still waiting for a component, the component is marked as unresponsive, provided that the wait lasted
+ * at least this many milliseconds.
+ */
 const FAIR_WAIT_MS = 8_000;
-/** Only failures that take longer than this many milliseconds are recorded. Fast failures are cheap to repeat. */
+/**
+ * Only failures that take longer than this many milliseconds trip the circuit breaker. Retrying a request that fails quickly costs
+ * little.
+ */
 const SLOW_MS = 1_500;
 /** How long a call waits to see whether an unresponsive node or component has recovered, in milliseconds. */
 const PROBE_MS = 1_000;
 
 export interface WireRequest extends ApiRequest {
   readonly params: Readonly<Record<string, string | number>>;
-  /** The caller who supplied the token. Undefined once the API has accepted the token, and for the server's own tokens. */
+  /** The name of the caller, if they supplied their own token and the API hasn't accepted it yet. */
   readonly unverifiedCaller?: string | undefined;
   /** Called when the request leaves the queue; returns an error if it should no longer be sent. */
   refused?(): ApiError | undefined;
@@ -65,7 +71,7 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
       const probed = breaker.check(on);
       const answer = sendAndTrackFailures(request, on);
       if (probed === undefined) return answer;
-      // The probe keeps running after the call stops waiting, so that a slow response still resets the breaker.
+      // Let the trial request finish in the background, so that even a slow response resets the circuit breaker.
       const quick = await within(PROBE_MS, answer);
       if (quick === TIMED_OUT) {
         throw new ApiError('timeout', `${probed} is still not responding.`, { broken: silentNodeIn(probed, on) });
@@ -82,8 +88,8 @@ export function createLink(settings: ClusterSettings, now: () => number = Date.n
     const started = performance.now();
     const waited = (): number => performance.now() - started;
     const { blame, answer } = await entryNodes.ask(request).catch((thrown: unknown) => {
-      // The tool call ended before the response arrived. If the wait was long, mark only the queried component (such as a storage)
-      // as unresponsive: if the whole node were down, that would have been detected by now.
+      // The tool call ended before the response arrived. After a long wait, assume that the queried component (such as a storage)
+      // is hanging. A dead node would have been detected earlier.
       breaker.releaseProbe(on);
       if (waited() >= fairWaitMs) breaker.trip(on, 'part');
       throw thrown;

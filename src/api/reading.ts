@@ -16,7 +16,7 @@ export interface Problem {
   readonly message: string;
   /** The missing privilege, if that is the reason: `VM.Audit on /vms/100`. */
   readonly needs?: string | undefined;
-  /** What can't be seen without that privilege, as a noun phrase. */
+  /** Describes the data that the missing privilege would reveal. */
   readonly hides?: string | undefined;
   /** The underlying outage, if it also affects other reads: `pve2 is not responding`. */
   readonly broken?: Broken | undefined;
@@ -24,7 +24,7 @@ export interface Problem {
 
 /** Something that the token can't see. */
 export interface Hidden {
-  /** Noun phrase, such as `backups of guests`. */
+  /** Describes the hidden data, e.g. `backups of guests`. */
   readonly what: string;
   readonly privilege: string;
   readonly path: string;
@@ -49,7 +49,7 @@ export interface Gaps {
   readonly why?: string | undefined;
 }
 
-/** What a reader returns: the data, and what is missing from it. */
+/** The result of a read: the data, plus a description of anything that is missing from it. */
 export interface Reading<T> extends Gaps {
   readonly data: T;
 }
@@ -61,7 +61,7 @@ export function complete<T>(data: T): Reading<T> {
   return { data, ...NO_GAPS };
 }
 
-/** Wraps data in a `Reading`, merging the gaps of the reads that it came from. */
+/** Wraps data in a `Reading`, and records anything that was missing from the underlying reads. */
 export function withGaps<T>(data: T, ...gaps: readonly Gaps[]): Reading<T> {
   return { data, ...mergeGaps(...gaps) };
 }
@@ -73,7 +73,7 @@ export function clausesOf(why: string | undefined): readonly string[] {
   return why?.split('; ') ?? [];
 }
 
-/** Merges gaps: keeps the worst coverage, and removes duplicate problems, hidden items and reasons. */
+/** Merges several `Gaps` into one, keeping the worst coverage and removing duplicates. */
 export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
   let coverage: Coverage = 'complete';
   const clauses = new Set<string>();
@@ -112,7 +112,9 @@ function placeText({ cluster, node, storage, vmid }: Where): string | undefined 
   return parts.length === 0 ? undefined : parts.join(', ');
 }
 
-/** Converts a failure to gaps. Errors that affect the whole call (cancellation, bad argument, rejected token) are rethrown. */
+/**
+ * Records an error as missing data. Errors that affect the whole call (cancellation, bad argument, rejected token) are rethrown.
+ */
 export function gapFrom(thrown: unknown, where: Where): Gaps {
   const error = toApiError(thrown, placeText(where));
   if (error.kind === 'cancelled' || error.kind === 'bad-argument' || error.kind === 'unauthenticated') throw error;
@@ -137,7 +139,7 @@ export function visiblePrefix(gaps: Gaps): string {
   return gaps.hidden.length > 0 || gaps.coverage === 'unknown' ? 'visible ' : '';
 }
 
-/** Like {@link attempt}, but for a reader that already reports what is missing from its data. */
+/** Like {@link attempt}, but for a function that already returns a `Reading`. */
 export async function whole<T>(read: () => Promise<Reading<T>>, where: Where = {}): Promise<Reading<T | undefined>> {
   const outcome = await attempt(where, read);
   return outcome.data === undefined ? { ...outcome, data: undefined } : outcome.data;
@@ -148,7 +150,7 @@ export function isNotApplicable({ kind }: Pick<Problem, 'kind'>): boolean {
   return kind === 'not-configured' || kind === 'unsupported-by-this-release';
 }
 
-/** Like {@link attempt}, but doesn't report a gap if the feature is unsupported or not configured. */
+/** Like {@link attempt}, but an unsupported or unconfigured feature doesn't count as missing data. */
 export async function optional<T>(read: () => Promise<T>): Promise<Reading<T | undefined>> {
   const { data, ...gaps } = await attempt({}, read);
   return withGaps(data, gaps.problems.every(isNotApplicable) ? NO_GAPS : gaps);
@@ -171,9 +173,8 @@ export function errorOf({ kind, message, needs }: Problem, what?: string): ApiEr
 }
 
 /**
- * Moves permission errors from `problems` to `hidden`, because a missing privilege is not a failure. Other problems are unchanged.
- * Every answer's gaps eventually pass through here, but readers can call it earlier to label the hidden data, such as `datacenter
- * options`.
+ * Moves permission errors from `problems` to `hidden`, because a missing privilege is not a failure. This is done for every answer,
+ * but callers can do it earlier to give the hidden data a specific label, such as `datacenter options`.
  */
 export function deniedAsHidden(gaps: Gaps, what?: string): Gaps {
   const problems: Problem[] = [];

@@ -71,8 +71,8 @@ export function createRights(ask: Get, identity: string, derive: Session['derive
   }
 
   /**
-   * `/access/permissions` omits two kinds of path: those that only inherit their privileges, and those with no privileges at all.
-   * The token can see this object, so an omitted path must be of the first kind.
+   * `/access/permissions` omits a path if its privileges are all inherited, or if it has none. The token can see this object, so
+   * its privileges must be inherited.
    */
   async function atVisible(path: string): Promise<HeldPrivileges> {
     const listed = await dump();
@@ -89,7 +89,7 @@ export function createRights(ask: Get, identity: string, derive: Session['derive
   async function over(question: CoverageQuery): Promise<Gaps> {
     // Fetch roles and ACL in parallel with the privileges, because nearly every answer needs all three.
     const lists = awaitAll([get('/access/roles', {}), get('/access/acl', {})]);
-    // Failing to read these lists matters only if they turn out to be needed.
+    // Ignore errors for now, because these lists may not be needed.
     const ended = lists.catch(() => undefined);
     try {
       return await coverage(question, lists);

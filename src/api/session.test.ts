@@ -123,7 +123,7 @@ describe('query parameters added in newer releases', () => {
       const known = atLeast(parseRelease(version) ?? NEWEST_KNOWN, since);
       expect(await outcome(session.get(path, {}, query, caller)), version).toBe(known ? 'ok' : 'unsupported-by-this-release');
       expect(server.asked.filter((asked) => asked.includes('?'))).toHaveLength(known ? 1 : 0);
-      // Without the parameter, the request is sent on every release.
+      // If the parameter is omitted, the request works regardless of the Proxmox VE version.
       expect(await outcome(session.get(path, {}, { [key]: undefined }, caller))).toBe('ok');
     }
   });

@@ -22,7 +22,8 @@ const TTL_MS: Partial<Record<EndpointPath, number>> = {
   '/cluster/status': 2_000,
   '/cluster/ha/status/current': 2_000,
   '/version': 300_000,
-  // Permissions must not be cached longer than the lists they filter, or answers could misreport what is hidden.
+  // Don't cache permissions for longer than the resource lists, because stale permissions could make an incomplete list look
+  // complete.
   '/access/permissions': 2_000,
   '/storage': 2_000,
   '/access/acl': 10_000,
@@ -90,8 +91,8 @@ export interface Session {
   now(): number;
   get(path: EndpointPath, params: Params, query: Query, caller: Caller): Promise<ApiResponse>;
   /**
-   * Memoises a pure function of a response or of another derived value, for as long as the source is alive. The result is shared,
-   * so never mutate it.
+   * Memoises a pure function of an API response or of another derived value. The result is cached until its source is
+   * garbage-collected. It is shared between calls, so never mutate it.
    */
   derive<S extends object, T>(from: S, make: (from: S) => T): T;
   release(caller: Caller): Promise<Release | undefined>;
@@ -331,8 +332,8 @@ function releaseOf(data: unknown): Release | undefined {
 }
 
 /**
- * Returns the parts of a request (endpoint, parameters) that need a minimum release. An unsupported filter can't simply be dropped,
- * because that would change the meaning of the response.
+ * Lists the minimum releases required by a request's endpoint and parameters. Unsupported parameters can't just be dropped, because
+ * that would change the result.
  */
 function releaseRequirements(path: EndpointPath, query: Query): readonly { readonly what: string; readonly since: string }[] {
   const spec = endpointSpec(path);

@@ -8,10 +8,7 @@ export function nodeVisibility(resources: string): number {
   return nodes === 0 ? 1 : count('"status":"online"') / nodes;
 }
 
-/**
- * Whether more than half the nodes are online, given the fraction that an entry node reports as online. If not, that node may lack
- * quorum.
- */
+/** Whether a node sees more than half of the cluster as online. If it doesn't, it may have lost quorum. */
 export function isMajority(visibility: number): boolean {
   return visibility > 0.5;
 }

@@ -13,7 +13,7 @@ export interface ReportOptions {
   readonly paint: Paint;
   /** Line width in characters. */
   readonly width: number;
-  /** Epoch milliseconds. */
+  /** In epoch milliseconds. */
   readonly now: number;
 }
 

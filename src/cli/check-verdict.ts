@@ -3,7 +3,7 @@ import { EXIT, type ExitCode } from './exit-codes.ts';
 
 export interface Verdict {
   readonly exit: ExitCode;
-  /** One clause per problem; empty if all is well. */
+  /** A short description of each problem; empty if there are none. */
   readonly reasons: readonly string[];
 }
 

@@ -5,7 +5,7 @@ export interface ToolCall {
 
 /** A tool call that answers a question, optionally taking an argument from an earlier call's answer. */
 export interface Approach extends ToolCall {
-  /** A call to make first. The text that `pick` matches in its answer is passed as the argument named by `as`. */
+  /** An optional preliminary call. `pick` extracts a value from its answer, and `as` names the argument that receives the value. */
   readonly after?: ToolCall & { readonly pick: RegExp; readonly as: string };
 }
 
@@ -74,7 +74,7 @@ export const QUESTIONS: readonly Question[] = [
   },
 ];
 
-/** Returns the first way of answering a demo question that uses only enabled tools, if there is one. */
+/** Returns the first of a question's `approaches` whose tools are all enabled. */
 export function approachFor(question: Question, offered: ReadonlySet<string>): Approach | undefined {
   return question.approaches.find(
     (approach) => offered.has(approach.tool) && (approach.after === undefined || offered.has(approach.after.tool)),

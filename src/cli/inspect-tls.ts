@@ -11,7 +11,7 @@ export interface Leaf {
   readonly issuer: string;
   /** The certificate's subject alternative names, such as `DNS:pve1` and `IP:192.0.2.1`. */
   readonly names: readonly string[];
-  /** Epoch seconds. */
+  /** In epoch seconds. */
   readonly validUntil: number | undefined;
 }
 

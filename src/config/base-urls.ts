@@ -2,7 +2,7 @@ import type { Parsed } from './parsed.ts';
 
 /** The default Proxmox VE API port, used when a URL has neither a port nor a path. */
 const API_PORT = 8006;
-/** No cluster has this many nodes, so a longer list is probably a bad paste. */
+/** Maximum number of URLs. A longer list was probably pasted by mistake. */
 const MAX_URLS = 64;
 const ACCEPTS = 'the base URL of a node, such as https://pve1.example.com:8006';
 

@@ -1,7 +1,10 @@
 import type { ValueProblem } from './parsed.ts';
 import { withoutUuids } from './quoted.ts';
 
-/** Matches problems that have their own subject (`"flase" is not a boolean`). In the others, the variable is the subject. */
+/**
+ * Matches messages that are already full sentences, such as `"flase" is not a boolean`. Other messages start with a verb and
+ * directly follow the variable's name.
+ */
 const HAS_SUBJECT = /^(?:"|(?:the|this|a|entry) )/;
 
 /**

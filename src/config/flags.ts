@@ -1,13 +1,13 @@
 /** Unvalidated command-line flag values. They override the environment. */
 export interface ConfigFlags {
-  /** `--toolsets default,logs` */
+  /** Set with `--toolsets default,logs`. */
   readonly toolsets?: string | undefined;
-  /** `--output text|structured` */
+  /** Set with `--output text|structured`. */
   readonly output?: string | undefined;
   /** `--structured`, the short form of `--output structured` */
   readonly structured?: boolean | undefined;
   /** `--settings PATH`, or `--env-file PATH` */
   readonly envFile?: string | undefined;
-  /** `--config PATH` */
+  /** Set with `--config PATH`. */
   readonly config?: string | undefined;
 }

@@ -114,8 +114,7 @@ function checkThresholds(thresholds: Readonly<Record<string, number>>, problems:
     const set = [warning, critical].find((name) => Object.hasOwn(thresholds, name));
     if (set === undefined) continue;
     const gap = (at: (name: ThresholdName) => number): number => at(critical) - at(warning);
-    // Whether the critical threshold should be above or below the warning threshold depends on the metric, so take the order from
-    // the defaults.
+    // For some metrics lower is worse, so use the default thresholds to tell which of the two should be higher.
     if (Math.sign(gap((name) => HEALTH_THRESHOLDS[name].default)) === -Math.sign(gap((name) => thresholdOf(thresholds, name)))) {
       problems.add(jsonPath(['health', 'thresholds', set]), {
         what: `leaves ${warning} (${thresholdOf(thresholds, warning)}) more severe than ${critical} (${thresholdOf(thresholds, critical)})`,

@@ -156,7 +156,7 @@ describe('the error for an invalid value gives the variable and its accepted val
     expect(error.problems).toHaveLength(1);
     const [problem] = error.problems;
     expect(problem?.variable).toBe(name);
-    // A colon follows the name only if the rest of the message has its own subject.
+    // The variable's name is followed by a colon only if the rest of the message is a full sentence.
     expect(problem?.message).toMatch(new RegExp(`^${name}(?:: (?:"|the |entry )| (?:is|has|does|contains|names|points|lists) )`));
     expect(problem?.message).toMatch(what);
     expect(problem?.accepts).toMatch(accepts);

@@ -1,11 +1,11 @@
 /**
- * Describes why a value is invalid and what is accepted instead. The two strings follow the variable's name in the error message,
- * and neither contains a secret.
+ * Describes why a value is invalid and which values are accepted. Both strings appear in error messages, so they must not contain
+ * secrets.
  */
 export interface ValueProblem {
   /** The problem, e.g. `"flase" is not a boolean`. */
   readonly what: string;
-  /** The accepted values, e.g. `true or false`. Follows the word "use" in the message. */
+  /** The accepted values, e.g. `true or false`. Error messages show this text as "use ...". */
   readonly accepts: string;
 }
 

@@ -1,7 +1,10 @@
 import { ConfigError, ConfigErrors } from './config-error.ts';
 import type { Parsed, ValueProblem } from './parsed.ts';
 
-/** Shorter secrets aren't redacted from messages, because that would blank out ordinary words. No token secret is that short. */
+/**
+ * Minimum length of a secret to redact. Redacting shorter strings would blank out ordinary words, and real token secrets are
+ * longer.
+ */
 const MIN_SECRET_LENGTH = 6;
 
 /**

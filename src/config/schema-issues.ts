@@ -6,7 +6,7 @@ import { MAX_ANSWER_CHARS, TIMEOUT_SECONDS } from './settings.ts';
 import { closest } from './suggest.ts';
 import { TOOLSET_WORDS } from './toolsets.ts';
 
-/** The accepted values for each setting, phrased to follow the word "use". */
+/** Describes the accepted values for each setting. Error messages show this text as "use ...". */
 const ACCEPTS: Readonly<Record<string, string>> = {
   $schema: 'the address of the JSON schema',
   clusters: 'an object with at least one cluster, named with up to 32 lower-case letters, digits and dashes (not "all")',

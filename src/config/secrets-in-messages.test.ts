@@ -3,7 +3,7 @@ import type { ConfigErrors } from './config-error.ts';
 import { failure, filesOf, SECRET, VALID_ENV } from './test-support.ts';
 import { VARIABLES } from './variables.ts';
 
-/** Forms in which someone may paste a secret into the wrong place. `CANARY` matches each of them. */
+/** Ways in which a secret might be pasted into the wrong setting. `CANARY` matches all of them. */
 const PASTES = [
   SECRET,
   SECRET.toUpperCase(),

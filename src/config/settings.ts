@@ -29,7 +29,7 @@ export interface ClusterSettings {
    * trailing slash or `/api2/json`.
    */
   readonly urls: readonly string[];
-  /** `user@realm!name` */
+  /** In the form `user@realm!name`. */
   readonly tokenId: string;
   readonly tokenSecret: Secret;
   readonly tls: TlsSettings;

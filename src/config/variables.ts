@@ -26,7 +26,7 @@ export type VariableName = (typeof VARIABLES)[number];
 /** Environment variables, like `process.env`. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** A setting's raw value (trimmed, never empty), and the base folder in case it is a relative path. */
+/** A setting's raw value (trimmed, never empty), and the folder against which to resolve it if it is a relative path. */
 export interface RawSetting {
   readonly text: string;
   readonly base: string;

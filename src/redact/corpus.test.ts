@@ -30,7 +30,7 @@ function measure(file: string): {
     const around = JSON.stringify(entry.replace(/⟪.*?⟫/g, ' '));
     const marked = [...entry.matchAll(/⟪(.*?)⟫/g)].map(([, secret = '']) => JSON.stringify(secret).slice(1, -1));
     const readable = marked.filter((secret) => shown.split(secret).length > around.split(secret).length);
-    // Text that directly adjoins a secret, with no whitespace in between, is allowed to be redacted along with it.
+    // It is acceptable to redact text that is attached to a secret without a space.
     const lost = entry
       .replace(/\S*⟪.*?⟫\S*/g, ' ')
       .split(/\s+/)

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { redactAnswer } from './redact-answer.ts';
 
-/** An ordinary word, so that only the field it appears in marks it as a secret. */
+/** The test secret is an ordinary word, so it can only be recognised by the name of its field. */
 const SECRET = 'sunflower';
 
 /** Sample responses, each with a secret in a place where the endpoint can return one. */

@@ -37,11 +37,11 @@ export interface EndpointRules {
   readonly fields?: ReadonlyMap<string, FieldRule>;
   /** Fields that hold free text at this endpoint, but not at others (a task's `status`). */
   readonly freeText?: ReadonlySet<string>;
-  /** How to treat the strings in a response that isn't an object (a single string or a list of lines). */
+  /** How to treat a response that is a single string or a list of lines rather than an object. */
   readonly text?: TextKind;
   /** The response's keys are data (paths, token names), not field names, so rules don't apply to them. */
   readonly keysAreData?: boolean;
-  /** Matches the names of `{name, value}` rows that are secret at this endpoint, in addition to the generic secret names. */
+  /** At this endpoint, a `{name, value}` row is secret if its name matches this pattern. The generic secret names still apply. */
   readonly secretRow?: RegExp;
 }
 

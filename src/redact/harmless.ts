@@ -1,6 +1,6 @@
 import { REDACTED } from './marker.ts';
 
-/** Distinguishes secrets from what people write in their place: status words, placeholders and prose. */
+/** Recognises harmless text that appears where a secret might be expected: status words, placeholders and remarks. */
 
 const words = (...lines: readonly string[]): ReadonlySet<string> => new Set(lines.join(' ').split(' '));
 

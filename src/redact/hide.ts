@@ -82,8 +82,8 @@ export function hideAfterPrefix(text: string, pattern: RegExp, isSecret: (candid
     const rest = lineFrom(text, start);
     const lead = lineBefore(text, match.index);
     if (!rest.startsWith(REDACTED) && isSecret({ value, rest, before, lead })) found.push({ start, end: start + value.length });
-    // This value isn't a secret, but it may be the start of the next match, so resume the search there. Example: the second `admin`
-    // in `Access admin : admin / x`.
+    // This value isn't a secret, but another match may start with it, so continue searching from there. An example is the second
+    // `admin` in `Access admin : admin / x`.
     else pattern.lastIndex = start;
   }
   return hideSpans(text, found);

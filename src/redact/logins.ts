@@ -65,7 +65,8 @@ const QUOTED = new RegExp(
 );
 
 /**
- * Whether a word in a sentence is a password. After `is` or `set to`, it only needs to contain a digit or be a well-known password.
+ * Whether a word in a sentence looks like a password. The test is looser after `is` or `set to`, where well-known passwords and
+ * most words with a digit qualify.
  */
 function isProsePassword({ value, rest, before }: Candidate): boolean {
   const followsVerb = / (?:is|ist|lautet|was|war|est|es|to):?\s+\W*$/i.test(before);

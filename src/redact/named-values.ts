@@ -9,11 +9,11 @@ import { isWorkingDirectory } from './working-directory.ts';
  * instead of one big regex, because where a value ends depends on its syntax.
  */
 
-/** Suffixes that still refer to the secret itself: `password_hash`, `db_password2`. */
+/** Suffixes that can follow a secret's label, as in `password_hash` or `db_password2`. The value is still treated as a secret. */
 const WORD_SUFFIX =
   '(?:[-_]?(?:hash|hashed|value|string|text|plain|clear|base64|b64|data|root|admin|user|db|web|ipmi|ldap|smtp|\\d{1,3})){0,2}';
 
-/** The owner of the secret: `password for bob:`, `mdp root :`. */
+/** Matches a user name between the label and the colon, as in `password for bob:` or `mdp root :`. */
 const OWNER = '(?:(?<!token)[ \\t]\\(?(?:(?:for|of|für|vom?|pour|de|del|do|da|di|voor)[ \\t][\\w.@-]{1,40}|root|admin)\\)?)?';
 
 /** The text between name and value: closing quotes or emphasis, then `:`, `=`, an arrow, a pipe or an HTML table cell boundary. */
@@ -115,7 +115,7 @@ function valueSpan(text: string, name: string, nameAt: number, valueAt: number):
   const value = text.slice(start, VALUE_END.exec(text)?.index);
   if (isHarmlessFor(name, value, restOfLine)) return undefined;
   const isWholeLine = (/[:：]/.test(separator) && STARTS_LINE.test(lineBefore(text, nameAt))) || /phrase/i.test(name);
-  // A trailing bracket closes one that was opened before the value, so it isn't part of the secret.
+  // Exclude trailing brackets from the secret, on the assumption that they were opened before the value.
   const secret = isWholeLine ? line.replace(/\s*(?:<(?:\/|br)| \|).*/, '').trimEnd() : value.replace(CLOSING, '');
   return { start, end: start + secret.length };
 }

@@ -18,8 +18,8 @@ const TERMINAL = /\x1b\[[0-?]{0,64}[ -/]{0,8}[@-~]?|\x1b[\]PX^_][^\x07\x1b\n]{0,
 const INVISIBLE = /(?![\ufe0e\ufe0f])\p{Default_Ignorable_Code_Point}|[\ufff9-\ufffb]/gu;
 
 /**
- * Matches text and emoji variation selectors that don't follow an emoji. Placed inside a word such as `password`, one would stop
- * the redaction patterns from matching.
+ * Matches the variation selectors U+FE0E and U+FE0F when they don't follow an emoji. A selector inside a word such as `password`
+ * would stop the redaction patterns from matching.
  */
 const STRAY_SELECTOR = /(?<!\p{Extended_Pictographic})[\ufe0e\ufe0f]/gu;
 

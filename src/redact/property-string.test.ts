@@ -12,7 +12,7 @@ test.each([
   ['"password="x, y",soft', `"password=${HIDDEN},soft`, 1],
   ["password='x, y',soft", `password=${HIDDEN},soft`, 1],
   ['password=x,token=y', `password=${HIDDEN},token=${HIDDEN}`, 2],
-  // The secret may contain a comma, so the next item is also hidden unless it is a known flag or a name=value pair
+  // A secret may contain a comma, so the text after the comma is also hidden unless it looks like another option
   ['password=x,y,soft', `password=${HIDDEN},soft`, 1],
   ['password=x,y,z', `password=${HIDDEN}`, 1],
   ['password=x,y=1', `password=${HIDDEN},y=1`, 1],

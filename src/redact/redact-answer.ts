@@ -76,8 +76,7 @@ type FieldKind = 'secret' | 'safe' | 'free' | 'plain';
 type JsonObject = Record<string, unknown>;
 
 /**
- * Whether the text looks like an identifier rather than a URL or a file's contents. If it doesn't, it is scanned for secrets even
- * in a field that is considered safe.
+ * Whether the text looks like an identifier rather than a URL or a file's contents. Only identifiers can skip the scan for secrets.
  */
 function isShortName(text: string): boolean {
   return text.length < 12 || (text.length <= 256 && !text.includes('://'));
@@ -253,9 +252,8 @@ class Redaction {
   }
 
   /**
-   * For a `{key: NAME, value: ...}` row, returns the setting's name if that name determines how the value is redacted. `place` is
-   * the name to report as the location of the redaction. It is undefined if the field holding the name is itself secret at this
-   * endpoint, like a DNS plugin's `key`.
+   * For a `{key: NAME, value: ...}` row, returns the setting's name if it determines how the value is redacted. `place` is the name
+   * to use when reporting the redaction; it is undefined if the name itself may be a secret, like a DNS plugin's `key`.
    */
   #settingOf(row: JsonObject): { name: string; place: string | undefined } | undefined {
     let hasValue = false;
@@ -341,7 +339,7 @@ class Redaction {
   #walkData(data: unknown): unknown {
     const kind = this.#rules.text ?? 'free';
     if (typeof data === 'string') return this.#scrub(data, kind);
-    // A list of strings is a log (the journal) or text split into chunks; a list of objects is redacted field by field.
+    // Treat a list of strings as lines of text. Redact a list of objects field by field.
     const isLines = Array.isArray(data) && data.some((item) => typeof item === 'string');
     return this.walk(data, isLines || this.#rules.text !== undefined ? kind : 'value', 0);
   }

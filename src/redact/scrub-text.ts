@@ -21,9 +21,9 @@ export interface Scrubber {
 const MAX_DEPTH = 100;
 
 /**
- * Creates the scrubber for all of the program's output. It finds the given secrets in many encodings (case-insensitive plain text,
- * percent, JSON and HTML escapes, hex, base64 and base64url at all alignments, UUIDs without dashes), and formats that can only be
- * secrets. It uses no heuristics, so our own wording never matches.
+ * Creates the scrubber for all of the program's output. It finds the given secrets in many encodings (see own-secrets.ts). It also
+ * finds unmistakable secrets, such as private keys, by their format. It uses no heuristics, so it never redacts our own messages by
+ * mistake.
  *
  * @param secrets the process's own secrets (token secrets, bearer tokens); those under 4 characters are ignored
  */

@@ -1,7 +1,6 @@
 /**
- * Matches `PWD=/root` as written by sudo, `env` and core dumps, where the value is a path. Doesn't match connection strings
- * (`UID=sa; PWD=/x;`), where it is a password. The two differ in spacing: sudo puts a space before each semicolon, and connection
- * strings don't.
+ * Matches `PWD=/root` as written by sudo, `env` and core dumps, but not a password in a connection string (`UID=sa; PWD=/x;`). They
+ * can be told apart because sudo puts a space before each semicolon.
  */
 const WORKING_DIRECTORY =
   /(?<![^\s"'`(]|\S;\s{1,4})PWD=(["']?)(?:\/[\w.@+/-]*|~(?:\/[\w.@+/-]*)?)\1(?=["'`)\]]*[.,:]?(?:["'\s]|$))/y;

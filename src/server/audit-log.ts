@@ -13,7 +13,7 @@ import type { Dispatched } from './dispatch.ts';
 
 /** A finished call. */
 export interface CallRecord {
-  /** Epoch milliseconds. */
+  /** In epoch milliseconds. */
   readonly started: number;
   readonly finished: number;
   readonly caller: Caller;
@@ -51,8 +51,8 @@ const MAX_ALL = 100;
 export function auditLine(call: CallRecord, known: Scrubber): string {
   const { outcome, caller } = call;
   const carried = [...(caller.secrets ?? []), ...[...(caller.tokens?.values() ?? [])].map((token) => token.secret)];
-  // A partial secret wouldn't be recognised, so drop the last word when truncating to MAX_READ, and truncate to MAX_TEXT only after
-  // redaction.
+  // Truncating could split a secret and make it unrecognisable. To avoid that, cut at a word boundary first, then redact, and only
+  // then shorten the text to MAX_TEXT.
   const read = (text: string) => (text.length > MAX_READ ? text.slice(0, MAX_READ).replace(/\S{1,300}$/, '') : text);
   const clean = (text: string) => shorten(known.text(scrubFreeText(without(carried, read(text))).text).text, MAX_TEXT);
   return JSON.stringify({

@@ -5,7 +5,7 @@ import type { Secret } from '../redact/secret.ts';
 import type { Runtime } from './runtime.ts';
 
 export interface ProxmoxToken {
-  /** `user@realm!name` */
+  /** In the form `user@realm!name`. */
   readonly id: string;
   readonly secret: Secret;
 }

@@ -34,7 +34,7 @@ export interface Dispatched extends ToolOutcome {
 /** Whether a tool can run across all clusters. Tools that require a specific node, storage, task or guest can't. */
 export function isClusterWide(tool: Tool): boolean {
   const { shape } = tool.schema;
-  // A tool that takes both `vmid` and `name` needs one of them to identify a guest, although its schema marks both as optional.
+  // `vmid` and `name` are each optional in the schema, but one of them is required.
   if (Object.hasOwn(shape, 'vmid') && Object.hasOwn(shape, 'name')) return false;
   const required = tool.schema.safeParse({}).error?.issues.map((issue) => issue.path[0]) ?? [];
   return required.every((key) => key === 'query');
@@ -96,7 +96,7 @@ function targetOf(tool: Tool, raw: unknown, runtime: Runtime, configured: number
   const { cluster, ...args }: Record<string, unknown> = typeof raw === 'object' && raw !== null ? { ...raw } : {};
   if (cluster !== undefined && cluster !== null && typeof cluster !== 'string')
     throw new ApiError('bad-argument', 'cluster: give one name.');
-  // A call that passes a cursor needn't repeat the first page's arguments, so work out the cluster from the cursor.
+  // A follow-up call may pass only the cursor, so work out the cluster from that.
   const cursorCluster =
     cluster === undefined && typeof args['cursor'] === 'string' ? homeOf(args['cursor'], tool, runtime) : undefined;
   const wanted = cursorCluster ?? cluster?.trim().toLowerCase();

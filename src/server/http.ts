@@ -18,7 +18,9 @@ import { createRuntime } from './runtime.ts';
 const DRAIN_MS = 25_000;
 const DRAIN_STEP_MS = 50;
 const MAX_HEADER_BYTES = 16 * 1024;
-/** How often to look for slow connections. With Node's default of 30 s, they could exceed their time limits by that much. */
+/**
+ * How often to check for timed-out connections. With Node's default, a connection could stay open for up to 30 s past its timeout.
+ */
 const CHECK_CONNECTIONS_MS = 2_000;
 /** How often the certificate files are checked for changes. */
 const TLS_POLL_MS = 60_000;

@@ -1,6 +1,7 @@
 /**
- * Sent at the start of every conversation; at most 800 characters. Some clients show only the first 250. Others include this text
- * in every tool's search entry, so any word used here stops being useful for finding the right tool.
+ * The server's instructions, sent at the start of every conversation; at most 800 characters. Some clients show only the first 250.
+ * Others add the instructions to every tool's search text, so a word used here matches all tools and no longer helps to find the
+ * right one.
  */
 export const INSTRUCTIONS = `Proxmox VE, read-only. Most useful: get_cluster_overview, check_health, search_inventory, list_guests, get_guest, check_backup_coverage, list_storage, list_recent_tasks, get_metrics, explain_firewall_path.
 These tools never change anything: to make a change, give the user the command.

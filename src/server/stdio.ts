@@ -45,7 +45,7 @@ function readyTools({ clusters, toolsets, output }: Settings): ListedTool[] {
 }
 
 function warmUp([, runtime]: readonly [unknown, Runtime]): void {
-  // Scrubbing a string of this length compiles the redaction patterns, which is the slowest part of the first call.
+  // Scrub some dummy text to compile the redaction patterns now, so that the first call isn't slowed down.
   runtime.session().scrubber.text(' '.repeat(2_000));
   // Saves compiled code for the next start. This can't wait until exit, because clients kill their servers.
   // The function needs Node 22 and is missing from the Node 20 types, hence the cast.

@@ -30,8 +30,8 @@ export interface ToolDefinition<S extends z.ZodRawShape, O extends OutputSpec> {
   readonly title: string;
   readonly toolset: ToolsetName;
   /**
-   * The questions the tool answers, worded as a user would put them, followed by its options as `name=`. Keep it short: it costs
-   * tokens in every conversation.
+   * Describes the questions that the tool answers, in a user's words, and its main parameters (written like `node=`). Keep it
+   * short: it costs tokens in every conversation.
    */
   readonly description: string;
   /** Extra keywords for clients that have a tool search; the model doesn't see them. */

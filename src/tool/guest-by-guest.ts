@@ -85,7 +85,7 @@ export async function readByGuest<G extends Guest, T>(
     const known = (vmid: number | undefined): boolean => (vmid ?? 0) <= (last?.vmid ?? 0);
     results.push(...out.results.filter(({ item }) => known(item.vmid)).map(({ item, data }) => ({ guest: item, data })));
     const problems = out.gaps.problems.filter((p) => known(p.where.vmid));
-    // Don't report the guests that weren't reached in time as missing, because the cursor continues with them on the next page.
+    // If time ran out, don't report the remaining guests as missing: they will be read on the next page.
     gaps.push({ ...NO_GAPS, problems, coverage: problems.length === 0 ? 'complete' : 'partial' });
     if (late === undefined) continue;
     if (late === last) gaps.push(lost(late));

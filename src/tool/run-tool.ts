@@ -32,7 +32,7 @@ export interface RunOptions extends CallOptions {
 
 const MAX_ERROR_CHARS = 1_000;
 
-/** A validated tool call, with the function that produces its answer and the scope of its cursors. */
+/** A validated tool call that is ready to run. */
 export interface ValidatedCall {
   readonly output: OutputSpec;
   readonly prepared: PreparedCall;

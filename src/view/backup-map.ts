@@ -3,7 +3,10 @@ import { byName, thousands } from './format.ts';
 import { part, partOf, route, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 
-/** Up to this many guests are drawn as cells labelled with their vmids. With more, each node is drawn as a block of squares. */
+/**
+ * Maximum number of guests to draw as individual cells labelled with their vmids. Above this limit, each node is drawn as a block
+ * of squares.
+ */
 const LABELLED = 60;
 const ACROSS = 13;
 const STEP = 5;
@@ -29,7 +32,7 @@ export function backupHeading(answer: Answer): string {
   const guests = rows(answer, 'guests');
   if (guests.length === 0) return `Guests: ${emptyMessage(answer)}`;
   const fresh = guests.filter((row) => text(row, 'today') === 'fresh').length;
-  // Some backup servers must be queried per guest, so with thousands of guests the answer covers only the first page.
+  // On a large cluster the answer may cover only some guests, because some backup servers must be queried one guest at a time.
   const asked = answer['cursor'] === undefined ? '' : ' checked';
   return `${thousands(fresh)} of ${thousands(guests.length)} guests${asked} have a fresh backup`;
 }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { columnsOf } from '../../test/sweep/columns.ts';
 import { catalog } from '../pve/catalog.ts';
 
-/** Fields that no section declares: the answer's timestamp, and the fields that describe problems and hidden items. */
+/** Fields that are common to all answers, and so aren't declared by any tool: the timestamp, problems and hidden items. */
 const FRAME = ['as_of', 'message', 'needs', 'privilege', 'paths', 'what'];
 
 /** The views look up columns by name, so renaming a column would silently leave part of the page empty. */

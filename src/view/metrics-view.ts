@@ -28,8 +28,7 @@ export function metricsQuestions({ kind, name, frame, node }: MetricsSubject): R
   const since = SINCE[frame];
   const tasks = kind === 'guest' ? { vmid: Number(name) } : { node: kind === 'node' ? name : node };
   return {
-    // The tool defaults to a day. Omitting `timeframe` makes this call match the one made in the chat, so the view can reuse that
-    // answer.
+    // Omit `timeframe` if it is the default. The call is then identical to the assistant's, so its answer can be reused.
     ...seriesQuestions(frame === 'day' ? what : { ...what, timeframe: frame }),
     ...(since === undefined || kind === 'storage' ? {} : { Tasks: { tool: 'list_recent_tasks', args: { ...tasks, since } } }),
   };

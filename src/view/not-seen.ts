@@ -52,7 +52,7 @@ function summary(unseen: readonly Unseen[], answers: readonly Answer[]): string 
   return [shortList(parts, 4), left > 0 && `${left} of ${total} checks`].filter(Boolean).join(', ');
 }
 
-/** The header of every view: the source and time of the data, the conclusion, and what could not be seen. */
+/** Draws the header of a view: the cluster name and time, a summary, and any data that couldn't be read. */
 export function headerOf(
   place: ViewContext,
   replies: Replies,

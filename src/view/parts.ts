@@ -8,12 +8,12 @@ export interface ViewContext {
   readonly cluster: string;
   /** True if the view is embedded in a chat as a card, in which case its sections are initially collapsed. */
   readonly card: boolean;
-  /** True if links work; false in the static report, which has no server behind it. */
+  /** Whether to render links. False in the static report, where they wouldn't work. */
   readonly live: boolean;
 }
 
 /**
- * A collapsible section of a view, with its conclusion in the heading.
+ * Draws a collapsible section of a view, with a short summary in its heading.
  *
  * @param small a small graphic for the heading, shown only in a chat card
  */

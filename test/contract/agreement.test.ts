@@ -168,7 +168,8 @@ describe.each<[seed: number, role: DemoRole]>([
     const asked = { check: ['B01', 'B09', 'B10'], severity: 'info', fields: ['id', 'names'] };
     const findings = rows(await ask('check_health', asked), 'findings');
     const found = (id: string) => [findings.find((f) => f['id'] === id)?.['names'] ?? []].flat().map(String);
-    // If backup servers must be queried per guest, the health check queries only a few, so it may report a subset of the guests.
+    // If backups must be listed one guest at a time, the health check looks at only a few guests, so it may not report all those
+    // affected.
     const whole = role === 'full';
     for (const [id, state] of [
       ['PVE-B09', 'stale'],

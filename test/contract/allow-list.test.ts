@@ -87,7 +87,7 @@ describe('T1 the allow-list matches the API', () => {
 });
 
 const FACT_TYPES = { integer: 'int', number: 'int', boolean: 'bool', string: 'text' } as const;
-/** Enums count as text, because the allow-list may declare an enum as free text or restrict free text to certain values. */
+/** Treat enums and strings as the same type, because the allow-list and the API schema may differ on this. */
 function typeName(type: unknown): string {
   return typeof type === 'string' && type !== 'text' ? type : 'text';
 }

@@ -116,7 +116,8 @@ describe.each(RECORDED_ROLES)('as %s', (role) => {
       const reply = ask(role, recording);
       if (wasHandled(reply) || recording.path === '/') continue;
       refused += 1;
-      // The recorded cluster's unreachable nodes refused connections; the demo cluster has no route to them.
+      // Normalise the reason for a 595: the recordings say "Connection refused", whereas the demo cluster reports that there is no
+      // route to the node.
       const reason = reply.status === 595 ? 'Connection refused' : reply.reason;
       const same =
         reply.status === recording.status &&
@@ -143,8 +144,8 @@ describe.each(RECORDED_ROLES)('as %s', (role) => {
   test('the token has the recorded permissions', () => {
     for (const { path, params, status, body } of loadRecordings(role).all) {
       if (path !== '/access/permissions' || status !== 200) continue;
-      // Skip per-path queries for the `full` token: they weren't recorded, so these responses are inherited from the `readonly`
-      // token.
+      // Skip per-path queries for the `full` token. They weren't recorded, so the replay would return the `readonly` token's
+      // responses.
       if (role === 'full' && params.path !== undefined) continue;
       const told = permissionsAnswer(world, params.userid ?? IDENTITIES[role], params.path);
       expect({ params, body: sorted({ data: told }) }).toEqual({ params, body: sorted(body) });

@@ -35,7 +35,7 @@ it('every page of a list has the same total and starts after the previous one', 
       followed += 1;
       const second = await harness.call(name, { ...args, limit: 1, cursor });
       const [one, two] = [pageOf(first.text), pageOf(second.text)];
-      // Two pages may have different headlines only if the counts are explicitly per page.
+      // The headline must be the same on every page, unless it says that its counts are per page.
       const same = two.what === one.what || /^On this page: | further /.test(two.what);
       if (!same || two.of !== one.of || one.shown !== 2 || two.from !== 3)
         wrong.push([name, JSON.stringify(args), ...[first, second].map(({ text }) => text.split('\n')[0])].join('\n'));

@@ -4,8 +4,9 @@ import manifest from '../../package.json' with { type: 'json' };
 import { listRepoFiles } from '../support/tree.ts';
 
 /**
- * This project's names aren't registered on any registry yet, so a squatter's package could run with access to a user's token.
- * While package.json says `private`, no file may fetch a package or image under these names, or link to a URL containing one.
+ * This project's package and image names are still unclaimed, so a squatter could use them to publish code that steals a user's
+ * token. While package.json is marked `private`, no file may fetch a package or image under these names, or link to a URL
+ * containing one.
  */
 const OURS = '(?:mcp|fake)-proxmox';
 const FETCHED = new RegExp(

@@ -118,6 +118,6 @@ it.each(tools)('$name copes with fields of the wrong type', async (tool) => {
 it('the invalid values injected above actually affected the answers', () => {
   expect(known.size).toBeGreaterThan(1_000);
   expect([...known].filter((name) => name.includes('/lxc/'))).not.toEqual([]);
-  // The threshold is low because most invalid values are in fields that the tool doesn't show.
+  // Expect only a few answers to be affected, because most of the corrupted fields are never shown.
   expect(noticed).toBeGreaterThan(300 / STEP);
 });

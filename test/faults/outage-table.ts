@@ -1,6 +1,6 @@
 /**
- * The expected answers for each outage, based on how a real cluster behaved. An answer that is missing data because of the outage
- * must mention the `culprit`. `lines` lists additional calls, each with a pattern that the answer must match and, optionally, one
+ * The expected answers for each outage, based on how a real cluster behaved. If the outage makes an answer incomplete, the answer
+ * must name the cause (`culprit`). `lines` lists extra calls, each with a pattern that the answer must match and, optionally, one
  * that it must not.
  */
 import type { OutageName } from 'fake-proxmox/outages/outages.ts';

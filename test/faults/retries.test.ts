@@ -144,7 +144,7 @@ describe('T3 a node name in the wrong case', () => {
     const harness = await openHarness({ demo });
     const wrong: string[] = [];
     for (const [name, tool] of coveredTools) {
-      // If a vmid is given too, a wrong node only causes a note, not an error.
+      // Pick an example without a vmid. When a vmid is given, an incorrect node name produces only a note, not an error.
       const example = examplesOf(tool, examples).find((args) => args['node'] === 'pve1' && args['vmid'] === undefined);
       if (example === undefined) continue;
       const from = demo.requests.length;

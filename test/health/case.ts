@@ -1,11 +1,11 @@
 import type { GivenFacts } from '../support/health-facts.ts';
 
-/** Facts that must trigger a check, and similar facts that must not. */
+/** A test case: data that must trigger a check, and similar data that must not. */
 export interface Case {
   readonly fires: GivenFacts;
   /** The affected objects, sorted by name. Each has a `:severity` suffix if its severity differs from the check's default. */
   readonly on: readonly string[];
-  /** Similar facts that must not trigger the check. */
+  /** Similar data that must not trigger the check. */
   readonly near: readonly GivenFacts[];
 }
 

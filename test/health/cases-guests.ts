@@ -288,7 +288,7 @@ export const guestCases: Cases = {
         ...networks(iface('vmbr0', 'bridge')),
         ...sdn('office'),
       },
-      // The API hides bridges from some tokens, so a list without bridges doesn't prove that one is missing.
+      // The API hides bridges from some tokens, so the guest's bridge may exist even though no bridges are listed.
       { details: one({ net0: NET }), ...networks(iface('eno1', 'eth')), ...sdn() },
     ],
   },

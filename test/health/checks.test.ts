@@ -1,4 +1,4 @@
-/** Runs every health check against hand-written facts. Each check must report real problems and ignore near misses. */
+/** Runs every health check against hand-written data. Each check must report real problems without raising false alarms. */
 import { describe, expect, test } from 'vitest';
 import { HEALTH_THRESHOLDS } from '../../src/config/health-thresholds.ts';
 import { healthChecks } from '../../src/pve/health/catalog.ts';
@@ -37,8 +37,8 @@ describe.each(healthChecks.map((check) => [check.id, check] as const))('%s', (id
 
   test(`${check.what}: fires`, () => {
     const findings = judge(check, found.fires) ?? [];
-    // Cluster-wide checks are skipped when the caller asks about a single node or guest, so they must never report a finding on
-    // one.
+    // Cluster-wide checks are skipped when the caller asks about a specific node or guest, so their findings must never refer to a
+    // node or guest.
     if (isClusterWide(check)) expect(findings.flatMap((f) => f.on.node ?? f.on.nodes ?? f.on.vmid ?? [])).toEqual([]);
     // A call for one guest runs only the checks whose findings can refer to a guest.
     expect(findings.some(({ on }) => on.vmid !== undefined || (on.vmids ?? []).length > 0)).toBe(canConcernGuest(check));

@@ -120,7 +120,7 @@ function faultOf(part: string, exists: Exists, node?: string): string | undefine
   if (part.startsWith('web interface: ') || TOOLS.has(first)) return undefined;
   if (first === 'ssh')
     return isThere('node', second, exists) ? faultOf(rest.join(' ').replace(/^"|"$/g, ''), exists, second) : 'no such node';
-  // A command with a VMID placeholder needs no ssh: the user who fills it in knows which node the guest is on.
+  // If the user has to fill in the VMID, the node is unknown, so the command can't be prefixed with ssh.
   if (node === undefined && LOCAL.test(part) && !/ (?:VMID|NEWID) /.test(part)) return 'needs ssh to one node';
   if (SYSTEM.test(`${part} `)) return undefined;
   if (first === 'pvesh' && second === 'get')

@@ -35,7 +35,10 @@ afterAll(async () => {
   await Promise.all([here.close(), there.close()]);
 });
 
-/** Fails if an answer reveals the other cluster's name or port, except by echoing the name in "There is no cluster". */
+/**
+ * Fails if an answer reveals the other cluster's name or port. Repeating the caller's own input in a "There is no cluster" error is
+ * allowed.
+ */
 function expectSilent(text: string, what: string): void {
   const told = text.replaceAll(`There is no cluster \\"${OTHER}\\"`, '').replaceAll(`There is no cluster "${OTHER}"`, '');
   expect(told, what).not.toContain(OTHER);

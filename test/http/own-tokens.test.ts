@@ -89,8 +89,8 @@ describe("a caller's own Proxmox token", () => {
     expect(cursor).toBeDefined();
     for (const headers of [as('full'), as('noacl'), {}]) {
       const other = await callTool(server.url, 'list_guests', { limit: 5, cursor }, headers);
-      // The cursor is accepted only in the case without headers: the server then uses its own token, which is the same auditor
-      // token that obtained the cursor.
+      // Without the header, the server falls back to its own token. That is the token the cursor was issued for, so the cursor is
+      // accepted.
       expect(other.isError, other.text).toBe(Object.keys(headers).length > 0);
     }
   });

@@ -11,7 +11,7 @@ const run = promisify(execFile);
 const windows = process.platform === 'win32';
 const npm = (args: readonly string[], cwd: string) => run('npm', [...args], { cwd, shell: windows });
 
-/** Every supported version of Node, if installed (`npm ci --prefix tools/nodes`), as in CI. */
+/** Paths to whichever supported Node versions are installed. CI installs them all with `npm ci --prefix tools/nodes`. */
 const NODES = ['20', '22', '24'].map((line) => join('tools/nodes/node_modules', `node-${line}`, 'bin/node')).filter(existsSync);
 
 let folder: string;

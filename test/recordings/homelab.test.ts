@@ -31,7 +31,7 @@ it.each(RECORDED_ROLES)('as %s every answer agrees with the raw data', (role) =>
 
 it('a job fails only if one of its guests would use the missing storage', () => {
   const asked = answers.get('full')?.find(({ tool }) => tool === 'list_backup_jobs');
-  // `backup-dir` is unavailable on pve2, but the guests that are backed up to it are all on pve1.
+  // `backup-dir` is unavailable on pve2, but that doesn't matter because only guests on pve1 are backed up to it.
   expect(asked?.text).toContain('\tbackup-dir\tguests 100, 200\t');
   expect(asked?.text).not.toContain("can't be reached");
 });

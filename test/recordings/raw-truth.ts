@@ -50,7 +50,7 @@ export function compareWithRaw(role: RecordedRole, answers: readonly Asked[]): C
       const shown = column in (tableIn(whole, section) ?? {}) ? tableIn(whole, section)?.[column] : undefined;
       if (expected === undefined || !Array.isArray(shown)) continue;
       const names = new Set(expected.filter((r) => keep?.(r) !== false).map((r) => String(r[key])));
-      // The tool can find backups that the API's content list hides, so compare only the volumes in that list.
+      // The tool also finds backups that are missing from the API's content list, so compare only the volumes that the API lists.
       const rest = tool === 'list_storage_content' ? shown.map(String).filter((name) => names.has(name)) : shown.map(String);
       compare(where, { [column]: [...new Set(rest)].sort() }, { [column]: [...names].sort() });
     }
@@ -131,7 +131,7 @@ function guestIn(row: Row, guests: readonly Row[]): Row | undefined {
 const percent = (part: unknown, whole: unknown): number | undefined =>
   typeof part === 'number' && typeof whole === 'number' && whole > 0 ? Math.round((part / whole) * 1_000) / 10 : undefined;
 
-/** Sections in which the node, state or size refers to something other than the guest. */
+/** Sections to skip, because their node, state or size columns don't describe the guest. */
 const ABOUT_OTHERS = new Set(['tasks', 'events', 'volumes', 'orphans', 'config', 'disks', 'filesystems', 'running', 'failures']);
 
 /** Returns the expected values for a guest's row in `section`. Volatile values, such as CPU usage, are checked only in `guests`. */

@@ -9,7 +9,7 @@ import { replay } from './replay.ts';
 
 /** An HTTPS server that replays the recorded responses of a real Proxmox API. */
 export interface ReplayServer {
-  /** `https://127.0.0.1:port` */
+  /** In the form `https://127.0.0.1:port`. */
   readonly url: string;
   /** PEM of the certificate authority that signed the server's certificate. */
   readonly ca: string;
@@ -24,7 +24,7 @@ export interface ReplayServer {
 }
 
 export interface RecordedToken {
-  /** `user@realm!name` */
+  /** In the form `user@realm!name`. */
   readonly id: string;
   readonly secret: string;
 }

@@ -202,8 +202,7 @@ describe('permissions', () => {
       status: 403,
       reason: 'Permission check failed (/vms/102, VM.Console)',
     });
-    // The 403 can't be derived here: it would name the VNet's ACL path, which includes the zone, and the request doesn't give the
-    // zone.
+    // The replay can't build this 403 response: the message would include the VNet's zone, which isn't in the request.
     expect(askAs('noacl', '/cluster/sdn/vnets/v20/subnets')).toBeUndefined();
   });
 });
@@ -213,7 +212,7 @@ describe('nodes and guests', () => {
     for (const path of ['/nodes/pve2/qemu/104/status/current', '/nodes/pve3/network', '/nodes/pve2/storage/local/content'])
       expect(askAs('readonly', path), path).toMatchObject({ status: 595, reason: 'Connection refused', body: null });
     expect(askAs('noacl', '/nodes/pve2/network')?.status).toBe(595);
-    // The entry node serves this from its own copy of pve2's RRD data, but no such response was recorded.
+    // The real API would answer this from its local copy of pve2's RRD data, but there is no recording of that.
     expect(askAs('readonly', '/nodes/pve2/rrddata', { timeframe: 'hour' })).toBeUndefined();
   });
 

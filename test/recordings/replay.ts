@@ -61,7 +61,7 @@ const MEANINGLESS: Readonly<Record<string, readonly string[]>> = {
   'history=0': ['/cluster/metrics/export'],
   'local-only=0': ['/cluster/metrics/export'],
   'include-partitions=0': ['/nodes/{node}/disks/list'],
-  // The recorded list of disks is empty, so there is no SMART column to leave out.
+  // This parameter has no effect, because the recorded list of disks is empty.
   'skipsmart=0': ['/nodes/{node}/disks/list'],
   'skipsmart=1': ['/nodes/{node}/disks/list'],
   // The real API would return only version data, but the replay returns everything.
@@ -214,8 +214,8 @@ function poolMembers(set: RecordingSet, { query }: ReplayRequest): Recording | u
 }
 
 /**
- * Privileges are checked before a request is forwarded or handled. So if every recording of an endpoint is the same 403 (apart from
- * object names), that 403 also applies to other guests, nodes and storages.
+ * The API checks privileges first. If every recorded request to an endpoint was denied for the same reason, assume that requests
+ * for other guests, nodes and storages would be denied too.
  */
 function refusal(set: RecordingSet, { path, query, template, params }: ReplayRequest): Recording | undefined {
   const siblings = siblingsOf(set, template);

@@ -12,20 +12,14 @@ const Property = z.looseObject({
 /** If a list parameter has more values than this, `someCalls` passes them all together instead of one at a time. */
 const MANY = 12;
 
-/**
- * Returns calls that exercise all of a tool's parameters: every example, plus every parameter variation applied to one example of
- * each shape (set of parameter names).
- */
+/** Returns calls that exercise all of a tool's parameters: every example call, plus variations that each change one parameter. */
 export function everyCall(tool: Tool, examples: readonly Args[]): Args[] {
   const variations = variationsOf(tool).flat();
   const varied = representatives(examples, 1).flatMap((base) => variations.map((variation) => ({ ...base, ...variation })));
   return [...varied, ...examples];
 }
 
-/**
- * Returns the arguments for a sample of calls: one example for each distinct set of parameter names, plus one call for each
- * parameter value to try. Each value is added to an example that already uses that parameter, or else to the first example.
- */
+/** Returns a smaller set of calls than `everyCall`. It still tries each parameter value, but with only one of the examples. */
 export function someCalls(tool: Tool, examples: readonly Args[]): Args[] {
   const shapes = representatives(examples, 1);
   const variations = variationsOf(tool).flatMap((ofOne) => (ofOne.length > MANY ? ofOne.slice(-1) : ofOne));

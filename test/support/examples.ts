@@ -224,7 +224,7 @@ function dependedOn(world: DemoWorld): string[] {
   ];
 }
 
-/** Picks one task for each existing combination of node, type, result and presence of a log. */
+/** Picks a varied sample of tasks: one for each combination of node, type and result, with and without a log. */
 function taskVariety(world: DemoWorld): DemoTask[] {
   const kinds = new Map<string, DemoTask>();
   for (const task of [...world.tasks.values()].flat()) {

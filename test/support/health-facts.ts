@@ -23,7 +23,7 @@ export const HOUR = 3_600;
 export const DAY = 86_400;
 export const GIB = 2 ** 30;
 
-/** The facts that a test provides; all others are unknown. */
+/** The data that a test provides to the health checks. Anything else counts as unreadable. */
 export type GivenFacts = { readonly [K in keyof FactData]?: FactData[K] };
 
 export function factsOf(given: GivenFacts): HealthFacts {

@@ -1,6 +1,9 @@
 import type { LocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 
-/** Repeats a demo cluster's successful requests with a fully privileged token, and returns the response bodies. */
+/**
+ * Resends every request that the demo cluster answered successfully, this time with a fully privileged token, and returns the
+ * response bodies.
+ */
 export async function rawBodies({ requests, token, get }: LocalCluster): Promise<string> {
   const { id, secret } = token('full');
   const targets = requests

@@ -11,10 +11,7 @@ export function columnsOf({ name, output }: Tool): readonly string[] {
   );
 }
 
-/**
- * Returns the columns that have at least one value in an answer. Empty columns are already missing from `whole`, so its keys are
- * enough.
- */
+/** Returns the columns that have at least one value in an answer. `whole` omits empty columns, so these are simply its keys. */
 export function filledIn({ name }: Tool, { whole = {} }: ToolOutcome): readonly string[] {
   return Object.entries(whole).flatMap(([section, data]) =>
     typeof data === 'object' && data !== null ? Object.keys(data).map((column) => `${name} ${section}.${column}`) : [],

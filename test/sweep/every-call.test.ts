@@ -49,8 +49,8 @@ const few: Round['calls'] = (_tool, examples) => representatives(examples, 2);
 /** Uses all examples, because any guest, storage or task may contain a secret. */
 const everything: Round['calls'] = (tool, examples) => [...someCalls(tool, examples), ...examples];
 /**
- * The first two rounds, one per output format, make the most calls. The others need fewer, because only the code that reads from
- * the API depends on the release and privileges.
+ * The combinations of release, token and output format to test. The first two are tested thoroughly. The others get fewer calls,
+ * because most of the code doesn't depend on the release or token.
  */
 const ROUNDS: readonly Round[] = [
   { release: '9.2.11', role: 'full', form: 'text', calls: everything },
@@ -107,8 +107,8 @@ const pageOf = (tool: Tool, args: Args): Args => (tool.paged ? { limit: 1000, ..
 /** The endpoints that each tool requested in any of its calls. */
 const recorded = new Map(catalog.map(({ name }) => [name, new Set<EndpointPath>()]));
 /**
- * Columns that had a value in at least one answer. `cluster.release` is added up front, because it may or may not appear in the
- * overview, depending on what is cached.
+ * Columns that had a value in at least one answer. `cluster.release` is exempt, because whether it appears depends on what is
+ * cached.
  */
 const filled = new Set(['get_cluster_overview cluster.release']);
 /** Progress messages from all calls. */

@@ -26,7 +26,7 @@ import { compileWrites } from './writes.ts';
 export interface NodeState {
   readonly world: World;
   readonly handlers: HandlerTable;
-  /** The reply that another node gets when it forwards a request here; undefined while this node is reachable. */
+  /** The error that other nodes get when they forward a request to this node; undefined if it is reachable. */
   readonly unreachable?: Reply | undefined;
   /** False while the daemon for privileged requests is stopped. */
   readonly pvedaemon: boolean;
@@ -48,7 +48,7 @@ export interface ParsedRequest {
   readonly method: string;
   /** Percent-decoded, but otherwise as the client wrote it. */
   readonly path: string;
-  /** Query and form body. */
+  /** The parameters from the query string and the form body. */
   readonly values: ParamValues;
   readonly headers: IncomingHttpHeaders;
 }
@@ -72,7 +72,7 @@ const PENALTY_MS = 3000;
 
 export type Engine = (request: ParsedRequest) => Reply;
 
-/** Builds the request engine. The API schema is compiled once, up front. */
+/** Builds the function that handles API requests. The API schema is compiled once, up front. */
 export function createEngine(options: EngineOptions): Engine {
   const tables = new Map<string, EndpointTable>([...compileWrites(), ['GET', compileEndpoints(options.facts)]]);
   return function ask(request) {
@@ -161,7 +161,7 @@ function relayed(connection: string, reply: Reply): Reply {
 
 const ROOT_INDEX = ['version', 'cluster', 'nodes', 'storage', 'access', 'pools'].map((subdir) => ({ subdir }));
 
-/** A write that gets this far is authorised and well formed, but this cluster still rejects it. */
+/** This cluster is read-only, so it rejects even a write that is authorised and well formed. */
 const refuseWrite: Handler = ({ template }) => {
   throw new DemoHttpError(400, 'Parameter verification failed.', { [template]: 'the embedded cluster can not be changed' });
 };
@@ -187,7 +187,8 @@ export function firstValues(values: ParamValues): Record<string, string> {
 }
 
 /**
- * Returns the node to forward a call to, if any. Otherwise the receiving node handles the call, even for objects on offline nodes.
+ * Returns the node to forward a call to, or undefined if the receiving node handles the call itself. Endpoints without `proxyto`
+ * are never forwarded.
  */
 function answeringNode(world: World, endpoint: Endpoint, route: Route): string | undefined {
   const name = endpoint.proxyto === undefined ? undefined : route.params[endpoint.proxyto];

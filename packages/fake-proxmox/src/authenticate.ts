@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { splitIdentity } from './rights.ts';
 import type { DemoRelease, World } from './types.ts';
 
-/** `identity` is the token's id; `refused` is the reason phrase of the 401. */
+/** The result of authentication: either the token's id (`identity`) or the reason phrase for a 401 response (`refused`). */
 export type Authentication = { readonly identity: string } | { readonly refused: string };
 
 /**

@@ -11,7 +11,7 @@ export interface Endpoint {
   readonly proxyto: string | undefined;
   /** True if pvedaemon, which runs as root, handles the endpoint. */
   readonly protected: boolean;
-  /** Needs no authentication. */
+  /** True if the endpoint needs no authentication. */
   readonly open: boolean;
 }
 

@@ -106,7 +106,7 @@ export function tinyWorld(): World & { guests: ReadonlyMap<number, unknown>; poo
   };
 }
 
-/** Simple handlers. Several return what the engine passes to them, so that tests can check it. */
+/** Stub handlers. Several echo their input, so that tests can check what they were called with. */
 export function tinyHandlers(): HandlerTable {
   return {
     '/version': () => ({ version: '9.2.11', release: '9.2', repoid: '14a22df35955d97d' }),

@@ -26,7 +26,7 @@ export interface EntryOptions {
 /** A node that clients can connect to directly. */
 export interface EntryNode {
   readonly node: string;
-  /** `https://127.0.0.1:port` */
+  /** In the form `https://127.0.0.1:port`. */
   readonly url: string;
   /** SHA-256 fingerprint of the node's initial certificate, `AA:BB:...`. */
   readonly fingerprint: string;

@@ -76,6 +76,6 @@ export function createFaultBoard(now: () => number): FaultBoard {
 
 function matches(match: string | RegExp, path: string): boolean {
   if (typeof match === 'string') return path.startsWith(match);
-  // Use `search`, because `test` remembers `lastIndex` between calls if the regex is global or sticky.
+  // Use `String.search`, because `RegExp.test` keeps state between calls if the regex is global or sticky.
   return path.search(match) !== -1;
 }

@@ -17,7 +17,7 @@ export interface ReadAnswer {
   readonly date: number;
 }
 
-/** How long a client waits. */
+/** The client's timeout. */
 export interface Wait {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;

@@ -68,7 +68,10 @@ function compilePerm([template, list, ...options]: readonly unknown[]): Permissi
   };
 }
 
-/** `["perm-modify", path]`: the right to change the ACL at a path; without a path, Permissions.Modify on /access. */
+/**
+ * `["perm-modify", path]`: requires permission to change the ACL at that path. If the path is empty, it requires Permissions.Modify
+ * on /access.
+ */
 function compilePermModify([template]: readonly unknown[]): PermissionTest {
   const path = stringOf(template);
   return (context) => {

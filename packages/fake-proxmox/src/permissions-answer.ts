@@ -4,7 +4,7 @@ import type { World } from './types.ts';
 /** Paths that are always checked, even without an ACL entry. */
 const TOP_PATHS = ['/', '/access', '/access/groups', '/nodes', '/pool', '/sdn', '/storage', '/vms'];
 
-/** The data set, with the guests and pools that are needed to list the paths of pool members. */
+/** The access control data, plus the guests and pools needed to work out the ACL paths of pool members. */
 export interface PermissionsWorld extends World {
   readonly guests?: ReadonlyMap<number, unknown>;
   readonly pools?: readonly { readonly poolid: string; readonly storages: readonly string[] }[];

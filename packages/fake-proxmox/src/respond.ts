@@ -1,4 +1,4 @@
-/** Decides how and when to respond to a request. Wraps the engine with faults, delays, a log and a clock. */
+/** Decides how and when to respond to a request. Adds fault injection, delays and request logging to the API handlers. */
 import { apiPathOf, createEngine, firstValues, type NodeState, type ParsedRequest } from './answer.ts';
 import { knownTokenOf } from './authenticate.ts';
 import type { ReleaseFacts } from './facts.ts';

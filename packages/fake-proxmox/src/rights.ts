@@ -71,8 +71,8 @@ function intersect(token: Rights, user: Rights): Rights {
 }
 
 /**
- * The roles assigned to a user or token, by ACL path. On the same path, `first` (its own entries) overrides `second` (its groups'
- * entries).
+ * The roles assigned to a user or token, by ACL path. Direct assignments (`first`) override group assignments (`second`) on the
+ * same path.
  */
 interface SubjectRoles {
   readonly first: RolesByPath;

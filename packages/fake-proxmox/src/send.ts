@@ -25,7 +25,7 @@ export function sendReply(request: IncomingMessage, response: ServerResponse, re
   const close = options.lastOnConnection || !response.shouldKeepAlive;
   const date = options.date.toUTCString();
   const headers: string[] = ['Cache-Control', 'max-age=0'];
-  // A relayed response includes the other daemon's `Connection` header, which doesn't apply to this connection.
+  // A forwarded response also has the upstream daemon's `Connection` header, which doesn't apply to the client's connection.
   if (reply.relayed !== undefined && !close) headers.push('Connection', reply.relayed);
   headers.push('Connection', close ? 'close' : 'Keep-Alive', 'Date', date, 'Pragma', 'no-cache', 'Server', 'pve-api-daemon/3.0');
   if (encoding !== undefined) headers.push('Content-Encoding', encoding);

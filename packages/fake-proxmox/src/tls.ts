@@ -4,7 +4,7 @@ import { generate } from 'selfsigned';
 
 /** A server's certificate and key. */
 export interface Leaf {
-  /** PEM */
+  /** The certificate in PEM format. */
   readonly cert: string;
   /** The private key in PEM format. */
   readonly key: string;
@@ -14,9 +14,9 @@ export interface Leaf {
 
 /** The certificate authority of a cluster. */
 export interface Authority {
-  /** PEM */
+  /** The CA certificate in PEM format. */
   readonly ca: string;
-  /** Creates a server certificate for loopback and the node's name. */
+  /** Creates a server certificate that is valid for the loopback address and the node's name. */
   issue(node: string): Promise<Leaf>;
 }
 

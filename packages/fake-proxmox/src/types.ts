@@ -19,7 +19,7 @@ export type DemoRelease = '7.4' | '8.4' | '9.0' | '9.2.11';
 export type DemoRole = 'auditor' | 'noacl' | 'scoped' | 'full' | 'backup-one' | 'blind-one' | 'logs';
 
 export interface DemoToken {
-  /** `user@realm!name` */
+  /** In the form `user@realm!name`. */
   readonly id: string;
   readonly secret: string;
 }
@@ -39,7 +39,7 @@ export type FaultKind =
   | 'slow' // the normal response, delayed by `delayMs`
   | 'changed'; // the normal response, modified by `change`
 
-/** The response passed to `change`. */
+/** The normal response, which a fault's `change` callback receives. */
 export interface ChangeableAnswer {
   readonly status: number;
   readonly reason: string;
@@ -116,7 +116,7 @@ export interface WorldUser {
   tokens: { tokenid: string; secret: string; privsep: 0 | 1; expire: number; comment?: string }[];
 }
 
-/** The part of the data set that the engine needs. Handlers see the full type, defined in `world/`. */
+/** The part of the data set needed for authentication and routing. The full type is defined in `world/`. */
 export interface World {
   /** The data set's reference time, in epoch milliseconds. */
   readonly now: number;

@@ -1,6 +1,6 @@
 /**
- * The few write endpoints that the cluster implements. They exist only for probing a token's privileges, and return 403 without the
- * privilege and 400 with it. They never change anything.
+ * The few write endpoints that the cluster implements. They exist only for probing a token's privileges: they return 403 if the
+ * token lacks the required privilege, and 400 otherwise. They never change anything.
  */
 import { compileEndpoints, type EndpointTable } from './endpoints.ts';
 import type { EndpointFacts, ParameterFacts, ReleaseFacts } from './facts.ts';

@@ -1,6 +1,6 @@
 import { posix, win32 } from 'node:path';
 
-/** The details of the host that determine where a client's configuration file is. */
+/** Information about the host, used to locate a client's configuration file. */
 export interface HostEnvironment {
   readonly platform: NodeJS.Platform;
   readonly home: string;

@@ -27,7 +27,7 @@ export function parseJsonc(text: string): unknown {
 function plainValue(node: JsonNode): unknown {
   if (node.kind === 'array') return node.items.map(plainValue);
   if (node.kind === 'scalar') return node.value;
-  // `__proto__` is a key like any other in JSON.
+  // Make sure that `__proto__` is stored as an ordinary key.
   const result: Record<string, unknown> = Object.create(null);
   for (const { key, value } of node.members) result[key] = plainValue(value);
   return { ...result };

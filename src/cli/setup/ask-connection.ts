@@ -130,7 +130,10 @@ async function certificateAuthority(ui: Dialog, urls: readonly string[]): Promis
   return askName(ui, urls, caPem, bad.tls.leaf, answers);
 }
 
-/** If the certificate is valid but doesn't match the URL's host name, asks which of its names to verify instead. */
+/**
+ * If the certificate is valid but doesn't match the URL's host name, asks the user to choose one of the names in the certificate to
+ * verify against.
+ */
 async function askName(
   ui: Dialog,
   urls: readonly string[],

@@ -81,7 +81,7 @@ function callWords(words: readonly string[]): readonly string[] {
   if (tool === undefined) return [...catalog.map((t) => t.name), ...flags];
   const parameters = parametersOf(tool);
   const parameter = parameters.find((p) => p.flag === previous && words.length > 1);
-  // A flag's value is being typed, so offer no flags, even if there are no values to suggest.
+  // The user is typing a flag's value, so don't suggest other flags.
   if (parameter !== undefined && parameter.type !== 'boolean') return parameter.values;
   const used = new Set(words);
   return [...parameters.map((p) => p.flag), ...flags].filter((flag) => !used.has(flag));

@@ -40,8 +40,9 @@ export function accessFindings(facts: AccessFacts, known: KnownObjects): readonl
 }
 
 /**
- * Builds the commands to remove the ACL entry for a deleted user, group or token, which `pveum acl delete` refuses to do. Deleting
- * a user or group removes its entries. That works for a user who is already gone, but a group or token must be recreated first.
+ * Builds the commands to remove an ACL entry left behind by a deleted user, group or token. `pveum acl delete` rejects such
+ * entries, so a workaround is needed. A user is deleted again, which clears their entries. A group or token is temporarily
+ * recreated.
  */
 function deleteEntry(row: AclRow): string {
   const { type, ugid } = row;

@@ -100,7 +100,7 @@ export const LEVEL_RANK: Readonly<Record<Level, number>> = {
   'read-only': 3,
 };
 
-/** Describes what the `can use` access level allows with these privileges, e.g. `can use mappings and use networks`. */
+/** Describes what these privileges allow, e.g. `can use networks`. Only for the `can use` access level. */
 export function describeUseLevel(privileges: Iterable<string>): string {
   return `can ${verbsOf([...privileges].filter((p) => effectOf(p) === 'use')).join(' and ')}`;
 }

@@ -13,7 +13,8 @@ export interface Principal {
 export interface EffectiveRoles {
   readonly roles: readonly string[];
   /**
-   * True if this path has entries for the principal itself: a new entry then adds to the current roles instead of replacing them.
+   * True if the user or token already has an ACL entry on this exact path. A new entry would then add to its roles rather than
+   * replace them.
    */
   readonly own: boolean;
 }

@@ -9,7 +9,7 @@ export interface AccessFacts extends AccessData {
   readonly acl: readonly AclRow[];
   readonly roles: NonNullable<AccessData['roles']>;
   readonly poolsOf: ReadonlyMap<string, readonly string[]>;
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly now: number;
 }
 
@@ -54,7 +54,10 @@ export function resolutionOf(facts: Pick<AccessFacts, 'acl' | 'roles' | 'users' 
 interface Principal {
   readonly id: string;
   readonly kind: Holder['kind'];
-  /** The principal whose roles apply: the owner for a token without privilege separation, otherwise the same as `id`. */
+  /**
+   * The user or token whose roles apply. This is the same as `id`, except for tokens without privilege separation, which use their
+   * owner's roles.
+   */
   readonly asUser: string;
   readonly blocked: string | undefined;
 }

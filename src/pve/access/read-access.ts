@@ -5,21 +5,24 @@ import { type AclRow, parseAcl, parseRoles } from '../../api/rights.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 
 export interface AccessToken {
-  /** `user@realm!name` */
+  /** In the form `user@realm!name`. */
   readonly id: string;
   readonly user: string;
-  /** Privilege separation: the token has at most what its own ACL entries grant. True unless the API reports otherwise. */
+  /**
+   * Whether privilege separation is enabled, which limits the token to the privileges granted by its own ACL entries. Defaults to
+   * true.
+   */
   readonly privsep: boolean;
-  /** Epoch seconds. */
+  /** In epoch seconds. */
   readonly expires: number | 'never' | undefined;
 }
 
 export interface AccessUser {
-  /** `user@realm` */
+  /** In the form `user@realm`. */
   readonly user: string;
   readonly realm: string;
   readonly enabled: boolean;
-  /** Epoch seconds. */
+  /** In epoch seconds. */
   readonly expires: number | 'never' | undefined;
   readonly groups: readonly string[];
   /** True if the user has a legacy second factor: a TOTP seed or YubiKey id in the `keys` field. */

@@ -21,6 +21,6 @@ export async function knownObjects(call: Call, inventory: Inventory): Promise<Re
     nodes: new Set(inventory.nodes.map((n) => n.node)),
     pools: pools.coverage === 'complete' ? new Set(inventory.pools) : undefined,
   };
-  // Hidden objects look like deleted ones, so stale permissions may go undetected. The answer must report these gaps.
+  // Hidden objects are indistinguishable from deleted ones, so warn that some stale permissions may go undetected.
   return withGaps(known, guests, storages, storages.data ?? NO_GAPS, pools);
 }

@@ -16,7 +16,7 @@ export interface Pool {
 export interface PoolMembers extends Pool {
   /** Guests directly in this pool, not in a nested one. */
   readonly guests: readonly Guest[];
-  /** Names only, because the API reports each storage's state for just one node. */
+  /** The names of the pool's storages. Their state is omitted, because the API reports it for only one node. */
   readonly storages: readonly string[];
 }
 

@@ -21,7 +21,7 @@ import { guestsIn, readPoolMembers, readPools } from './read-pools.ts';
 /** Maximum number of pools to read when working out which pools contain a storage. */
 const MAX_POOLS = 20;
 
-/** Findings that come first among those of equal severity: each can let an attacker take over the whole cluster. */
+/** These findings are listed first within their severity, because they could let an attacker take over the cluster. */
 const TOP_PRIORITY: ReadonlySet<string> = new Set(['admin-without-second-factor', 'root-token', 'token-not-separated']);
 
 export const reviewAccess = defineTool({
@@ -291,7 +291,8 @@ async function objectPath(call: Call, on: string, inventory: Inventory): Promise
     throw new ApiError('bad-argument', `on: ${JSON.stringify(given)} could be ${candidates.join(' or ')}.`, {
       hint: 'Give one of these paths.',
     });
-  // The name may belong to a disabled storage, so don't report it as unknown if those couldn't be listed.
+  // If the storage list couldn't be read, report that error rather than "not found", because the name could belong to a disabled
+  // storage.
   const [failure] = disabled.problems;
   if (failure !== undefined) throw errorOf(failure, 'The storage list');
   const names = [

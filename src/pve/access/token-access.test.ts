@@ -27,7 +27,7 @@ const OWNER: OwnerFacts = {
 
 const reach = (held: Reach['held'], paths: readonly string[] = []): Reach => ({ held, paths, why: undefined });
 
-/** Builds the facts for a token that holds these privileges on `/` and everything below. */
+/** Builds test data for a token that holds these privileges on `/` and everything below it. */
 function facts(held: Readonly<Record<string, number>>, more: Partial<TokenFacts> = {}): TokenFacts {
   const permissions: ReadonlyMap<string, HeldPrivileges> = parsePermissions(Object.keys(held).length === 0 ? {} : { '/': held });
   return {

@@ -174,7 +174,7 @@ export interface OwnerFacts {
 
 /** The data collected about a token. A field is `undefined` only if it couldn't be read. */
 export interface TokenFacts {
-  /** `user@realm!name` */
+  /** In the form `user@realm!name`. */
   readonly identity: string;
   readonly release: Release;
   /** The token's own privileges, from /access/permissions. */
@@ -194,8 +194,7 @@ export interface ReadAccess extends Reach {
 export interface AreaAccess {
   readonly area: string;
   /**
-   * How much of this area the token can see. Based on the data that PVEAuditor covers (`core`), or on all of the area's data if
-   * PVEAuditor covers none of it.
+   * How much of this area the token can see. Data that needs more than PVEAuditor is ignored, unless the area has no other data.
    */
   readonly sees: Reach['held'];
   readonly reads: readonly ReadAccess[];

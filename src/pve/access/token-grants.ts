@@ -18,7 +18,7 @@ export interface Grant {
   readonly kind: 'core' | 'optional' | 'discouraged';
   /** Commands to run as root on any node. */
   readonly lines: readonly string[];
-  /** One sentence per note. */
+  /** Notes to show with the commands. */
   readonly notes: readonly string[];
 }
 

@@ -5,8 +5,8 @@ import type { BackupRuns } from './read-backup-runs.ts';
 const DAY = 86_400;
 const DAYS = 14;
 /**
- * How many seconds of backup history to read. Longer than DAYS, because an earlier backup may still be fresh on the first day
- * shown.
+ * How many seconds of backup history to read. This goes back further than DAYS, because the first day's status depends on earlier
+ * backups.
  */
 export const RUNS_SPAN = DAYS * DAY + UNKNOWN_SCHEDULE;
 

@@ -37,10 +37,10 @@ describe('check_backup_coverage', () => {
       205: 'no-job',
       221: 'covered',
     });
-    // Guest 124 is only in the pool of a disabled job, so no job covers it.
+    // The only job that selects guest 124 (through its pool) is disabled, so the guest isn't covered.
     expect(rows.find((r) => r['vmid'] === '124')?.['jobs']).toBe('');
     expect(rows.find((r) => r['vmid'] === '100')?.['excluded']).toBe('scsi1');
-    // Guest 220 is not listed above: an auditor token sees only the age of its last backup, which is exactly at the limit.
+    // Guest 220's state isn't asserted, because its last backup is right at the age limit.
     expect(text).toContain('8 no-job');
     expect(text.length).toBeLessThan(6_000);
   });

@@ -163,7 +163,7 @@ describe('state', () => {
     const jobs = [job(), job({ ...monthly, storage: 'usb' })];
     expect(judge({ jobs, backups: [backup(9 * D)] })).toMatchObject({ state: 'stale', allowed: 36 * H });
     expect(judge({ jobs })).toMatchObject({ state: 'no-usable-backup-found' });
-    // A hidden storage matters only if the job that writes to it is overdue.
+    // A storage that the token can't see affects the result only if a backup to that storage is due.
     expect(judge({ jobs: [job(), job({ ...monthly, storage: 'far' })], backups: [backup(9 * D)] }).state).toBe('stale');
     expect(judge({ jobs: [job(monthly), job({ storage: 'far' })], backups: [backup(40 * D)] }).state).toBe('hidden');
     // The result is `unreachable`, not `stale`: the nightly job's storage can't be checked, and the monthly job isn't overdue.

@@ -41,7 +41,7 @@ export interface BackupFacts {
   readonly definitions: readonly StorageDefinition[];
   /** True if the token can see every storage, in which case a storage missing from `definitions` doesn't exist. */
   readonly allStorages: boolean;
-  /** Each guest's volumes that are excluded from backup jobs. */
+  /** The volumes excluded from backups, keyed by vmid. */
   readonly volumes?: ReadonlyMap<number, JobVolumes> | undefined;
   readonly nodes: readonly Pick<Node, 'node' | 'status'>[];
   /** Results of the last runs, by guest, newest first. */
@@ -49,7 +49,7 @@ export interface BackupFacts {
 }
 
 export interface CoverageOptions {
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly now: number;
   /** Maximum age in seconds. Overrides the limit derived from the schedules. */
   readonly maxAge?: number | undefined;
@@ -73,7 +73,7 @@ export interface GuestCoverage {
   readonly protectedCount: number;
   readonly excluded: readonly string[];
   readonly retention: string | undefined;
-  /** Problems and notes in addition to the guest's coverage state. */
+  /** Any other problems with the guest's backups. */
   readonly issues: readonly string[];
 }
 
@@ -163,7 +163,7 @@ function runIssues(
   const [last] = runs;
   const good = runs.find(({ ok }) => ok);
   const failed = last === undefined || last.ok ? [] : [`last run failed${last.why === undefined ? '' : `: ${last.why}`}`];
-  // A run's timestamp is the start of its first backup, so none of its backups can be older than that.
+  // Look for a backup made since the run started.
   const stillExists = good === undefined || backups.some(({ time = good.time }) => time >= good.time - MINUTE);
   if (stillExists || !isRead(good.storage)) return failed;
   return [...failed, `the successful backup from ${isoTime(good.time)?.slice(0, 16)}Z has been deleted`];

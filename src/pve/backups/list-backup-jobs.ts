@@ -111,7 +111,7 @@ function recipientsOf(job: BackupJob, notifications: Notifications | undefined):
   return notifications && failureRecipients({ ...job, type: 'vzdump' }, notifications);
 }
 
-/** Storages at least this full are checked for remaining writable space. */
+/** The usage ratio at which to start checking how much writable space a storage has left. */
 const NEARLY_FULL = 0.85;
 
 /** Reports anything that prevents jobs from writing to their storages. */

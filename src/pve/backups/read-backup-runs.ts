@@ -14,7 +14,7 @@ function isGood({ state }: Task): boolean {
 
 /** The result of a backup run for one guest. */
 export interface GuestRun {
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly time: number;
   readonly ok: boolean;
   readonly why: string | undefined;
@@ -50,8 +50,8 @@ export async function readBackupRuns(
 ): Promise<Reading<BackupRuns>> {
   const { data, ...gaps } = await readTasks(call, inventory, { type: 'vzdump', since, perNode: PER_NODE });
   const ended = data.tasks.filter((task) => task.state !== 'running');
-  // For single-guest runs, read at most two logs per guest: the latest run if it failed for an unclear reason, and the latest
-  // successful run, to find the storage.
+  // For single-guest runs, read at most two logs per guest. The latest successful run's log shows which storage was used. The
+  // latest run's log is also read if that run failed without a clear reason.
   const seen = new Set<number>();
   const good = new Set<number>();
   const relevant = ended.filter((task) => {
@@ -85,8 +85,8 @@ export async function readBackupRuns(
       const why = guests.find((guest) => guest.vmid === vmid)?.why ?? status;
       add(vmid, { time, ok, why: ok ? undefined : why, storage });
     } else for (const guest of guests) add(guest.vmid, { time, ok: guest.result === 'ok', why: guest.why, storage });
-    // Without a multi-guest run's log, we can't tell which guests it backed up. Tasks are sorted newest first, so the node's
-    // history counts as incomplete from this run backwards.
+    // Only the log says which guests a multi-guest run backed up. Without it, the node's history is incomplete up to and including
+    // this run.
     if (vmid === undefined && guests.length === 0) lost.add(node);
     if (!lost.has(node)) oldest.set(node, time);
   }

@@ -216,7 +216,7 @@ export async function readServerBackups(
   const failed = new Map<number, readonly string[]>();
   for (const { where } of unread.problems) {
     if (where.vmid === undefined) continue;
-    // A problem that names no storage applies to every backup server for this guest.
+    // If the error doesn't identify a storage, assume that all backup servers failed for this guest.
     const here = where.storage === undefined ? servers.map((s) => s.storage) : [where.storage];
     failed.set(where.vmid, [...(failed.get(where.vmid) ?? []), ...here]);
   }

@@ -98,8 +98,8 @@ export function jobForCommand(line: string, node: string, jobs: readonly BackupJ
 /** Returns the job's consecutive failed runs, going back from `last`, or an empty list if the job has run again since. */
 function consecutiveFailures(scheduled: readonly Task[], last: Task, { schedule }: BackupJob): readonly Task[] {
   const pause = schedule === undefined ? undefined : longestPause(schedule);
-  // Tasks are matched to the job by start time. Assume that the job repeats at its scheduled interval if that divides evenly into a
-  // day, and daily otherwise.
+  // Tasks are matched to the job by start time. Use the job's interval if it divides evenly into 24 hours; otherwise assume that
+  // the job runs daily.
   const period = pause !== undefined && DAY % pause === 0 ? pause : DAY;
   const at = ({ start = 0 }: Task): number => (start - (last.start ?? 0) + 2 * SPAN + MAX_START_DELAY_S) % period;
   const runs = scheduled.filter((task) => at(task) <= 2 * MAX_START_DELAY_S);

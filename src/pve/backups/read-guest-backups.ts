@@ -22,7 +22,7 @@ export interface StorageBackups {
   readonly count: number;
   /** The newest backup with no known defects. */
   readonly newest: Backup | undefined;
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly oldest: number | undefined;
   readonly protectedCount: number;
 }
@@ -47,10 +47,7 @@ export interface GuestBackupQuery {
   readonly thorough: boolean;
 }
 
-/**
- * If the newest backup is less than this many seconds old, don't report storages that the token can't see, unless `thorough` is
- * set.
- */
+/** Maximum age of a recent backup, in seconds. If the guest has one, hidden storages aren't reported unless `thorough` is set. */
 const RECENT_SECONDS = 2 * 86_400;
 
 /**

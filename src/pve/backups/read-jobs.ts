@@ -22,8 +22,8 @@ export interface BackupJob {
         readonly kind: 'pool';
         readonly pool: string;
         /**
-         * True if some pool memberships are hidden from the token, in which case a guest that appears to have no pool may belong to
-         * this one.
+         * True if some pool memberships are hidden from the token. A guest that appears to have no pool might then be selected by
+         * this job.
          */
         readonly hidden: boolean;
       }

@@ -153,8 +153,8 @@ function likelyNodes(monitors: readonly string[], inventory: Inventory): readonl
 }
 
 /**
- * Reads one section. Ceph is known to be in use by this point, so a section that no node returns is reported as missing rather than
- * empty.
+ * Reads one section of the answer. Ceph is known to be in use, so if no node returns the data, it is reported as missing rather
+ * than empty.
  */
 async function present<T>(section: Section, read: () => Promise<CephReading<T>>): Promise<Reading<T | undefined>> {
   const { data, ...gaps } = await optional(read);

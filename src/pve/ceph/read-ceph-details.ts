@@ -10,7 +10,7 @@ export interface CephDaemon {
   readonly name: string;
   readonly host: string | undefined;
   readonly address: string | undefined;
-  /** `running`, `active`, `standby`, `up:active`, ... */
+  /** For example, `running`, `active`, `standby` or `up:active`. */
   readonly state: string | undefined;
   /** Only for monitors. */
   readonly inQuorum: boolean | undefined;

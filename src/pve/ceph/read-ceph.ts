@@ -11,9 +11,9 @@ const MAX_SILENT = 2;
 
 /** A problem that Ceph's own health check found. */
 export interface CephCheck {
-  /** `OSD_DOWN`, `PG_DEGRADED`, ... */
+  /** For example, `OSD_DOWN` or `PG_DEGRADED`. */
   readonly check: string;
-  /** `HEALTH_WARN`, `HEALTH_ERR` */
+  /** For example, `HEALTH_WARN` or `HEALTH_ERR`. */
   readonly severity: string;
   readonly summary: string;
   readonly details: readonly string[];
@@ -22,7 +22,7 @@ export interface CephCheck {
 
 /** State of the whole Ceph cluster. Sizes in bytes, rates per second. */
 export interface CephStatus {
-  /** `HEALTH_OK`, `HEALTH_WARN`, `HEALTH_ERR` */
+  /** For example, `HEALTH_OK`, `HEALTH_WARN` or `HEALTH_ERR`. */
   readonly health: string;
   readonly checks: readonly CephCheck[];
   readonly fsid: string | undefined;
@@ -75,7 +75,7 @@ export interface CephPool {
 
 /** A Ceph version and the daemons or nodes running it. */
 export interface CephVersion {
-  /** `node`, `mon`, `mgr`, `mds`, `osd` */
+  /** For example, `node`, `mon`, `mgr`, `mds` or `osd`. */
   readonly kind: string;
   readonly version: string;
   readonly who: readonly string[];
@@ -94,7 +94,7 @@ export interface CephOsd {
   readonly size: number | undefined;
   readonly used: number | undefined;
   readonly usedShare: number | undefined;
-  /** Milliseconds. */
+  /** In milliseconds. */
   readonly applyLatency: number | undefined;
   readonly commitLatency: number | undefined;
   readonly version: string | undefined;

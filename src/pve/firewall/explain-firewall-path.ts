@@ -108,7 +108,7 @@ async function sourceOf(given: string, call: Call, inventory: Inventory): Promis
   return { guest: found };
 }
 
-/** Whether `wanted` is a word that means every address, such as `any` or `internet`. A guest with that name takes precedence. */
+/** Whether `wanted` is a keyword for "any address", such as `any` or `internet`. A guest with that name takes precedence. */
 function isAnywhere(wanted: string, { guests }: Inventory): boolean {
   return resolveValue(wanted, ['any']) !== undefined && !guests.some((g) => g.name === wanted);
 }

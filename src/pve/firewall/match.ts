@@ -18,7 +18,7 @@ export interface Packet {
   readonly source: readonly IpRange[];
   /** Possible addresses of the receiver; empty if unknown. */
   readonly dest: readonly IpRange[];
-  /** `tcp`, `udp`, `icmp`, `icmpv6`, ... */
+  /** For example, `tcp`, `udp`, `icmp` or `icmpv6`. */
   readonly proto: string;
   /** Undefined for protocols without ports. */
   readonly port: number | undefined;

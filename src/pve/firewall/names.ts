@@ -40,13 +40,13 @@ export function scopesOf(reference: string): { readonly scopes: readonly Scope[]
 /** Maximum number of IP sets to read per level (datacenter or guest). Also limits the number of security groups. */
 const MAX_OPENED = 40;
 
-/** A level's aliases and IP set names; `undefined` if they can't be read. */
+/** The aliases and IP set names defined for the datacenter or a guest; `undefined` if they can't be read. */
 export interface AliasesAndSets {
   readonly aliases: ReadonlyMap<string, string> | undefined;
   readonly sets: ReadonlySet<string> | undefined;
 }
 
-/** A level with no aliases or IP sets. */
+/** An empty set of aliases and IP sets. */
 export const NO_NAMES: AliasesAndSets = { aliases: new Map(), sets: new Set() };
 
 /** Source: GET .../firewall/aliases and .../firewall/ipset for the datacenter or a guest. Names are case-insensitive. */
@@ -124,7 +124,7 @@ export function referredSets(rules: readonly FirewallRule[]): Readonly<Record<Sc
   return found;
 }
 
-/** A level's aliases and IP set names, plus the contents of the sets that were read. */
+/** The aliases and IP sets defined for the datacenter or a guest, including the entries of any sets that were read. */
 export interface LoadedNames extends AliasesAndSets {
   readonly contents: SetContents;
 }

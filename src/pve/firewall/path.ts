@@ -215,11 +215,11 @@ interface Chain {
   readonly names: FirewallNames;
 }
 
-/** A rule that may or may not match, and its outcome if it does. The outcome is `any` for an unreadable security group. */
+/** A rule that couldn't be evaluated, and the action it would take if it matched (`any` for an unreadable security group). */
 type UncertainRule = { readonly outcome: 'accept' | 'block' | 'any'; readonly step: PathStep };
 
 /**
- * The first matching rule wins; if none matches, the default policy applies. A rule that may or may not match matters only if it
+ * The first matching rule wins; if none matches, the default policy applies. Rules that can't be evaluated are ignored unless they
  * could change the result.
  */
 function walk(chain: Chain, facts: PathFacts): LevelResult {

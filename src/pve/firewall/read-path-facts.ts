@@ -123,7 +123,7 @@ async function readGuestFirewall(call: Call, guest: Guest): Promise<Reading<Gues
     readAliasesAndSets(call, level),
   ]);
   const { data, ...missing } = network;
-  // Always report a failed read. If the live addresses were merely skipped, report that only if the verdict needs them.
+  // Always report errors. If the guest's live addresses were simply not queried, mention this only when it affects the verdict.
   const failed = !data.nicsKnown || missing.problems.length > 0;
   return withGaps(
     {
@@ -221,7 +221,7 @@ async function readVnets(call: Call, guests: readonly GuestFirewall[]): Promise<
   return { data: sides, ...mergeGaps(...gaps) };
 }
 
-/** Everything that decides what happens to the packet. */
+/** All the firewall settings that affect the packet. */
 export interface PathReading {
   readonly datacenterOn: boolean | undefined;
   readonly groups: Groups;

@@ -22,7 +22,7 @@ export interface PathQuestion {
 export interface TracedNic {
   readonly nic: string;
   readonly bridge: string | undefined;
-  /** The interface's addresses in the packet's address family. */
+  /** The interface's IPv4 or IPv6 addresses, whichever the packet uses. */
   readonly addresses: readonly string[];
   /** The sending interface, if the source is a guest. */
   readonly from: string | undefined;
@@ -33,7 +33,7 @@ export interface TracedPath {
   readonly traces: readonly TracedNic[];
   readonly family: Family;
   readonly sourceAddresses: readonly string[];
-  /** All of the target's interfaces, listed in the error message if the requested one doesn't exist. */
+  /** All of the target's interfaces, for use in error messages. */
   readonly targetNics: readonly GuestNic[] | undefined;
   /** Interfaces that were skipped because they are unplugged. */
   readonly unplugged: readonly string[];

@@ -29,7 +29,7 @@ describe('get_guest_config', () => {
     expect(tableOf(text, 'nics').map((n) => [n['nic'], n['vlan'], n['firewall'], n['ip']])).toEqual([
       ['net0', '20', 'yes', '192.0.2.10/24'],
     ]);
-    // Two of the changes are also pending for the next cloud-init image, but must be counted only once.
+    // Two of the changes also appear in the list of pending cloud-init changes, and must not be counted twice.
     const pending = tableOf(text, 'pending');
     expect(text.split('\n')[0]).toMatch(new RegExp(`; ${pending.length} pending changes \\(shown as if applied\\)$`));
     expect(pending.find((p) => p['key'] === 'searchdomain')).toMatchObject({

@@ -125,7 +125,8 @@ export const getGuestConfig = defineTool({
     const [read, pending, cloudInit] = await Promise.all([
       readOrExplain(call, target, args),
       isNow ? attempt(where, () => readPending(call, target)) : undefined,
-      // The VM may not use cloud-init, but requesting this in parallel is faster than waiting for the configuration to find out.
+      // Request the cloud-init changes even though the VM may not use cloud-init. This is faster than checking its configuration
+      // first.
       isNow && target.type === 'qemu' ? attempt(where, () => readCloudInitChanges(call, target)) : undefined,
     ]);
     if (!('config' in read)) return withoutConfig(call, target, read.error, resolved.notes);
@@ -287,7 +288,7 @@ function otherEntries(config: GuestConfig): Readonly<Record<string, Cell>> | und
   return Object.keys(rest).length === 0 ? undefined : rest;
 }
 
-/** A change that is pending for both the next start and the next cloud-init image gets a single row. */
+/** If a change appears in both the general and the cloud-init list of pending changes, show it only once. */
 function pendingRows(changes: readonly PendingChange[], outdated: readonly PendingChange[]) {
   const inImage = outdated.map((change) => pendingRow(change, 'when the cloud-init image is regenerated'));
   const rows = changes.map((change) => {

@@ -139,8 +139,8 @@ function statusRow(status: GuestStatus, guest: Guest) {
   return {
     ...status,
     status: stateOf(status),
-    // Use the inventory's value. The status endpoint measures CPU usage between two requests to the same API worker, so each worker
-    // reports 0 the first time.
+    // Take CPU usage from the resource list. The status endpoint is unreliable: each API worker process reports 0 the first time it
+    // is asked.
     cpu: guest.cpu,
     mem: shareOf(status.mem, status.maxMem),
     mem_used: status.mem,

@@ -6,14 +6,14 @@ export type DiskKind = 'disk' | 'cdrom' | 'cloud-init' | 'efi' | 'tpm' | 'root' 
 
 /** One volume in a guest's configuration. */
 export interface GuestDisk {
-  /** `scsi0`, `rootfs`, `mp1`, `unused0`, ... */
+  /** For example, `scsi0`, `rootfs`, `mp1` or `unused0`. */
   readonly key: string;
   readonly kind: DiskKind;
   /** Undefined if the volume isn't on a storage: host paths, bind mounts, empty drives. */
   readonly storage: string | undefined;
   /** Volume id (`local-lvm:vm-100-disk-0`), host path, `none` for an empty drive, or `cdrom` for the host's drive. */
   readonly volume: string;
-  /** Bytes. */
+  /** In bytes. */
   readonly size: number | undefined;
   /** The mount point inside a container. */
   readonly mount: string | undefined;

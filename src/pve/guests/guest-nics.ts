@@ -4,7 +4,7 @@ import { compareKeys } from './guest-disks.ts';
 
 /** A guest's configured addresses. An address can also be `dhcp`, `auto` or `manual`. */
 export interface StaticAddresses {
-  /** `192.0.2.10/24`, `dhcp`, `manual` */
+  /** For example, `192.0.2.10/24`, `dhcp` or `manual`. */
   readonly ip: string | undefined;
   readonly ip6: string | undefined;
   readonly gateway: string | undefined;

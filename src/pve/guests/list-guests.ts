@@ -22,7 +22,7 @@ import {
 import { namelessNote, requireNode } from '../inventory/resolve.ts';
 import { readGuestFileSystems } from './read-guest-file-systems.ts';
 
-/** Accepted values for the `status` filter. `locked` can overlap with any of the others. */
+/** Accepted values for the `status` filter. A guest can be `locked` in addition to having any other status. */
 const STATUSES = ['running', 'stopped', 'paused', 'suspended', 'prelaunch', 'unknown', 'template', 'locked'];
 
 const SORTS = ['vmid', 'name', 'cpu', 'mem', 'uptime'] as const;
@@ -209,7 +209,7 @@ type Row = ReturnType<typeof toRow>;
 interface Listed {
   readonly guest: Guest;
   readonly row: Row;
-  /** The text that a query searches, in lower case, one line per field. */
+  /** The lower-case search text for this guest, with one field per line. */
   readonly words: string;
 }
 
@@ -224,7 +224,7 @@ function listedGuests({ guests, readAt }: Inventory): readonly Listed[] {
 
 function toRow(g: Guest, readAt: number) {
   return {
-    // These come before `...g`, because Node 20 is 20 times slower at adding properties to a copied object.
+    // Spread `g` last: in Node 20, adding properties after a spread is 20 times slower.
     cpus: g.maxCpu,
     memory: g.maxMem,
     boot_disk: g.maxDisk === 0 ? undefined : g.maxDisk,

@@ -52,7 +52,7 @@ export interface GuestCpus {
 export interface GuestUser {
   readonly user: string;
   readonly domain: string | undefined;
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly since: number | undefined;
 }
 

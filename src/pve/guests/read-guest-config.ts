@@ -138,7 +138,7 @@ export interface ConfigSummary {
   readonly topology: string | undefined;
   /** CPU limit in cores; may be fractional. */
   readonly cpuLimit: number | undefined;
-  /** Bytes. */
+  /** In bytes. */
   readonly memory: number | undefined;
   /** Minimum memory with ballooning, in bytes; undefined without ballooning. */
   readonly balloonMin: number | undefined;

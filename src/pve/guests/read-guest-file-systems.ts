@@ -9,9 +9,9 @@ import { agentPrivilege, fullness, readFileSystems, whyNoAnswer } from './read-a
 export interface GuestFileSystem {
   readonly guest: Guest;
   readonly mount: string;
-  /** Fraction 0..1. */
+  /** A fraction from 0 to 1. */
   readonly used: number;
-  /** Bytes. */
+  /** In bytes. */
   readonly free: number;
 }
 
@@ -25,7 +25,7 @@ const NOTEWORTHY = 0.8;
 
 /**
  * Reads file system usage inside guests. A container's root file system comes from the inventory; each VM takes one request to its
- * guest agent. Guests that could not be read are listed in the gaps.
+ * guest agent. The result lists any guests that could not be read.
  *
  * Source: GET /nodes/{node}/qemu/{vmid}/agent/get-fsinfo (VM.GuestAgent.Audit, or VM.Monitor up to 8.4).
  */

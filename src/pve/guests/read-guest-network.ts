@@ -30,7 +30,7 @@ export interface GuestAddress {
 }
 
 export interface GuestNetwork {
-  /** Addresses of interfaces in the guest's configuration come first. */
+  /** The guest's addresses, starting with those on configured interfaces. */
   readonly addresses: readonly GuestAddress[];
   readonly nics: readonly GuestNic[];
   /** False if the guest's configuration could not be read, in which case its live addresses can't be matched to configured NICs. */

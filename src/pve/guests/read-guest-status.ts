@@ -13,7 +13,7 @@ export interface GuestStatus {
   readonly qmpStatus: string | undefined;
   /** CPUs available to the guest, capped at the host's count. May be fractional if a CPU limit is set. */
   readonly cpus: number | undefined;
-  /** Bytes. */
+  /** In bytes. */
   readonly mem: number | undefined;
   readonly maxMem: number | undefined;
   /** Host memory used by the guest's process, in bytes (9.0 and later). */
@@ -30,7 +30,7 @@ export interface GuestStatus {
   readonly disk: number | undefined;
   /** Size of the boot disk or root file system, in bytes. */
   readonly maxDisk: number | undefined;
-  /** Seconds. */
+  /** In seconds. */
   readonly uptime: number | undefined;
   /** Network and disk I/O since the guest started, in bytes. */
   readonly netIn: number | undefined;

@@ -14,7 +14,9 @@ export interface Snapshot {
   /** Whether the snapshot includes RAM; undefined for containers. */
   readonly vmState: boolean | undefined;
   readonly description: string | undefined;
-  /** `prepare` or `delete`: a creation or removal that has not finished, and may have failed. */
+  /**
+   * `prepare` while the snapshot is being created, or `delete` while it is being removed. May remain set if the operation failed.
+   */
   readonly state: string | undefined;
 }
 

@@ -49,7 +49,7 @@ describe('status rows', () => {
     expect(heartbeatAge({ ...manager, heartbeat: undefined }, status, 1_000_000)).toBeUndefined();
     expect(silentFor(manager, status, 1_000_000)).toBeUndefined();
     expect(silentFor(manager, status, 1_070_000)).toBe(130);
-    // The API may report a manager as dead before our own heartbeat limit is reached.
+    // Trust the API if it reports a manager as dead, even if the last heartbeat is recent.
     expect(silentFor({ ...manager, status: 'old timestamp - dead?' }, status, 1_000_000)).toBe(60);
   });
 });

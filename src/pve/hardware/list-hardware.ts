@@ -34,8 +34,8 @@ const SECTIONS = ['pci', 'usb', 'mappings', 'mdev', 'guests', 'emulated'] as con
 type Section = (typeof SECTIONS)[number];
 
 /**
- * Sections read by default. `guests` and `mdev` are left out because they are expensive: one request per guest and one per card
- * with mediated devices, respectively.
+ * Sections read by default. The expensive ones are left out: `guests` takes one request per guest, and `mdev` takes one per card
+ * that supports mediated devices.
  */
 const DEFAULT_SECTIONS: readonly Section[] = ['pci', 'usb', 'mappings'];
 const MAX_MACHINES = 5;

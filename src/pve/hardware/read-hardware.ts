@@ -106,7 +106,7 @@ export interface UsbDevice {
   readonly vendor: string | undefined;
   readonly product: string | undefined;
   readonly serial: string | undefined;
-  /** Mbit/s. */
+  /** In Mbit/s. */
   readonly speed: number | undefined;
 }
 

@@ -117,8 +117,8 @@ const AUDITOR: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Expected findings for the `full` role, which can also read the update list, a container with environment variables, and the
- * backups on the backup server.
+ * Expected findings for the `full` role. Unlike the auditor, it can read the update list, the backup server's contents and the
+ * configuration of a container that sets environment variables.
  */
 const { 'PVE-U03 info': _whole, ...SHARED } = AUDITOR;
 const FULL: Readonly<Record<string, readonly string[]>> = {
@@ -494,7 +494,7 @@ describe('5 nodes and 500 guests', () => {
   });
   afterAll(() => large.close());
   const READABLE = 396;
-  /** Makes a call run out of time once it has read this many guests. */
+  /** Simulates a timeout after this many guests have been read. */
   const until = (guests: number) => {
     let isOver = false;
     const progress = (done: number, _: number, what: string): void => {
@@ -581,7 +581,7 @@ describe('5 nodes and 500 guests', () => {
     );
     const rules = parsed(await large.call('check_health', { check: ['F10'] }, until(24)));
     expect(left(rules, 'F10')?.why).toMatch(/too large for one call; .* on a node: grep -rl 'GROUP NAME'/);
-    // If only some guests were read, check F01 can report findings, but can't give the all-clear.
+    // If only some guests were read, check F01 can still find problems, but must not be reported as complete.
     large.session.forget();
     const off = parsed(await large.call('check_health', { check: ['F01'] }, until(24)));
     expect(off.summary).toContain('1 of 1 checks run, 1 of them only partially');
@@ -598,7 +598,7 @@ describe('5 nodes and 500 guests', () => {
         { checks: 'F10', run: 'no', why: "needs every guest's firewall rules; leave out node= and vmid=" },
       ]),
     );
-    // S07 compares thin pools with guests on the same node, so the only gap is guest 200, which this token can't read.
+    // Check S07 only needs the guests on this node. The only one missing is guest 200, which this token can't read.
     const omissions = answer.incomplete_checks.filter((row) => row.checks.includes('S07')).map((row) => row.why);
     expect(omissions.filter((why) => !why.startsWith('guest 200: needs'))).toEqual([]);
   });

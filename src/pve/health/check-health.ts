@@ -57,7 +57,10 @@ const output = {
 /** Explicitly requested checks are shown in full. Otherwise details are omitted to keep a long list readable. */
 const detailed = { ...output, findings: table({ ...findingColumns, why: text(), command: text() }) };
 
-/** Each session's last answer, without the parts that appear only on the first page. */
+/**
+ * Caches each session's last answer, so that later pages can be served from it. Content that appears only on the first page isn't
+ * cached.
+ */
 const read = new WeakMap<Session, { readonly id: string; readonly rest: Answer<typeof output> }>();
 /** How long the cached answer in `read` can be reused for later pages, in seconds. */
 const CACHE_TTL_S = 600;
@@ -97,7 +100,7 @@ export const checkHealth = defineTool({
     const deep = args.deep === true || args.vmid !== undefined || namesChecks(args);
     const checks = from === 0 ? asked : asked.filter(isPerGuestCheck);
     const guests = guestsToScan({ base, node: onNode, vmid: args.vmid });
-    // If a page is truncated, the next one must cover the same guests, or the omitted rows would never be shown.
+    // If the findings don't fit on one page, the next page must cover the same guests so that it can show the rest.
     const end = segment.end ?? OPEN_END;
     const upTo = end === OPEN_END || end >= (guests.at(-1)?.vmid ?? 0) ? undefined : end;
     const { facts, scan } = await readHealthFacts(call, factsOf(checks), {
@@ -115,7 +118,7 @@ export const checkHealth = defineTool({
     const verdict = judgeHealth(checks, facts, checkContext(call.now(), health.thresholds), scope, health.ignore);
     // Continue with the remaining guests on another page only if a per-guest check was requested.
     const unfinished = asked.some(isPerGuestCheck) ? (scan?.stoppedAfter ?? upTo) : undefined;
-    // When continuing a truncated page, keep its guest range, even if this call managed to read fewer guests.
+    // Keep the previous page's range of guests, even if fewer of them could be read this time.
     const mark = segment.end ?? unfinished ?? OPEN_END;
     // True if this page only shows the rows that did not fit on the previous page.
     const isContinuation = segment.end !== undefined;
@@ -241,8 +244,8 @@ function headlineOf(verdict: Verdict, minimum: Severity, soFar: boolean): string
 }
 
 /**
- * Builds the part of the headline that says how many checks were incomplete because of unreachable nodes, and names those nodes.
- * The table omits these checks.
+ * Builds the part of the headline that says how many checks were incomplete because of unreachable nodes. These checks aren't
+ * listed in the `incomplete_checks` table.
  */
 function missingNodes({ unchecked }: Verdict, partly: ReadonlySet<Check>): string {
   const unreachable = unchecked.filter((u) => !u.whole && u.nodes.length > 0 && (u.isDown || u.kind === 'node-unreachable'));

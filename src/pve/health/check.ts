@@ -81,9 +81,9 @@ export interface Finding {
   readonly command?: string | undefined;
 }
 
-/** The context passed to a check along with the facts. */
+/** The context passed to every check, in addition to the cluster data. */
 export interface CheckContext {
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly now: number;
   /** Returns the configured value of a threshold, in that threshold's unit. */
   threshold(name: ThresholdName): number;
@@ -102,7 +102,7 @@ interface CheckDefinition<N extends FactName, A extends FactName, U extends Fact
   readonly area: Area;
   /** The highest severity that the check can report. */
   readonly severity: Severity;
-  /** The problem, as a noun phrase that works for any number of objects, e.g. `Node offline`. */
+  /** The finding's title, e.g. `Node offline`. It must make sense whether one object is affected or several. */
   readonly what: string;
   /** Why the problem matters, in one clause. */
   readonly why: string;
@@ -112,11 +112,11 @@ interface CheckDefinition<N extends FactName, A extends FactName, U extends Fact
    * placeholders for the user to fill in.
    */
   readonly command?: string;
-  /** Facts that the check requires. */
+  /** The data that the check can't run without. */
   readonly needs: readonly N[];
-  /** Additional facts that the check examines if they are available. If one is missing, the check is reported as partly run. */
+  /** Additional data that the check examines. If any of it is missing, the check is reported as incomplete. */
   readonly also?: readonly A[];
-  /** Optional facts that only add detail to a finding's message. */
+  /** Optional data that only adds detail to a finding's message. */
   readonly uses?: readonly U[];
   readonly thresholds?: readonly ThresholdName[];
   judge(facts: RequiredFacts<N> & OptionalFacts<A | U>, by: CheckContext): readonly Finding[];
@@ -133,11 +133,11 @@ export interface Check {
   readonly also: readonly FactName[];
   readonly uses: readonly FactName[];
   readonly thresholds: readonly ThresholdName[];
-  /** Returns undefined if a required fact is missing. */
+  /** Runs the check. Returns undefined if required data is missing. */
   judge(facts: HealthFacts, by: CheckContext): readonly Finding[] | undefined;
 }
 
-/** Declares a check: a pure function of facts, plus the messages that describe its findings. */
+/** Declares a check: a pure function of the cluster data, plus the messages that describe its findings. */
 export function defineCheck<const N extends FactName, const A extends FactName = never, const U extends FactName = never>(
   definition: CheckDefinition<N, A, U>,
 ): Check {

@@ -12,7 +12,7 @@ test('detects new and resolved findings', () => {
 test('treats a finding that could not be rechecked as uncertain, not resolved', () => {
   const [here, there, vm] = [found('D01', 'pve1 /dev/sda'), found('D01', 'pve2 /dev/sda'), found('G01', '100')];
   const down = (check: string) => ({ check, nodes: ['pve1'] });
-  // The finding for guest 100 has no node, so the guest could be on the node that is down.
+  // This finding doesn't say which node guest 100 is on, so it could be the offline one.
   expect(compareFindings([here, there, vm], [], [down('D01'), down('G01')], NODES)).toEqual({
     fresh: [],
     over: [there],

@@ -7,7 +7,7 @@ export interface KnownFinding {
   readonly on: string;
 }
 
-/** A check that could not be run this time on some or all nodes. */
+/** A check that couldn't run this time, either on certain nodes or at all. */
 export interface IncompleteCheck {
   readonly check: string;
   /** Nodes where the check could not be run; empty means everywhere. */

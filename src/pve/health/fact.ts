@@ -10,11 +10,11 @@ import { fanOut } from '../../api/fan-out.ts';
 import { type Gaps, isNotApplicable, type Problem, type Reading, whole } from '../../api/reading.ts';
 import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 
-/** Why all or part of a fact is missing. */
+/** Explains why some or all of the data for a check is missing. */
 export interface Omission {
   /** The reason as a single clause, e.g. `pve3 is offline` or `needs Sys.Audit on /`. */
   readonly why: string;
-  /** Nodes for which the fact is missing; undefined means everywhere. */
+  /** The nodes whose data is missing; undefined means all nodes. */
   readonly nodes?: readonly string[] | undefined;
   /** The missing privilege, if any, e.g. `Sys.Audit on /`. */
   readonly needs?: string | undefined;
@@ -22,7 +22,7 @@ export interface Omission {
   readonly kind?: ErrorKind | undefined;
   readonly broken?: Broken | undefined;
   /**
-   * Why the fact was deliberately not read, if that is the case:
+   * Set if the data was skipped deliberately:
    * - `deep`: it is only read in a deep check
    * - `area`: it is only read if the caller requests its area
    * - `asked`: it doesn't apply to this call, release or cluster
@@ -31,7 +31,7 @@ export interface Omission {
 }
 
 export interface Fact<T> {
-  /** Undefined if none of the data could be read, or if the fact was skipped. */
+  /** Undefined if the data was skipped or couldn't be read at all. */
   readonly data: T | undefined;
   /** Empty if the data is complete. */
   readonly omissions: readonly Omission[];
@@ -65,44 +65,44 @@ export interface Scope {
   readonly after?: number | undefined;
   /** Only guests with a vmid up to and including this one. */
   readonly upTo?: number | undefined;
-  /** Advice to show if time runs out before all guests are read. Only `fullScan` and `everyFirewall` need data from every guest. */
+  /** Advice to show if a check needs data from every guest, but time runs out before all of them are read. */
   readonly advice: { readonly fullScan: string; readonly everyFirewall: string };
 }
 
 /** The context passed to a fact's `read` function. */
 export interface ReadContext extends Scope {
   readonly call: Call;
-  /** All facts to read. */
+  /** All the data sources that this health check will read. */
   readonly wanted: readonly FactEntry<unknown>[];
-  /** Runs a reader only once, and shares its result among all facts that need it. */
+  /** Runs a read function only once, however many checks need its result. */
   once<T>(read: (context: ReadContext) => Promise<T>): Promise<T>;
 }
 
 export interface FactEntry<T> {
-  /** Human-readable description, e.g. `SMART and wear of disks`. */
+  /** Human-readable description of the data, used in messages. */
   readonly what?: string | undefined;
   /** Maximum number of requests: `cluster` for the whole cluster, `node` for each node, `guest` for each guest. */
   readonly cluster?: number | undefined;
   readonly node?: number | undefined;
   readonly guest?: number | undefined;
   readonly deep?: boolean | undefined;
-  /** Whether the fact needs Sys.Audit on /. If the token lacks it, no request is sent. */
+  /** Whether reading this data needs Sys.Audit on /. If the token lacks it, no request is sent. */
   readonly audited?: boolean | undefined;
-  /** The facts that this one is derived from. They are read along with it, and count towards its request cost. */
+  /** The facts that this one depends on. They are also read, and count towards the request budget. */
   readonly from?: readonly FactEntry<unknown>[] | undefined;
   /** The nodes to query. Defaults to all online nodes. */
   readonly nodes?: ((scope: Scope) => readonly string[]) | undefined;
   read(context: ReadContext): Promise<Fact<T>>;
 }
 
-/** Returns a fact and all its transitive dependencies. */
+/** Returns a `FactEntry` and all its transitive dependencies. */
 export function withSources(entry: FactEntry<unknown>): readonly FactEntry<unknown>[] {
   return [...(entry.from ?? []).flatMap(withSources), entry];
 }
 
 type FactOptions = Pick<FactEntry<unknown>, 'node' | 'deep' | 'from'>;
 
-/** Defines a cluster-wide fact. */
+/** Defines a `Fact` that is read once for the whole cluster. */
 export function clusterFact<T>(
   what: string,
   requests: number,
@@ -128,7 +128,7 @@ export function audited<T>(...definition: Parameters<typeof clusterFact<T>>): Fa
   return { ...entry, audited: true, read: async (context) => (context.base.seesCluster ? entry.read(context) : refused) };
 }
 
-/** Defines a fact that is read from each online node. */
+/** Defines a `Fact` that is read from each online node. */
 export function nodeFact<T>(what: string, read: (call: Call, node: string) => Promise<T>, requests = 1): FactEntry<PerNode<T>> {
   return {
     what,
@@ -158,7 +158,7 @@ export async function askNodes<T>(
   });
 }
 
-/** Reports each node in scope that isn't online as not checked. */
+/** Reports any requested node that isn't online as not checked. */
 export function offlineOmissions({ base, node }: Scope, among?: ReadonlySet<string>): readonly Omission[] {
   return base.inventory.nodes
     .filter((n) => n.status !== 'online' && (node === undefined || n.node === node) && among?.has(n.node) !== false)
@@ -171,7 +171,7 @@ export function seen<T>({ data, omissions }: Fact<T>): Fact<T> {
   return { data: isEmpty && omissions.length > 0 ? undefined : data, omissions };
 }
 
-/** Converts a reader's `Gaps` to omissions. */
+/** Converts the `Gaps` from a read into the format that health checks use for missing data. */
 export function omissionsOf(gaps: Gaps): readonly Omission[] {
   const omissions: Omission[] = [
     ...gaps.problems.map(omissionOf),

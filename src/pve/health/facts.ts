@@ -67,7 +67,7 @@ const tasks = onlineOnly(audited('recent tasks', 1, ({ call, base, node }) => re
 const jobs = audited('backup jobs', 1, ({ call, base }) => readBackupJobs(call, base.inventory));
 const definitions = clusterFact('storage configuration', 1, ({ call }) => readStorageDefinitions(call));
 const access = clusterFact('users, tokens, permissions and second factors', 5, readAccessReview);
-/** Per-guest queries to backup servers are limited to the requested guest, or to guests with no backup elsewhere. */
+/** Querying backup servers is slow, so do it only for the requested guest, or for guests with no backup elsewhere. */
 const backups = clusterFact('backups on storages', 4 + MAX_MISSING, readBackups, { node: 4, deep: true });
 const details = guestFact('configuration and pending changes of every guest', 1, async (call, { guest }) => {
   const { running, changes } = await readPending(call, guest);
@@ -152,7 +152,7 @@ export const FACTS = {
   /** Only set if the token is known to see every storage. */
   allStorages: completeOnly(definitions),
   jobs,
-  /** Budgeted at two requests instead of three, because one is shared with `membership`. */
+  /** This takes three requests, but one of them is already counted under `membership`. */
   ha: audited(
     'HA status and rules',
     2,
@@ -277,17 +277,17 @@ export type HealthFacts = { readonly [K in FactName]: Fact<FactData[K]> };
 /** In order of importance. */
 export const FACT_NAMES: readonly FactName[] = Object.keys(FACTS).filter((name): name is FactName => Object.hasOwn(FACTS, name));
 
-/** Looks up a fact's entry, with its data type erased. */
+/** Looks up a `FactEntry` by name, with its data typed as unknown. */
 export function entryOf(name: FactName): FactEntry<unknown> {
   return FACTS[name];
 }
 
-/** Defines a fact derived from `HealthBase`, which is always read first. */
+/** Defines a `Fact` that is computed from `HealthBase` and needs no extra requests. */
 function known<T>(tell: (base: Scope['base'], scope: Scope) => Fact<T>): FactEntry<T> {
   return { read: async (context) => seen(tell(context.base, context)) };
 }
 
-/** Marks a fact as missing for offline nodes, which report nothing to the cluster. */
+/** Marks the data as missing for offline nodes. */
 function onlineOnly<T>(entry: FactEntry<T>): FactEntry<T> {
   return {
     ...entry,
@@ -322,8 +322,8 @@ function completeOnly<T>(source: FactEntry<T>): FactEntry<T> {
 }
 
 /**
- * A per-node fact about storage pools. A node with no storage of type `plugin` probably has no such pools, so it is queried only if
- * the check is `thorough` or the token can't see all storages.
+ * Defines a `Fact` for a node's ZFS or thin pools. To save requests, skips nodes that have no storage of type `plugin`, unless the
+ * check is `thorough` or the token can't see all storages.
  */
 function poolFact<T>(what: string, plugin: string, read: (call: Call, node: string) => Promise<T>): FactEntry<PerNode<T>> {
   const nodes = (scope: Scope): readonly string[] => {

@@ -16,18 +16,17 @@ export interface Scope {
   readonly inventory: Pick<Inventory, 'guests' | 'nodes'>;
 }
 
-/** All findings of one check and severity, as one row. */
+/** Findings that share the same check and severity, combined into one row. */
 export interface FindingGroup {
   readonly check: Check;
   readonly severity: Severity;
   /** In natural order, without duplicates. */
   readonly targets: readonly Target[];
   /**
-   * One label per target, including the guest's name. Evidence that differs between targets is appended if it fits, e.g. `110 mail
-   * (backup)`.
+   * A label for each affected object. If there is room, it includes any evidence specific to that object, e.g. `110 mail (backup)`.
    */
   readonly on: readonly string[];
-  /** The evidence shared by all targets, or the per-target evidence if it doesn't fit in the `on` labels. */
+  /** The evidence for the finding, unless it is already included in the `on` labels. */
   readonly evidence: string | undefined;
   readonly command: string | undefined;
 }
@@ -71,7 +70,7 @@ export function factsOf(checks: readonly Check[]): ReadonlySet<FactName> {
   return new Set(checks.flatMap((c) => [...c.needs, ...c.also, ...c.uses]));
 }
 
-/** Runs every check against the available facts, and records what each check was missing. */
+/** Runs every check against the available data, and records any data that was missing. */
 export function judgeHealth(
   checks: readonly Check[],
   facts: HealthFacts,
@@ -243,7 +242,7 @@ function uncheckedOf(checks: readonly Check[], facts: HealthFacts, nodes: readon
     // A check that wasn't run at all must not also be listed as partly run.
     for (const name of missing.length > 0 ? missing : [...check.needs, ...check.also]) {
       const { data, omissions } = facts[name];
-      // List the check even if there is no known reason why the fact is missing.
+      // List the check as incomplete even if we don't know why its data is missing.
       for (const omission of data === undefined && omissions.length === 0 ? [{ why: 'not reported' }] : omissions)
         add(check, omission, missing.length > 0);
     }

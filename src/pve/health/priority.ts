@@ -30,8 +30,8 @@ interface Found {
 }
 
 /**
- * Builds a short overall verdict that lists any outages, or otherwise what to fix first. Also warns if one more node failure would
- * cost the cluster its quorum.
+ * Builds a short overall verdict that lists the outages or, if there are none, says what to fix first. Also warns if one more node
+ * failure would cost the cluster its quorum.
  *
  * @param broken the outages, one clause each
  */

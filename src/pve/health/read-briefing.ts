@@ -18,9 +18,9 @@ import { factCost, readHealthBase, readHealthFacts } from './read-facts.ts';
 /** Maximum number of requests, whatever the size of the cluster. */
 const MAX_REQUESTS = 20;
 
-/** Facts that need no extra requests. */
+/** Data that is available without extra requests. */
 const KNOWN: readonly FactName[] = ['nodes', 'figures', 'guests', 'guestStates', 'allGuests', 'zones', 'everyNode'];
-/** Per-node facts, in order of importance. Each is read only if the request budget covers all nodes. */
+/** Data to read from every node, in order of importance. An item is skipped unless the request budget covers all nodes. */
 const NODE_FACTS: readonly FactName[] = ['replication', 'thinPools', 'services', 'versions', 'certificates'];
 
 export interface Briefing {
@@ -154,7 +154,8 @@ function optionalReads(
 }
 
 /**
- * Runs the reads that fit in the remaining request budget, most important first, then repeats with any budget left over.
+ * Runs as many optional reads as the request budget allows, most important first. Any budget left over afterwards goes to the
+ * remaining reads.
  *
  * @returns the skipped reads
  */

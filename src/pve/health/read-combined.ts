@@ -36,9 +36,7 @@ import {
 } from './fact.ts';
 import type { GuestDetail } from './read-guests.ts';
 
-/**
- * Maximum number of nodes with failed backups whose backup runs are read. Small clusters and thorough checks have no such limit.
- */
+/** Maximum number of nodes to query for failed backups. Doesn't apply to small clusters or thorough checks. */
 const MAX_FAILING = 2;
 /** Up to this cluster size, every node is queried for backup runs. */
 export const FEW_NODES = 3;
@@ -60,8 +58,8 @@ export async function readCeph(context: ReadContext): Promise<Reading<CephFacts 
   const { call } = context;
   const { inventory, storages } = context.base;
   const nodes = nodesInScope(context);
-  // Ceph may be in use if there is a Ceph storage or the token can't see all storages. Otherwise, query only the node serving the
-  // API.
+  // Try other nodes only if Ceph might be in use, that is, if there is a Ceph storage or some storages may be hidden from the
+  // token.
   const hidden = storages.coverage !== 'complete';
   const used = hidden || inventory.storages.some((s) => s.plugin === 'rbd' || s.plugin === 'cephfs');
   const status = await attempt({}, () => readCephStatus(call, used ? nodes.slice(0, MAX_CEPH_NODES) : []));

@@ -7,8 +7,8 @@ import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from './facts.ts
 import { type GuestScan, scanGuests } from './read-guests.ts';
 
 /**
- * Reads the inventory and how much of it the token can see. Throws if the inventory is unavailable, as there is then nothing to
- * check.
+ * Reads the inventory and checks whether anything is hidden from the token. Throws if the inventory is unavailable, because no
+ * checks can run without it.
  */
 export async function readHealthBase(call: Call): Promise<HealthBase> {
   const [inventory, guests, storages, seesCluster] = await Promise.all([
@@ -31,12 +31,12 @@ export function factCost({ audited, cluster = 0, node = 0, nodes = nodesInScope 
   return audited === true && !scope.base.seesCluster ? 0 : cluster + node * nodes(scope).length;
 }
 
-/** Whether only a deep check reads this fact. */
+/** Whether this data is only read in a deep check. */
 export function isDeep(name: FactName): boolean {
   return withSources(entryOf(name)).some((entry) => entry.deep === true);
 }
 
-/** Whether this fact is read guest by guest. */
+/** Whether this data needs a separate request for each guest. */
 export function isPerGuestFact(name: FactName): boolean {
   return requestsPerGuest([name]) > 0;
 }

@@ -1,4 +1,4 @@
-/** Facts that need per-guest requests. Guests are read in vmid order until time runs out. */
+/** Reads the health check data that needs per-guest requests. Guests are read in vmid order until time runs out. */
 import type { Call } from '../../api/call.ts';
 import { gapFrom, isNotApplicable, type Problem } from '../../api/reading.ts';
 import { readByGuest } from '../../tool/guest-by-guest.ts';
@@ -39,7 +39,7 @@ type Details = ReadonlyMap<number, GuestDetail>;
 /** One kind of per-guest data, such as snapshots. */
 interface GuestFact extends FactEntry<Details> {
   readonly from: readonly GuestFact[];
-  /** Checks for the privilege that this fact requires. If the token lacks it, no guests are queried. */
+  /** Checks for the privilege needed to read this data. If the token lacks it, no guests are queried. */
   readonly right: typeof agentPrivilege | undefined;
   /** @param known the guest, plus the data already read for the facts in `from` */
   readPart(call: Call, known: GuestDetail): Promise<Partial<GuestDetail>>;
@@ -84,7 +84,7 @@ export interface GuestScan {
   readonly stoppedAfter: number | undefined;
   /** Why the scan is incomplete, if it is, e.g. `only 24 of 400 guests could be read in one call`. */
   readonly cut: string | undefined;
-  /** Facts that the token lacks the privilege to read. */
+  /** Data that the token lacks the privilege to read. */
   readonly denied: ReadonlyMap<GuestFact, Omission>;
   problemsOf(fact: GuestFact): readonly Problem[];
 }
@@ -129,7 +129,7 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
     denied,
     problemsOf: (fact) => [
       ...withSources(fact).flatMap((part) => (isGuestFact(part) && parts.get(part)) || []),
-      // If a guest couldn't be read at all, the failure applies to every kind of data.
+      // If a guest couldn't be read at all, report all of its data as missing.
       ...gaps.problems,
     ],
   };
@@ -171,8 +171,8 @@ export async function readFullScan(context: ReadContext): Promise<Fact<true>> {
 }
 
 /**
- * Confirms that every guest's firewall rules were read, which a check needs before it can report that no guest has a given rule.
- * Guests on offline nodes are returned as `unreachable`.
+ * Confirms that every guest's firewall rules were read. Only then can a check conclude that no guest has a given rule. Guests on
+ * offline nodes are returned as `unreachable`.
  *
  * @param rules the fact that contains the guests' rules
  */
@@ -185,7 +185,7 @@ export async function readEveryFirewall(
     return lacking({ why: "needs every guest's firewall rules; leave out node= and vmid=", skipped: 'asked' });
   const { cut, problemsOf } = await context.once(scanGuests);
   if (cut !== undefined) return lacking({ why: `${cut}: ${advice.everyFirewall}` });
-  // Omit the error's `kind`, because it is already reported with the guests' firewall rules (the `rules` fact).
+  // Omit `kind` to avoid reporting the error twice. It was already reported when the guests' firewall rules were read.
   const unread = problemOmissions(problemsOf(rules)).map(({ why, needs }) => ({
     why: `needs every guest's firewall rules; ${why}`,
     needs,

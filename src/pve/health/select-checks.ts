@@ -119,8 +119,8 @@ export function howToCompare(checks: readonly Check[]): string {
 }
 
 /**
- * Builds the advice shown when checks that compare guests can't finish in one call. Suggests running them on their own or, if the
- * caller already did, an alternative.
+ * Builds the advice to show if there isn't time to compare all guests in one call. The usual advice is to run just those checks; if
+ * the caller has already tried that, it suggests a workaround.
  */
 export function compareAdvice(checks: readonly Check[], node: string | undefined): Scope['advice'] {
   const alone = (group: readonly Check[]): string | undefined =>

@@ -38,7 +38,7 @@ export function runningText(guests: readonly { readonly status?: string | undefi
 }
 
 export interface GuestCount {
-  /** Number of guests on the node. Undefined if none are visible but some may be hidden from the token. */
+  /** Number of guests on the node. Undefined instead of 0 if guests may be hidden from the token. */
   readonly guests: number | undefined;
   /**
    * Number of running guests. Undefined if `guests` is undefined, or if the node is offline or doesn't report its guests' states.
@@ -47,8 +47,8 @@ export interface GuestCount {
 }
 
 /**
- * Counts the total (including templates) and running guests per node. If the token can't see all guests, a count of 0 becomes
- * undefined.
+ * Counts the guests on each node (including templates) and how many of them are running. If the token can't see all guests, a count
+ * of 0 becomes undefined.
  *
  * @param seen whether the guest list is complete
  */

@@ -69,7 +69,7 @@ export function relationToAny(addresses: IpRange, targets: readonly IpRange[]): 
 
 export interface SetEntry {
   readonly range: IpRange;
-  /** True if the range is excluded from the larger entries that contain it. */
+  /** True for a `nomatch` entry, which excludes its range from the larger entries that contain it. */
   readonly nomatch: boolean;
 }
 

@@ -16,7 +16,8 @@ import { type Inventory, withAges } from './read-inventory.ts';
  * @param most maximum number of nodes to query
  */
 export async function askNodes(call: Call, inventory: Inventory, most: number): Promise<Reading<Inventory>> {
-  // If a node is reporting but has no metrics, the token lacks Sys.Audit on it and the request would be denied.
+  // The API omits a working node's metrics if the token lacks Sys.Audit on it. Skip such nodes, because the request would be
+  // denied.
   const asked = inventory.nodes.filter((n) => n.status === 'online' && (n.hasMetrics || !n.reports)).map(({ node }) => node);
   const { results, gaps } = await eachNode(call, asked.slice(0, most), async (_, node) =>
     timeOf(rawOf((await call.get('/nodes/{node}/status', { node })).data)['uptime']),

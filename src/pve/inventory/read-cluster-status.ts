@@ -147,8 +147,8 @@ export function parseQDevice(data: unknown): QDevice | undefined {
 }
 
 /**
- * Adds up the votes. Returns undefined if the QDevice's votes are unknown, or if the cluster is quorate with too few nodes online.
- * The latter happens when a node still votes although its pve-cluster service is down, or when someone has lowered the expected
+ * Adds up the votes. Returns undefined if the QDevice's votes are unknown, or if the cluster is quorate even though too few nodes
+ * are online. That can happen if a node still votes while its pve-cluster service is down, or if someone has lowered the expected
  * votes.
  */
 export function countVotes(

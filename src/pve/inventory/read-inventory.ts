@@ -42,7 +42,7 @@ export interface Guest {
   /** Usage as a fraction (0..1) of the assigned CPUs. */
   readonly cpu: number | undefined;
   readonly maxCpu: number | undefined;
-  /** Bytes. */
+  /** In bytes. */
   readonly mem: number | undefined;
   readonly maxMem: number | undefined;
   /**
@@ -51,7 +51,7 @@ export interface Guest {
    */
   readonly disk: number | undefined;
   readonly maxDisk: number | undefined;
-  /** Seconds. */
+  /** In seconds. */
   readonly uptime: number | undefined;
 }
 
@@ -108,7 +108,7 @@ export interface Inventory {
  * Source: GET /cluster/resources.
  */
 export async function readInventory(call: Call): Promise<Inventory> {
-  // With thousands of guests, parsing takes most of the time, so calls that get the same response share the parsed inventory.
+  // Parsing is the slowest step when there are thousands of guests, so parse each response once and share the result between calls.
   const response = await call.get('/cluster/resources', {});
   const inventory = withAges(call.session, call.session.derive(response, inventoryIn));
   // Every token can see the nodes, so a list with no nodes must be incomplete.
@@ -235,7 +235,7 @@ function parseGuest(row: Raw, type: GuestType, node: string | undefined): Guest 
 export async function readGuestFromNode(call: Call, known: Guest): Promise<Guest> {
   const { vmid, node, type } = known;
   const row = rawOf((await call.get(`/nodes/{node}/${type}/{vmid}/status/current`, { node, vmid })).data);
-  // Drop `cpu`: it is measured since the previous request to the same API worker, so the first value is meaningless.
+  // Drop `cpu`, which is unreliable here: each API worker process reports 0 the first time it is asked.
   const same = { vmid, cpu: undefined, maxcpu: row['cpus'], status: row['qmpstatus'] ?? row['status'] };
   const guest = parseGuest({ ...row, ...same }, type, node);
   return guest === undefined ? known : { ...guest, pool: known.pool, haState: known.haState };
@@ -317,7 +317,7 @@ export function onlineNodes(inventory: Inventory): readonly string[] {
 /** Storages worth querying: those that are available, and those with an unknown status whose node is online. */
 export function queryableStorages(inventory: Inventory): readonly StorageRow[] {
   const online = new Set(onlineNodes(inventory));
-  // For a shared storage, one node's report is enough.
+  // If any node has reported the status of a shared storage, ignore the nodes that list it as unknown.
   const known = new Set(inventory.storages.flatMap((s) => (s.shared && s.status !== 'unknown' ? [s.storage] : [])));
   return inventory.storages.filter(
     (s) => s.status === 'available' || (s.status === 'unknown' && online.has(s.node) && !(s.shared && known.has(s.storage))),

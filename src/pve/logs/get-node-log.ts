@@ -52,7 +52,7 @@ export const getNodeLog = defineTool({
       throw new ApiError('bad-argument', "The Ceph log can't be filtered by time.", { hint: 'Use grep= and lines=.' });
     const wanted = args.lines ?? DEFAULT_LINES;
     const query = {
-      // A search reads more lines than it shows.
+      // When searching, read extra lines, because most of them won't match.
       lines: args.grep === undefined ? wanted : MAX_SEARCHED,
       since: args.since === undefined ? undefined : parseTimeParam('since', args.since, asked),
       until: args.until === undefined ? undefined : parseTimeParam('until', args.until, asked),

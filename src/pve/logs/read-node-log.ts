@@ -15,7 +15,7 @@ const DEFAULT_SPAN_S = 86_400;
 /** What to read from a log. Times are seconds since the epoch. */
 export interface LogQuery {
   readonly node: string;
-  /** Maximum number of lines, newest first. */
+  /** Maximum number of lines to return from the end of the log. */
   readonly lines: number;
   readonly since: number | undefined;
   readonly until: number | undefined;
@@ -207,7 +207,7 @@ export async function clusterLogCoverage(call: Call): Promise<Gaps> {
 }
 
 export interface ClusterLogEntry {
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly time: number | undefined;
   readonly node: string | undefined;
   readonly user: string | undefined;

@@ -37,7 +37,7 @@ const SECTIONS = [
 ] as const;
 type Section = (typeof SECTIONS)[number];
 
-/** Notes are long free text, so they are shown only on request. */
+/** The datacenter notes can be long, so they are shown only on request. */
 const DEFAULT_SECTIONS: readonly Section[] = SECTIONS.filter((s) => s !== 'notes');
 const MAX_DETAILS = 12;
 

@@ -8,7 +8,7 @@ export interface Certificate {
   readonly subject: string | undefined;
   readonly issuer: string | undefined;
   readonly san: readonly string[];
-  /** Epoch seconds. */
+  /** In epoch seconds. */
   readonly notBefore: number | undefined;
   readonly notAfter: number | undefined;
   /** SHA-256, `AA:BB:...`. */

@@ -130,7 +130,7 @@ export interface RealmSync {
   readonly realm: string | undefined;
   readonly schedule: string | undefined;
   readonly enabled: boolean;
-  /** Epoch seconds. */
+  /** In epoch seconds. */
   readonly lastRun: number | undefined;
   readonly nextRun: number | undefined;
   readonly comment: string | undefined;

@@ -52,7 +52,7 @@ export function coreUpdates(versions: NodeVersions): readonly Update[] {
 /** A package with different versions on different nodes. */
 export interface Drift {
   readonly name: string;
-  /** Each version with the nodes that have it, sorted; `not installed` counts as a version. */
+  /** Maps each version to the nodes that have it, in sorted order. `not installed` counts as a version. */
   readonly versions: ReadonlyMap<string, readonly string[]>;
 }
 

@@ -10,7 +10,7 @@ export interface NodeCapacity {
   readonly cpu: number | undefined;
   /** Total vCPUs assigned to active guests. */
   readonly vcpus: number;
-  /** Bytes. */
+  /** In bytes. */
   readonly memory: number | undefined;
   readonly memUsed: number | undefined;
   /** Bytes of memory assigned to active guests. */
@@ -50,8 +50,8 @@ export interface Failover {
   readonly node: string;
   readonly verdict: FailoverVerdict;
   /**
-   * Guests that wouldn't fit on any other node. If the verdict is `does-not-fit`, this is based on their current memory usage;
-   * otherwise, on their assigned memory.
+   * Guests that wouldn't fit on any other node. Normally based on their assigned memory, but on their current usage if the verdict
+   * is `does-not-fit`.
    */
   readonly leftOut: readonly Guest[];
 }

@@ -166,7 +166,8 @@ describe('check_capacity', () => {
     const big = await openHarness({ nodes: 5, guests: 500 });
     try {
       const { stats, text } = await big.call('check_capacity');
-      // Reads the inventory, storage definitions, privileges, one list of thin pools per node, one history per storage.
+      // Expected requests: the inventory, storage definitions and privileges, plus one per node for thin pools and one per storage
+      // for its history.
       expect(stats.requests).toBeLessThanOrEqual(40);
       expect(text.length).toBeLessThanOrEqual(10_000);
     } finally {

@@ -142,7 +142,7 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
   const measured = [...new Set([...sharing.flat(), ...wanted])];
   const [histories, free, membership, thin] = await Promise.all([
     readStorageHistories(call, measured, inventory),
-    // Put the requested storages first, so that shared storage is read from the requested node.
+    // Put the requested node's storages first, so that shared storages are queried through that node.
     readFreeSpace(call, [...new Set([...wanted, ...measured])], inventory),
     about ? readMembership(call) : undefined,
     onStorage === undefined || wanted.some((s) => s.plugin === 'lvmthin')

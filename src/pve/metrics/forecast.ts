@@ -5,9 +5,9 @@ import type { Point } from './read-metrics.ts';
 
 /** One sample of used space. */
 export interface FillPoint {
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly time: number;
-  /** Bytes. */
+  /** In bytes. */
   readonly used: number;
 }
 
@@ -104,7 +104,10 @@ export interface StorageForecast {
   readonly forecast: Forecast | undefined;
 }
 
-/** Forecasts each storage. Storages on the same file system fill up together, so they all get the earliest forecast. */
+/**
+ * Forecasts when each storage will be full. Storages on the same file system fill up together, so they all use the forecast with
+ * the earliest date.
+ */
 export function forecastStorages(
   histories: readonly StorageHistory[],
   free: ReadonlyMap<Storage, number>,

@@ -22,7 +22,7 @@ describe('get_metrics', () => {
     expect(text).toMatch(/^Metrics for node pve1, last day: 1439 samples at 1 min intervals, no gaps/);
     const node = h.demo.world.nodes.find((n) => n.node === 'pve1');
     const cpu = tableOf(text, 'percentages').find((r) => r['series'] === 'cpu');
-    // The demo's measurements vary around the node's current load.
+    // The demo cluster generates metrics that fluctuate around the node's current load.
     expect(Number.parseFloat(cpu?.['avg'] ?? '')).toBeCloseTo((node?.cpu ?? 0) * 100, -1);
     const memory = tableOf(text, 'sizes').find((r) => r['series'] === 'memused');
     expect(memory?.['limit']).toBe(`${(node?.maxmem ?? 0) / 2 ** 30} GiB`);

@@ -3,7 +3,7 @@ import type { Point, SeriesSpec } from './read-metrics.ts';
 
 /** A gap in the measurements. */
 export interface Hole {
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly from: number;
   readonly to: number;
 }
@@ -11,7 +11,7 @@ export interface Hole {
 /** A run of evenly spaced data points. */
 export interface Resolution {
   readonly points: number;
-  /** Seconds. */
+  /** In seconds. */
   readonly step: number;
 }
 
@@ -41,7 +41,7 @@ export function gridOf(points: readonly Point[]): Grid {
   const slots: Point[] = [];
   const resolutions: { points: number; step: number }[] = [];
   points.forEach((point, index) => {
-    // A point lasts until the next one. The newest point has no successor, so reuse the previous interval.
+    // Each point covers the time until the next point. For the last point, reuse the previous interval.
     const lasts = steps[index] ?? steps.at(-1) ?? step;
     const current = resolutions.at(-1);
     if (current?.step === lasts) current.points += 1;
@@ -51,10 +51,7 @@ export function gridOf(points: readonly Point[]): Grid {
   return { step, slots, resolutions: joined(resolutions) };
 }
 
-/**
- * Drops any resolution that has only one point. These are artefacts of a change in step size: the interval at the transition
- * matches neither the old size nor the new one.
- */
+/** Ignore intervals that occur only once. They appear where the series switches from one resolution to another. */
 function joined(resolutions: readonly Resolution[]): readonly Resolution[] {
   const real = resolutions.filter((r) => r.points > 1);
   return real.length === 0 ? resolutions : real;

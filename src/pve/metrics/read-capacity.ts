@@ -113,7 +113,7 @@ export async function readThinPoolUse(
       provisioned: known ? [...volumes.values()].reduce((sum, size) => sum + size, 0) : undefined,
     };
   });
-  // Report the volumes that the token can't see, but don't mark the whole answer as incomplete because of them.
+  // Mention that some volumes are hidden from the token, but don't mark the whole answer as incomplete.
   const unseen: Gaps = { ...NO_GAPS, hidden: disks.hidden };
   return { data, ...mergeGaps(pools.gaps, promised?.gaps ?? NO_GAPS, seesDisks ? NO_GAPS : unseen) };
 }

@@ -71,14 +71,14 @@ export const SERIES: Readonly<Record<MetricsTarget['kind'], readonly SeriesSpec[
 
 /** The value of each series at one point in time. A point with no values is a gap in the data. */
 export interface Point {
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly time: number;
   readonly values: ReadonlyMap<string, number>;
 }
 
 /**
- * Reads metrics in one request, oldest first. The entry node holds the history of all nodes and guests, even offline ones. Storage
- * history comes from the node in the path.
+ * Reads metrics in one request, oldest first. The entry node holds the history of all nodes and guests, even offline ones. A
+ * storage's history comes from the node named in the request URL.
  *
  * Source: GET /nodes/{node}/rrddata, /nodes/{node}/{qemu,lxc}/{vmid}/rrddata, /nodes/{node}/storage/{storage}/rrddata.
  */

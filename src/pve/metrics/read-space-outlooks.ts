@@ -31,8 +31,8 @@ export function nearlyFull(storages: readonly Storage[], most: number): readonly
 }
 
 /**
- * Expected number of requests: one per node that hosts a local storage (or one in total if all storages are shared), plus one for
- * each storage's history.
+ * Estimates the number of requests. Reading free space takes one per node with a local storage (at least one in total), and reading
+ * the history takes one per storage.
  */
 export function outlookCost(storages: readonly Storage[]): number {
   const homes = new Set(storages.flatMap(({ shared, nodes }) => (shared ? [] : nodes)));

@@ -15,7 +15,7 @@ export interface Sizing {
 export interface SizedGuest {
   readonly type: 'qemu' | 'lxc';
   readonly cores: number | undefined;
-  /** Bytes. */
+  /** In bytes. */
   readonly memory: number | undefined;
 }
 

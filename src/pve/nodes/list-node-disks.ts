@@ -183,7 +183,7 @@ function headline(name: string, part: NodeDisks | undefined, gaps: Gaps): string
   return `Node ${name}: ${parts.join('; ')}${hiddenClause(gaps)}`;
 }
 
-/** Text such as `2 volume groups, 1 ZFS pool`, shown if the disks were not read and nothing is wrong. */
+/** Builds a summary such as `2 volume groups, 1 ZFS pool`, for a headline that has no disks or problems to report. */
 function amounts(part: NodeDisks | undefined): string {
   const { groups, thin, zfs, directories } = part ?? {};
   return [

@@ -5,15 +5,15 @@ import { cleaned, namedRows } from '../../api/shown-text.ts';
 import { noSuch } from '../../tool/no-such.ts';
 
 export interface Disk {
-  /** `/dev/sda` */
+  /** For example, `/dev/sda`. */
   readonly path: string;
   readonly model: string | undefined;
   readonly serial: string | undefined;
   /** The disk's name under /dev/disk/by-id, such as `ata-MODEL_SERIAL`. */
   readonly byId: string | undefined;
-  /** Bytes. */
+  /** In bytes. */
   readonly size: number | undefined;
-  /** `ssd`, `hdd`, `nvme`, `usb`, `unknown`. */
+  /** For example, `ssd`, `hdd`, `nvme`, `usb` or `unknown`. */
   readonly type: string | undefined;
   /** What the disk is used for: `LVM`, `ZFS`, `ext4`, `BIOS boot`, `Ceph OSD 3`, ...; undefined if unused. */
   readonly use: string | undefined;
@@ -55,7 +55,7 @@ export function parseDisks(data: unknown, health: boolean): readonly Disk[] {
     .sort((a, b) => byText(a.path, b.path));
 }
 
-/** `UNKNOWN` isn't a health status: it means that the disk reported nothing. */
+/** The API returns `UNKNOWN` if the disk doesn't report its health. */
 function healthOf(value: unknown): string | undefined {
   const text = cleaned(value);
   return text === undefined || text.toUpperCase() === 'UNKNOWN' ? undefined : text;
@@ -174,7 +174,7 @@ function failedAttribute(row: Raw): string | undefined {
 
 export interface VolumeGroup {
   readonly name: string;
-  /** Bytes. */
+  /** In bytes. */
   readonly size: number | undefined;
   readonly free: number | undefined;
   readonly volumes: number | undefined;
@@ -201,14 +201,14 @@ export function parseVolumeGroups(data: unknown): readonly VolumeGroup[] {
 
 /** A thin pool. If its data or metadata is full, nothing can be written to its volumes. */
 export interface ThinPool {
-  /** `vg/lv` */
+  /** In the form `vg/lv`. */
   readonly name: string;
-  /** Bytes. */
+  /** In bytes. */
   readonly size: number | undefined;
   readonly used: number | undefined;
   readonly metadataSize: number | undefined;
   readonly metadataUsed: number | undefined;
-  /** Epoch seconds. */
+  /** In epoch seconds. */
   readonly created: number | undefined;
 }
 
@@ -240,11 +240,11 @@ export interface ZfsPool {
   readonly name: string;
   /** `ONLINE` if healthy, otherwise `DEGRADED`, `FAULTED`, `SUSPENDED`, ... */
   readonly health: string | undefined;
-  /** Bytes. */
+  /** In bytes. */
   readonly size: number | undefined;
   readonly used: number | undefined;
   readonly free: number | undefined;
-  /** Fraction 0..1. */
+  /** A fraction from 0 to 1. */
   readonly fragmentation: number | undefined;
   /** Ratio; 1 means no deduplication. */
   readonly dedup: number | undefined;
@@ -290,7 +290,7 @@ export interface ZfsDetail {
   readonly faults: readonly ZfsFault[];
 }
 
-/** Pool names that are safe in an API path. ZFS also allows names such as `my pool`, which are never sent. */
+/** Matches pool names that are safe to use in an API path. Pools with other names, such as `my pool`, aren't queried. */
 const PLAIN_NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;
 
 /** Source: GET /nodes/{node}/disks/zfs/{name} (Sys.Audit on /). */
@@ -319,7 +319,7 @@ const MAX_DEPTH = 8;
 function leaves(row: Raw, depth: number): readonly ZfsFault[] {
   const children = rowsOf(row['children']);
   if (children.length > 0) return depth >= MAX_DEPTH ? [] : children.flatMap((child) => leaves(child, depth + 1));
-  // A non-leaf entry without children is either a heading, such as `spares`, or the pool itself.
+  // Skip entries that aren't devices, such as the pool itself or an empty `spares` section.
   if (boolOf(row['leaf']) === false) return [];
   const name = cleaned(row['name']);
   const state = cleaned(row['state']);

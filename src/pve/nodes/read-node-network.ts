@@ -9,13 +9,13 @@ import { scrubFreeText } from '../../redact/scrub-text.ts';
 /** A configured network interface, or an unconfigured NIC detected on the node. */
 export interface NodeInterface {
   readonly name: string;
-  /** `eth`, `bridge`, `bond`, `vlan`, `alias`, `OVSBridge`, `OVSBond`, `OVSPort`, `OVSIntPort`, `vnet`, `fabric`, ... */
+  /** For example, `eth`, `bridge`, `bond`, `vlan`, `alias`, `OVSBridge`, `OVSBond`, `OVSPort`, `OVSIntPort`, `vnet` or `fabric`. */
   readonly type: string;
   readonly active: boolean;
   readonly autostart: boolean;
   /** Whether the card or device exists; undefined if the node doesn't report it. */
   readonly exists: boolean | undefined;
-  /** `static`, `dhcp`, `manual`, ... */
+  /** For example, `static`, `dhcp` or `manual`. */
   readonly method: string | undefined;
   readonly method6: string | undefined;
   /** Addresses in CIDR notation, IPv4 first. */

@@ -32,13 +32,13 @@ export interface NodeStatus {
   /** Boot mode: `efi` or `legacy-bios`. Reported by 8.0 and later. */
   readonly boot: string | undefined;
   readonly secureBoot: boolean | undefined;
-  /** Seconds. */
+  /** In seconds. */
   readonly uptime: number | undefined;
 }
 
 /**
- * Reads a node's live status. CPU usage is omitted because the API measures it since the previous request to the same worker
- * process, so it starts at 0. Use the inventory's value instead.
+ * Reads a node's live status. CPU usage is omitted because it is unreliable: each API worker process reports 0 the first time it is
+ * asked. Use the inventory's value instead.
  *
  * Source: GET /nodes/{node}/status (Sys.Audit on /nodes/{node}).
  */
@@ -83,11 +83,11 @@ function managerVersion(text: string | undefined): string | undefined {
 /** A system service, as reported by the node's service manager. */
 export interface Service {
   readonly service: string;
-  /** `running`, `dead`, `failed`, `exited`, ... */
+  /** For example, `running`, `dead`, `failed` or `exited`. */
   readonly state: string;
-  /** `active`, `inactive`, `failed`, ... */
+  /** For example, `active`, `inactive` or `failed`. */
   readonly active: string | undefined;
-  /** `enabled`, `disabled`, `masked`, `static`, `not-found`, ... */
+  /** For example, `enabled`, `disabled`, `masked`, `static` or `not-found`. */
   readonly unit: string | undefined;
   readonly description: string | undefined;
 }
@@ -130,7 +130,7 @@ export function parseServices(data: unknown): readonly Service[] {
 const VERDICT_RANK: Readonly<Record<ServiceVerdict, number>> = { failed: 0, stopped: 1, running: 2, absent: 3 };
 
 export function serviceVerdict(service: Pick<Service, 'state' | 'active' | 'unit'>): ServiceVerdict {
-  // Either field may be the one that reports the failure.
+  // The failure may be reported in either field.
   if (service.state === 'failed' || service.active === 'failed') return 'failed';
   if (service.state === 'running' || service.state === 'exited') return 'running';
   if (service.unit === 'not-found') return 'absent';
@@ -139,7 +139,7 @@ export function serviceVerdict(service: Pick<Service, 'state' | 'active' | 'unit
 
 /** A support subscription. Only the product part of its key is visible. */
 export interface Subscription {
-  /** `active`, `notfound`, `new`, `expired`, `invalid`, `suspended`. */
+  /** For example, `active`, `notfound`, `new`, `expired`, `invalid` or `suspended`. */
   readonly status: string;
   readonly level: string | undefined;
   readonly product: string | undefined;
@@ -192,7 +192,10 @@ export function parseDns(data: unknown): Dns {
   };
 }
 
-/** A node's clock and its offsets. The API returns whole seconds, so offsets under two seconds are not significant. */
+/**
+ * A node's time, and how far it differs from our clock and the entry node's. The API returns whole seconds, so differences under
+ * two seconds are not significant.
+ */
 export interface NodeClock {
   readonly timezone: string | undefined;
   /** The node's time, epoch seconds. */

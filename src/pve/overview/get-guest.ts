@@ -181,8 +181,8 @@ export const getGuest = defineTool({
     return {
       headline,
       sections: {
-        // If the caller selects sections, include the guest record only if `agent` is one of them. Otherwise the headline is
-        // enough.
+        // Omit the guest summary if specific sections were requested, unless they include `agent`, whose data is shown in the
+        // summary.
         guest: wants('agent') ? guestRow(target, dossier) : undefined,
         disks: wants('disks') ? more.cut(config?.disks.map(diskCells), MAX_ROWS.disks, 'disks', 'get_guest_config') : undefined,
         filesystems: more.cut(

@@ -130,7 +130,7 @@ export function taskRow(task: Task) {
   return {
     ...task,
     status: open && task.status !== undefined ? oneLine(task.status, 100) : undefined,
-    // A successful task needs no UPID, because there is nothing to look up.
+    // Show the UPID only if the task didn't succeed, since that is when its log is worth reading.
     upid: open ? task.upid : undefined,
   };
 }

@@ -11,11 +11,11 @@ export interface MigrationReadiness {
   readonly targets: readonly TargetVerdict[];
   /** Bytes of local disk data that a migration would copy over the network. */
   readonly copies: number;
-  /** Whether the guest can be live-migrated: the most favourable result among the target nodes that were checked. */
+  /** Whether the guest can be live-migrated to at least one of the nodes that were checked. */
   readonly live: Verdict;
-  /** Best verdict for an offline migration. */
+  /** Whether the guest can be migrated offline to at least one of the nodes that were checked. */
   readonly off: Verdict;
-  /** Whether HA could recover the guest on another node: the best verdict among the nodes checked. */
+  /** Whether HA could recover the guest on at least one of the nodes that were checked. */
   readonly recovery: Verdict;
   /** Number of other online nodes that were not checked. */
   readonly left: number;

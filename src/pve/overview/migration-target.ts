@@ -21,7 +21,7 @@ export interface TargetVerdict {
   readonly off: Verdict;
   /** Whether HA could start the guest on this node if its current node failed. */
   readonly recovery: Verdict;
-  /** Bytes. */
+  /** In bytes. */
   readonly freeMemory: number | undefined;
   readonly remarks: readonly string[];
 }

@@ -15,7 +15,8 @@ export function offlineAnswer(
   const managed = lost.data.filter(({ guest }) => isManaged(guest.haState)).length;
   const gone = lost.data.filter(isGone);
   const unsure = lost.data.filter((one) => isWithoutCopy(one) && !isGone(one));
-  // If the token can't see disks, a copy may exist on another storage, so the headline says "no replica" rather than "no copy".
+  // If the token can't list disks, there may be copies that we can't see, so the headline says "no backup or replica" instead of
+  // "no backup or copy".
   const copy = lost.data.some(({ disks }) => disks === undefined) ? 'replica' : 'copy';
   // Errors from the offline node itself would only repeat that it is down.
   const problems = lost.problems.filter(({ where }) => where.node !== name);

@@ -275,8 +275,8 @@ async function readGuestTasks(call: Call, guest: Guest, inventory: Inventory): P
   const read = await attempt({ node, vmid }, async () =>
     parseTasks((await call.get('/nodes/{node}/tasks', { node }, { vmid, limit: TASKS, source: 'all' })).data),
   );
-  // The inventory includes a node's metrics only if the token has Sys.Audit on that node, so the privilege only needs to be looked
-  // up if the node has stopped reporting.
+  // If the inventory has this node's metrics, the token must have Sys.Audit on it. An explicit check is only needed if the node has
+  // stopped reporting.
   const home = inventory.nodes.find((n) => n.node === node);
   const seesAll = home?.reports === false ? await call.rights.has('Sys.Audit', `/nodes/${node}`) : home?.hasMetrics === true;
   const hidden: Hidden[] = seesAll ? [] : [{ what: "other users' tasks", privilege: 'Sys.Audit', path: `/nodes/${node}` }];

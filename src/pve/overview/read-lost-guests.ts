@@ -17,7 +17,9 @@ export interface LostGuest {
   readonly unasked: boolean;
   /** Locations of the guest's disks or their copies; undefined if hidden from the token. */
   readonly disks: ReturnType<GuestVolumes['of']> | undefined;
-  /** Replication jobs to other nodes; undefined if they couldn't be read. Only the guest's node knows whether they ever ran. */
+  /**
+   * The guest's replication jobs; undefined if they couldn't be read. Their status is unavailable while the guest's node is down.
+   */
   readonly replication: readonly Replication['job'][] | undefined;
 }
 
@@ -25,8 +27,8 @@ export interface LostGuest {
 const MAX_SERVER_READS = 50;
 
 /**
- * Finds the backups and disk copies of the guests on an offline node. Takes up to four requests per storage, one for the
- * replication jobs, and one per backup server for each of up to `MAX_SERVER_READS` guests.
+ * Finds the backups and disk copies of the guests on an offline node. Sends up to four requests per storage and one for the
+ * replication jobs. Backup servers may also need one request per guest, for at most `MAX_SERVER_READS` guests.
  */
 export async function readLostGuests(call: Call, inventory: Inventory, node: string): Promise<Reading<readonly LostGuest[]>> {
   const guests = inventory.guests.filter((g) => g.node === node);

@@ -33,7 +33,7 @@ const GONE = /no such file|does not exist|not found/i;
 /** Lists the known reasons why a guest can't start right now. */
 export function startObstacles(facts: StartFacts): readonly string[] {
   const { guest, node, disks, lost, definitions, storages, taken } = facts;
-  // The headline already says that a template can't be started.
+  // Skip templates, which can never be started.
   if (guest.template) return [];
   const unusable = disks.flatMap(({ key, storage }) => {
     const why =

@@ -10,10 +10,10 @@ import { oneLine } from '../../redact/plain-text.ts';
 /** Maximum number of VNets whose subnets are read; each costs a request. */
 export const MAX_SUBNET_READS = 24;
 
-/** `applied`, or how the configuration will change with the next apply: `new`, `changed`, `deleted`. */
+/** `applied` if the object has no pending changes; otherwise `new`, `changed` or `deleted`. */
 export type Pending = 'applied' | 'new' | 'changed' | 'deleted';
 
-/** An SDN object as it will be after the next apply. An object pending deletion keeps its current settings. */
+/** An SDN object, including any pending changes. An object that is pending deletion keeps its current settings. */
 export interface SdnObject {
   readonly id: string;
   readonly type: string | undefined;

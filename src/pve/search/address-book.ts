@@ -52,8 +52,8 @@ export interface AddressEntry {
   readonly at: string | undefined;
   readonly origin: AddressOrigin;
   /**
-   * False for values that guests can legitimately share: addresses on guest-internal interfaces (`docker0`), VLANs and subnet
-   * gateways.
+   * False for values that guests can legitimately share: VLAN IDs, subnet gateways, and the addresses of guest-internal interfaces
+   * such as `docker0`.
    */
   readonly unique: boolean;
 }

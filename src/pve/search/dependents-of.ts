@@ -103,7 +103,7 @@ function losesQuorum({ target, inventory, quorum }: ImpactFacts): boolean {
   );
 }
 
-/** Never says "nothing depends on it" if guests could not be checked. */
+/** Builds the headline. It says "nothing depends on it" only if every guest was checked. */
 function headlineOf(
   target: Target,
   dependents: readonly Dependent[],

@@ -34,7 +34,7 @@ export interface LiveScan {
 
 /** If there are no more than this many VMs, query their agents without checking the token's privileges first. */
 const FEW = 24;
-/** Guests per chunk: only slightly above the number of concurrent requests, so that results arrive almost in order. */
+/** Number of guests to query per batch. Kept close to the concurrency limit, so that results arrive roughly in order. */
 const CHUNK = 16;
 
 /** Returns the running guests that can be queried. Containers report their interfaces but not their host names. */
@@ -95,7 +95,8 @@ async function ask(
     const { data } = await call.get('/nodes/{node}/lxc/{vmid}/interfaces', where);
     // The API returns null for a container that has stopped in the meantime.
     const live = { source: 'container' as const, interfaces: data === null ? [] : parseLxcInterfaces(data) };
-    // The configuration is only needed to match interfaces. Read errors are reported by the configuration scan.
+    // The configuration is only needed to match live interfaces to configured NICs. Ignore read errors here, because the
+    // configuration scan reports them.
     const config = configs.has(guest.vmid) ? configs.get(guest.vmid) : (await attempt(where, readConfig)).data;
     return { guest, config, live, hostName: undefined, asked: true };
   }

@@ -187,7 +187,7 @@ function requireKnown(target: Target, names: readonly string[], list: Gaps): voi
   if (list.coverage === 'complete' && !names.includes(target.id)) throw noSuch(target.kind, target.id, names);
 }
 
-/** Returns the guests that could depend on the target. Only their configurations need to be read. */
+/** Returns the guests that could depend on the target, so that the other guests' configurations don't have to be read. */
 export function candidateGuests(facts: ImpactFacts): readonly Guest[] {
   const { target, inventory, storages } = facts;
   if (target.kind === 'node') return inventory.guests.filter((g) => g.node === target.id);

@@ -133,7 +133,7 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
   const named = new Set(first.map((f) => (f.kind === 'guest' ? f.id : '')));
   const vnets = sources?.data.vnets ?? [];
   const second = scannedFindings(plan, scan, asked, match, vnets, named);
-  // If the cursor is past the cluster-wide results (stage 0), earlier pages have already shown all of them.
+  // Cluster-wide results come first, so skip them if the cursor has already reached the per-guest results.
   const further = page.after !== undefined && page.after[0] !== 0;
   const rows: Found[] = [...(further ? [] : mergeSame(first).map((finding) => ({ stage: 0 as const, finding }))), ...second];
   const nameless = address === undefined ? namelessNote(inventory) : undefined;
@@ -245,8 +245,8 @@ function better(a: Finding['rank'], b: Finding['rank']): Finding['rank'] {
 }
 
 /**
- * Returns guests whose configuration matches (including any matches in their live data), then guests that match only in their
- * live data. A guest whose configuration matched on an earlier page is not repeated.
+ * Returns the guests that match by configuration, followed by those that match only by live data. Skips guests that were shown on
+ * an earlier page.
  */
 function scannedFindings(
   plan: Plan,
@@ -291,7 +291,7 @@ function matchesByConfig(
   return hit || searchConfig(config, plan.search).length > 0;
 }
 
-/** Whether a matching configuration line is redundant because the address entry covers the same interface. */
+/** Whether this configuration line describes an interface that is already listed as an address match. */
 function repeats(line: string, { at }: AddressEntry): boolean {
   const nic = /^net(\d+)\b/.exec(at ?? '')?.[1];
   return nic !== undefined && (line.startsWith(`net${nic}: `) || line.startsWith(`ipconfig${nic}: `));
@@ -356,7 +356,8 @@ function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: C
       HOST_NAME.test(plan.search.text) && !plan.search.inConfigs ? ', then queries running VMs for their host names' : '';
     return [`${call} (reads ${readable.length} guest configurations${machines})`];
   }
-  // Guests usually report the same MAC addresses as their configuration, so querying them only helps if nothing has matched yet.
+  // The MAC addresses that a guest reports are usually already in its configuration, so for a MAC search, only suggest querying the
+  // guests if nothing has matched.
   if (plan.address === undefined || plan.address.kind === 'vlan' || (plan.address.kind === 'mac' && count > 0)) return [];
   const running = scan.configs.filter(({ guest }) => guest.status === 'running');
   const agents = running.filter(({ config }) => config.type === 'qemu' && agentEnabled(config.values.get('agent'))).length;

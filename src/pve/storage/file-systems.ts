@@ -2,7 +2,7 @@ import type { Node } from '../inventory/read-inventory.ts';
 import type { Storage } from './read-storage.ts';
 
 interface SpaceUsage {
-  /** Bytes. */
+  /** In bytes. */
   readonly used: number | undefined;
   readonly total: number | undefined;
 }

@@ -208,7 +208,9 @@ function whereOf({ storage: id, shared, nodes: [home] }: Storage) {
   return { storage: id, ...(shared || home === undefined ? {} : { node: home }) };
 }
 
-/** A missing privilege on /vms hides guest volumes on every storage, so remove the storage name from the message. */
+/**
+ * A missing privilege on /vms hides guest volumes on every storage, so in that case don't name a particular storage in the message.
+ */
 function withoutStorageName(hidden: Hidden, id: string): Hidden {
   return hidden.path === '/vms' ? { ...hidden, what: hidden.what.replace(` on ${id}`, '') } : hidden;
 }
@@ -305,7 +307,7 @@ function choose(
     if (online !== undefined) return { node: online, storage };
   }
   const [first] = candidates;
-  // An offline node's access to the storage is unknown, so name only the nodes that reported a failure.
+  // Name only the nodes that reported a failure. We don't know whether offline nodes can reach the storage.
   if (first !== undefined)
     requireAvailable(
       first,

@@ -20,7 +20,7 @@ describe('list_storage', () => {
     const rows = await rowsFor();
     for (const storage of h.demo.world.storages) {
       const mine = rows.filter((r) => r['storage'] === storage.storage);
-      // A disabled storage is listed once, too.
+      // Like a shared storage, a disabled storage is listed only once.
       if (storage.shared || storage.disabled || storage.type === 'iscsi') expect(mine, storage.storage).toHaveLength(1);
       else expect(mine, storage.storage).toHaveLength((storage.nodes ?? ['pve1', 'pve2', 'pve3']).length);
     }

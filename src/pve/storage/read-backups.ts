@@ -13,7 +13,7 @@ export interface Backup {
   /** The guest ID in the volid. The guest may have been deleted, or belong to another cluster that uses the same PBS datastore. */
   readonly vmid: number | undefined;
   readonly type: GuestType | undefined;
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly time: number | undefined;
   /** In bytes. Requires the backup privileges. */
   readonly size: number | undefined;
@@ -63,8 +63,7 @@ export async function readStorageBackups(call: Call, query: BackupQuery): Promis
 
   const narrowed = vmid !== undefined && query.type !== undefined;
   if (query.plugin === 'pbs' && !narrowed) {
-    // The content list is complete if the token has the backup privileges: these apply per guest, and on PBS every backup name
-    // includes a vmid.
+    // On PBS, every backup belongs to a vmid, so a token with the backup privileges for the guests sees the complete list.
     if (rights.missing.length === 0) return { ...(listed ?? NO_GAPS), data: newestFirst(fromContent) };
     // Don't fall back to the prune dry run: without a vmid, it would run the PBS client on the node once per backup group.
     return { data: newestFirst(fromContent), problems: [], coverage: 'partial', hidden: rights.missing };
@@ -118,7 +117,7 @@ export function filterByGuest(backups: readonly Backup[], guest: Pick<Guest, 'vm
  * regardless.
  */
 export async function hiddenDetails(call: Call, backups: readonly Backup[]): Promise<Gaps> {
-  // Reading the backups may exhaust the time budget, so a failed privilege lookup is reported as a gap rather than thrown.
+  // The call may have run out of time by now, so don't throw if the privileges can't be read.
   const { data, ...failure } = await attempt({}, () => missingForDetails(call, backups));
   return data ?? failure;
 }
@@ -163,7 +162,7 @@ async function backupRights(call: Call, { storage, vmid, type }: BackupQuery): P
 async function backupOfGuests(call: Call, vmid: number | undefined, type: GuestType | undefined): Promise<Gaps> {
   if (vmid === undefined) return call.rights.over({ privilege: 'VM.Backup', under: '/vms', what: 'backups' });
   const path = `/vms/${vmid}`;
-  // A known type means that the guest is visible to the token, which is the precondition for using `atVisible`.
+  // The guest's type is only known if the token can see the guest, so `atVisible` is safe to use in that case.
   const held = await (type === undefined ? call.rights.at(path) : call.rights.atVisible(path));
   return held.has('VM.Backup') ? NO_GAPS : { ...NO_GAPS, coverage: 'partial' };
 }

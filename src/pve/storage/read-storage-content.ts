@@ -13,11 +13,11 @@ export interface Volume {
   /** Usually one of `CONTENT_KINDS`. */
   readonly content: string;
   readonly vmid: number | undefined;
-  /** Bytes. */
+  /** In bytes. */
   readonly size: number | undefined;
   readonly used: number | undefined;
   readonly format: string | undefined;
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly time: number | undefined;
   /** The base volume of a linked clone. */
   readonly parent: string | undefined;
@@ -101,7 +101,7 @@ function byKind(a: Volume, b: Volume): number {
   return byText(a.content, b.content) || (b.time ?? 0) - (a.time ?? 0) || byText(a.volid, b.volid);
 }
 
-/** Storage types whose volumes are LUNs with no vmid in the name, so guest privileges can't make them visible. */
+/** Storage types whose volumes are LUNs. These don't belong to a guest, so guest privileges aren't enough to list them. */
 const WITHOUT_OWNER: ReadonlySet<string> = new Set(['iscsi', 'iscsidirect']);
 
 async function hiddenKinds(call: Call, { storage, plugin, vmid }: BackupQuery, kinds: readonly string[]): Promise<Gaps> {

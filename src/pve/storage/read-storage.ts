@@ -102,8 +102,8 @@ export interface Storage {
   readonly plugin: string;
   readonly shared: boolean;
   /**
-   * The nodes that have this storage. Each entry for a local storage normally has one node, but if no node reports the storage, a
-   * single entry lists all the nodes it is configured for.
+   * The nodes that have this storage. A local storage normally has one `Storage` entry per node. If it is missing from the
+   * inventory, a single entry lists all its nodes.
    */
   readonly nodes: readonly string[];
   /**

@@ -18,7 +18,8 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
   const anyHour = { ...job, schedule: undefined };
   const conditional = answers.flatMap(({ matcher, sends }) => {
     const others = matcher.targets.filter((name) => !always.has(name) && !isOff(name));
-    // Also list targets whose matcher has a calendar rule that excludes the job's scheduled time, because that is easy to overlook.
+    // If a matcher's schedule excludes the time when the job runs, still list its targets, because this misconfiguration is easy to
+    // overlook.
     const depends = sends === 'sometimes' || (sends === 'never' && sendsFor(matcher, anyHour) !== 'never');
     return depends && others.length > 0 ? [{ sends, text: `${others.join(', ')} (${conditionText(matcher, anyHour)})` }] : [];
   });

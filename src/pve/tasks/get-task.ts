@@ -143,7 +143,7 @@ async function part(
   whole: Reading<TaskLog | undefined> | undefined,
 ): Promise<Reading<TaskLog | undefined> | undefined> {
   if (args.log === 'none' || args.grep !== undefined) return undefined;
-  // Reuse the log if it was already fetched, unless the caller wants its beginning and only its end was fetched.
+  // Reuse the lines that were already fetched, if they include the requested part of the log.
   if (whole?.data !== undefined && (args.log !== 'head' || (whole.data.lines[0]?.n ?? 1) === 1)) {
     const { data } = whole;
     return { ...whole, data: { ...data, lines: args.log === 'head' ? data.lines.slice(0, lines) : data.lines.slice(-lines) } };

@@ -24,10 +24,7 @@ import {
 import { type Streak, taskStreaks } from './streaks.ts';
 import { isVague } from './task-failure.ts';
 
-/**
- * This limit is higher than the number of tasks a node keeps, so every task is counted. The node scans its whole list regardless of
- * the limit.
- */
+/** Set high enough to get all of a node's tasks. A lower limit wouldn't be faster, because the node scans its whole list anyway. */
 const MAX_TASKS_PER_NODE = 5_000;
 /** How far back to look for consecutive failures, in seconds. */
 const ROW_SPAN = 30 * 86_400;

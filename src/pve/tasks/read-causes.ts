@@ -7,7 +7,7 @@ import type { Task } from './read-tasks.ts';
 import { causeIn } from './task-failure.ts';
 
 /**
- * Reads the causes of task failures, keyed by UPID, where the log is more informative than the status.
+ * Reads the logs of failed tasks and returns the causes, keyed by UPID. Omits tasks whose log adds nothing to their status.
  *
  * Source: GET /nodes/{node}/tasks/{upid}/log, one request per task.
  */

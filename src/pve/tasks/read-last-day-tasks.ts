@@ -57,7 +57,7 @@ export async function readLastDayTasks(
   }
   if (all.data === undefined) return withGaps(undefined, all, audited);
   const since = call.now() / 1000 - DAY;
-  // Skip nodes that are down: the list still has the tasks they last reported, whose state can't be verified.
+  // Skip offline nodes, whose entries in the task list may be out of date.
   const listed = all.data.filter((task) => isOnline(inventory.nodes, task.node));
   const recent = listed.filter((task) => node === undefined || task.node === node);
   const running = listed.filter((task) => task.state === 'running');

@@ -29,7 +29,7 @@ export interface TaskStatus {
   readonly state: TaskState;
   /** The API's exit status on one line, without secrets; undefined while the task runs. */
   readonly exitStatus: string | undefined;
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly start: number | undefined;
   readonly pid: number | undefined;
 }

@@ -19,7 +19,7 @@ export interface Task {
   /** The task's subject: a vmid for guest tasks, a storage, a service, ...; undefined for tasks such as `aptupdate`. */
   readonly id: string | undefined;
   readonly user: string | undefined;
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly start: number | undefined;
   readonly end: number | undefined;
   readonly state: TaskState;
@@ -128,7 +128,7 @@ export interface TaskList {
   readonly tasks: readonly Task[];
   /** Number of nodes that responded. If none did, an empty list doesn't mean that there are no tasks. */
   readonly answered: number;
-  /** True if the nodes may have older matching tasks. No tasks newer than the oldest one listed were cut off. */
+  /** True if the nodes may have older matching tasks. The list is complete as far back as it goes. */
   readonly more: boolean;
 }
 
@@ -191,8 +191,8 @@ export function ranSince(task: Task, since: number): boolean {
 }
 
 /**
- * How far back a node's task list goes. Running tasks are listed whatever their age, so they count only if the list has no
- * finished tasks.
+ * Returns the start time of the oldest task in a node's list. Ignores running tasks if possible, because the API includes them
+ * however old they are.
  */
 export function reachesBackTo(tasks: readonly Task[]): number {
   const ended = tasks.filter((t) => t.state !== 'running');

@@ -23,7 +23,7 @@ export interface Streak {
  */
 export function taskStreaks(tasks: readonly Task[], states: readonly TaskState[]): readonly Streak[] {
   const streaks: Streak[] = [];
-  /** The streaks that older tasks can still extend. Maps each streak's newest task to the streak's index in `streaks`. */
+  /** The streaks that are still being built. Maps each streak's newest task to its index in `streaks`. */
   const open = new Map<Task, number>();
   for (const task of tasks) {
     const newest = [...open.keys()].find((one) => isRepeat(task, one));
@@ -37,7 +37,10 @@ export function taskStreaks(tasks: readonly Task[], states: readonly TaskState[]
   return streaks;
 }
 
-/** Whether two tasks are runs of the same job: same node, type and id and, if they have no id, the same time of day. */
+/**
+ * Whether two tasks are runs of the same job. They must have the same node, type and id. Tasks without an id must also have started
+ * at the same time of day.
+ */
 function isRepeat(a: Task, b: Task): boolean {
   return a.node === b.node && a.type === b.type && a.id === b.id && (a.id !== undefined || isSameTimeOfDay(a, b));
 }

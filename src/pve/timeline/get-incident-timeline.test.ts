@@ -18,7 +18,10 @@ const WIDE = { maxChars: 40_000 };
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
 
-/** Timeline rows without ages (which change between calls) or empty cells (each page omits different empty columns). */
+/**
+ * Returns the timeline rows in a form that can be compared. Strips relative times, which change between calls, and empty cells,
+ * because each page omits different empty columns.
+ */
 function eventsOf(text: string): string[] {
   return tableOf(text).map(({ time, ...row }) => [time?.slice(0, 17), ...Object.values(row).filter((v) => v !== '')].join(' '));
 }
@@ -48,7 +51,7 @@ describe('get_incident_timeline', () => {
     expect(text).toContain('the HA LRM on pve2 stopped sending heartbeats');
     expect(text).toContain('replication 112-0 to pve2 failed');
     expect(text).toMatch(/authentication failure.*\(2 times in/);
-    // Tasks from 2 nodes, metrics for 3, replication status from 2, and one request for each remaining source.
+    // Expected requests: two for tasks, three for metrics, two for replication status, and one for each remaining source.
     expect(stats.requests).toBeLessThanOrEqual(16);
   });
 
@@ -88,7 +91,7 @@ describe('get_incident_timeline', () => {
   });
 
   test('pages have no gaps or duplicates, however much time passes between them', async () => {
-    // Only the test advances the clock: a task ended two days before the cluster's start time, right on the period's boundary.
+    // Freeze the clock. One task ended exactly at the start of the queried period, so a running clock would make this test flaky.
     const asked = logs.demo.now();
     let late = 0;
     const harness = await openHarness({ demo: logs.demo, clock: () => asked + late });

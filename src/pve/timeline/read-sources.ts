@@ -17,7 +17,7 @@ const SLACK_S = 300;
 const MAX_METRICS = 12;
 
 export interface TimelineQuery {
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly from: number;
   readonly to: number;
   readonly node: string | undefined;

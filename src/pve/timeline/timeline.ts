@@ -17,7 +17,7 @@ export const EVENT_SOURCES = ['metrics', 'ha', 'boot', 'task', 'replication', 'l
 export type EventSource = (typeof EVENT_SOURCES)[number];
 
 export interface TimelineEvent {
-  /** Seconds since the epoch. */
+  /** In seconds since the epoch. */
   readonly time: number;
   readonly source: EventSource;
   readonly grade: Grade;
@@ -228,7 +228,8 @@ interface Watched {
   /** The smallest change that is reported as a jump, as a fraction of the total. */
   readonly jump?: number;
   /**
-   * For byte rates, a rise or fall by this factor counts as a jump, provided that the higher of the two rates is `least` or more.
+   * For data rates: the factor by which the rate must rise or fall to be reported. Changes are ignored if both rates are below
+   * `least`.
    */
   readonly factor?: number;
   readonly least?: number;
@@ -315,7 +316,7 @@ function jumpsOf(points: readonly Point[], watched: Watched): readonly Jump[] {
     const size = before === undefined || after === undefined ? 0 : sizeOf(before, after, watched);
     const time = points[i]?.time;
     if (before === undefined || after === undefined || time === undefined || size < 1) continue;
-    // The data points on either side of a jump also look like jumps, so keep only the largest change.
+    // A sudden change also shows up in the neighbouring data points, so report only the point with the largest change.
     const last = found.at(-1);
     if (last === undefined || i - last.index > MIN_JUMP_DISTANCE) found.push({ index: i, size, time, before, after });
     else if (size > last.size) found[found.length - 1] = { index: i, size, time, before, after };

@@ -13,7 +13,7 @@ export interface RegisteredCaller {
   readonly caller: Caller;
   /** SHA-256 hashes of the caller's bearer tokens. */
   readonly hashes: readonly Buffer[];
-  /** Epoch milliseconds. */
+  /** In epoch milliseconds. */
   readonly expiresAt: number | undefined;
   readonly ratePerMinute: number | undefined;
   readonly maxConcurrent: number | undefined;

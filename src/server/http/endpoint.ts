@@ -26,7 +26,9 @@ import type { HttpOptions } from './options.ts';
 import { type Refusal, sendRefusal } from './refusal.ts';
 import { createStartQueue } from './start-queue.ts';
 
-/** Maximum number of streams subscribed to change notifications, which this server never sends. */
+/**
+ * Maximum number of open notification streams. Clients can subscribe to change notifications, although this server never sends any.
+ */
 const MAX_SUBSCRIPTIONS = 256;
 
 export interface EndpointParts {

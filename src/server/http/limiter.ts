@@ -35,7 +35,10 @@ interface Account {
   running: number;
 }
 
-/** A proxy can pass on any number of caller names, so the least recently seen are evicted. */
+/**
+ * Maximum number of callers to track, since a proxy can send any number of names. The least recently seen callers are evicted
+ * first.
+ */
 const MAX_ACCOUNTS = 10_000;
 
 /** Gives each caller a token bucket holding one minute's worth of messages, plus a count of messages in flight. */

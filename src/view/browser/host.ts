@@ -16,7 +16,8 @@ export interface Host {
 }
 
 function send(message: object): void {
-  // The view doesn't know the chat client's origin, so it allows any origin. Its messages never contain responses from the cluster.
+  // The chat client's origin is unknown, so allow any origin. These messages include tool arguments, but never responses from the
+  // cluster.
   parent.postMessage({ jsonrpc: '2.0', ...message }, '*');
 }
 

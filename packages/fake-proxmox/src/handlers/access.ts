@@ -6,7 +6,7 @@ import { digestOf } from '../world/digests.ts';
 import type { DemoWorld } from '../world/types.ts';
 import { badParameter, directory, parameter, requirePrivilege } from './answers.ts';
 
-/** Users, groups, roles, ACL, realms and second factors. */
+/** Handlers for users, groups, roles, the ACL, realms and second factors. */
 export function accessHandlers(world: DemoWorld): HandlerTable {
   const { access } = world.areas;
 

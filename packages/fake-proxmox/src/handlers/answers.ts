@@ -1,7 +1,7 @@
 import { DemoHttpError, type Handler, HandlerReply, type HandlerRequest } from '../types.ts';
 import type { DemoNode, DemoWorld } from '../world/types.ts';
 
-/** Builds a handler for a directory index: one row per name, each with a single key. */
+/** Builds a handler for an index endpoint, which just lists the names of its subpaths. */
 export function directory(key: 'name' | 'subdir' | 'id' | 'type' | 'cmd', names: readonly string[]): Handler {
   return () => names.map((name) => ({ [key]: name }));
 }

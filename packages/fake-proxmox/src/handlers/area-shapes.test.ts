@@ -76,7 +76,7 @@ function differences(shape: Shape, value: unknown, path = ''): string[] {
   const type = typeOf(value);
   if (!known.includes(type)) return [`${path}: ${type}, not ${known} (${JSON.stringify(value)})`];
   if (Array.isArray(value)) {
-    // If this list was empty in every real response, its element type is unknown.
+    // Skip lists that were empty in every recorded response, because we don't know what their elements look like.
     return shape.has(`${path}[]`) ? value.flatMap((element) => differences(shape, element, `${path}[]`)) : [];
   }
   if (typeof value !== 'object' || value === null) return [];

@@ -7,7 +7,7 @@ import { badParameter, ctime, directory, isPve9, isSet, parameter, seconds } fro
 import { nextEvents } from './calendar-event.ts';
 import { guestMetricsTime, uptimeOf } from './guest-lookup.ts';
 
-/** Datacenter options, corosync, metric servers, scheduled jobs, ACME and CPU models. */
+/** Handlers for datacenter options, corosync, metric servers, scheduled jobs, ACME and CPU models. */
 export function clusterConfigHandlers(world: DemoWorld): HandlerTable {
   return {
     '/cluster/options': (request) => datacenterOptions(world, request),

@@ -88,7 +88,7 @@ function resources(world: DemoWorld, request: HandlerRequest): Row[] {
   }
   if (type === undefined || type === 'sdn') {
     const networks = networkResources(world, request);
-    // Since 9.1, zones are rows of type `network`, which `type=sdn` leaves out.
+    // Since 9.1, zones have the resource type `network`, so the `type=sdn` filter no longer returns them.
     rows.push(...(type === 'sdn' ? networks.filter((row) => row.type === 'sdn') : networks));
   }
   return unordered(rows, 11);

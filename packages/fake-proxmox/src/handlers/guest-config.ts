@@ -63,7 +63,7 @@ export function vmValues(request: HandlerRequest): ValueRule {
     if (key === 'cipassword') return MASK;
     if (key === 'memory' && request.release === '7.4') return Number(/\d+/.exec(String(value))?.[0] ?? 512);
     if (request.release === '7.4' && /^(ciupgrade|virtiofs\d|amd-sev)$/.test(key)) return undefined;
-    // Tags with non-ASCII characters fail the parser's format check, so the line is dropped.
+    // Proxmox VE drops the whole `tags` setting if it contains non-ASCII characters.
     if (key === 'tags' && /[^\x20-\x7e]/.test(String(value))) return undefined;
     return value;
   };

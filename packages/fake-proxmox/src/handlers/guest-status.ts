@@ -71,7 +71,7 @@ function runningQemu(world: DemoWorld, request: HandlerRequest, guest: DemoGuest
   return String(row?.OldVersion ?? row?.Version ?? '').split('-')[0] ?? '';
 }
 
-/** /nodes/{node}/qemu/{vmid}/status/current */
+/** Builds the response for /nodes/{node}/qemu/{vmid}/status/current. */
 export function vmStatus(world: DemoWorld, request: HandlerRequest, guest: DemoGuest): Row {
   const { config } = guest.detail;
   const running = guest.pid !== undefined;
@@ -94,7 +94,7 @@ export function vmStatus(world: DemoWorld, request: HandlerRequest, guest: DemoG
   };
 }
 
-/** The machine type of a running VM, which has a version even if the configured one doesn't. */
+/** Returns a running VM's machine type. It always includes a version, even if the configuration doesn't specify one. */
 function runningMachine(configured: unknown): string {
   const machine = String(configured ?? 'pc');
   if (machine === 'q35') return 'pc-q35-10.0+pve1';
@@ -133,7 +133,7 @@ export function containerRow(request: HandlerRequest, guest: DemoGuest): Row {
   };
 }
 
-/** /nodes/{node}/lxc/{vmid}/status/current */
+/** Builds the response for /nodes/{node}/lxc/{vmid}/status/current. */
 export function containerStatus(request: HandlerRequest, guest: DemoGuest): Row {
   return { ...containerRow(request, guest), ha: highAvailability(guest) };
 }

@@ -8,7 +8,7 @@ export interface GuestVolume {
   /** The part of the volume id after the storage name. */
   readonly name: string;
   readonly guest: DemoGuest;
-  /** Bytes. */
+  /** In bytes. */
   readonly size: number;
 }
 

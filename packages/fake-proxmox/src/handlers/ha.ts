@@ -8,7 +8,7 @@ import { ctime, directory, isPve9, parameter, seconds } from './answers.ts';
 const DEAD_AFTER = 120;
 const MIGRATED = 'ha groups have been migrated to rules';
 
-/** HA resources, groups or rules, and the state of the managers. */
+/** Handlers for HA resources, groups, rules and manager status. */
 export function haHandlers(world: DemoWorld): HandlerTable {
   const { ha } = world.areas;
   const indexNine = ['status', 'resources', 'groups', 'rules'];
@@ -86,7 +86,7 @@ function ruleRow(ha: HaArea, rule: HaRule, index: number): Row {
   return { ...rule, digest: digestOf(ha.rules), order: index + 1, resources: rule.resources.join(',') };
 }
 
-/** Returns when an HA manager last wrote its state: `ago` seconds before now, or when quorum was lost if that is earlier. */
+/** Returns the time of an HA manager's last state update: `ago` seconds ago or when quorum was lost, whichever is earlier. */
 function lastWrite(world: DemoWorld, request: HandlerRequest, ago: number): number {
   return Math.min(seconds(request) - ago, world.quorumLostAt ?? Number.POSITIVE_INFINITY);
 }

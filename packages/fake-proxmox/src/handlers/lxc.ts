@@ -24,7 +24,7 @@ const CONTAINER_DIRECTORY = [
   'interfaces',
 ];
 
-/** /nodes/{node}/lxc and everything below it, except snapshots, firewall and RRD. */
+/** Handlers for /nodes/{node}/lxc and its subpaths, except snapshots, firewall and RRD. */
 export function lxcHandlers(world: DemoWorld): HandlerTable {
   const guest = (request: HandlerRequest) => guestOf(world, request, 'lxc');
   return {

@@ -49,7 +49,7 @@ export function nodesHandlers(world: DemoWorld): HandlerTable {
   const upkeep = (request: HandlerRequest) => world.areas.maintenance.node(nodeOf(world, request).node);
   return {
     '/nodes': (request) => unordered(world.nodes, 3).map((node) => nodeRow(request, node, 'index')),
-    // Returned for any name, even if there is no such node.
+    // The API returns this index even for a node that doesn't exist.
     '/nodes/{node}': directory('name', NODE_DIRECTORY),
     '/nodes/{node}/version': (request) => {
       const { node } = nodeOf(world, request);

@@ -7,7 +7,7 @@ import { directory, forbidden, logPage, missingLog, nodeOf, parameter, requirePr
 /** How long the API waits for a cluster file system lock. */
 const LOCK_WAIT_MS = 9_900;
 
-/** Replication jobs as configured, and their state on the source node. */
+/** Handlers for the configuration and status of replication jobs. */
 export function replicationHandlers(world: DemoWorld): HandlerTable {
   const { jobs } = world.areas.replication;
   const jobOf = (request: HandlerRequest): ReplicationJob => {

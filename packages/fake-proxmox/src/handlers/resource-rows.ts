@@ -104,8 +104,9 @@ export function poolResource(world: DemoWorld, request: HandlerRequest, poolid: 
 }
 
 /**
- * Builds one row per node and zone (since 9.1, also per fabric). The type is `network` since 9.1 and `sdn` in earlier releases. The
- * built-in zone is listed for every node, even offline ones; everything else only for nodes that report metrics.
+ * Builds a row for each zone on each node and, since 9.1, for each fabric too. The type is `network` since 9.1 and `sdn` in earlier
+ * releases. The built-in zone is listed for every node, even offline ones. Other zones and fabrics are listed only for nodes that
+ * report metrics.
  */
 export function networkResources(world: DemoWorld, request: HandlerRequest): Row[] {
   if (request.release === '7.4') return [];

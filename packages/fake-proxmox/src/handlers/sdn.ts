@@ -6,7 +6,7 @@ import { badParameter, directory, isPve9, isSet, nodeOf, parameter, requirePrivi
 
 const LOOK = ['SDN.Audit', 'SDN.Use', 'SDN.Allocate'];
 
-/** Zones, VNets, subnets, controllers, IPAM, DNS, fabrics, and their state on the nodes. */
+/** Handlers for SDN zones, VNets, subnets, controllers, IPAM, DNS and fabrics, including their status on each node. */
 export function sdnHandlers(world: DemoWorld): HandlerTable {
   const { sdn } = world.areas;
   const digests = { zones: digestOf(sdn.zones), vnets: digestOf(sdn.vnets), subnets: digestOf(sdn.subnets) };

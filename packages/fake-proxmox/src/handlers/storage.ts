@@ -49,7 +49,7 @@ function storageConfigs(world: DemoWorld, request: HandlerRequest, digest: strin
   return unordered(rows, 31);
 }
 
-/** A section of storage.cfg; the digest is for the whole file. */
+/** Builds a storage's entry from storage.cfg. The digest covers the whole file. */
 function sectionOf(storage: DemoStorage, digest: string): Row {
   return {
     ...storage.section,
@@ -277,8 +277,7 @@ function volumeDetail(world: DemoWorld, request: HandlerRequest): Row {
     check(disk.guest.type === 'lxc' ? 'rootdir' : 'images', disk.guest.vmid);
     return { path, size: disk.size, used: Math.floor(disk.size * 0.43), format: /\.(qcow2|vmdk)$/.exec(volid)?.[1] ?? 'raw' };
   }
-  // A volume that doesn't exist has no owning guest to check permissions on, so require a storage privilege before revealing that
-  // it is missing.
+  // Require a storage privilege before revealing that a volume is missing. The usual check on the owning guest isn't possible here.
   requirePrivilege(request, `/storage/${storage.storage}`, 'Datastore.Allocate', 'Datastore.AllocateSpace');
   throw new DemoHttpError(500, `volume '${volid}' does not exist`);
 }

@@ -6,7 +6,7 @@ import { doubleEncoded, nodeTaskRow, taskIdentity } from './task-rows.ts';
 
 const UPID = /^UPID:([A-Za-z0-9-]+):[0-9A-Fa-f]{8}:[0-9A-Fa-f]{8,9}:[0-9A-Fa-f]{8}:[^:\s]+:[^:\s]*:[^:\s]+:$/;
 
-/** /nodes/{node}/tasks and everything below it. */
+/** Handlers for /nodes/{node}/tasks and its subpaths. */
 export function tasksHandlers(world: DemoWorld): HandlerTable {
   return {
     '/nodes/{node}/tasks': (request) => taskList(world, request),

@@ -9,7 +9,7 @@ export interface TestCall {
   readonly release?: DemoRelease;
   readonly rights?: TestRights;
   readonly identity?: string;
-  /** Epoch milliseconds. */
+  /** In epoch milliseconds. */
   readonly now?: number;
 }
 

@@ -1,7 +1,7 @@
 import type { DemoWorld } from '../world/types.ts';
 import { extendRights, moveGuest, revokeRights, revokeTokens } from './changes.ts';
 
-/** The components of a node that can be broken, and how. Omitted components work normally. */
+/** Describes which of a node's services have failed, and in what way. Services that aren't listed work normally. */
 export interface BrokenParts {
   /** The web server on port 8006. With `dying`, it crashes during the next request and stays down. */
   readonly pveproxy?: 'frozen' | 'stopped' | 'without TLS' | 'dying';
@@ -9,7 +9,10 @@ export interface BrokenParts {
   readonly pvedaemon?: 'stopped';
   /** The daemon that broadcasts the node's metrics. The value is the number of seconds since it stopped. */
   readonly pvestatd?: number;
-  /** The cluster file system, which holds users, tokens and node states. `started`: just restarted, with no node states yet. */
+  /**
+   * The cluster file system, which holds users, tokens and node states. `started` means that it has just restarted and has no node
+   * states yet.
+   */
   readonly pmxcfs?: 'stopped' | 'started';
   /** The service that provides cluster membership and quorum votes. */
   readonly corosync?: 'stopped';

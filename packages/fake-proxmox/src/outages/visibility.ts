@@ -3,7 +3,7 @@ import type { BrokenParts, Outage } from './outages.ts';
 
 export interface ActiveOutage {
   readonly outage: Outage;
-  /** Epoch seconds, by the cluster's clock. */
+  /** When the outage started according to the cluster's clock, in epoch seconds. */
   readonly since: number;
 }
 

@@ -247,7 +247,7 @@ export function createAccess(core: WorldCore): AccessArea {
     entry(`/vms/${someVmid}`, 'user', 'visitor@pve', 'NoAccess'),
     entry('/storage/local', 'user', 'ivo@plant-ad', 'PVEDatastoreUser'),
     entry('/vms', 'token', 'bjorn@pve!ci', 'PVEVMUser'),
-    // The realm sync removes deleted users, but not their ACL entries (see the realm's remove-vanished).
+    // The realm sync is configured (with `remove-vanished`) to delete users but keep their ACL entries.
     entry(`/vms/${someVmid}`, 'user', 'gustav@corp-ldap', 'PVEVMAdmin'),
   ];
 

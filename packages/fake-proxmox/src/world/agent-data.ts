@@ -4,7 +4,7 @@ import { gib } from './units.ts';
 export interface AgentNic {
   readonly name: string;
   readonly mac: string;
-  /** `address/prefix` */
+  /** In the form `address/prefix`. */
   readonly v4?: readonly string[];
   readonly v6?: readonly string[];
 }

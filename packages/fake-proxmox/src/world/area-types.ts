@@ -85,12 +85,12 @@ export interface FirewallArea {
   guest(vmid: number): FirewallScope;
   /** Undefined if the file is missing, which the API treats as empty. */
   vnet(vnet: string): FirewallScope | undefined;
-  /** Returns a node's packet log lines, oldest first. */
+  /** Returns a node's firewall log, oldest line first. */
   log(node: string): readonly { readonly vmid: number; readonly line: string }[];
 }
 
 export interface HaResource {
-  /** `vm:100` */
+  /** For example, `vm:100`. */
   readonly sid: string;
   readonly type: 'vm' | 'ct';
   readonly vmid: number;
@@ -262,7 +262,7 @@ export interface CephOsd {
   readonly up: boolean;
   readonly in: boolean;
   readonly deviceClass: 'ssd' | 'hdd' | 'nvme';
-  /** Bytes. */
+  /** In bytes. */
   readonly total: number;
   readonly used: number;
   readonly pgs: number;
@@ -277,7 +277,7 @@ export interface CephPool {
   readonly pgNum: number;
   readonly pgNumFinal: number;
   readonly application: string;
-  /** Bytes. */
+  /** In bytes. */
   readonly used: number;
   /** Fraction of the pool's capacity that is in use. */
   readonly usedFraction: number;
@@ -293,7 +293,7 @@ export interface CephArea {
   readonly pools: readonly CephPool[];
   readonly fileSystem: string | undefined;
   readonly flags: readonly { readonly name: string; readonly description: string; readonly value: 0 | 1 }[];
-  /** ceph.conf */
+  /** The contents of ceph.conf. */
   readonly conf: string;
   readonly configDb: readonly Row[];
   readonly log: readonly string[];
@@ -308,7 +308,7 @@ export interface Certificate {
   readonly pem: string;
   readonly keyBits: number;
   readonly keyType: string;
-  /** Epoch seconds. */
+  /** In epoch seconds. */
   readonly notBefore: number;
   readonly notAfter: number;
 }

@@ -4,7 +4,7 @@ import { base64 } from './digests.ts';
 import { hex } from './random.ts';
 import type { WorldCore } from './types.ts';
 
-/** Plants a secret inside base64-encoded text, and registers the whole encoded string as a form of that secret. */
+/** Base64-encodes text that contains a test secret, and registers the result so that the leak tests search for it too. */
 function plantEncoded(core: WorldCore, place: string, secret: string, text: (secret: string) => string): string {
   const encoded = base64(text(secret));
   plant(core, place, secret, encoded);

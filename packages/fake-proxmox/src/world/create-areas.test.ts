@@ -29,7 +29,7 @@ function everythingLeaky(asker: HandlerClient): string {
   ].join('\n');
 }
 
-/** Matches the locations of the planted secrets that `everythingLeaky` must return. */
+/** Selects the test secrets that `everythingLeaky` is expected to return, by location. */
 const OWN = /^\/access|^\/cluster\/(sdn|metrics|notifications|options|log|acme)|\/(ceph|report|apt|journal|syslog)/;
 
 describe('planted secrets', () => {

@@ -1,6 +1,6 @@
-/*
- * The demo cluster's deliberate problems, which the health checks must find, each with a near miss that they must not report.
- * Tests refer to the findings by id. Guests and nodes belong to the hand-made cluster.
+/**
+ * The problems deliberately built into the demo cluster, which the health checks must find. Each is paired with a similar but
+ * harmless case (a near miss) that must not be reported. Tests refer to the findings by id.
  *
  * id                    fault                                                     near miss
  * --------------------  --------------------------------------------------------  -------------------------------------------

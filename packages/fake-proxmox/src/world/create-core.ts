@@ -25,7 +25,7 @@ import type {
 
 const SEED = 'demo';
 
-/** Creates the nodes, guests, storages and everything else that the other areas build on. */
+/** Creates the nodes, guests, storages and other basic objects that the rest of the data set depends on. */
 export function createCore(options: DemoOptions): WorldCore {
   const nowMs = options.now ?? Date.now();
   const now = Math.floor(nowMs / 1000);
@@ -152,7 +152,7 @@ function groupBy<T>(rows: Iterable<T>, key: (row: T) => string): Map<string, T[]
   return groups;
 }
 
-/** Returns the rows visible to a node: local rows, plus shared storage rows, which have no node. */
+/** Returns the rows for this node's local storage, plus the rows for shared storage (which have no `node` field). */
 function seenFrom<T extends { storage: string; node?: string }>(rows: readonly T[], node: string): readonly T[] {
   return rows.filter((row) => row.node === undefined || row.node === node);
 }

@@ -10,8 +10,8 @@ const DAY = 86_400;
 /** Provides each node's certificates, packages, services, devices and logs, computed on first use. */
 export function createMaintenance(core: WorldCore): MaintenanceArea {
   const cache = new Map<string, NodeMaintenance>();
-  // Node data is built lazily, but its secrets must be registered before the first request. Only the first three nodes get their
-  // own secrets; the rest reuse the third node's.
+  // Node data is built lazily, but its test secrets must be registered up front. To keep their number small, all nodes after the
+  // third reuse the third node's secrets.
   const planted = core.nodes.slice(0, 3).map((node) => plantSecrets(core, node.node));
   return {
     node: (name) => {

@@ -1,8 +1,8 @@
 import { DAY, HOUR } from './units.ts';
 
 /**
- * Returns the timestamp (epoch seconds) of a nightly job that runs at `hour:minute` local time, `days` nights before its latest
- * finished run. A run counts as finished two hours after `hour`.
+ * Returns the start time (epoch seconds) of a nightly job that runs at `hour:minute` local time. `days` is 0 for the latest
+ * finished run, 1 for the run before that, and so on. Runs are assumed to finish within two hours.
  */
 export function night(now: number, days: number, hour: number, minute: number): number {
   const ahead = localOffset(now);

@@ -102,7 +102,7 @@ export interface DemoGuest {
   readonly cpus: number;
   /** Fraction of `cpus` in use. */
   readonly cpu: number;
-  /** Bytes. */
+  /** In bytes. */
   readonly maxmem: number;
   readonly mem: number;
   readonly memhost: number;
@@ -129,7 +129,7 @@ export interface DemoNode {
   readonly online: boolean;
   /** When the node last reported metrics (epoch seconds); undefined if it is still reporting. */
   readonly figuresUntil?: number;
-  /** Set if the local node has had no metrics from this node since the local cluster file system restarted. */
+  /** True if this node hasn't sent any metrics since the cluster file system was restarted on the node that serves the API. */
   readonly unheard?: true;
   readonly nodeid: number;
   /** True for the node that serves the API (`local` in /cluster/status). */
@@ -144,7 +144,7 @@ export interface DemoNode {
   readonly cpu: number;
   readonly iowait: number;
   readonly loadavg: readonly [number, number, number];
-  /** Bytes. */
+  /** In bytes. */
   readonly maxmem: number;
   readonly mem: number;
   readonly maxdisk: number;
@@ -174,7 +174,7 @@ export interface DemoNode {
 /** How full a storage is on one node. */
 export interface StorageUse {
   readonly active: boolean;
-  /** Bytes. */
+  /** In bytes. */
   readonly total: number;
   readonly used: number;
   readonly avail: number;
@@ -188,7 +188,7 @@ export interface DemoStorage {
   readonly disabled: boolean;
   /** The nodes that can use this storage; undefined means all nodes. */
   readonly nodes?: readonly string[];
-  /** The section in storage.cfg as /storage lists it, without storage, type, content and digest. */
+  /** The storage's other settings from storage.cfg: everything except `storage`, `type`, `content` and `digest`. */
   readonly section: Readonly<Record<string, string | number>>;
   /** Returns the storage's usage on one of its nodes. */
   use(node: string): StorageUse;
@@ -203,7 +203,7 @@ export interface DemoBackup {
   readonly node?: string;
   readonly vmid: number;
   readonly subtype: GuestType;
-  /** Epoch seconds. */
+  /** In epoch seconds. */
   readonly ctime: number;
   readonly size: number;
   readonly format: string;

@@ -124,12 +124,12 @@ const RULES: readonly AccessCheck[] = [
 const WITHOUT_USERS: ReadonlySet<string> = new Set(['unused-role']);
 
 /**
- * The facts that list the existing guests, storages and pools. An ACL entry for a deleted object can only be detected if the token
- * can see the whole list.
+ * The lists of guests, storages and pools. An ACL entry for a deleted object can only be detected if the token can see the whole
+ * list.
  */
 const OBJECTS = ['guests', 'definitions', 'pools'] as const;
 
-/** ACL paths that normally have no children for a permission to propagate to. */
+/** ACL paths that normally have no children, so propagation makes no difference. */
 const LEAF =
   /^\/(?:vms|storage|nodes|pool|access\/(?:groups|realm)|mapping\/\w+|sdn\/(?:controllers|ipams|dns|fabrics|zones\/[^/]+))\/[^/]+$/;
 

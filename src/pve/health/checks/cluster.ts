@@ -57,8 +57,7 @@ export const clusterChecks: readonly Check[] = [
     judge: ({ membership, quorum: { votes, nodes } }) => {
       if (votes === undefined || nodes.length < 2 || membership.quorate === false) return [];
       const down = votes.expected - votes.present;
-      // Report nothing if all votes are present. The only cluster at risk in that case has two nodes and no QDevice, which PVE-Q05
-      // covers.
+      // Report nothing if all votes are present. A two-node cluster without a QDevice is still at risk, but PVE-Q05 reports that.
       if (down === 0 || votes.present - 1 >= votes.needed) return [];
       return [{ on: CLUSTER, evidence: `${votes.present} of ${votes.expected} votes present, ${votes.needed} needed` }];
     },

@@ -228,7 +228,7 @@ export const guestConfigChecks: readonly Check[] = [
       const vnets = new Set(sdn.vnets.map((v) => v.id));
       return each(details, ({ config }, guest) => {
         const interfaces = networks.get(guest.node)?.interfaces;
-        // The API hides bridges from tokens without SDN.Audit, so a list without bridges proves nothing.
+        // The API hides bridges from tokens without SDN.Audit, so skip this guest if its node lists no bridges at all.
         if (interfaces === undefined || !interfaces.some((i) => /bridge/i.test(i.type))) return undefined;
         const existing = new Set(interfaces.map((i) => i.name));
         const lost = (config?.nics ?? []).filter(

@@ -47,7 +47,7 @@ export const taskChecks: readonly Check[] = [
   }),
 ];
 
-/** Exit statuses are shown only in findings with at most this many distinct tasks; more wouldn't fit. */
+/** If a finding covers more than this many distinct tasks, their exit statuses are omitted to save space. */
 const WITH_REASON = 2;
 const MAX_NAMED = 4;
 

@@ -42,7 +42,7 @@ export const updateChecks: readonly Check[] = [
     uses: ['updates'],
     judge: ({ versions, updates }) =>
       [...versions].flatMap(([node, v]) => {
-        // If the full list of updates is known, PVE-U01 and PVE-U02 report them.
+        // Skip nodes whose full update list is available, because PVE-U01 and PVE-U02 already cover them.
         const core = updates?.has(node) === true ? [] : coreUpdates(v).map((u) => u.name);
         return core.length === 0 ? [] : [{ on: onNode(node), evidence: shortList(core) }];
       }),
