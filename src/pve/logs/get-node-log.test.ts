@@ -60,6 +60,15 @@ describe('get_node_log with Sys.Syslog', () => {
     expect(fenced(text)[0]).toContain(newest('pve1'));
   });
 
+  test("syslog: finds an entry by its UTC time, and shows it in the node's time zone", async () => {
+    const time = journal('pve1').at(-1)?.time ?? 0;
+    const iso = (offset: number) => new Date((time + offset) * 1000).toISOString();
+    const { text } = await h.call('get_node_log', { node: 'pve1', source: 'syslog', since: iso(-5), until: iso(5) });
+    expect(fenced(text)[0]).toContain(newest('pve1'));
+    // The node is in Berlin, which is an hour ahead of UTC in November.
+    expect(fenced(text)[0]).toContain(iso(3600).slice(11, 19));
+  });
+
   test('firewall log: the newest lines', async () => {
     const { text } = await h.call('get_node_log', { node: 'pve1', source: 'firewall', lines: 2 });
     const lines = h.demo.world.areas.firewall.log('pve1');

@@ -1,6 +1,7 @@
 import { HandlerReply, type HandlerRequest, type HandlerTable } from '../types.ts';
 import type { NodeMaintenance } from '../world/area-types.ts';
 import { digestOf } from '../world/digests.ts';
+import { localOffset } from '../world/nights.ts';
 import type { DemoWorld } from '../world/types.ts';
 import { badParameter, logPage, nodeOf } from './answers.ts';
 
@@ -38,18 +39,19 @@ type Entry = NodeMaintenance['journal'][number];
 
 /** Formats a journal entry as a syslog line: `Nov 30 07:00:01 pve1 systemd[1]: text`. */
 function lineOf(entry: Entry, node: string): string {
-  const [, month, day, , clock] = new Date(entry.time * 1000)
+  const [, month, day, , clock] = new Date((entry.time + localOffset(entry.time)) * 1000)
     .toUTCString()
     .replace(/^(\w+), (\d+) (\w+)/, '$1 $3 $2')
     .split(' ');
   return `${month} ${day} ${clock} ${node} ${entry.unit}[${1_000 + (entry.time % 30_000)}]: ${entry.text}`;
 }
 
-/** Parses a date such as `2026-11-30`, with an optional time, into epoch seconds. Assumes that the node's time zone is UTC. */
+/** Parses a date such as `2026-11-30`, with an optional time, from the node's time zone into epoch seconds. */
 function parseTime(name: string, text: string): number {
   const milliseconds = Date.parse(`${text.length === 10 ? `${text}T00:00:00` : text.replace(' ', 'T')}Z`);
   if (Number.isNaN(milliseconds)) throw badParameter(name, `invalid format - unable to parse '${text}'`);
-  return Math.floor(milliseconds / 1000);
+  const local = Math.floor(milliseconds / 1000);
+  return local - localOffset(local - localOffset(local));
 }
 
 /** Whether an entry's syslog level (0 = emergency) matches a filter such as `3` (3 or more severe) or `2..4`. */
