@@ -20,11 +20,12 @@ function multiGuestOutput(output: OutputSpec): OutputSpec {
 }
 
 /**
- * Returns a section's name in the merged answer. Record sections become tables with one row per guest, so they get a `_by_guest`
+ * Returns a section's name in the merged answer. Record sections become tables with one row per guest, so most get a `_by_guest`
  * suffix.
  */
 function mergedSectionName(name: string, { form }: SectionSpec): string {
-  return form === 'record' ? `${name}_by_guest` : name;
+  if (form !== 'record') return name;
+  return name === 'guest' ? 'guest_details' : `${name}_by_guest`;
 }
 
 export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): Answer {

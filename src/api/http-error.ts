@@ -38,7 +38,7 @@ export function errorFromAnswer(
       {
         ...detail,
         needs,
-        hint: 'check_token_access shows what the token can see, and the commands to grant what is missing.',
+        hint: 'check_token_access shows what the token can see and how to grant the missing privileges.',
       },
     );
   }

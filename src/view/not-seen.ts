@@ -95,7 +95,7 @@ function notSeen(replies: Replies): Element {
       'table',
       unseen.map(({ names, why }) => h('tr', h('th', shortList(names, 8)), h('td', why))),
       useful.map((grant) =>
-        h('tr', h('th', `To see more of ${text(grant, 'shows') ?? ''}`), h('td', h('code', text(grant, 'run')))),
+        h('tr', h('th', `To see more of ${text(grant, 'gives_access_to') ?? ''}`), h('td', h('code', text(grant, 'command')))),
       ),
     ),
   );

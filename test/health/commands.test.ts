@@ -65,7 +65,7 @@ test("the commands that change a token's permissions are valid", async () => {
   const lines: string[] = [];
   for (const role of ['scoped', 'noacl', 'blind-one', 'auditor'] as const) {
     const { text } = await callAs(harness.demo, role, 'check_token_access');
-    lines.push(...tableOf(text, 'grants').map((row) => row['run'] ?? ''));
+    lines.push(...tableOf(text, 'grants').map((row) => row['command'] ?? ''));
   }
   expect(lines.filter((line) => line.startsWith('pveum acl delete '))).not.toEqual([]);
   expect(lines.flatMap((line) => faultsOf(line, existsIn(facts)))).toEqual([]);

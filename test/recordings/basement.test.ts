@@ -113,7 +113,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('the overview and the search both say that HA fences the other node', () => {
-    expect(answer(role, 'get_cluster_overview')).toContain('HA also fences pve2');
+    expect(answer(role, 'get_cluster_overview')).toContain('HA would also fence pve2');
     expect(answer(role, 'search_inventory', { depends_on: 'node:pve1' })).toContain('HA would then also fence pve2,');
   });
 

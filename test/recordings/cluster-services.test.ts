@@ -12,7 +12,7 @@ const ask: ReplaySessions['ask'] = (...what) => sessions.ask(...what);
 describe('with responses recorded from a real 9.2.11 cluster', () => {
   it('HA: groups, rules, a deleted guest and unresponsive managers are shown', async () => {
     const { text } = await ask('readonly', 'get_ha_status');
-    expect(text).toMatch(/^HA: 5 managed resources, 3 need attention; quorum OK; no heartbeat from master on pve1, /);
+    expect(text).toMatch(/^HA: 5 managed resources, 3 need attention; quorum OK; no heartbeat from the master on pve1, /);
     expect(recordOf(text, 'ha')).toMatchObject({
       placement: 'groups (not migrated to rules yet)',
       fencing: 'standby (CRM watchdog standby)',
@@ -49,7 +49,7 @@ describe('with responses recorded from a real 9.2.11 cluster', () => {
 
   it('metrics: periods without data are gaps, and container pressure values arrive as strings', async () => {
     const node = await ask('readonly', 'get_metrics', { node: 'pve1', timeframe: 'hour' });
-    expect(node.text).toMatch(/^Metrics for node pve1, last hour: 14 samples at 1 min intervals, 1 gap of 3 min/);
+    expect(node.text).toMatch(/^Metrics for node pve1 over the past hour: 14 samples at 1 min intervals, 1 gap of 3 min/);
     expect(tableOf(node.text, 'percentages')[0]?.['spark']).toContain('···');
     const guest = await ask('readonly', 'get_metrics', { vmid: 200, timeframe: 'hour', series: 'all' });
     expect(tableOf(guest.text, 'percentages').find((r) => r['series'] === 'pressureiosome')).toMatchObject({ max: '1.3%' });
@@ -57,7 +57,7 @@ describe('with responses recorded from a real 9.2.11 cluster', () => {
     expect(all.text + guest.text).not.toContain('Nothing was recorded for');
     expect(guest.text).not.toContain('While a guest is stopped');
     expect((await ask('readonly', 'get_metrics', { vmid: 201, timeframe: 'hour' })).text).toContain(
-      'last hour: nothing was recorded',
+      'past hour: nothing was recorded',
     );
     expect((await ask('readonly', 'get_metrics', { storage: 'local', timeframe: 'hour', node: 'pve1' })).text).toContain(
       'used\t',

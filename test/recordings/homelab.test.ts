@@ -46,7 +46,7 @@ it("HA doesn't fence any node unless it is armed", () => {
   const asked = answers.get('full') ?? [];
   const said = (tool: string) => asked.filter((a) => a.tool === tool).map(({ text }) => text);
   expect(said('get_ha_status').join()).toContain('standby');
-  expect(said('get_cluster_overview').join()).toContain('3 guests stop; quorum lost');
+  expect(said('get_cluster_overview').join()).toContain('3 guests would stop; quorum would be lost');
   expect([...said('get_cluster_overview'), ...said('search_inventory')].join()).not.toMatch(/HA \w* ?fences/);
 });
 

@@ -39,7 +39,7 @@ describe('check_token_access with responses recorded from a real 9.2.11 cluster'
     const text = await ask('readonly');
     expect(new Set(sessions.server.missing)).toEqual(new Set(['GET /access/permissions?userid=mcp@pve as readonly']));
     expect(text).toContain('Problem');
-    expect(text).toContain('so also run the command with --users, unless mcp@pve already has the role there');
+    expect(text).toContain('so run the --users command above as well, unless mcp@pve already has the role there');
   });
 
   it('a token with no privileges sees nothing', async () => {

@@ -160,7 +160,7 @@ function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly Acc
           severity: 'warning',
           code: 'root-token',
           subject: token.id,
-          what: `root@pam token${token.privsep ? '' : ' with full privileges'}: create one for a named user instead, with only the privileges it needs`,
+          what: `root@pam token${token.privsep ? '' : ' with full privileges'}: replace it with a token for a dedicated user, with only the privileges it needs`,
           evidence: token.privsep ? 'privilege-separated' : 'with full privileges',
           fix: `pveum user token delete ${shellWord(user.user)} ${shellQuoted(name)}`,
         });
@@ -232,12 +232,12 @@ function userFindings(facts: AccessFacts, resolution: Resolution): readonly Acce
       });
     else if (blocked !== undefined) {
       const still = [
-        ...(user.groups.length > 0 ? [`membership of ${groupsText(user)}`] : []),
+        ...(user.groups.length > 0 ? [`membership in ${groupsText(user)}`] : []),
         ...facts.acl.filter((row) => row.type !== 'group' && row.ugid === user.user).map((row) => `${row.role} on ${row.path}`),
         ...(user.tokens.length > 0
           ? [`${user.tokens.length === 1 ? 'token' : 'tokens'} ${user.tokens.map((t) => t.id).join(', ')}`]
           : []),
-      ].join('; ');
+      ].join(' and ');
       findings.push({
         severity: 'info',
         code: blocked === 'user disabled' ? 'disabled-with-rights' : 'expired-with-rights',

@@ -44,7 +44,7 @@ describe('check_token_access', () => {
     expect(text).not.toContain('## excess');
     expect(text).not.toContain('MCPUpdateView');
     // The user lacks only one of the privileges that the commands grant.
-    expect(text).toContain('Also run the commands with --users, which give mcp@pve the missing privileges.');
+    expect(text).toContain('Run the --users commands above as well; they give mcp@pve the missing privileges.');
     expect(data).toMatchObject({ token: { can_write: false, owner_expires: 'never' } });
     expect(text.length).toBeLessThan(2_500);
     expect(requests).toBeLessThanOrEqual(7);
@@ -77,7 +77,7 @@ describe('check_token_access', () => {
     const closed = demo.world.acl.find((entry) => entry.ugid === 'mcp@pve!blind-one' && entry.roleid === 'NoAccess')?.path;
     const blind = (await as('blind-one')).text;
     expect(row(blind, 'guests')).toEqual(
-      expect.arrayContaining(['guests', 'except', `VM.Audit on ${closed}`, `no access to ${closed}`]),
+      expect.arrayContaining(['guests', 'all with exceptions', `VM.Audit on ${closed}`, `no access to ${closed}`]),
     );
   });
 

@@ -26,18 +26,18 @@ export const checkTokenAccess = defineTool({
     }),
     areas: table({
       area: text(),
-      sees: text('visibility compared with PVEAuditor: all, except, some, none or unknown'),
+      sees: text('visibility compared with PVEAuditor: all, all with exceptions, some, none or unknown'),
       missing: list('privileges that would show the rest'),
       optional: list('privileges beyond PVEAuditor that would show more'),
       why: text(),
     }),
-    excess: table({
+    excess_privileges: table({
       privilege: text(),
       allows: text('read, write, or use (only together with other privileges)'),
       paths: list(),
       needed_for: list(),
     }),
-    grants: table({ shows: text(), kind: text('core or optional'), run: text('run as root on a node') }),
+    grants: table({ gives_access_to: text(), kind: text('core or optional'), command: text('run as root on a node') }),
   },
   async run(_args, call) {
     // Clear the cache, because people often call this right after changing permissions.
@@ -49,7 +49,7 @@ export const checkTokenAccess = defineTool({
       sections: {
         token: tokenRecord(access, call.now()),
         areas: access.areas.map(areaRow),
-        excess:
+        excess_privileges:
           access.excess.length === 0
             ? undefined
             : access.excess.map((e) => ({
@@ -60,7 +60,7 @@ export const checkTokenAccess = defineTool({
         grants:
           grants.length === 0
             ? undefined
-            : grants.flatMap((g) => g.lines.map((run) => ({ shows: opensText(g), kind: g.kind, run }))),
+            : grants.flatMap((g) => g.lines.map((command) => ({ gives_access_to: opensText(g), kind: g.kind, command }))),
       },
       gaps,
       notes: notesOf(access, grants),

@@ -23,7 +23,7 @@ describe('list_pools', () => {
     );
     for (const row of rows) expect(Number(row['guests'])).toBe(guests.filter((g) => g.pool === row['pool']).length);
     const prod = rows.find((r) => r['pool'] === 'prod');
-    expect(Number(prod?.['guests_with_nested'])).toBe(guests.filter((g) => g.pool?.startsWith('prod') === true).length);
+    expect(Number(prod?.['guests_including_nested'])).toBe(guests.filter((g) => g.pool?.startsWith('prod') === true).length);
     expect(text.split('\n')[0]).toContain(`${guests.filter((g) => g.pool === undefined).length} guests not in any pool`);
     expect(
       h.demo.requests

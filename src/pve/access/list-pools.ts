@@ -35,7 +35,7 @@ export const listPools = defineTool({
       pool: text(),
       comment: text(),
       guests: int(),
-      guests_with_nested: int('including those in pools below it'),
+      guests_including_nested: int('including those in pools below it'),
       running: int(),
       unknown: int('guests in unknown state; not included in the sums'),
       cpus: number('assigned to its guests, without templates'),
@@ -131,7 +131,7 @@ function poolRow(pool: Pool, pools: readonly Pool[], inventory: Inventory, gaps:
     cpus_used: sums.cpusUsed === undefined ? undefined : Math.round(sums.cpusUsed * 100) / 100,
     mem_used: sums.memoryUsed,
     boot_disks: sums.disk,
-    guests_with_nested: nestedPools(pools, pool.pool).length === 0 ? undefined : guestsIn(inventory, pool.pool).length,
+    guests_including_nested: nestedPools(pools, pool.pool).length === 0 ? undefined : guestsIn(inventory, pool.pool).length,
   };
 }
 

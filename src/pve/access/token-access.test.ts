@@ -128,7 +128,9 @@ describe('grants', () => {
     expect(assessToken(facts({}, { ownerPermissions: new Map() })).grants[0]?.lines).toEqual(both);
     const unknown = assessToken(facts({}, { ownerPermissions: undefined, acl: undefined, owner: undefined })).grants[0];
     expect(unknown?.lines).toEqual(both);
-    expect(unknown?.notes.join()).toContain('so also run the command with --users, unless mcp@pve already has the role there');
+    expect(unknown?.notes.join()).toContain(
+      'so run the --users command above as well, unless mcp@pve already has the role there',
+    );
   });
 
   it('contain only the command for the user if the token has no privilege separation', () => {
@@ -184,7 +186,7 @@ describe('grants', () => {
     const reachOf = (read: Read): Reach => (read.any[0] === 'VM.Audit' ? reach('except', ['/vms/105']) : reach('all'));
     const access = assessToken(facts(AUDIT, { acl, reach: reachOf, roles: new Map([...ROLES, ['NoAccess', new Set()]]) }));
     expect(grant(access, 'guests').lines).toEqual(["pveum acl delete /vms/105 --tokens 'mcp@pve!a' --roles NoAccess"]);
-    expect(access.areas[0]).toMatchObject({ area: 'guests', sees: 'except' });
+    expect(access.areas[0]).toMatchObject({ area: 'guests', sees: 'all with exceptions' });
     expect(access.good).toBe(false);
   });
 });

@@ -9,7 +9,6 @@ import {
   effectOf,
   isAudit,
   type OwnerFacts,
-  type Reach,
   type ReadAccess,
   type TokenFacts,
 } from './token-areas.ts';
@@ -75,12 +74,12 @@ function areaAccess({ area, reads }: Area, facts: TokenFacts): AreaAccess {
 }
 
 /** Combines the access levels of several reads into one. */
-function combinedReach(reads: readonly ReadAccess[]): Reach['held'] {
+function combinedReach(reads: readonly ReadAccess[]): AreaAccess['sees'] {
   const kinds = new Set(reads.map((r) => r.held));
   const [only] = kinds;
-  if (only !== undefined && kinds.size === 1) return only;
+  if (only !== undefined && only !== 'except' && kinds.size === 1) return only;
   if (kinds.has('none') || kinds.has('some')) return 'some';
-  return kinds.has('except') ? 'except' : 'unknown';
+  return kinds.has('except') ? 'all with exceptions' : 'unknown';
 }
 
 /** Lists the non-audit privileges, write privileges first, each with the topmost paths where it is held. */

@@ -196,7 +196,7 @@ export interface AreaAccess {
   /**
    * How much of this area the token can see. Data that needs more than PVEAuditor is ignored, unless the area has no other data.
    */
-  readonly sees: Reach['held'];
+  readonly sees: Exclude<Reach['held'], 'except'> | 'all with exceptions';
   readonly reads: readonly ReadAccess[];
   /** Data covered by PVEAuditor that the token can't fully read. */
   readonly lacks: readonly ReadAccess[];

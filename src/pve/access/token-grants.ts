@@ -191,8 +191,8 @@ function aclLines(
     if (privsep !== false && !ownerHasIt) {
       notes.add(
         facts.ownerPermissions === undefined
-          ? `A privilege-separated token never has more privileges than its user. This token can't read the user's permissions, so also run the command with --users, unless ${user} already has the role there.`
-          : `A privilege-separated token never has more privileges than its user. Also run the commands with --users, which give ${user} the missing privileges.`,
+          ? `A privilege-separated token never has more privileges than its user. This token can't read the user's permissions, so run the --users command above as well, unless ${user} already has the role there.`
+          : `A privilege-separated token never has more privileges than its user. Run the --users commands above as well; they give ${user} the missing privileges.`,
       );
     }
   }

@@ -82,12 +82,12 @@ describe('check_backup_coverage', () => {
     const full = await as('full');
     expect(full.rows.find((r) => r['vmid'] === '220')).toMatchObject({
       state: 'stale',
-      backup_on: 'local',
+      backup_storage: 'local',
       issues: expect.stringMatching(/^newest backup is unusable: only 161 bytes \(backup-dir, \d{4}-\d\d-\d\dT\d\d:\d\dZ\)$/),
     });
     expect(full.rows.find((r) => r['vmid'] === '200')?.['issues']).toContain('failed verification');
     const auditor = await as('auditor');
-    expect(auditor.rows.find((r) => r['vmid'] === '220')).toMatchObject({ backup_on: 'backup-dir' });
+    expect(auditor.rows.find((r) => r['vmid'] === '220')).toMatchObject({ backup_storage: 'backup-dir' });
     expect(auditor.text).toContain('Hidden: backup size, verification, encryption and notes: needs VM.Backup on /vms');
     expect(auditor.text).toContain("can't see a backup's size and verification state, the backup is assumed to be usable");
   });

@@ -36,7 +36,7 @@ export interface GuestBackups {
   readonly unread: number;
   /** The token can't see every storage, so there may be backups on hidden ones. */
   readonly hidden: boolean;
-  /** Messages about backups known to be unrestorable: `newest backup unusable: failed verification (pbs)`. */
+  /** Messages about backups known to be unrestorable: `newest backup is unusable: failed verification (pbs)`. */
   readonly flaws: readonly string[];
 }
 

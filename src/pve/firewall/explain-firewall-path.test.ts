@@ -84,7 +84,7 @@ describe('explain_firewall_path', () => {
   test("the verdict is unknown, with a reason, if the auditor can't read a configuration", async () => {
     const { text } = await ask({ source: 'proxy.demo.example', name: 'nextcloud', port: 443 });
     expect(recordOf(text, 'verdict')['verdict']).toBe('unknown');
-    expect(text).toMatch(/Hidden: container configurations .*VM\.Config\.Options on \/vms\/200/);
+    expect(text).toMatch(/Hidden: configurations of containers .*VM\.Config\.Options on \/vms\/200/);
     expect(
       recordOf((await ask({ source: 'proxy.demo.example', name: 'nextcloud', port: 443 }, 'full')).text, 'verdict')['verdict'],
     ).toBe('allowed');

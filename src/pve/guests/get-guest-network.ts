@@ -41,7 +41,7 @@ export const getGuestNetwork = defineTool({
 });
 
 /**
- * Summarises the addresses, e.g. `3 addresses (from the agent), 1 more in its configuration`. Never claims that a guest has no
+ * Summarises the addresses, e.g. `3 IP addresses reported by the agent, 1 more in its configuration`. Never claims that a guest has no
  * addresses just because it couldn't be queried.
  */
 export function describeAddresses(network: GuestNetwork): string {

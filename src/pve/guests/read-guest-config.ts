@@ -63,7 +63,7 @@ export async function withPermissionHint<T>(guest: Guest, read: () => Promise<T>
       {
         hint: ENVIRONMENT_HINT,
         needs: error.needs,
-        hides: 'container configurations that set environment variables (due to a Proxmox VE bug)',
+        hides: 'configurations of containers with environment variables (a Proxmox VE bug hides them)',
         status: error.status,
         cause: error,
       },
@@ -73,7 +73,7 @@ export async function withPermissionHint<T>(guest: Guest, read: () => Promise<T>
 
 /** Advice for a container whose configuration can't be read because of its environment variables. */
 export const ENVIRONMENT_HINT =
-  'VM.Config.Options allows reading the configuration and pending changes, but also editing them. get_guest_status, get_guest_network and list_snapshots work without it.';
+  "VM.Config.Options allows reading the configuration and pending changes, but also editing them. get_guest_status, get_guest_network and list_snapshots don't need this privilege.";
 
 /**
  * Detects the Proxmox VE bug that makes a container's configuration unreadable without VM.Config.Options if it sets environment

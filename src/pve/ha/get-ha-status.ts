@@ -1,5 +1,5 @@
 import { bool, duration, int, list, record, table, text } from '../../answer/spec.ts';
-import { counted, formatDuration, shortList } from '../../answer/units.ts';
+import { counted, formatDuration, inSentence, shortList } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { attempt, mergeGaps } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
@@ -228,7 +228,12 @@ function headline(
     `HA: ${counted(managed, 'managed resource')}${ignored}, ${faulty === 0 ? 'all in their requested state' : `${faulty} ${faulty === 1 ? 'needs' : 'need'} attention`}${quorum}`,
     ...(silent.length === 0
       ? []
-      : [`no heartbeat from ${silent.map((m) => `${m.role === 'lrm' ? 'LRM' : m.role} on ${m.node}`).join(', ')}`]),
+      : [
+          `no heartbeat from ${inSentence(
+            silent.map((m) => `the ${m.role === 'lrm' ? 'LRM' : m.role} on ${m.node}`),
+            'or',
+          )}`,
+        ]),
     ...(broken === 0 ? [] : [`${counted(broken, 'rule')} ignored because of errors`]),
   ].join('; ');
 }

@@ -78,7 +78,9 @@ export const listReplication = defineTool({
         ...(log?.lines.length === 0 && log.gaps.problems.length === 0 ? ['The source node has no log for this job.'] : []),
         ...(never.length === 0 ? [] : [`These jobs have not created a replica yet: ${never.join(', ')}.`]),
         ...(rows.some((r) => r.state === 'late')
-          ? [`A job is late if its last sync is older than ${intervals} schedule intervals plus the duration of the last run.`]
+          ? [
+              `A job is late if the time since its last sync exceeds ${intervals} times its interval plus the duration of its last run.`,
+            ]
           : []),
       ],
     };

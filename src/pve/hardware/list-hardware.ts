@@ -284,7 +284,7 @@ function headline(wanted: ReadonlySet<Section>, pci: number, nodes: number, mapp
     parts.push(nodes === 0 ? 'PCI devices could not be read' : `${counted(pci, 'PCI device')} on ${counted(nodes, 'node')}`);
   if (wanted.has('mappings')) parts.push(mappings);
   if (held !== undefined) parts.push(held);
-  return parts.length === 0 ? `Hardware: ${[...wanted].join(', ')}` : parts.join('; ');
+  return parts.length === 0 ? `Hardware details (sections: ${[...wanted].join(', ')})` : parts.join('; ');
 }
 
 function heldText(claims: Reading<Claims>, count: number): string {

@@ -249,7 +249,7 @@ describe('the embedded cluster', () => {
   test('lists the most severe findings first, in under 6,000 characters, and says what deep=true costs', async () => {
     const { text } = await auditor.call('check_health');
     expect(text.split('\n')[0]).toMatch(
-      /^pve3 is offline, so the state of its 3 guests is unknown\. \d+ critical, \d+ warnings, \d+ info; \d+ of \d+ checks run, \d+ of them only partially \((?:\d+ )?because pve3 can't be read\)/,
+      /^pve3 is offline, so the state of its 3 guests is unknown\. \d+ critical, \d+ warnings, \d+ info; \d+ of \d+ checks run, \d+ of them incomplete \((?:\d+ )?because pve3 can't be read\)/,
     );
     const severities = [...text.matchAll(/^(critical|warning|info)\tPVE-/gm)].map((m) => m[1]);
     expect(severities).toEqual([...severities].sort((a = '', b = '') => SEVERITIES.indexOf(a) - SEVERITIES.indexOf(b)));
@@ -584,7 +584,7 @@ describe('5 nodes and 500 guests', () => {
     // If only some guests were read, check F01 can still find problems, but must not be reported as complete.
     large.session.forget();
     const off = parsed(await large.call('check_health', { check: ['F01'] }, until(24)));
-    expect(off.summary).toContain('1 of 1 checks run, 1 of them only partially');
+    expect(off.summary).toContain('1 of 1 checks run, 1 of them incomplete');
     expect(off.incomplete_checks.some((row) => row.run === 'partly' && /^only \d+ of 396 guests/.test(row.why))).toBe(true);
   });
 
@@ -663,7 +663,7 @@ test.each([
   const asked = healthChecks.filter((c) => state.test(c.id) && c.id !== 'PVE-G06' && !isClusterWide(c));
   expect(asked.length).toBeGreaterThan(20);
   expect(asked.filter((c) => !isIn(left.join(', '), c.id)).map((c) => c.id)).toEqual([]);
-  expect(answer.summary).toMatch(/of them only partially \((?:\d+ )?because pve3 can't be read\)/);
+  expect(answer.summary).toMatch(/of them incomplete \((?:\d+ )?because pve3 can't be read\)/);
   // Problems with an offline node or its guests can still be detected from the other nodes.
   expect(answer.findings.map((f) => f.id)).toContain('node' in args ? 'PVE-Q02' : 'PVE-R04');
 });

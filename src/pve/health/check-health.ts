@@ -238,7 +238,7 @@ function headlineOf(verdict: Verdict, minimum: Severity, soFar: boolean): string
       .flatMap((u) => u.checks)
       .filter((c) => !whole.has(c)),
   );
-  const checks = `${verdict.made} of ${verdict.total} checks run${partly.size === 0 ? '' : `, ${partly.size} of them only partially${missingNodes(verdict, partly)}`}`;
+  const checks = `${verdict.made} of ${verdict.total} checks run${partly.size === 0 ? '' : `, ${partly.size} of them incomplete${missingNodes(verdict, partly)}`}`;
   const accepted = verdict.ignored.reduce((sum, g) => sum + g.targets.length, 0);
   return `${soFar ? 'On this page: ' : ''}${what}; ${checks}${accepted === 0 ? '' : `; ${accepted} accepted, not shown`}`;
 }

@@ -26,7 +26,7 @@ describe('get_cluster_overview', () => {
     const findings = tableOf(text, 'findings').map((row) => `${row['what']}: ${row['on']} ${row['evidence']}`);
     const says = (words: RegExp) => expect(findings.filter((finding) => words.test(finding))).toHaveLength(1);
     // The count covers only the findings omitted from this table; a full check_health run finds more.
-    expect(text).toMatch(/^Note: check_health lists \d+ more findings and also covers /m);
+    expect(text).toMatch(/^Note: check_health lists \d+ findings omitted here, and also covers /m);
     // Failures, and when they started.
     says(/^Node offline: pve3 .*HA last heard from it .*1\.1 d ago/);
     says(/^Disk failing: pve1 \/dev\/sdb/);
@@ -40,16 +40,16 @@ describe('get_cluster_overview', () => {
     says(/^VM paused, crashed or stuck: 102 .*114/);
     const guests = recordOf(text, 'guests');
     expect(guests['off']).toContain('205 samba');
-    expect(guests['suspended']).toMatch(/^125 sleepy[,;] 107 hibernated \(to disk, locked\)$/);
+    expect(guests['suspended']).toMatch(/^125 sleepy[,;] 107 hibernated \(suspended to disk, locked\)$/);
     expect(guests['locked']).toMatch(/^109 .*, 110 .*, 116 mail-gw \(backup\), 202 /);
     expect(guests['busy']).toContain('vzdump 116 mail-gw (started');
     // Each online node's row predicts what would happen if that node failed too.
     const nodes = tableOf(text, 'nodes');
     expect(nodes.map((n) => [n['node'], n['if_node_fails']])).toEqual([
       ['pve3', ''],
-      ['pve2', '7 guests stop; quorum lost, so HA also fences pve1; qmclone 123 would be aborted'],
+      ['pve2', '7 guests would stop; quorum would be lost, so HA would also fence pve1; qmclone 123 would be aborted'],
       // Losing quorum wouldn't fence pve2, because its HA manager is dead and so its watchdog isn't active.
-      ['pve1', '13 guests stop; quorum lost; vzdump 116 would be aborted'],
+      ['pve1', '13 guests would stop; quorum would be lost; vzdump 116 would be aborted'],
     ]);
   });
 

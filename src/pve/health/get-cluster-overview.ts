@@ -278,7 +278,7 @@ function guestSummary({ guests }: Inventory, { running }: HealthFacts, now: numb
     off: firstOf(off.map(labelOf)),
     suspended: firstOf([
       ...real.filter((g) => g.status === 'suspended').map(labelOf),
-      ...onDisk.map((g) => `${labelOf(g)} (to disk, locked)`),
+      ...onDisk.map((g) => `${labelOf(g)} (suspended to disk, locked)`),
     ]),
     busy: firstOf(
       tasks.map((task) => {
@@ -299,7 +299,7 @@ function firstOf(items: readonly string[]): readonly string[] | undefined {
 function notes({ inventory: { nodes }, unread }: Briefing, more: number): readonly string[] {
   const messages: string[] = [];
   if (nodes.length > MAX_NODES) messages.push(`${MAX_NODES} of ${nodes.length} nodes shown; list_nodes shows them all.`);
-  const rest = more > 0 ? `lists ${counted(more, 'more finding')} and also covers` : 'also covers';
+  const rest = more > 0 ? `lists ${counted(more, 'finding')} omitted here, and also covers` : 'also covers';
   messages.push(`check_health ${rest} ${inSentence([...unread, 'firewalls', 'users', 'updates'].slice(0, MAX_UNREAD))}.`);
   return messages;
 }

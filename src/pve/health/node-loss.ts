@@ -35,28 +35,24 @@ export function lossByNode(cluster: Cluster, allGuests: boolean): ReadonlyMap<st
       const parts = [
         ...(lost || losses.length === 1 ? down(active.length) : moved(active, leftOut)),
         ...unknown(guests.filter((guest) => guest.node === node && guest.status === 'unknown').length),
-        ...(lost ? [`quorum lost${fenced(fencedWith(node, cluster, cluster.ha, cluster.now))}`] : []),
+        ...(lost ? [`quorum would be lost${fenced(fencedWith(node, cluster, cluster.ha, cluster.now))}`] : []),
         ...running
           .filter((task) => task.node === node && !isConsole(task))
           .map((task) => `${`${task.type} ${task.id ?? ''}`.trim()} would be aborted`),
       ];
       if (parts.length > 0) return [[node, parts.join('; ')] as const];
-      return allGuests ? [[node, 'nothing stops'] as const] : [];
+      return allGuests ? [[node, 'nothing would stop'] as const] : [];
     }),
   );
 }
 
 function fenced(others: readonly string[]): string {
   if (others.length === 0) return '';
-  return `, so HA also fences ${others.length > 3 ? `${others.length} other nodes` : others.join(' and ')}`;
+  return `, so HA would also fence ${others.length > 3 ? `${others.length} other nodes` : others.join(' and ')}`;
 }
 
 function down(count: number): readonly string[] {
-  return count === 0 ? [] : [`${counted(count, 'guest')} ${stop(count)}`];
-}
-
-function stop(count: number): string {
-  return count === 1 ? 'stops' : 'stop';
+  return count === 0 ? [] : [`${counted(count, 'guest')} would stop`];
 }
 
 function unknown(count: number): readonly string[] {
@@ -71,8 +67,8 @@ function moved(active: readonly Guest[], leftOut: readonly Guest[]): readonly st
   const restarted = managed.length - unplaced;
   const rest = active.length - managed.length;
   return [
-    ...(restarted === 0 ? [] : [`HA restarts ${counted(restarted, 'guest')}`]),
+    ...(restarted === 0 ? [] : [`HA would restart ${counted(restarted, 'guest')}`]),
     ...(unplaced === 0 ? [] : [`no memory for ${counted(unplaced, 'HA guest')}`]),
-    ...(rest === 0 ? [] : [`${counted(rest, 'other')} ${stop(rest)}`]),
+    ...(rest === 0 ? [] : [`${counted(rest, 'other')} would stop`]),
   ];
 }

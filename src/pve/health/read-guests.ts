@@ -110,7 +110,7 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
     for (const fact of sources) {
       const right = await fact.right?.(call);
       const needs = `${right?.privilege} on /vms`;
-      if (right?.held === false) denied.set(fact, { why: `reading ${fact.what} needs ${needs}`, needs });
+      if (right?.held === false) denied.set(fact, { why: `checking ${fact.what} needs ${needs}`, needs });
     }
     if (!sources.some((fact) => denied.has(fact))) for (const fact of sources) parts.set(fact, []);
   }
@@ -165,7 +165,7 @@ async function readDetail(call: Call, guest: Guest, parts: ReadonlyMap<GuestFact
  */
 export async function readFullScan(context: ReadContext): Promise<Fact<true>> {
   if (context.vmid !== undefined)
-    return lacking({ why: 'only one guest was read; leave out vmid= to compare guests', skipped: 'asked' });
+    return lacking({ why: 'only one guest was checked; omit vmid= to compare guests', skipped: 'asked' });
   const { cut } = await context.once(scanGuests);
   return cut === undefined ? { data: true, omissions: [] } : lacking({ why: `${cut}: ${context.advice.fullScan}` });
 }

@@ -50,8 +50,8 @@ export function uncheckedRows(unchecked: readonly Unchecked[], checks: readonly 
     const those = checks.filter((c) => left.has(c));
     const areas = [...new Set(those.map((c) => c.area))].join(', ');
     const why = unchecked.some((u) => u.skipped === 'area')
-      ? 'area=NAME runs more checks in one area; deep=true runs all checks, including the per-guest ones'
-      : 'deep=true also runs the per-guest checks';
+      ? 'some checks are skipped by default; use area=NAME to run more in one area, or deep=true to run them all'
+      : 'per-guest checks are skipped by default; use deep=true to run them';
     rows.push({ checks: areas, nodes: undefined, run: 'partly', why });
   }
   return rows.length === 0 ? undefined : rows;

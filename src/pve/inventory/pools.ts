@@ -20,7 +20,7 @@ export async function requirePool(
   checkPoolName(name);
   if (pools.includes(name) || guests.some((g) => isInPool(g, name))) return;
   if (await call.rights.has('Pool.Audit', `/pool/${name}`)) throw noSuch('pool', name, pools);
-  throw new ApiError('forbidden', `There is no pool ${JSON.stringify(name)} that this token can see.`, {
+  throw new ApiError('forbidden', `No pool ${JSON.stringify(name)} is visible to this token.`, {
     needs: `Pool.Audit on /pool/${name}`,
   });
 }

@@ -17,7 +17,7 @@ describe('list_updates', () => {
       ['pve-qemu-kvm', 'pve2'],
     ]);
     expect(text.split('\n')[0]).toMatch(
-      /^The list of updates on 2 nodes is hidden from this token; 2 updates found among Proxmox's own packages; 1 node needs/,
+      /^The full list of updates on 2 nodes is hidden from this token; 2 updates found among Proxmox's own packages; 1 node needs/,
     );
     expect(text).toContain('Hidden: the list of updates: needs Sys.Modify on /nodes/pve1, /nodes/pve2');
     expect(text).toContain('there may be more updates');

@@ -104,7 +104,7 @@ export function overviewNotes(
   const notes: string[] = [];
   if (nodes.some((n) => n.down !== undefined)) {
     notes.push(
-      'if_node_fails only checks memory: it places HA guests first and assumes that every guest uses all its memory. CPU type, local disks, passthrough, affinity and ballooning are ignored. Only HA guests restart automatically.',
+      'if_node_fails only checks memory: it gives HA guests priority and assumes that every guest uses all its memory. CPU type, local disks, passthrough, affinity and ballooning are ignored. Only HA guests restart automatically.',
     );
     if (guests.coverage !== 'complete')
       notes.push('Only visible guests are counted. Hidden ones may need memory, too, so if_node_fails can be "unknown".');

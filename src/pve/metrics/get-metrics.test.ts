@@ -19,7 +19,7 @@ describe('get_metrics', () => {
     await h.call('list_nodes');
     const { text, stats } = await h.call('get_metrics', { node: 'pve1' });
     expect(stats.requests).toBe(1);
-    expect(text).toMatch(/^Metrics for node pve1, last day: 1439 samples at 1 min intervals, no gaps/);
+    expect(text).toMatch(/^Metrics for node pve1 over the past day: 1439 samples at 1 min intervals, no gaps/);
     const node = h.demo.world.nodes.find((n) => n.node === 'pve1');
     const cpu = tableOf(text, 'percentages').find((r) => r['series'] === 'cpu');
     // The demo cluster generates metrics that fluctuate around the node's current load.
@@ -41,7 +41,7 @@ describe('get_metrics', () => {
 
   test('a gap in the measurements is reported, and does not count as zero', async () => {
     const { text } = await h.call('get_metrics', { node: 'pve2', series: ['cpu'] });
-    expect(text).toMatch(/^Metrics for node pve2, last day: 1439 samples at 1 min intervals, 1 gap of 4[45] min/);
+    expect(text).toMatch(/^Metrics for node pve2 over the past day: 1439 samples at 1 min intervals, 1 gap of 4[45] min/);
     expect(recordOf(text, 'span')['gaps']).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\dZ to .*Z \(4[45] min\)$/);
     const [cpu] = tableOf(text, 'percentages');
     expect(Number.parseFloat(cpu?.['min'] ?? '')).toBeGreaterThan(1);
@@ -69,7 +69,7 @@ describe('get_metrics', () => {
   test('the load of a stopped guest is missing, not zero', async () => {
     const stopped = [...h.demo.world.guests.values()].find((g) => g.startedAt === undefined && !g.template && g.node === 'pve1');
     const { text } = await h.call('get_metrics', { vmid: stopped?.vmid, timeframe: 'hour' });
-    expect(text).toMatch(/, last hour: nothing was recorded\n/);
+    expect(text).toMatch(/ over the past hour: nothing was recorded\n/);
     expect(text).not.toContain('resolution');
     expect(text).toContain('While a guest is stopped, nothing is recorded');
   });

@@ -178,7 +178,7 @@ function headline(
   digests: readonly SeriesDigest[],
   holes: readonly Hole[],
 ): string {
-  const of = `Metrics for ${words}, last ${timeframe}`;
+  const of = `Metrics for ${words} over the past ${timeframe}`;
   if (digests.length === 0) return `${of}: nothing was recorded`;
   const missing = holes.length === 0 ? 'no gaps' : holeText(holes);
   return `${of}: ${resolutionText(grid)}, ${missing}`;

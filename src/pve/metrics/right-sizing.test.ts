@@ -19,7 +19,7 @@ const vm = (cores: number, gib: number) => ({ type: 'qemu' as const, cores, memo
 const ct = (cores: number, gib: number) => ({ type: 'lxc' as const, cores, memory: gib * GIB });
 
 test.each([
-  ['idle and large', vm(8, 32), 0.02, 0.1, ['needs only 1 of its 8 cores', 'needs only 5 of its 32 GiB']],
+  ['idle and large', vm(8, 32), 0.02, 0.1, ['needs only 1 of its 8 cores', 'needs only 5 of its 32 GiB of memory']],
   ['the right size', vm(4, 8), 0.5, 0.6, []],
   ['at its limit', vm(4, 8), 0.97, 0.6, ['needs more cores']],
   ['saving one of two cores is not suggested', vm(2, 2), 0.01, 0.6, []],

@@ -66,6 +66,6 @@ function memoryAdvice(guest: SizedGuest, most: number | undefined): readonly str
   if (most >= 0.95) return type === 'lxc' ? ['needs more memory'] : [];
   const enough = Math.ceil((most * memory * HEADROOM) / (GIB / 2)) * (GIB / 2);
   return memory >= 2 * GIB && most > 0 && enough <= memory / 2
-    ? [`needs only ${enough / GIB} of its ${Number((memory / GIB).toFixed(1))} GiB`]
+    ? [`needs only ${enough / GIB} of its ${Number((memory / GIB).toFixed(1))} GiB of memory`]
     : [];
 }

@@ -22,7 +22,7 @@ describe('get_guest, section migration', () => {
 
   test('a VM on shared storage can be live-migrated', async () => {
     const { text, targets, verdict } = await ask(124);
-    expect(text).toContain('can migrate live to pve1');
+    expect(text).toContain('can be live-migrated to pve1');
     expect(verdict).toEqual({ live_migration: 'yes', offline_migration: 'yes', ha_recovery: 'yes' });
     expect(targets.get('pve1')).toMatchObject({ live_migration: 'yes', offline_migration: 'yes', ha_recovery: 'yes' });
     expect(targets.get('pve3')).toMatchObject({
@@ -37,15 +37,20 @@ describe('get_guest, section migration', () => {
     [
       101,
       "can't migrate (blocked by host devices, host paths)",
-      ['blocks: host devices', 'blocks: host paths', 'blocks live migration: RAM state', 'blocks live migration: mapped devices'],
+      [
+        'blocks migration: host devices',
+        'blocks migration: host paths',
+        'blocks live migration: RAM state',
+        'blocks live migration: mapped devices',
+      ],
     ],
-    [104, "can't migrate (blocked by linked clone)", ['blocks: linked clone']],
-    [109, "can't migrate (blocked by lock)", ['blocks: lock', 'blocks live migration: snapshots']],
-    [111, "can't migrate (blocked by local ISO)", ['blocks: local ISO']],
-    [112, "can't migrate (blocked by host devices)", ['blocks: host devices']],
-    [116, "can't migrate (blocked by lock)", ['blocks: lock']],
-    [117, "can't migrate (blocked by snapshots)", ['blocks: snapshots']],
-    [122, 'can migrate live to pve1', []],
+    [104, "can't migrate (blocked by linked clone)", ['blocks migration: linked clone']],
+    [109, "can't migrate (blocked by lock)", ['blocks migration: lock', 'blocks live migration: snapshots']],
+    [111, "can't migrate (blocked by local ISO)", ['blocks migration: local ISO']],
+    [112, "can't migrate (blocked by host devices)", ['blocks migration: host devices']],
+    [116, "can't migrate (blocked by lock)", ['blocks migration: lock']],
+    [117, "can't migrate (blocked by snapshots)", ['blocks migration: snapshots']],
+    [122, 'can be live-migrated to pve1', []],
     [221, 'can migrate in restart mode to pve1', ['blocks live migration: container']],
   ])('guest %i: %s', async (vmid, words, blocking) => {
     const { text, obstacles } = await ask(vmid);

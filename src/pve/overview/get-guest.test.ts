@@ -40,7 +40,7 @@ describe('get_guest', () => {
     expect(text.split('\n')[0]).toBe('2 of 3 guests');
     expect(text).toMatch(/^pihole \(CT 203\) on pve1: running; .*10\.20\.0\.53\/24/m);
     expect(text).toMatch(/^broken \(VM 106\) on pve1: stopped/m);
-    expect(tableOf(text, 'guest_by_guest').map((row) => [row['vmid'], row['root_disk']])).toEqual([
+    expect(tableOf(text, 'guest_details').map((row) => [row['vmid'], row['root_disk']])).toEqual([
       ['203', '94%'],
       ['106', ''],
     ]);
@@ -142,18 +142,18 @@ describe('get_guest', () => {
   test('sections=agent also shows the clock and the CPUs', async () => {
     const { text, stats } = await h.call('get_guest', { vmid: 100, sections: ['agent'] });
     const { cpus } = worldOf(h.demo).guests.get(100) ?? {};
-    expect(recordOf(text, 'guest')).toMatchObject({ clock_offset_to_api_node: '0 s', cpus_online: `${cpus} of ${cpus}` });
+    expect(recordOf(text, 'guest')).toMatchObject({ clock_offset_from_api_node: '0 s', cpus_online: `${cpus} of ${cpus}` });
     expect(stats.requests).toBeLessThanOrEqual(9);
   });
 
   test('sections=snapshots says whether snapshots and clones are possible', async () => {
     const asked = await h.call('get_guest', { vmid: 200, sections: ['snapshots'] });
-    expect(recordOf(asked.text, 'possible')).toMatchObject({
+    expect(recordOf(asked.text, 'capabilities')).toMatchObject({
       can_snapshot: 'yes',
       can_clone_linked: 'no',
       can_clone_full: 'yes',
     });
-    expect((await h.call('get_guest', { vmid: 200 })).text).not.toContain('## possible');
+    expect((await h.call('get_guest', { vmid: 200 })).text).not.toContain('## capabilities');
     const off = h.demo.faults.add({ kind: 'status-500', match: '/nodes/pve1/lxc/200/feature' });
     try {
       const failed = await h.call('get_guest', { vmid: 200, sections: ['snapshots'] });
@@ -178,7 +178,7 @@ describe('get_guest', () => {
     const coverage = tableOf((await callAs(h.demo, 'full', 'check_backup_coverage', { vmid: 220 })).text)[0];
     const { text } = await callAs(h.demo, 'full', 'get_guest', { vmid: 220 });
     const [newest] = tableOf(text, 'backups');
-    expect([newest?.['newest'], newest?.['storage']]).toEqual([coverage?.['last_backup'], coverage?.['backup_on']]);
+    expect([newest?.['newest'], newest?.['storage']]).toEqual([coverage?.['last_backup'], coverage?.['backup_storage']]);
     expect(text).toMatch(/^Note: Newest backup is unusable: only 161 bytes \(backup-dir, \d{4}-\d\d-\d\dT[\d:]+Z\)\.$/m);
   });
 

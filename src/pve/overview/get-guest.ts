@@ -89,7 +89,7 @@ export const getGuest = defineTool({
       kernel: text(),
       host_name: text(),
       timezone: text(),
-      clock_offset_to_api_node: duration(),
+      clock_offset_from_api_node: duration(),
       cpus_online: text('CPUs visible inside the guest'),
       dns: text(),
       machine: text(),
@@ -110,7 +110,7 @@ export const getGuest = defineTool({
     addresses: table({ address: text(), nic: text(), interface: text(), source: text() }),
     users: table({ user: text(), domain: text(), since: time() }),
     snapshots: table({ name: text(), time: time(), vmstate: bool(), unfinished: text() }, 'newest first'),
-    possible: record(
+    capabilities: record(
       { can_snapshot: bool(), can_clone_linked: bool(), can_clone_full: bool() },
       'what the storages of its disks allow in its current state',
     ),
@@ -199,7 +199,7 @@ export const getGuest = defineTool({
           'snapshots',
           'list_snapshots',
         ),
-        possible: featuresRow(dossier),
+        capabilities: featuresRow(dossier),
         backups: more.cut(backupRows(dossier), MAX_ROWS.backups, 'storages'),
         replication: more.cut(
           replicationRows(dossier, inventory.readAt, intervals),

@@ -100,7 +100,7 @@ describe('get_node_status', () => {
     expect(text).toMatch(/^Node pve3 is offline: its current state can't be read/);
     const guests = [...worldOf(h.demo).guests.values()].filter((g) => g.node === 'pve3').map((g) => String(g.vmid));
     expect(text).toContain(
-      `; ${guests.length} guests on it, 1 managed by HA; no backup or replica of 230 found on the storages that could be read; 131 may have a replica, but no backup was found`,
+      `; ${guests.length} guests on it, 1 managed by HA; no backup or replica of guest 230 found on the storages that could be read; guest 131 may have a replica, but no backup was found`,
     );
     const lost = tableOf(text, 'guests_on_node');
     // Guests with no backup or replica come first.
@@ -108,7 +108,7 @@ describe('get_node_status', () => {
     expect(lost[1]).toMatchObject({
       vmid: '130',
       last_backup: expect.stringMatching(/, \d(?:\.\d)? d ago$/),
-      backup_on: 'pbs-main',
+      backup_storage: 'pbs-main',
     });
     expect(lost[2]).toMatchObject({ vmid: '131', last_backup: '', replication: 'replication to pve1, last sync unknown' });
     expect(text).toContain('Problem: pve3 (node-unreachable)');
@@ -127,7 +127,7 @@ describe('get_node_status', () => {
     await large.close();
     expect(stats.requests).toBeLessThan(150);
     expect(text).toMatch(/guests were not checked on backup servers; use check_backup_coverage node=pve3/);
-    expect(tableOf(text, 'guests_on_node').at(-1)?.['backup_on']).toBe('not checked');
+    expect(tableOf(text, 'guests_on_node').at(-1)?.['backup_storage']).toBe('not checked');
   });
 
   test('without privileges, the answer states which privilege is needed', async () => {
@@ -199,7 +199,9 @@ test("the CPU load comes from the cluster, not from the node's own status", asyn
 test('for an offline node, hidden backups and unread replication jobs are not reported as missing', async () => {
   const h = await openHarness();
   const pve3 = { node: 'pve3' };
-  expect((await h.as('scoped').call('get_node_status', pve3)).text).toContain('of 130 found on the storages that could be read');
+  expect((await h.as('scoped').call('get_node_status', pve3)).text).toContain(
+    'of guest 130 found on the storages that could be read',
+  );
   h.demo.faults.add({ kind: 'status-500', match: '/cluster/replication' });
   const { text } = await h.call('get_node_status', pve3);
   expect(text).toContain('131, 230 may have a replica');

@@ -98,7 +98,7 @@ export const getNodeStatus = defineTool({
         name: text(),
         ha: text(),
         last_backup: time('newest usable backup that can be reached'),
-        backup_on: text(),
+        backup_storage: text(),
         replication: list(),
         disks_on: list('other storages that hold its disks or copies of them'),
       },
@@ -111,8 +111,8 @@ export const getNodeStatus = defineTool({
     time: record({
       time: text("the node's clock"),
       timezone: text(),
-      clock_offset_to_mcp_server: duration(),
-      clock_offset_to_api_node: duration('compared with the node this MCP server is connected to'),
+      clock_offset_from_mcp_server: duration(),
+      clock_offset_from_api_node: duration('compared with the node this MCP server is connected to'),
     }),
     versions: record({
       pve_manager: text(),
@@ -318,8 +318,8 @@ function clockRecord(clock: NodeClock) {
   return {
     ...clock,
     time: clock.time === undefined ? undefined : isoTime(clock.time),
-    clock_offset_to_mcp_server: clock.ahead,
-    clock_offset_to_api_node: clock.aheadOfEntry,
+    clock_offset_from_mcp_server: clock.ahead,
+    clock_offset_from_api_node: clock.aheadOfEntry,
   };
 }
 

@@ -36,7 +36,7 @@ export function guestRow(target: Guest, dossier: Dossier) {
     kernel: agent?.os?.kernel,
     host_name: agent?.hostName,
     timezone: agent?.timezone,
-    clock_offset_to_api_node: agent?.clockAhead,
+    clock_offset_from_api_node: agent?.clockAhead,
     cpus_online: agent?.cpus === undefined ? undefined : `${agent.cpus.online} of ${agent.cpus.present}`,
     dns: [values?.get('nameserver'), values?.get('searchdomain')].filter((part) => part !== undefined).join(', ') || undefined,
     machine: values?.get('machine'),

@@ -8,7 +8,7 @@ import { volumeName } from '../storage/read-guest-volumes.ts';
 import { type MigrationFacts, usesHostCpu } from './read-migration-facts.ts';
 
 /** How a finding affects a migration, regardless of the target node. */
-export type Effect = 'blocks' | 'blocks live migration' | 'needs copying' | 'unknown' | 'note';
+export type Effect = 'blocks migration' | 'blocks live migration' | 'needs copying' | 'unknown' | 'note';
 
 export interface MigrationFinding {
   readonly effect: Effect;
@@ -21,8 +21,9 @@ export function findingsOf(facts: MigrationFacts): MigrationFinding[] {
   const { config, guest } = facts;
   const found: MigrationFinding[] = [];
   const add = (effect: Effect, what: string, detail: string) => found.push({ effect, what, detail });
-  if (guest.lock === 'suspended') add('blocks', 'lock', 'hibernated: resume it first');
-  else if (guest.lock !== undefined) add('blocks', 'lock', `locked (${guest.lock}): can't migrate until the lock is released`);
+  if (guest.lock === 'suspended') add('blocks migration', 'lock', 'hibernated: resume it first');
+  else if (guest.lock !== undefined)
+    add('blocks migration', 'lock', `locked (${guest.lock}): can't migrate until the lock is released`);
   if (config === undefined) {
     add('unknown', 'configuration', 'could not be read');
     return found;
@@ -37,7 +38,8 @@ export function findingsOf(facts: MigrationFacts): MigrationFinding[] {
   snapshotFindings(facts, config, add);
   deviceFindings(config, add);
   driveFindings(facts, config, add);
-  if (usesHostCpu(config)) add('note', 'CPU type', 'CPU type "host": can only be live-migrated to a node with the same CPU');
+  if (usesHostCpu(config))
+    add('note', 'CPU type', 'with CPU type "host", the guest can only be live-migrated to a node with the same CPU');
   const files = ['hookscript', 'cicustom'].filter((key) => isLocalFile(facts, config.values.get(key)));
   if (files.length > 0) add('note', 'snippets', `${files.join(', ')} on local storage: must also exist on the target node`);
   if (config.values.has('args'))
@@ -52,14 +54,14 @@ type Add = (effect: Effect, what: string, detail: string) => void;
 
 function diskFindings(facts: MigrationFacts, config: GuestConfig, add: Add): void {
   const dependencies = diskDependencies(config, facts.storages, facts.inventory);
-  if (dependencies.paths.length > 0) add('blocks', 'host paths', diskNames(dependencies.paths));
+  if (dependencies.paths.length > 0) add('blocks migration', 'host paths', diskNames(dependencies.paths));
   if (dependencies.unseen.length > 0)
     add('unknown', 'storages', `${diskNames(dependencies.unseen)}: storage hidden or not defined`);
   const clones = dependencies.local.filter((d) => d.cloneOf !== undefined);
   if (clones.length > 0) {
     const bases = [...new Set(clones.map((d) => d.cloneOf))].join(', ');
     add(
-      'blocks',
+      'blocks migration',
       'linked clone',
       `${diskNames(clones)}: linked clone of ${bases}, whose base disk is on local storage and isn't migrated`,
     );
@@ -104,7 +106,8 @@ function snapshotFindings(facts: MigrationFacts, config: GuestConfig, add: Add):
   }
   const held = local.filter((d) => facts.snapshotVolumes.has(d.volume));
   const fixed = held.filter((d) => !sendsSnapshots(facts, d));
-  if (fixed.length > 0) add('blocks', 'snapshots', `${diskNames(fixed)}: snapshots can't be migrated from this storage type`);
+  if (fixed.length > 0)
+    add('blocks migration', 'snapshots', `${diskNames(fixed)}: snapshots can't be migrated from this storage type`);
   else if (held.length > 0 && config.type === 'qemu' && !(facts.replication ?? []).some((job) => !job.disabled))
     add('blocks live migration', 'snapshots', `${diskNames(held)}: snapshots can only be migrated offline`);
   else if (held.length > 0 && config.type === 'qemu')
@@ -138,8 +141,8 @@ function deviceFindings(config: GuestConfig, add: Add): void {
   const mapped = dependencies.filter((t) => t.mapping !== undefined);
   const own = dependencies.filter((t) => t.mapping === undefined);
   const names = (list: typeof dependencies) => list.map((t) => t.key).join(', ');
-  if (own.length > 0 && config.type === 'lxc') add('note', 'devices', `${names(own)}: must exist on the target, too`);
-  else if (own.length > 0) add('blocks', 'host devices', `${names(own)}: passed through without a mapping`);
+  if (own.length > 0 && config.type === 'lxc') add('note', 'devices', `${names(own)}: must also exist on the target node`);
+  else if (own.length > 0) add('blocks migration', 'host devices', `${names(own)}: passed through without a mapping`);
   if (mapped.length > 0) {
     add(
       'blocks live migration',
@@ -155,11 +158,11 @@ function driveFindings({ storages, inventory }: MigrationFacts, config: GuestCon
   const unseen = drives.filter((d) => d.storage !== undefined && localityOf(d.storage, storages, inventory) === 'unknown');
   if (isos.length > 0) {
     const names = isos.map((d) => `${d.key}: ${volumeName(d.volume)}`).join(', ');
-    add('blocks', 'local ISO', `${names} (on local storage) must be ejected first`);
+    add('blocks migration', 'local ISO', `${names} (on local storage) must be ejected first`);
   }
   const physical = drives.filter((d) => d.storage === undefined && d.volume !== 'none');
   if (physical.length > 0)
-    add('blocks', 'host drive', `${physical.map((d) => d.key).join(', ')}: uses the node's own drive or file`);
+    add('blocks migration', 'host drive', `${physical.map((d) => d.key).join(', ')}: uses the node's own drive or file`);
   if (unseen.length > 0) add('unknown', 'ISO', `${diskNames(unseen)}: storage hidden or not defined`);
 }
 

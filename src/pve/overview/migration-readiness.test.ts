@@ -79,7 +79,7 @@ describe('the guest itself', () => {
     ['an empty drive does not matter', facts(vm({ ide2: 'none,media=cdrom' })), 'yes yes yes', []],
     ['a shared ISO does not matter', facts(vm({ ide2: 'nas:iso/x.iso,media=cdrom' })), 'yes yes yes', []],
     ['a container moves with a restart', facts(ct({})), 'no yes yes', ['blocks live migration: container']],
-    ['a lock', facts(vm({}), {}, { lock: 'backup' }), 'no no yes', ['blocks: lock']],
+    ['a lock', facts(vm({}), {}, { lock: 'backup' }), 'no no yes', ['blocks migration: lock']],
     ['local disks are copied', facts(vm({ scsi1: 'lvm:b,size=20G' })), 'yes yes no', ['needs copying: local disks']],
     [
       'an unused volume is copied, and does not affect HA',
@@ -93,12 +93,12 @@ describe('the guest itself', () => {
       'yes yes yes',
       ['needs copying: local disks'],
     ],
-    ['a disk of the host', facts(vm({ scsi1: '/dev/disk/by-id/x' })), 'no no no', ['blocks: host paths']],
+    ['a disk of the host', facts(vm({ scsi1: '/dev/disk/by-id/x' })), 'no no no', ['blocks migration: host paths']],
     [
       'a directory of the host',
       facts(ct({ mp0: '/mnt/x,mp=/x' })),
       'no no no',
-      ['blocks: host paths', 'blocks live migration: container'],
+      ['blocks migration: host paths', 'blocks live migration: container'],
     ],
     [
       'a directory marked as shared',
@@ -110,12 +110,12 @@ describe('the guest itself', () => {
       'a linked clone on a local storage',
       facts(vm({ scsi1: 'lvm:base-9-disk-0/vm-100-disk-0' })),
       'no no no',
-      ['blocks: linked clone'],
+      ['blocks migration: linked clone'],
     ],
     ['a linked clone on a shared storage', facts(vm({ scsi1: 'nas:base-9-disk-0/vm-100-disk-0' })), 'yes yes yes', []],
-    ['a local ISO', facts(vm({ ide2: 'lvm:iso/x.iso,media=cdrom' })), 'no no no', ['blocks: local ISO']],
-    ["the node's own drive", facts(vm({ ide2: 'cdrom,media=cdrom' })), 'no no no', ['blocks: host drive']],
-    ['a device without mapping', facts(vm({ hostpci0: '0000:01:00.0' })), 'no no no', ['blocks: host devices']],
+    ['a local ISO', facts(vm({ ide2: 'lvm:iso/x.iso,media=cdrom' })), 'no no no', ['blocks migration: local ISO']],
+    ["the node's own drive", facts(vm({ ide2: 'cdrom,media=cdrom' })), 'no no no', ['blocks migration: host drive']],
+    ['a device without mapping', facts(vm({ hostpci0: '0000:01:00.0' })), 'no no no', ['blocks migration: host devices']],
     ['a serial socket is not a device', facts(vm({ serial0: 'socket', usb0: 'spice' })), 'yes yes yes', []],
     [
       'a device of a container',
@@ -158,7 +158,7 @@ describe('snapshots', () => {
       'of a thin volume',
       facts(vm({ scsi1: 'lvm:b' }), holds('lvm:b')),
       'no no no',
-      ['blocks: snapshots', 'needs copying: local disks'],
+      ['blocks migration: snapshots', 'needs copying: local disks'],
     ],
     [
       'of a ZFS volume',
@@ -270,7 +270,7 @@ describe('the target', () => {
     [
       'lacks the local storage',
       facts(vm({ scsi1: 'here:b' })),
-      'yes yes no: storage "here" is not on that node: choose a target storage',
+      'yes yes no: storage "here" does not exist on that node, so choose a target storage',
     ],
     [
       'is too full',
@@ -292,7 +292,7 @@ describe('the target', () => {
     [
       'has a replication job, but not the storage',
       facts(vm({ scsi1: 'here:b' }), { replication: job }),
-      'yes yes no: storage "here" is not on that node: choose a target storage',
+      'yes yes no: storage "here" does not exist on that node, so choose a target storage',
     ],
     ['has the mapping', mapped(['node=n1', 'node=n2']), 'no yes yes: '],
     ['lacks the mapping', mapped(['node=n1']), 'no no no: mapping gpu has no entry for that node'],
@@ -399,7 +399,7 @@ describe('HA', () => {
 });
 
 test.each<[MigrationFacts, string]>([
-  [facts(vm({})), 'can migrate live to n2'],
+  [facts(vm({})), 'can be live-migrated to n2'],
   [facts(ct({})), 'can migrate in restart mode to n2'],
   [facts(vm({}), {}, { status: 'stopped' }), 'can migrate to n2'],
   [

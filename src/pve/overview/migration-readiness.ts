@@ -35,8 +35,8 @@ export function judgeMigration(facts: MigrationFacts): MigrationReadiness {
   const findings = findingsOf(facts);
   const general = (effects: readonly Effect[]): Verdict =>
     findings.some((f) => effects.includes(f.effect)) ? 'no' : findings.some((f) => f.effect === 'unknown') ? 'unknown' : 'yes';
-  const live = general(['blocks', 'blocks live migration']);
-  const off = general(['blocks']);
+  const live = general(['blocks migration', 'blocks live migration']);
+  const off = general(['blocks migration']);
   const recovery = baseRecoveryVerdict(facts, findings);
   const copies = facts.config === undefined ? 0 : total(copiedDisks(facts, facts.config));
   const targets = facts.targets.map((target) => judgeTarget(facts, target, { live, off, recovery }));
@@ -80,7 +80,7 @@ export function judgeMigration(facts: MigrationFacts): MigrationReadiness {
   };
 }
 
-const EFFECTS: readonly Effect[] = ['blocks', 'blocks live migration', 'unknown', 'needs copying', 'note'];
+const EFFECTS: readonly Effect[] = ['blocks migration', 'blocks live migration', 'unknown', 'needs copying', 'note'];
 
 /**
  * Decides whether HA could recover the guest, before considering individual target nodes. The guest must be able to start without
@@ -95,7 +95,7 @@ function baseRecoveryVerdict(facts: MigrationFacts, findings: readonly Migration
 }
 
 /**
- * One clause for a headline: `can migrate live to pve2, pve4`, `can migrate offline to pve2`, `can't migrate (local ISO, host devices)`.
+ * One clause for a headline: `can be live-migrated to pve2, pve4`, `can migrate offline to pve2`, `can't migrate (blocked by local ISO, host devices)`.
  */
 export function describeMigration({ findings, targets, live, off }: MigrationReadiness, guest: Guest): string {
   const to = (key: 'live' | 'off', verdict: Verdict) =>
@@ -104,10 +104,10 @@ export function describeMigration({ findings, targets, live, off }: MigrationRea
       .map((t) => t.node)
       .slice(0, 4)
       .join(', ');
-  const blockers = [...new Set(findings.filter((f) => f.effect === 'blocks').map((f) => f.what))];
+  const blockers = [...new Set(findings.filter((f) => f.effect === 'blocks migration').map((f) => f.what))];
   if (blockers.length > 0) return `can't migrate (blocked by ${blockers.join(', ')})`;
   const stopped = isStopped(guest);
-  if (!stopped && live === 'yes') return `can migrate live to ${to('live', 'yes')}`;
+  if (!stopped && live === 'yes') return `can be live-migrated to ${to('live', 'yes')}`;
   // A stopped guest can only migrate offline, so the headline omits the mode.
   const how = stopped ? '' : guest.type === 'lxc' ? ' in restart mode' : ' offline';
   const risky = !stopped && live === 'risky' ? `; live migration to ${to('live', 'risky')} is risky` : '';

@@ -44,7 +44,9 @@ export function offlineAnswer(
 const MAX_NAMED = 8;
 
 function vmidsOf(lost: readonly LostGuest[]): string {
-  return lost.length > MAX_NAMED ? `${lost.length} of them` : lost.map(({ guest }) => guest.vmid).join(', ');
+  return lost.length > MAX_NAMED
+    ? `${lost.length} of them`
+    : `${lost.length === 1 ? 'guest' : 'guests'} ${lost.map(({ guest }) => guest.vmid).join(', ')}`;
 }
 
 /** True if no backup or disk of the guest was found elsewhere. */
@@ -62,7 +64,7 @@ function lostRow({ guest, backup, unasked, disks, replication }: LostGuest) {
     ...guest,
     ha: guest.haState,
     last_backup: backup?.time,
-    backup_on: backup?.storage ?? (unasked ? 'not checked' : undefined),
+    backup_storage: backup?.storage ?? (unasked ? 'not checked' : undefined),
     replication:
       replication?.length === 0 ? undefined : replication?.map((job) => `replication to ${job.target ?? '?'}, last sync unknown`),
     disks_on: disks?.map(({ storage, node: home }) => (home === undefined ? storage : `${storage} (${home})`)),

@@ -74,7 +74,9 @@ function effectWithoutStorage(guest: Guest, config: GuestConfig, disks: readonly
   if (drive !== undefined || files.length > 0) {
     const what =
       drive === undefined ? `its ${inSentence(files)} ${files.length === 1 ? 'file' : 'files'}` : `the image in ${drive.key}`;
-    return isActive(guest) ? `would keep running, but couldn't restart without ${what}` : `would fail to start without ${what}`;
+    return isActive(guest)
+      ? `would keep running, but would fail to restart without ${what}`
+      : `would fail to start without ${what}`;
   }
   return 'would only lose an unused volume';
 }
@@ -175,7 +177,8 @@ function effectWithoutNode(
   replicas: readonly string[],
 ): string {
   const managed = isManaged(guest.haState) && !HA_IDLE.has(guest.haState);
-  const stops = isActive(guest) || managed ? 'would be down' : guest.template ? "couldn't be cloned" : 'would be unavailable';
+  const stops =
+    isActive(guest) || managed ? 'would be down' : guest.template ? 'would be unavailable for cloning' : 'would be unavailable';
   if (config === undefined)
     return managed
       ? `${stops}; can't tell whether HA can start it elsewhere (configuration not checked)`

@@ -63,7 +63,7 @@ describe('a storage', () => {
       'ISO, running',
       {},
       vm({ scsi0: 'lvm:a', ide2: 'nas:iso/x.iso,media=cdrom' }),
-      "would keep running, but couldn't restart without the image in ide2",
+      'would keep running, but would fail to restart without the image in ide2',
     ],
     [
       'ISO, stopped',
@@ -75,7 +75,7 @@ describe('a storage', () => {
       'snippet',
       {},
       vm({ scsi0: 'lvm:a', hookscript: 'nas:snippets/h.pl' }),
-      "would keep running, but couldn't restart without its hookscript file",
+      'would keep running, but would fail to restart without its hookscript file',
     ],
     ['saved memory', stopped, vm({ scsi0: 'lvm:a', vmstate: 'nas:s' }), 'would lose its hibernation state and boot from scratch'],
     ['unused volume', {}, vm({ scsi0: 'lvm:a', unused0: 'nas:u' }), 'would only lose an unused volume'],
@@ -260,9 +260,9 @@ describe('a node', () => {
     expect(all.map((d) => `${d.kind} ${d.id}: ${d.effect}`)).toEqual([
       'HA rule off: no effect: the rule is disabled',
       'HA rule pinned: its resources would have no node to run on',
-      'HA rule prefers: would lose one of its nodes; n2 remains',
+      'HA rule prefers: would lose one of its nodes, leaving n2',
       'backup job j: the job would not run',
-      "mapping gpu: guests that use it couldn't start on any node",
+      'mapping gpu: guests that use it would be unable to start on any node',
       'replication 105-0: replication would stop, and the replica would be unavailable',
       'replication 106-0: no effect: the job is disabled',
       'replication 108-0: no effect: the job has never succeeded',
@@ -305,7 +305,7 @@ describe('a node', () => {
     expect(impactNotes(n1).join()).not.toContain('votes');
   });
 
-  test('if quorum is lost, HA also fences other nodes, and their guests stop', () => {
+  test('if quorum is lost, HA would also fence other nodes, and their guests stop', () => {
     const notes = (present: number, haState: string, armed?: string, lrm = 'active') => {
       const guests = [guestOf({ node: 'n2', haState })];
       const status =

@@ -84,7 +84,7 @@ function rulesOf({ ha, target }: ImpactFacts): Dependent[] {
         ? 'its resources would have no node to run on'
         : 'would lose its preferred node; its resources can run elsewhere';
     const left = nodes.map(plainNode).filter((n) => n !== target.id);
-    return `would lose one of its nodes; ${left.join(', ')} ${left.length === 1 ? 'remains' : 'remain'}`;
+    return `would lose one of its nodes, leaving ${inSentence(left)}`;
   };
   return [
     ...(ha?.rules ?? []).filter(hits).map((rule): Dependent => {
@@ -147,7 +147,7 @@ function onlyOnNode({ storages, mappings, zones, target, inventory }: ImpactFact
         kind: 'mapping',
         id,
         why: ['exists only on this node'],
-        effect: "guests that use it couldn't start on any node",
+        effect: 'guests that use it would be unable to start on any node',
       });
   }
   for (const zone of zones ?? []) {

@@ -63,7 +63,7 @@ describe('search_inventory', () => {
     const { text } = await h.call('search_inventory', { query: 'no such thing', deep: true });
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(text).toContain(
-      'Hidden: container configurations that set environment variables (due to a Proxmox VE bug): needs VM.Config.Options on /vms/200',
+      'Hidden: configurations of containers with environment variables (a Proxmox VE bug hides them): needs VM.Config.Options on /vms/200',
     );
   });
 

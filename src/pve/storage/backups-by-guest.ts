@@ -10,7 +10,7 @@ export const backupColumns = {
   newest: time(),
   newest_size: bytes(),
   storages: list(),
-  flaws: list('problems with individual backups, with their dates'),
+  issues: list('problems with individual backups, with their dates'),
 };
 
 /** Condenses what may be hundreds of backups into one row per guest. Guests with a flawed backup come first. */
@@ -33,8 +33,8 @@ export function backupsByGuest(
       newest: newest?.time,
       newest_size: newest?.size,
       storages: [...new Set(all.flatMap(({ backup }) => backup?.storage ?? []))].sort(),
-      flaws: flaws.length === 0 ? undefined : flaws,
+      issues: flaws.length === 0 ? undefined : flaws,
     };
   });
-  return rows.sort((a, b) => Number(b.flaws !== undefined) - Number(a.flaws !== undefined) || (a.vmid ?? 0) - (b.vmid ?? 0));
+  return rows.sort((a, b) => Number(b.issues !== undefined) - Number(a.issues !== undefined) || (a.vmid ?? 0) - (b.vmid ?? 0));
 }

@@ -31,7 +31,7 @@ describe('list_storage_content', () => {
     const { text } = await callAs(h.demo, 'logs', 'list_storage_content', { content: 'backup' });
     expect(text).toMatch(/^Incomplete listing: (\d+) volumes on 5 storages; 2 of \1 empty or damaged$/m);
     const rows = tableOf(text);
-    expect(rows.slice(0, 2).map((r) => [r['vmid'], r['flaws']])).toEqual([
+    expect(rows.slice(0, 2).map((r) => [r['vmid'], r['issues']])).toEqual([
       ['200', expect.stringMatching(/^failed verification \(pbs-main, /)],
       ['220', expect.stringMatching(/^only 161 bytes \(backup-dir, /)],
     ]);

@@ -130,7 +130,7 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
   if (args.summed === true && args.content === 'backup') {
     const names = new Map(table.rows.map((row) => [row.vmid, row.guest]));
     const rows = backupsByGuest(volumes, (of) => names.get(of));
-    const flawed = rows.reduce((sum, row) => sum + (row.flaws?.length ?? 0), 0);
+    const flawed = rows.reduce((sum, row) => sum + (row.issues?.length ?? 0), 0);
     const judged = volumes.filter((v) => v.backup?.source === 'content').length;
     return {
       headline: `${headline}; ${judged === 0 ? 'their size and verification state are hidden' : `${flawed} of ${judged} empty or damaged`}`,

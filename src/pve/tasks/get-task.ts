@@ -52,7 +52,7 @@ export const getTask = defineTool({
     }),
     why: record({ possible_causes: list('known causes that match the log') }),
     guests: table({ vmid: int(), name: text(), result: text(), why: text() }, 'outcome of each guest in a backup task'),
-    involved: table({ what: text(), state_now: text() }),
+    related_objects: table({ what: text(), current_state: text() }),
     log_excerpt: prose('lines about the failure'),
     log: prose(),
   },
@@ -101,7 +101,7 @@ export const getTask = defineTool({
           reading === undefined || reading.guests.length === 0
             ? undefined
             : reading.guests.map((g) => ({ ...g, name: inventory.guests.find((x) => x.vmid === g.vmid)?.name })),
-        involved: failed
+        related_objects: failed
           ? involved(parts, whole?.data?.lines.map((l) => l.text).join('\n') ?? '', reading?.guests ?? [], inventory)
           : undefined,
         log_excerpt: failed && reading !== undefined && !isShort ? numbered(reading.relevant) : undefined,
@@ -184,14 +184,14 @@ function involved(
   log: string,
   outcomes: readonly GuestOutcome[],
   inventory: Inventory,
-): readonly { what: string; state_now: string }[] {
-  const rows: { what: string; state_now: string }[] = [];
+): readonly { what: string; current_state: string }[] {
+  const rows: { what: string; current_state: string }[] = [];
   const node = inventory.nodes.find((n) => n.node === parts.node);
   const wanted = new Set([parts.id, ...outcomes.filter((o) => o.result !== 'ok').map((o) => String(o.vmid))]);
   for (const guest of inventory.guests.filter((g) => wanted.has(String(g.vmid))).slice(0, MAX_INVOLVED))
     rows.push({
       what: `guest ${guest.vmid}${guest.name === undefined ? '' : ` ${guest.name}`}`,
-      state_now: `${guestStatus(guest)} on ${guest.node}${guest.lock === undefined ? '' : `, locked (${guest.lock})`}`,
+      current_state: `${guestStatus(guest)} on ${guest.node}${guest.lock === undefined ? '' : `, locked (${guest.lock})`}`,
     });
   for (const storage of new Set(
     inventory.storages.filter((s) => s.node === parts.node && mentionsStorage(log, s.storage)).map((s) => s.storage),
@@ -200,10 +200,13 @@ function involved(
     if (here === undefined) continue;
     const used =
       here.used === undefined || here.total === undefined ? '' : `, ${Math.round((here.used / here.total) * 100)}% used`;
-    rows.push({ what: `storage ${storage}`, state_now: `${here.status === 'available' ? 'available' : 'not reachable'}${used}` });
+    rows.push({
+      what: `storage ${storage}`,
+      current_state: `${here.status === 'available' ? 'available' : 'not reachable'}${used}`,
+    });
   }
   if (node?.mem !== undefined && node.maxMem !== undefined)
-    rows.push({ what: `node ${node.node}`, state_now: `online, memory ${Math.round((node.mem / node.maxMem) * 100)}% used` });
+    rows.push({ what: `node ${node.node}`, current_state: `online, memory ${Math.round((node.mem / node.maxMem) * 100)}% used` });
   return rows;
 }
 

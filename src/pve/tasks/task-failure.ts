@@ -91,7 +91,7 @@ const CAUSES: readonly { readonly pattern: RegExp; readonly cause: string }[] = 
   },
   {
     pattern: /start(up)? (for|of) .*failed|kvm: |qemu exited|failed to start/i,
-    cause: 'The guest could not start; the log usually names the device or option',
+    cause: 'The guest could not start (the log usually names the device or option at fault)',
   },
   {
     pattern: /no quorum|cluster not ready|quorum/i,

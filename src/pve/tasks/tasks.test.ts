@@ -155,7 +155,7 @@ describe('list_recent_tasks and get_task', () => {
     expect(tableOf(text, 'guests').some((r) => r['result'] === 'failed')).toBe(true);
     expect(text).toContain('## log_excerpt');
     const failedGuests = tableOf(text, 'guests').filter((r) => r['result'] !== 'ok');
-    const involved = tableOf(text, 'involved').map((r) => r['what']);
+    const involved = tableOf(text, 'related_objects').map((r) => r['what']);
     for (const g of failedGuests) expect(involved).toContain(`guest ${g['vmid']} ${g['name']}`);
   });
 

@@ -45,7 +45,7 @@ export const guestConfigChecks: readonly Check[] = [
         return old.length === 0
           ? undefined
           : shortList(
-              old.map(({ name, age }) => `"${name}" is ${formatDuration(age)} old`),
+              old.map(({ name, age }) => `"${name}" from ${formatDuration(age)} ago`),
               2,
             );
       }),

@@ -73,7 +73,7 @@ export const replicationChecks: readonly Check[] = [
           : [
               {
                 on: { ...onJob(r), nodes: [down] },
-                evidence: `${r.job.source ?? '?'} to ${r.job.target ?? '?'}, but ${down} is not online`,
+                evidence: `replicates from ${r.job.source ?? '?'} to ${r.job.target ?? '?'}, but ${down} is not online`,
                 command: `ssh ${down} systemctl status corosync pve-cluster`,
               },
             ];
