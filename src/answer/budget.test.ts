@@ -5,12 +5,12 @@ const claim = (full: number, min = 0, weight = 1) => ({ full, min, weight });
 
 describe('allocate', () => {
   it.each([
-    ['all fits', 100, [claim(10), claim(20)], [10, 20]],
+    ['everything fits', 100, [claim(10), claim(20)], [10, 20]],
     ['small claims get everything, big ones share the rest', 100, [claim(1000), claim(10), claim(1000)], [45, 10, 45]],
-    ['by weight', 90, [claim(1000, 0, 2), claim(1000, 0, 1)], [60, 30]],
-    ['minimums first', 100, [claim(1000, 60), claim(1000, 0)], [80, 20]],
-    ['minimums always', 10, [claim(50, 20), claim(50, 20)], [20, 20]],
-    ['nothing to share', 10, [], []],
+    ['space is shared by weight', 90, [claim(1000, 0, 2), claim(1000, 0, 1)], [60, 30]],
+    ['minimums are allocated first', 100, [claim(1000, 60), claim(1000, 0)], [80, 20]],
+    ["minimums are allocated even if they don't fit", 10, [claim(50, 20), claim(50, 20)], [20, 20]],
+    ['no claims', 10, [], []],
   ])('%s', (_, room, claims, grants) => expect(allocate(room, claims)).toEqual(grants));
 
   it('never allocates more than is available, provided the minimums fit', () => {
@@ -46,7 +46,7 @@ describe('fitted', () => {
     ['everything that fits, to the last character', 110, [part(10, 10)], 10, [10]],
     ['only whole units, leaving room for the note about the missing ones', 109, [part(10, 10)], 10, [9]],
     ['all of a small part beside a huge one', 100, [part(2, 10), part(50, 10)], 0, [2, 7]],
-    ['more of the part with more weight', 100, [part(50, 10, { weight: 2 }), part(50, 10)], 0, [6, 3]],
+    ['more of the part with the higher weight', 100, [part(50, 10, { weight: 2 }), part(50, 10)], 0, [6, 3]],
     ['the minimum, however little room there is', 30, [part(5, 40, { least: 1 }), part(5, 10)], 0, [1, 0]],
     ['the units that were built, and counts the others as missing', 1000, [part(10, 10, { units: 99 })], 0, [10]],
   ])('shows %s', (_, room, parts, frame, shown) => {

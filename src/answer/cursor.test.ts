@@ -75,7 +75,7 @@ describe('a cursor is rejected', () => {
 
   it.each([
     ['another tool', { tool: 'list_tasks' }, /belongs to list_guests, not to list_tasks/],
-    ['other arguments', { args: { node: 'pve2' } }, /different arguments/],
+    ['different arguments', { args: { node: 'pve2' } }, /different arguments/],
     ['fewer arguments', { args: {} }, /different arguments/],
     ['another identity', { identity: 'lab other' }, /not created for this cluster and token/],
   ])('for %s', (_, other, words) => {
@@ -85,11 +85,11 @@ describe('a cursor is rejected', () => {
     expect(error.hint).toMatch(/without cursor/);
   });
 
-  const seal = cursor.slice(0, 16);
+  const signature = cursor.slice(0, 16);
   /** Tampers with a genuine cursor's content but keeps its signature. */
   const forged = (change: (content: unknown[]) => unknown) => {
     const content: unknown = JSON.parse(Buffer.from(cursor.slice(16), 'base64url').toString());
-    return seal + Buffer.from(JSON.stringify(change(Array.isArray(content) ? content : []))).toString('base64url');
+    return signature + Buffer.from(JSON.stringify(change(Array.isArray(content) ? content : []))).toString('base64url');
   };
 
   it('unless its content is unchanged', () => expect(forged((content) => content)).toBe(cursor));
@@ -101,15 +101,15 @@ describe('a cursor is rejected', () => {
     ['truncated', cursor.slice(0, -9)],
     ['too long by one character', `${cursor}A`],
     ['megabytes long', 'A'.repeat(5_000_000)],
-    ['only a seal', seal],
-    ['without its seal', cursor.slice(16)],
-    ['deeply nested', seal + Buffer.from('['.repeat(380) + ']'.repeat(380)).toString('base64url')],
+    ['only a signature', signature],
+    ['missing its signature', cursor.slice(16)],
+    ['deeply nested', signature + Buffer.from('['.repeat(380) + ']'.repeat(380)).toString('base64url')],
     ...[0.5, 1e308, -1e308, null, 'x', [], {}].map((part) => [
-      `made up: ${JSON.stringify(part)}`,
+      `forged with the sort key ${JSON.stringify(part)}`,
       forged((content) => [...content.slice(0, 4), [part]]),
     ]),
-    ['changed to another time', forged((content) => content.with(2, 0))],
-    ['changed to another count', forged((content) => content.with(3, -1))],
+    ['edited to change the time', forged((content) => content.with(2, 0))],
+    ['edited to change the count', forged((content) => content.with(3, -1))],
   ])('when it is %s', (_, text) => {
     const error = refusal(text);
     expect(error.kind).toBe('bad-argument');

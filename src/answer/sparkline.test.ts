@@ -10,11 +10,11 @@ describe('sparkline', () => {
     ['the scale starts at zero, so steady values are flat', [50, 51, 50], 3, {}, '███'],
     ['all zero', [0, 0], 2, {}, '▁▁'],
     ['negative values', [-7, 0], 2, {}, '▁█'],
-    ['within a range', [0, 0.5, 1], 3, { min: 0, max: 1 }, '▁▅█'],
-    ['beyond a range', [-1, 2], 2, { min: 0, max: 1 }, '▁█'],
-    ['nothing known', [undefined, undefined], 2, {}, '··'],
+    ['scales to a given range', [0, 0.5, 1], 3, { min: 0, max: 1 }, '▁▅█'],
+    ['values outside the range are clamped', [-1, 2], 2, { min: 0, max: 1 }, '▁█'],
+    ['only gaps', [undefined, undefined], 2, {}, '··'],
     ['no values', [], 10, {}, ''],
-    ['no room', [1, 2], 0, {}, ''],
+    ['zero width', [1, 2], 0, {}, ''],
   ])('%s', (_, values, width, range, line) => expect(sparkline(values, width, range)).toBe(line));
 
   it('has the requested width', () => {

@@ -22,12 +22,12 @@ const TIMEOUT_MS = 100;
 beforeEach(() => void vi.useFakeTimers().setTimerTickMode('nextTimerAsync'));
 afterEach(() => void vi.useRealTimers());
 
-const WELL: Behaviour = { own: 200 };
+const HEALTHY: Behaviour = { own: 200 };
 const HANGING: Behaviour = { own: 'timeout' };
 
-function doesWith(manner: Behaviour, path: string): number | Phase {
-  if (!path.includes('/pve3/')) return manner.own;
-  return (path.endsWith('/status') ? manner.status : undefined) ?? manner.relayed ?? manner.own;
+function reactionTo(behaviour: Behaviour, path: string): number | Phase {
+  if (!path.includes('/pve3/')) return behaviour.own;
+  return (path.endsWith('/status') ? behaviour.status : undefined) ?? behaviour.relayed ?? behaviour.own;
 }
 
 function resources(online = 3): string {
@@ -40,24 +40,24 @@ function resources(online = 3): string {
  * received.
  */
 async function ask(path: EndpointPath, a: Behaviour, b?: Behaviour, times = 1, c?: Behaviour) {
-  const manners = new Map(
-    [a, b, c].flatMap((manner, i) => (manner === undefined ? [] : [[`${'abc'[i]}:8006` as string, manner] as const])),
+  const behaviours = new Map(
+    [a, b, c].flatMap((behaviour, i) => (behaviour === undefined ? [] : [[`${'abc'[i]}:8006` as string, behaviour] as const])),
   );
   const asked: string[] = [];
   const sender: Sender = {
     async get(url, _authorization, { timeoutMs }) {
       const { host, pathname } = new URL(url);
-      const manner = manners.get(host) ?? WELL;
+      const behaviour = behaviours.get(host) ?? HEALTHY;
       asked.push(`${host.slice(0, 1)} ${pathname.replace('/api2/json', '')}`);
-      const does = doesWith(manner, pathname);
-      if (does === 'timeout') await new Promise((resolve) => setTimeout(resolve, timeoutMs));
-      if (typeof does === 'string') throw new TransportError(does, does);
-      return { status: does, reason: '', contentType: '', body: resources(manner.sees), serverTime: undefined };
+      const reaction = reactionTo(behaviour, pathname);
+      if (reaction === 'timeout') await new Promise((resolve) => setTimeout(resolve, timeoutMs));
+      if (typeof reaction === 'string') throw new TransportError(reaction, reaction);
+      return { status: reaction, reason: '', contentType: '', body: resources(behaviour.sees), serverTime: undefined };
     },
     close: async () => undefined,
   };
   const targets = createTargets(
-    [...manners.keys()].map((host) => `https://${host}`),
+    [...behaviours.keys()].map((host) => `https://${host}`),
     () => 0,
   );
   const entryNodes = createEntryNodes(targets, sender, TIMEOUT_MS);
@@ -66,7 +66,7 @@ async function ask(path: EndpointPath, a: Behaviour, b?: Behaviour, times = 1, c
   let result = await entryNodes.ask(question);
   for (let i = 1; i < times; i += 1) result = await entryNodes.ask(question);
   const { blame, answer } = result;
-  return { blame, said: answer instanceof Error ? answer.message : `${answer.status} from ${answer.host.slice(0, 1)}`, asked };
+  return { blame, summary: answer instanceof Error ? answer.message : `${answer.status} from ${answer.host.slice(0, 1)}`, asked };
 }
 
 const OWN = '/cluster/resources';
@@ -75,7 +75,7 @@ const RELAYED = '/nodes/{node}/status';
 test.each<[string, EndpointPath, Behaviour, string, string[]]>([
   ['refuses the token', OWN, { own: 401 }, '200 from b', ['a /cluster/resources', 'b /cluster/resources']],
   ['cannot be trusted', OWN, { own: 'tls' }, '200 from b', ['a /cluster/resources', 'b /cluster/resources']],
-  ['has no pvedaemon', OWN, { own: 595 }, '200 from b', ['a /cluster/resources', 'b /cluster/resources']],
+  ["can't reach its pvedaemon", OWN, { own: 595 }, '200 from b', ['a /cluster/resources', 'b /cluster/resources']],
   ['hangs', OWN, HANGING, '200 from b', ['a /cluster/resources', 'a /version', 'b /cluster/resources']],
   [
     'hangs on a request for another node',
@@ -91,33 +91,39 @@ test.each<[string, EndpointPath, Behaviour, string, string[]]>([
     '595 from a',
     ['a /nodes/pve3/status', 'a /nodes/pve3/subscription'],
   ],
-])('the right requests are sent when the first entry node %s', async (_what, path, manner, said, asked) => {
-  expect(await ask(path, manner, WELL)).toMatchObject({ said, asked });
+])('the right requests are sent when the first entry node %s', async (_what, path, behaviour, summary, asked) => {
+  expect(await ask(path, behaviour, HEALTHY)).toMatchObject({ summary, asked });
 });
 
 test('a failed entry node is skipped for a while if another one worked', async () => {
-  const { asked } = await ask(OWN, { own: 401 }, WELL, 3);
+  const { asked } = await ask(OWN, { own: 401 }, HEALTHY, 3);
   expect(asked).toEqual(['a /cluster/resources', ...Array(3).fill('b /cluster/resources')]);
 });
 
 test.each<[string, Behaviour, Behaviour, string, string]>([
   ['that sees more of the cluster is used from then on', { own: 200, sees: 1 }, { own: 200, sees: 2 }, 'b', 'abbb'],
-  ['that sees no more is only asked now and then', { own: 200, sees: 1 }, { own: 200, sees: 1 }, 'a', 'abaa'],
-  ['that cannot be reached is only asked now and then', { own: 200, sees: 1 }, { own: 'connect' }, 'a', 'abaa'],
-  ['is not asked if the first sees most nodes', { own: 200, sees: 2 }, { own: 200, sees: 3 }, 'a', 'aaa'],
-])('another entry node %s', async (_what, a, b, believed, order) => {
-  const { said, asked } = await ask(OWN, a, b, 3);
-  expect({ said, order: asked.map((line) => line.slice(0, 1)).join('') }).toEqual({ said: `200 from ${believed}`, order });
+  [
+    'is queried only occasionally if it sees no more nodes than the first',
+    { own: 200, sees: 1 },
+    { own: 200, sees: 1 },
+    'a',
+    'abaa',
+  ],
+  ['is retried only occasionally if it is unreachable', { own: 200, sees: 1 }, { own: 'connect' }, 'a', 'abaa'],
+  ['is not queried if the first sees most nodes', { own: 200, sees: 2 }, { own: 200, sees: 3 }, 'a', 'aaa'],
+])('another entry node %s', async (_what, a, b, chosen, order) => {
+  const { summary, asked } = await ask(OWN, a, b, 3);
+  expect({ summary, order: asked.map((line) => line.slice(0, 1)).join('') }).toEqual({ summary: `200 from ${chosen}`, order });
 });
 
 test('a third entry node is tried if the second sees no more of the cluster than the first', async () => {
-  const { said, asked } = await ask(OWN, { own: 200, sees: 1 }, { own: 200, sees: 1 }, 3, { own: 200, sees: 2 });
-  expect({ said, order: asked.map((line) => line.slice(0, 1)).join('') }).toEqual({ said: '200 from c', order: 'abacc' });
+  const { summary, asked } = await ask(OWN, { own: 200, sees: 1 }, { own: 200, sees: 1 }, 3, { own: 200, sees: 2 });
+  expect({ summary, order: asked.map((line) => line.slice(0, 1)).join('') }).toEqual({ summary: '200 from c', order: 'abacc' });
 });
 
 test('a token rejected by every entry node is reported, without backing off from any node', async () => {
-  const { said, blame, asked } = await ask(OWN, { own: 401 }, { own: 401 }, 2);
-  expect({ said, blame }).toEqual({ said: '401 from a', blame: 'entry' });
+  const { summary, blame, asked } = await ask(OWN, { own: 401 }, { own: 401 }, 2);
+  expect({ summary, blame }).toEqual({ summary: '401 from a', blame: 'entry' });
   expect(asked).toEqual(['a', 'b', 'a', 'b'].map((host) => `${host} /cluster/resources`));
 });
 
@@ -129,25 +135,25 @@ test.each<[string, Behaviour, string, string, string[]]>([
     'no answer within 0.1 s',
     ['/version', '/nodes/pve3/subscription'],
   ],
-  ['a part of a node that hangs', { own: 200, status: 'timeout' }, 'part', 'timeout', ['/version', '/nodes/pve3/subscription']],
+  ['a hung component on a node', { own: 200, status: 'timeout' }, 'part', 'timeout', ['/version', '/nodes/pve3/subscription']],
   ['a node that refuses every token', { own: 200, relayed: 401 }, 'node', '401 from a', ['/version']],
-])('%s is blamed instead of the entry node', async (_what, manner, blamed, said, asked) => {
-  expect(await ask(RELAYED, manner, WELL)).toEqual({
+])('%s is blamed instead of the entry node', async (_what, behaviour, blamed, summary, asked) => {
+  expect(await ask(RELAYED, behaviour, HEALTHY)).toEqual({
     blame: blamed,
-    said,
+    summary,
     asked: ['/nodes/pve3/status', ...asked].map((path) => `a ${path}`),
   });
 });
 
 test('if no entry node is usable, the error lists each node and why it failed', async () => {
-  const both = async (a: Phase, b: Phase) => (await ask(OWN, { own: a }, { own: b })).said;
+  const both = async (a: Phase, b: Phase) => (await ask(OWN, { own: a }, { own: b })).summary;
   expect(await both('connect', 'connect')).toBe(
     'None of the configured nodes can be reached (a:8006: connect; b:8006: connect).',
   );
   expect(await both('tls', 'connect')).toBe('None of the configured nodes can be reached (a:8006: tls; b:8006: connect).');
   expect(await both('tls', 'tls')).toBe('None of the configured nodes can be trusted (a:8006: tls; b:8006: tls).');
   expect(await both('connect', 'timeout')).toContain('The cluster was reached, but did not respond (');
-  expect((await ask(OWN, { own: 'connect' }, { own: 401 })).said).toBe('401 from b');
+  expect((await ask(OWN, { own: 'connect' }, { own: 401 })).summary).toBe('401 from b');
 });
 
 test('a cancelled call does not try another entry node', async () => {

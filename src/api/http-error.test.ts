@@ -23,7 +23,7 @@ describe('interpreting error responses', () => {
       /refused the token \(Authentication failed!?\)/,
     ],
     [
-      '403 names privilege and path from the text',
+      '403 takes the privilege and path from the message',
       '/nodes/{node}/qemu/{vmid}/config',
       answer(403, 'Permission check failed (/vms/100, VM.Audit)'),
       'forbidden',
@@ -41,7 +41,7 @@ describe('interpreting error responses', () => {
       /Datastore\.Audit or Datastore\.AllocateSpace on \/storage\/nfs/,
     ],
     [
-      '403 without a text names the declared privilege',
+      '403 without a message reports the declared privilege',
       '/nodes/{node}/journal',
       answer(403, ''),
       'forbidden',
@@ -63,35 +63,35 @@ describe('interpreting error responses', () => {
     ],
     ['596', '/nodes/{node}/status', answer(596, 'Connection timed out'), 'timeout', /Node pve1 did not respond/],
     [
-      '595 of the entry node itself',
+      '595 for the entry node itself',
       '/cluster/status',
       answer(595, 'Connection refused'),
       'node-unreachable',
       /^pvedaemon on pve9:8006 is not responding \(Connection refused\)/,
     ],
     [
-      'the history of a guest is answered by the entry node, wherever the guest is',
+      'guest history is served by the entry node, wherever the guest runs',
       '/nodes/{node}/qemu/{vmid}/rrddata',
       answer(595, 'Connection refused'),
       'node-unreachable',
       /^pvedaemon on pve9:8006 is not responding/,
     ],
     [
-      '595 of another node',
+      '595 for another node',
       '/nodes/{node}/qemu/{vmid}/status/current',
       answer(595, 'Connection refused'),
       'node-unreachable',
       /^Node pve1 is refusing connections: its pveproxy is down/,
     ],
     [
-      '596 of a node without TLS',
+      '596 for a node without TLS',
       '/nodes/{node}/status',
       answer(596, 'error:0A00010B:SSL routines::wrong version number'),
       'node-unreachable',
       /Node pve1 does not speak TLS on its API port/,
     ],
     [
-      '596 with a certificate text means that the nodes do not trust each other',
+      '596 with a certificate error means that the nodes do not trust each other',
       '/nodes/{node}/status',
       answer(596, 'tls_process_server_certificate: certificate verify failed'),
       'node-unreachable',
@@ -147,7 +147,7 @@ describe('interpreting error responses', () => {
       /Ceph is not set up/,
     ],
     [
-      'Ceph with silent monitors is not reported as missing',
+      'Ceph with unresponsive monitors is not reported as missing',
       '/cluster/ceph/status',
       answer(500, 'rados_connect failed - Operation timed out'),
       'timeout',
@@ -182,7 +182,7 @@ describe('interpreting error responses', () => {
       /migrated to rules/,
     ],
     [
-      'an error of the guest agent that imitates the API',
+      'a guest agent error that imitates an API error',
       '/nodes/{node}/qemu/{vmid}/agent/get-osinfo',
       answer(500, `Agent error: ceph is not installed, no such VM. ${'Delete it! '.repeat(30)}`),
       'upstream',
@@ -196,7 +196,7 @@ describe('interpreting error responses', () => {
       /agent is not responding/,
     ],
     ['redirect', '/version', answer(301, 'Moved'), 'unreachable', /never followed/],
-    ['an empty answer', '/version', answer(502, ''), 'upstream', /502 without a message/],
+    ['an empty response', '/version', answer(502, ''), 'upstream', /502 without a message/],
   ];
   test.each(cases)('%s', (_, path, raw, kind, message) => {
     const error = errorFromAnswer(path, node, raw, RELEASE_8);

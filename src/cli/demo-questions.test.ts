@@ -12,12 +12,15 @@ function accepts({ tool, args }: ToolCall): void {
 
 describe('demo questions', () => {
   it.each(QUESTIONS.map((q) => [q.ask, q] as const))('%s is answered by tool calls with valid arguments', (_, question) => {
-    const way = approachFor(question, offered);
-    expect(way).toBeDefined();
-    if (way === undefined) return;
-    if (way.after === undefined) return accepts(way);
-    accepts(way.after);
-    accepts({ tool: way.tool, args: { ...way.args, [way.after.as]: 'UPID:pve1:00000FAD:00061F94:6B0CCA90:vzdump::root@pam:' } });
+    const approach = approachFor(question, offered);
+    expect(approach).toBeDefined();
+    if (approach === undefined) return;
+    if (approach.after === undefined) return accepts(approach);
+    accepts(approach.after);
+    accepts({
+      tool: approach.tool,
+      args: { ...approach.args, [approach.after.as]: 'UPID:pve1:00000FAD:00061F94:6B0CCA90:vzdump::root@pam:' },
+    });
   });
 
   it('fall back to another tool if one is missing, or are left without a tool call', () => {

@@ -28,9 +28,9 @@ describe('judge', () => {
       'SELF_SIGNED_CERT_IN_CHAIN',
       { state: 'untrusted', by: 'system', why: 'SELF_SIGNED_CERT_IN_CHAIN' },
     ],
-    ['given CA', { ...PLAIN, caPem: 'x' }, undefined, { state: 'verified', by: 'ca' }],
-    ['pin alone, whatever the chain', { ...PLAIN, fingerprints: ['AA:BB'] }, 'SELF_SIGNED_CERT_IN_CHAIN', { state: 'pinned' }],
-    ['wrong pin, though the chain holds', { ...PLAIN, fingerprints: ['CC:DD'] }, undefined, { state: 'untrusted', why: 'pin' }],
+    ['custom CA', { ...PLAIN, caPem: 'x' }, undefined, { state: 'verified', by: 'ca' }],
+    ['pin only, chain ignored', { ...PLAIN, fingerprints: ['AA:BB'] }, 'SELF_SIGNED_CERT_IN_CHAIN', { state: 'pinned' }],
+    ['wrong pin, valid chain', { ...PLAIN, fingerprints: ['CC:DD'] }, undefined, { state: 'untrusted', why: 'pin' }],
     ['pin and CA', { ...PLAIN, fingerprints: ['AA:BB'], caPem: 'x' }, undefined, { state: 'pinned', by: 'ca' }],
     [
       'pin and CA, chain broken',
@@ -72,14 +72,14 @@ describe('inspectTls', () => {
     'sends no data over %s, whether or not the certificate is trusted',
     async (version) => {
       const { ca, cert, key } = await createServerIdentity('pve1');
-      let said = '';
+      let received = '';
       let connections = 0;
       const server = createTlsServer({ key, cert, minVersion: version, maxVersion: version }, (socket) => {
         // The client must send nothing, even if the server sends data first.
         socket
           .on('error', () => undefined)
           .on('data', (chunk: Buffer) => {
-            said += chunk.toString('latin1');
+            received += chunk.toString('latin1');
           });
         socket.write('HTTP/1.1 401 Unauthorized\r\nwww-authenticate: Basic\r\ncontent-length: 0\r\n\r\n');
       });
@@ -97,17 +97,17 @@ describe('inspectTls', () => {
         await inspectTls(url, tls);
       await new Promise((resolve) => server.close(resolve));
       expect(connections).toBe(5);
-      expect(said).toBe('');
+      expect(received).toBe('');
     },
   );
 
   it('sends only the TLS hello to a server that never responds', async () => {
-    let said = Buffer.alloc(0);
+    let received = Buffer.alloc(0);
     const server = createServer((socket) => {
       socket
         .on('error', () => undefined)
         .on('data', (chunk) => {
-          said = Buffer.concat([said, chunk]);
+          received = Buffer.concat([received, chunk]);
           socket.end();
         });
     });
@@ -115,9 +115,9 @@ describe('inspectTls', () => {
     expect((await inspectTls(url, PLAIN)).state).toBe('failed');
     await new Promise((resolve) => server.close(resolve));
     // Exactly one handshake record was sent: type 22, and as many bytes as its length field says.
-    expect(said[0]).toBe(22);
-    expect(said.length).toBe(5 + said.readUInt16BE(3));
-    expect(said.toString('latin1')).not.toMatch(/PVEAPIToken|authorization|GET |user|token/i);
+    expect(received[0]).toBe(22);
+    expect(received.length).toBe(5 + received.readUInt16BE(3));
+    expect(received.toString('latin1')).not.toMatch(/PVEAPIToken|authorization|GET |user|token/i);
   });
 
   it('removes control characters from the names in a certificate', async () => {
@@ -163,14 +163,14 @@ describe('inspectTls', () => {
   });
 
   it('handles a server without TLS, a closed port and an http URL', async () => {
-    const talker = createServer((socket) =>
+    const plainServer = createServer((socket) =>
       socket
         .on('error', () => undefined)
         .resume()
         .end('HTTP/1.0 400 no\r\n\r\n'),
     );
-    expect((await inspectTls(`https://127.0.0.1:${await listening(talker)}`, PLAIN)).state).toBe('failed');
-    await new Promise((resolve) => talker.close(resolve));
+    expect((await inspectTls(`https://127.0.0.1:${await listening(plainServer)}`, PLAIN)).state).toBe('failed');
+    await new Promise((resolve) => plainServer.close(resolve));
     expect((await inspectTls('https://127.0.0.1:9', PLAIN)).state).toBe('failed');
     expect((await inspectTls('http://127.0.0.1:9', PLAIN)).state).toBe('none');
   });

@@ -228,13 +228,13 @@ describe('conflicting settings', () => {
   test.each<[string, Environment, string, RegExp]>([
     ['a secret and a secret file', { PROXMOX_TOKEN_SECRET_FILE: '/secret' }, 'PROXMOX_TOKEN_SECRET', /both set/],
     [
-      'no verification, but a CA',
+      'a CA with verification off',
       { PROXMOX_VERIFY_TLS: 'false', PROXMOX_CA_FILE: '/ca.pem' },
       'PROXMOX_VERIFY_TLS',
       /PROXMOX_CA_FILE requires verification/,
     ],
     [
-      'no verification, but a pin',
+      'a pin with verification off',
       { PROXMOX_VERIFY_TLS: '0', PROXMOX_TLS_FINGERPRINT: PIN },
       'PROXMOX_VERIFY_TLS',
       /PROXMOX_TLS_FINGERPRINT requires/,

@@ -7,35 +7,35 @@ const BYTES = Array.from({ length: 32 }, (_, index) => (index * 7 + 3).toString(
 const PIN = BYTES.join(':').toUpperCase();
 
 describe('CA file', () => {
-  let made: Awaited<ReturnType<typeof makeCertificates>>;
+  let certificates: Awaited<ReturnType<typeof makeCertificates>>;
   beforeAll(async () => {
-    made = await makeCertificates();
+    certificates = await makeCertificates();
   });
 
   test('a CA, a CA bundled with other certificates, and a self-signed certificate are accepted', () => {
-    expect(parseCaPem(made.ca).value).toContain('BEGIN CERTIFICATE');
-    expect(parseCaPem(made.selfSigned).fault).toBeUndefined();
-    const both = parseCaPem(`words before\n${made.leaf}\nwords between\r\n${made.ca}`).value ?? '';
+    expect(parseCaPem(certificates.ca).value).toContain('BEGIN CERTIFICATE');
+    expect(parseCaPem(certificates.selfSigned).fault).toBeUndefined();
+    const both = parseCaPem(`words before\n${certificates.leaf}\nwords between\r\n${certificates.ca}`).value ?? '';
     expect(both.match(/BEGIN/g)).toHaveLength(2);
     expect(both).not.toContain('words');
     expect(() => createSecureContext({ ca: both })).not.toThrow();
   });
 
   test('Windows line endings are accepted', () => {
-    expect(parseCaPem(made.ca.replace(/\r?\n/g, '\r\n')).fault).toBeUndefined();
+    expect(parseCaPem(certificates.ca.replace(/\r?\n/g, '\r\n')).fault).toBeUndefined();
   });
 
   test.each<[string, () => string, string]>([
-    ['empty', () => '', 'no PEM certificate'],
+    ['an empty file', () => '', 'no PEM certificate'],
     ['HTML', () => '<html>', 'no PEM certificate'],
-    ['a key', () => made.key, 'private key'],
-    ['a certificate and its key', () => made.ca + made.key, 'private key'],
-    ['a server certificate', () => made.leaf, 'only a server certificate'],
-    ['a broken certificate', () => made.ca.replace(/\n.{20}/, '\nAAAAAAAAAAAAAAAAAAAA'), "can't be read (number 1)"],
-    ['a truncated certificate', () => made.ca.slice(0, 200), 'no PEM certificate'],
+    ['a key', () => certificates.key, 'private key'],
+    ['a certificate and its key', () => certificates.ca + certificates.key, 'private key'],
+    ['a server certificate', () => certificates.leaf, 'only a server certificate'],
+    ['a broken certificate', () => certificates.ca.replace(/\n.{20}/, '\nAAAAAAAAAAAAAAAAAAAA'), "can't be read (number 1)"],
+    ['a truncated certificate', () => certificates.ca.slice(0, 200), 'no PEM certificate'],
     [
       'a broken second certificate',
-      () => `${made.ca}\n-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----`,
+      () => `${certificates.ca}\n-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----`,
       "can't be read (number 2)",
     ],
   ])('%s is rejected', (_, text, word) => {

@@ -30,7 +30,7 @@ const READABLE: [string, string, unknown][] = [
     ],
   ],
   [
-    'ACL rows of tokens',
+    'ACL entries for tokens',
     '/access/acl',
     [{ path: '/', type: 'token', ugid: 'mcp@pve!secret', roleid: 'PVEAuditor', propagate: 1 }],
   ],
@@ -41,7 +41,7 @@ const READABLE: [string, string, unknown][] = [
   ],
   ['one role', '/access/roles/{roleid}', { 'Permissions.Modify': 1, 'User.Modify': 1 }],
   [
-    'permissions of paths named like secrets',
+    'permissions on paths named like secrets',
     '/access/permissions',
     { '/storage/password': { 'Datastore.Audit': 1 }, '/pool/secret': { 'Pool.Audit': 0 } },
   ],
@@ -54,12 +54,12 @@ const READABLE: [string, string, unknown][] = [
   ['keyctl', '/nodes/{node}/lxc/{vmid}/config', { features: 'fuse=1,keyctl=1,nesting=1' }],
   ['retention', '/storage', [{ storage: 'local', 'prune-backups': 'keep-daily=7,keep-last=3', 'keep-last': 3 }]],
   [
-    'retention of a job',
+    'backup job retention',
     '/cluster/backup',
     [{ id: 'backup-1', 'prune-backups': { 'keep-last': '3', 'keep-all': 0 }, 'notes-template': '{{guestname}} {{node}}' }],
   ],
   [
-    'public keys of certificates',
+    'certificate public key details',
     '/nodes/{node}/certificates/info',
     [{ filename: 'a.pem', 'public-key-type': 'rsaEncryption', 'public-key-bits': 4096, fingerprint: '34:D6:4B' }],
   ],
@@ -99,7 +99,7 @@ const READABLE: [string, string, unknown][] = [
     },
   ],
   [
-    'fingerprints of nodes',
+    'node fingerprints',
     '/nodes',
     [{ node: 'pve1', ssl_fingerprint: '1D:21:E9:C9', digest: 'fd490e593e973f16eb43e026428e144ce3165631' }],
   ],
@@ -136,7 +136,7 @@ const READABLE: [string, string, unknown][] = [
     },
   ],
   [
-    'ids of a VM',
+    'VM identifiers',
     '/nodes/{node}/qemu/{vmid}/config',
     {
       vmgenid: '7d9a1f9e-1111-4222-8333-444455556666',
@@ -151,7 +151,7 @@ const READABLE: [string, string, unknown][] = [
     [{ id: 'secret-gpu', map: ['node=pve1,path=0000:01:00.0,id=10de:1b06'], description: 'gpu' }],
   ],
   [
-    'UPIDs of tokens',
+    'UPIDs of tasks started by tokens',
     '/nodes/{node}/tasks',
     [
       {
@@ -163,7 +163,7 @@ const READABLE: [string, string, unknown][] = [
     ],
   ],
   [
-    'UPIDs in texts',
+    'UPIDs in log messages',
     '/cluster/log',
     [
       {
@@ -274,11 +274,15 @@ const READABLE: [string, string, unknown][] = [
     { 'consent-text': Buffer.from('Authorized use only. Your password is your own.').toString('base64') },
   ],
   [
-    'a bare web hook',
+    'a webhook without secret values',
     '/cluster/notifications/endpoints/webhook',
     [{ name: 'x', url: 'https://hooks.example.test', header: ['name=X-Auth'], secret: ['name=tok'] }],
   ],
-  ['empty and switched secrets', '/x', { password: '', token: null, secret: 0, apikey: false, 'client-key': '1', psk: 'no' }],
+  [
+    'secret fields with empty or on/off values',
+    '/x',
+    { password: '', token: null, secret: 0, apikey: false, 'client-key': '1', psk: 'no' },
+  ],
   [
     'network options',
     '/nodes/{node}/network',

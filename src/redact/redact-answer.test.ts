@@ -99,14 +99,14 @@ const CASES: Case[] = [
     where: ['ipams.token'],
   },
   {
-    name: 'DNS API keys, a bare `key`, beside a `pending` that makes it look like a row',
+    name: 'DNS API key in a bare `key` field, where `pending` makes it look like a settings row',
     template: '/cluster/sdn/dns',
     ...hides((secret) => [{ dns: 'pdns', key: secret, ttl: 300, type: 'powerdns', pending: { key: secret, ttl: 60 } }]),
     redacted: 2,
     where: ['dns.key', 'dns.pending.key'],
   },
   {
-    name: 'OpenTelemetry headers, base64 of JSON',
+    name: 'OpenTelemetry headers as base64-encoded JSON',
     template: '/cluster/metrics/server/{id}',
     data: {
       type: 'opentelemetry',
@@ -118,7 +118,7 @@ const CASES: Case[] = [
     where: ['server.otel-headers'],
   },
   {
-    name: 'a hand-edited InfluxDB token, headers that are no JSON',
+    name: 'a hand-edited InfluxDB token, and headers that are not JSON',
     template: '/cluster/metrics/server/{id}',
     data: { type: 'influxdb', token: C, 'otel-headers': base64(`nonsense ${C}`) },
     shown: { type: 'influxdb', token: HIDDEN, 'otel-headers': HIDDEN },
@@ -150,7 +150,7 @@ const CASES: Case[] = [
     where: ['dump'],
   },
   {
-    name: 'the digest that lets a guessed password be checked',
+    name: 'a digest that could confirm a guessed password',
     template: '/nodes/{node}/qemu/{vmid}/cloudinit/dump',
     data: 'instance-id: 3b0b383f1719c363620b99ac387199786f517b23\n',
     shown: `instance-id: ${HIDDEN}\n`,
@@ -158,7 +158,7 @@ const CASES: Case[] = [
     where: ['dump'],
   },
   {
-    name: 'the node report, whole',
+    name: 'the entire node report',
     template: '/nodes/{node}/report',
     data: `==== general ====\ncipassword: ${C}`,
     shown: HIDDEN,
@@ -265,7 +265,7 @@ const CASES: Case[] = [
     where: ['config.smbios1'],
   },
   {
-    name: 'sshkeys become summaries, which hides nothing',
+    name: 'sshkeys are summarised, which does not count as a redaction',
     template: QEMU,
     data: { sshkeys: encodeURIComponent(`ssh-ed25519 ${PUBLIC_KEY} ops@example.com\n`) },
     shown: { sshkeys: [KEY_SUMMARY] },
@@ -281,7 +281,7 @@ const CASES: Case[] = [
     where: ['config.sshkeys'],
   },
   {
-    name: 'pending: the secret name is a value; both sides, and the mask with its trailing blank',
+    name: 'pending rows named by `key`: current and pending values, including a mask with a trailing space',
     template: '/nodes/{node}/qemu/{vmid}/pending',
     data: [
       { key: 'cipassword', value: '**********', pending: '********** ' },
@@ -303,7 +303,7 @@ const CASES: Case[] = [
     where: ['pending.cipassword', 'pending.args', 'pending.description'],
   },
   {
-    name: 'cloudinit rows, in the old form too',
+    name: 'cloudinit rows, including the old format',
     template: '/nodes/{node}/qemu/{vmid}/cloudinit',
     data: [
       { key: 'cipassword', old: C, new: `${C}2` },
@@ -342,7 +342,7 @@ const CASES: Case[] = [
     where: ['exec-status.out-data', 'exec-status.err-data'],
   },
   {
-    name: 'a raw configuration out of a backup',
+    name: 'a raw configuration extracted from a backup',
     template: '/nodes/{node}/vzdump/extractconfig',
     data: `#password%3A ${C}\narch: amd64\ncipassword: ${C}\nargs: -vnc :1,password=${C}\nsshkeys: ${encodeURIComponent(`ssh-ed25519 ${PUBLIC_KEY} ops@example.com`)}\nenv: A=${C}\nlxc.environment: B=${C}\nsmbios1: serial=${base64(`http://u:${C}@h/`)},base64=1\nmemory: 512\n`,
     shown: `#password: ${HIDDEN}\narch: amd64\ncipassword: ${HIDDEN}\nargs: -vnc ${HIDDEN}\nsshkeys: ssh-ed25519 ${KEY_SUMMARY.fingerprint} ops@example.com\nenv: ${HIDDEN}\nlxc.environment: ${HIDDEN}\nsmbios1: serial=${base64(`http://${HIDDEN}@h/`)},base64=1\nmemory: 512\n`,
@@ -445,7 +445,7 @@ const CASES: Case[] = [
     ],
   },
   {
-    name: 'notes of a backup',
+    name: 'backup notes',
     template: '/nodes/{node}/storage/{storage}/content/{volume}',
     ...hides((secret) => ({ notes: `web-01\nsecret: ${secret}`, path: '/var/lib/vz/dump/x.vma.zst', encrypted: 'AA:BB' })),
     redacted: 1,
@@ -485,7 +485,7 @@ const CASES: Case[] = [
     where: ['plugins.data'],
   },
   {
-    name: 'web hooks',
+    name: 'webhooks',
     template: WEBHOOK,
     data: [
       {
@@ -513,7 +513,7 @@ const CASES: Case[] = [
     where: ['webhook.url', 'webhook.header', 'webhook.body', 'webhook.secret'],
   },
   {
-    name: 'one web hook, with an odd password in its URL',
+    name: 'one webhook, with a slash in its URL password',
     template: `${WEBHOOK}/{name}`,
     data: { name: 'x', url: `https://bob:a/b${C}@hooks.example/x` },
     shown: { name: 'x', url: `https://${HIDDEN}` },
@@ -615,7 +615,7 @@ const CASES: Case[] = [
     where: ['value.mgr.mgr/restful/key', 'value.mgr.rgw_ldap_secret'],
   },
   {
-    name: 'certificates: the PEM is left out, which hides nothing',
+    name: 'certificates: the PEM is omitted, which does not count as a redaction',
     template: '/nodes/{node}/certificates/info',
     data: [
       {
@@ -631,7 +631,7 @@ const CASES: Case[] = [
     where: [],
   },
   {
-    name: 'journal lines, with a private key over several of them',
+    name: 'a private key spanning several journal lines',
     template: '/nodes/{node}/journal',
     data: [
       'start',
@@ -682,7 +682,7 @@ const CASES: Case[] = [
     where: ['tasks.status'],
   },
   {
-    name: 'task status, cluster-wide and single',
+    name: 'status of a single task',
     template: '/nodes/{node}/tasks/{upid}/status',
     ...hides((secret) => ({ status: 'stopped', exitstatus: `password=${secret}` })),
     redacted: 1,
@@ -719,7 +719,7 @@ const CASES: Case[] = [
     ],
   },
   {
-    name: 'an unknown endpoint with unknown keys: hidden with what is around it',
+    name: 'an unknown endpoint with unknown keys: redacted along with the surrounding data',
     template: '/cluster/brand-new/{thing}',
     data: {
       nul: `PASSWORD=${C}\0A=1`,
@@ -748,7 +748,7 @@ const CASES: Case[] = [
     ],
   },
   {
-    name: 'error texts beside the data',
+    name: 'error messages alongside the data',
     template: QEMU,
     data: null,
     extra: {
@@ -797,7 +797,7 @@ describe('redactAnswer', () => {
 });
 
 describe('a label is recognised even if invisible characters split it', () => {
-  const TEARS: [string, (label: string) => string][] = [
+  const SPLITTERS: [string, (label: string) => string][] = [
     ['zero-width space', (label) => label.replace('ss', 's\u200bs')],
     ['soft hyphen', (label) => label.replace('ss', 's\u00ads')],
     ['emoji selector', (label) => label.replace('ss', 's\ufe0fs')],
@@ -805,7 +805,7 @@ describe('a label is recognised even if invisible characters split it', () => {
     ['byte order mark', (label) => `${label}\ufeff`],
     ['colour', (label) => `\x1b[1;33m${label}\x1b[0m`],
     ['control character', (label) => label.replace('ss', 's\x01s')],
-    ['encoded twice', (label) => Buffer.from(`für ${label.replace('ss', 's\u200bs')}`).toString('latin1')],
+    ['double-encoded zero-width space', (label) => Buffer.from(`für ${label.replace('ss', 's\u200bs')}`).toString('latin1')],
   ];
   const PLACES: [string, string, (text: string) => unknown][] = [
     ['notes', QEMU, (description) => ({ description })],
@@ -815,12 +815,14 @@ describe('a label is recognised even if invisible characters split it', () => {
     ['realms', '/access/domains', (comment) => [{ realm: 'ad', comment }]],
     ['a backed-up configuration', '/nodes/{node}/vzdump/extractconfig', (text) => `#${text}`],
     ['the network configuration', '/nodes/{node}/network', (text) => [{ options: [text] }]],
-    ['a field nobody knows', '/x', (foo) => ({ foo })],
+    ['an unknown field', '/x', (foo) => ({ foo })],
   ];
-  const every = TEARS.flatMap(([tear, by]) => PLACES.map(([place, template, put]) => ({ tear, by, place, template, put })));
+  const every = SPLITTERS.flatMap(([splitter, split]) =>
+    PLACES.map(([place, template, put]) => ({ splitter, split, place, template, put })),
+  );
 
-  it.each(every)('$tear in $place', ({ by, template, put }) => {
-    const result = redact(template, put(`${by('password')}: ${C}`));
+  it.each(every)('$splitter in $place', ({ split, template, put }) => {
+    const result = redact(template, put(`${split('password')}: ${C}`));
     expect(JSON.stringify(result)).not.toContain(C);
     expect(result.redacted).toBe(1);
   });
@@ -880,9 +882,9 @@ describe('redactAnswer never throws', () => {
     ['an empty list', []],
     ['a list of nulls', [null, undefined, [], {}, [[]]]],
     ['rows of the wrong types', [{ key: 1, value: {} }, { key: null }, { key: [], value: [] }, { name: {}, value: null }]],
-    ['odd pairs', { lxc: [[], ['lxc.environment'], [1, 2], 'x', null, ['lxc.environment', null], ['a', 'b', 'c']] }],
+    ['malformed pairs', { lxc: [[], ['lxc.environment'], [1, 2], 'x', null, ['lxc.environment', null], ['a', 'b', 'c']] }],
     [
-      'rules on the wrong types',
+      'known fields with values of the wrong type',
       { args: 5, env: [{}], sshkeys: { a: 1 }, smbios1: null, 'otel-headers': 7, options: {}, entrypoint: [] },
     ],
     ['bad encodings', { sshkeys: '%zz%ff%', smbios1: 'base64=1,serial=%%%,=,x', 'otel-headers': '!!!', 'consent-text': '====' }],

@@ -14,7 +14,7 @@ const schema = z.strictObject({
 
 test.each<[string, Record<string, unknown>, Record<string, unknown>]>([
   ['numbers and ids as text', { vmid: 'qemu/100', limit: '5' }, { vmid: 100, limit: 5 }],
-  ['a list of one value', { vmid: ['101'], node: ['pve1'] }, { vmid: 101, node: 'pve1' }],
+  ['a single-item list', { vmid: ['101'], node: ['pve1'] }, { vmid: 101, node: 'pve1' }],
   ['a list as text, or a single value', { several: '[101, lxc/102]', fields: 'vmid' }, { several: [101, 102], fields: ['vmid'] }],
   ['null means not given', { vmid: 100, node: null }, { vmid: 100 }],
   ['a synonym of a parameter', { guest: 100, host: 'pve1', type: 'vm' }, { vmid: 100, node: 'pve1', guest_type: 'qemu' }],
@@ -22,10 +22,14 @@ test.each<[string, Record<string, unknown>, Record<string, unknown>]>([
   ['status for state, and a synonym of its value', { status: 'error', from: '2d' }, { state: 'failed', since: '2d' }],
   ['another spelling of a value', { state: 'No_Job' }, { state: 'no-job' }],
   ['a name in place of the id', { guest: 'web-01' }, { name: 'web-01' }],
-  ['a synonym never replaces a given parameter', { vmid: 100, id: 200 }, { vmid: 100, id: 200 }],
-  ['unknown names and values stay, to be refused', { colour: 'red', state: 'blue' }, { colour: 'red', state: 'blue' }],
-])('%s', (_, given, meant) => {
-  expect(coerceArguments(schema, given)).toEqual(meant);
+  ['a synonym never overrides an explicit parameter', { vmid: 100, id: 200 }, { vmid: 100, id: 200 }],
+  [
+    'unknown names and values are left for validation to reject',
+    { colour: 'red', state: 'blue' },
+    { colour: 'red', state: 'blue' },
+  ],
+])('%s', (_, given, expected) => {
+  expect(coerceArguments(schema, given)).toEqual(expected);
 });
 
 test('no parameter or value has a duplicate synonym or is its own synonym', () => {

@@ -21,7 +21,7 @@ test.each<[string, SortKey | undefined, number | string, number[] | undefined]>(
 
 describe('reading guest by guest', () => {
   /** Stubs a call that runs out of time at `vmid`. That guest and all later ones are left unread. */
-  const endingAt = (vmid: number): { call: Call; read: (guest: { vmid: number }) => Promise<number> } => {
+  const timingOutAt = (vmid: number): { call: Call; read: (guest: { vmid: number }) => Promise<number> } => {
     let left = 5_000;
     return {
       call: { ...stubCall(() => []), remaining: () => left },
@@ -53,7 +53,7 @@ describe('reading guest by guest', () => {
     ['at the first guest of a later chunk', 104, 103, []],
     ['at the very first guest, which is then skipped', 100, 100, [{ kind: 'timeout', where: { vmid: 100 } }]],
   ])('continues on the next page if time runs out %s', async (_, at, stoppedAfter, problems) => {
-    const { call, read } = endingAt(at);
+    const { call, read } = timingOutAt(at);
     const scan = await readByGuest(call, guests(20), read, { chunk: 4 });
     expect(scan.stoppedAfter).toBe(stoppedAfter);
     expect(scan.results.map((r) => r.data)).toEqual(vmids(guests(at - 100)));

@@ -42,7 +42,7 @@ afterAll(async () => {
 beforeEach(() => demo.faults.clear());
 
 /** Replaces durations, cursors and random tags with placeholders, because they can differ between calls. */
-function steady(text: string): string {
+function normalize(text: string): string {
   return normalizeCursors(text)
     .replace(/\b\d+(?:\.\d+)? (?:s|min|h|d)\b/g, 'AGE')
     .replace(/upstream-text-[0-9a-f]+/g, 'upstream-text-TAG')
@@ -69,9 +69,9 @@ describe('call', () => {
     const [block] = overMcp.content;
     expect(stderr).toBe('');
     expect(code).toBe(0);
-    expect(steady(stdout)).toBe(steady(block?.type === 'text' ? block.text : ''));
+    expect(normalize(stdout)).toBe(normalize(block?.type === 'text' ? block.text : ''));
     const asJson = await call(name, '--json', JSON.stringify(args));
-    expect(steady(asJson.stdout)).toBe(steady(stdout));
+    expect(normalize(asJson.stdout)).toBe(normalize(stdout));
   });
 
   it('accepts JSON on standard input, and prints structured output with --output json', async () => {
@@ -112,11 +112,11 @@ describe('call', () => {
   it.each([
     ['a tool that does not exist', ['list_gests'], 'did you mean list_guests?'],
     ['a parameter that does not exist', ['list_guests', '--nod', 'x'], 'did you mean --node?'],
-    ['a value of the wrong kind', ['list_guests', '--limit', 'abc'], 'limit: "abc" is not a number'],
+    ['a value of the wrong type', ['list_guests', '--limit', 'abc'], 'limit: "abc" is not a number'],
     ['invalid JSON', ['get_guest', '--json', '{vmid}'], '--json needs a JSON object'],
-    ['parameters beside JSON', ['get_guest', '--json', '{}', '--vmid', '1'], "--json can't be combined"],
+    ['parameters combined with --json', ['get_guest', '--json', '{}', '--vmid', '1'], "--json can't be combined"],
     ['an unknown output format', ['list_nodes', '--output', 'xml'], '--output: use text or json'],
-    ['a tool of a toolset that is off', ['get_ceph_status'], '--toolsets default,ceph'],
+    ['a tool from a disabled toolset', ['get_ceph_status'], '--toolsets default,ceph'],
     ['no tool', [], 'specify a tool'],
   ])('%s: exit 2, with the reason on standard error', async (_, words, message) => {
     const { code, stdout, stderr } = await call(...words);

@@ -268,7 +268,7 @@ describe("check, when the cluster can't be queried", () => {
 
   it.each([
     ['an unknown flag', ['--nope']],
-    ['an unknown token of the embedded cluster', ['--demo', 'nobody']],
+    ['an unknown demo token', ['--demo', 'nobody']],
     ['a cluster that is not configured', ['--cluster', 'other']],
   ])('%s: exit 2', async (_, args) => {
     const { code, stdout } = await check(envOf('auditor'), ...args);

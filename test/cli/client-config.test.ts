@@ -97,10 +97,10 @@ describe('client-config', () => {
 
   it.each([
     ['an unknown client', ['nope'], 'claude-desktop, claude-code'],
-    ['a way to pass the secret that the client does not support', ['zed', '--secret', 'env'], 'Zed does not support env'],
+    ['a --secret method that the client does not support', ['zed', '--secret', 'env'], 'Zed does not support env'],
     ['settings for the embedded cluster', ['cursor', '--demo', '--settings', 'x'], '--demo uses the demo cluster'],
-    ['two places for the settings', ['cursor', '--secret', 'env', '--settings', 'x'], '--settings conflicts with'],
-    ['values beside the env file', ['cursor', '--url', 'https://x'], 'belong in the settings file'],
+    ['conflicting settings sources', ['cursor', '--secret', 'env', '--settings', 'x'], '--settings conflicts with'],
+    ['a value that belongs in the settings file', ['cursor', '--url', 'https://x'], 'belong in the settings file'],
     ['an invalid name', ['cursor', '--name', 'a b'], '--name: use letters'],
   ])('%s: exit 2', async (_, args, message) => {
     const { code, stdout, stderr } = await run(...args);

@@ -51,7 +51,7 @@ function expectProtocolOnly(stdout: string): void {
   for (const line of stdout.split('\n').slice(0, -1)) expect(JSON.parse(line)).toMatchObject({ jsonrpc: '2.0' });
 }
 
-async function greeted(env: Record<string, string>, args: readonly string[] = []): Promise<RawServer> {
+async function initializedServer(env: Record<string, string>, args: readonly string[] = []): Promise<RawServer> {
   const server = raw(env, args);
   server.send(initialize);
   await server.next(withId(1));
@@ -60,7 +60,7 @@ async function greeted(env: Record<string, string>, args: readonly string[] = []
 }
 
 it('the prebuilt tool list matches the one generated from source', async () => {
-  const server = await greeted(serverEnv(demo, 'auditor', { PROXMOX_TOOLSETS: 'guests,logs' }));
+  const server = await initializedServer(serverEnv(demo, 'auditor', { PROXMOX_TOOLSETS: 'guests,logs' }));
   server.send({ jsonrpc: '2.0', id: 2, method: 'tools/list' });
   const tools = toolsOf(['guests', 'logs']).map((tool) => describeTool(tool, false));
   expect(await server.next(withId(2))).toMatchObject({ result: { tools } });
@@ -68,7 +68,7 @@ it('the prebuilt tool list matches the one generated from source', async () => {
 
 describe('T19 standard output', () => {
   it('carries only protocol messages, even after errors, cluster failures and garbage input', async () => {
-    const server = await greeted(serverEnv(demo, 'auditor', { PROXMOX_TIMEOUT: '1' }));
+    const server = await initializedServer(serverEnv(demo, 'auditor', { PROXMOX_TIMEOUT: '1' }));
     server.send(call(2, 'list_nodes'));
     await server.next(withId(2));
     server.send(call(3, 'nope'));
@@ -90,7 +90,7 @@ describe('T19 standard output', () => {
   });
 
   it('messages stay within the 64 KiB limit of line-based clients', async () => {
-    const server = await greeted(serverEnv(demo, 'full', { PROXMOX_MAX_ANSWER_CHARS: '40000' }));
+    const server = await initializedServer(serverEnv(demo, 'full', { PROXMOX_MAX_ANSWER_CHARS: '40000' }));
     server.send(call(2, 'list_recent_tasks', { limit: 1000 }));
     await server.next(withId(2));
     await server.end();
@@ -100,7 +100,7 @@ describe('T19 standard output', () => {
 
 describe('shutdown', () => {
   it('exits with 0 when standard input closes, even with open connections', async () => {
-    const server = await greeted(serverEnv(demo));
+    const server = await initializedServer(serverEnv(demo));
     server.send(call(2, 'list_guests'));
     await server.next(withId(2));
     const { code, tookMs } = await server.end();
@@ -111,7 +111,7 @@ describe('shutdown', () => {
 
   it('exits when standard input closes, even if the cluster is unresponsive', async () => {
     const off = demo.faults.add({ kind: 'hang', match: '/cluster/resources' });
-    const server = await greeted(serverEnv(demo));
+    const server = await initializedServer(serverEnv(demo));
     server.send(call(2, 'list_guests'));
     await new Promise((resolve) => setTimeout(resolve, 400));
     const { code, tookMs } = await server.end();
@@ -147,7 +147,7 @@ function isAlive(pid: number): boolean {
 describe('startup', () => {
   it('nothing is sent to the cluster before the first tool call', async () => {
     const from = demo.requests.length;
-    const server = await greeted(serverEnv(demo));
+    const server = await initializedServer(serverEnv(demo));
     server.send({ jsonrpc: '2.0', id: 2, method: 'tools/list' });
     await server.next(withId(2));
     await server.end();
@@ -155,7 +155,7 @@ describe('startup', () => {
   });
 
   it('--demo serves the embedded cluster, and exits when its client does', async () => {
-    const server = await greeted(bare, ['--demo']);
+    const server = await initializedServer(bare, ['--demo']);
     server.send(call(2, 'list_guests'));
     expect(JSON.stringify(await server.next(withId(2)))).toMatch(/guests/);
     const { code, tookMs } = await server.end();
@@ -170,7 +170,7 @@ describe('startup', () => {
     ['a misspelt toolset', { ...bare, PROXMOX_TOOLSETS: 'gests' }, ['--demo'], /guests/],
     ['an unknown flag', bare, ['--frobnicate'], /frobnicate/],
     [
-      'a secret file that is not there',
+      'a missing secret file',
       {
         ...bare,
         PROXMOX_URL: 'https://127.0.0.1:8006',
@@ -180,11 +180,11 @@ describe('startup', () => {
       [],
       /PROXMOX_TOKEN_SECRET_FILE/,
     ],
-  ] as const)('%s: reports the problem on standard error and exits with 2', async (_what, env, args, says) => {
+  ] as const)('%s: reports the problem on standard error and exits with 2', async (_what, env, args, message) => {
     const server = raw({ ...env }, args);
     const { code } = await server.end();
     expect(code).toBe(2);
     expect(server.stdout()).toBe('');
-    expect(server.stderr()).toMatch(says);
+    expect(server.stderr()).toMatch(message);
   });
 });

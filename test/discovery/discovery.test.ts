@@ -11,10 +11,10 @@ import queries from './queries.json' with { type: 'json' };
 
 type Ranking = (query: string) => ReadonlyMap<Tool, number>;
 
-test.each<[string, Ranking, { first: number; amongThree: number }]>([
-  ['Codex', rankedByRarity, { first: 125, amongThree: 148 }],
-  ['Claude Code', rankedByPlace, { first: 126, amongThree: 148 }],
-])('%s finds the right tool', (_, scoresOf, reached) => {
+test.each<[string, Ranking, { first: number; topThree: number }]>([
+  ['Codex', rankedByRarity, { first: 125, topThree: 148 }],
+  ['Claude Code', rankedByPlace, { first: 126, topThree: 148 }],
+])('%s finds the right tool', (_, scoresOf, minimum) => {
   const names = new Set(catalog.map(({ name }) => name));
   const found = Object.entries(queries).map(([query, right]) => {
     expect([...names], query).toEqual(expect.arrayContaining(right));
@@ -23,9 +23,9 @@ test.each<[string, Ranking, { first: number; amongThree: number }]>([
     return { query, place: place < 0 ? ranked.length : place };
   });
   const missed = found.filter(({ place }) => place >= 3).map(({ query }) => query);
-  expect(found.filter(({ place }) => place === 0).length).toBeGreaterThanOrEqual(reached.first);
+  expect(found.filter(({ place }) => place === 0).length).toBeGreaterThanOrEqual(minimum.first);
   expect(found.length - missed.length, `not among the first three:\n${missed.join('\n')}`).toBeGreaterThanOrEqual(
-    reached.amongThree,
+    minimum.topThree,
   );
 });
 
@@ -54,7 +54,7 @@ function rankedByRarity(query: string): ReadonlyMap<Tool, number> {
   const wanted = stemsOf(query);
   return new Map(
     documents.map(({ tool, words }) => {
-      const length = 0.25 + (0.75 * words.length) / usualLength;
+      const length = 0.25 + (0.75 * words.length) / averageLength;
       const score = wanted.reduce((sum, stem) => {
         const holders = documents.filter((document) => document.words.includes(stem)).length;
         const rarity = Math.log(1 + (documents.length - holders + 0.5) / (holders + 0.5));
@@ -69,7 +69,7 @@ const documents = catalog.map((tool) => {
   const known = [tool.name, tool.title, tool.description, ...Object.keys(tool.schema.shape), instructionsFor(1)];
   return { tool, words: stemsOf(known.join(' ')) };
 });
-const usualLength = documents.reduce((sum, { words }) => sum + words.length, 0) / documents.length;
+const averageLength = documents.reduce((sum, { words }) => sum + words.length, 0) / documents.length;
 
 /**
  * Mimics Claude Code's ranking: a word scores highest in the tool's name, lower in its search hint, and lowest in its description.

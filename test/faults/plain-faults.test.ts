@@ -12,7 +12,7 @@ beforeAll(async () => {
 });
 afterAll(() => h.close());
 
-async function under(match: string, change: (answer: ChangeableAnswer) => Partial<ChangeableAnswer>, tool: string) {
+async function callWithFault(match: string, change: (answer: ChangeableAnswer) => Partial<ChangeableAnswer>, tool: string) {
   const off = demo.faults.add({ kind: 'changed', match, change });
   h.session.forget();
   const outcome = await h.call(tool);
@@ -27,30 +27,30 @@ it.each<[string, Partial<ChangeableAnswer>, RegExp]>([
   ['a redirect', { status: 302, reason: 'Found', body: '', location: 'https://login.example/' }, /redirects are never followed/],
   ['a 403 in the middle of a call', { status: 403, reason: 'Permission check failed', body: '' }, /Not allowed|needs /],
   [
-    'an error of several lines',
+    'a multi-line error',
     { status: 500, reason: 'first line', body: JSON.stringify({ data: null, message: MULTI }) },
     /first line second line/,
   ],
   ['HTML with 200', { body: '<!DOCTYPE html><html>Sign in</html>' }, /an HTML page/],
-  ['JSON that is cut off', { body: '{"data":[{"id":"node/pve1",' }, /broken JSON/],
+  ['truncated JSON', { body: '{"data":[{"id":"node/pve1",' }, /broken JSON/],
   ['JSON without data', { body: '{"success":1}' }, /JSON without data/],
   ['an empty body', { body: '' }, /broken JSON/],
   ['null in place of a list', { body: '{"data":null}' }, /no list|not a list/],
-])('%s is reported', async (_what, answer, named) => {
-  const all = await under('/cluster/resources', () => answer, 'list_guests');
+])('%s is reported', async (_what, answer, message) => {
+  const all = await callWithFault('/cluster/resources', () => answer, 'list_guests');
   expect(all.isError).toBe(true);
-  expect(all.text).toMatch(named);
+  expect(all.text).toMatch(message);
   expect(all.text).not.toMatch(/usr\/share|There is no|is visible to this token/);
 
-  const one = await under('/nodes/pve2/certificates/info', () => answer, 'list_certificates');
+  const one = await callWithFault('/nodes/pve2/certificates/info', () => answer, 'list_certificates');
   expect(one.isError).toBe(false);
   expect(one.text).toMatch(/pve2/);
-  expect(one.text).toMatch(named);
+  expect(one.text).toMatch(message);
   expect(one.text).toMatch(/^pve1\t/m);
 });
 
 it('a 401 from only one node is reported as such', async () => {
-  const { text } = await under(
+  const { text } = await callWithFault(
     '/nodes/pve2/',
     () => ({ status: 401, reason: 'Authentication failed!', body: '' }),
     'list_certificates',
@@ -67,8 +67,8 @@ it.each(['list_guests', 'list_backup_jobs', 'list_pools', 'get_ha_status', 'get_
         ? { body: JSON.stringify({ ...answer, data: [...answer.data, ...answer.data] }) }
         : {};
     };
-    const usual = await under('/', () => ({}), tool);
-    const doubled = await under('/', twice, tool);
+    const usual = await callWithFault('/', () => ({}), tool);
+    const doubled = await callWithFault('/', twice, tool);
     expect(doubled.text.split('\n')[0]).toBe(usual.text.split('\n')[0]);
   },
 );

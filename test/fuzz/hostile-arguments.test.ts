@@ -109,12 +109,12 @@ function hostileCalls(tool: Tool, values: readonly unknown[]): Args[] {
 
 /** Checks the answer to these arguments and returns any violations. */
 function wrongWith(tool: Tool, args: unknown, { text, isError, errorKind }: ToolOutcome): string[] {
-  const said = `${tool.name} ${JSON.stringify(args)?.slice(0, 150)}`;
+  const label = `${tool.name} ${JSON.stringify(args)?.slice(0, 150)}`;
   return [
-    ...(errorKind === 'internal' ? [`${said} crashed: ${text}`] : []),
-    ...(isError && text.length > 1_000 ? [`${said}: error of ${text.length} characters`] : []),
-    ...(text.length > 10_000 ? [`${said}: answer of ${text.length} characters`] : []),
-    ...(CONTROL.test(text) ? [`${said}: control characters in the answer`] : []),
+    ...(errorKind === 'internal' ? [`${label} crashed: ${text}`] : []),
+    ...(isError && text.length > 1_000 ? [`${label}: error of ${text.length} characters`] : []),
+    ...(text.length > 10_000 ? [`${label}: answer of ${text.length} characters`] : []),
+    ...(CONTROL.test(text) ? [`${label}: control characters in the answer`] : []),
   ];
 }
 

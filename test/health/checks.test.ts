@@ -10,10 +10,10 @@ import { dataCases } from './cases-data.ts';
 import { guestCases } from './cases-guests.ts';
 
 const CASES = { ...clusterCases, ...dataCases, ...guestCases };
-const by = checkContext(NOW * 1000, {});
+const context = checkContext(NOW * 1000, {});
 
 function judge(check: Check, given: GivenFacts) {
-  return check.judge(factsOf(given), by);
+  return check.judge(factsOf(given), context);
 }
 
 test('every check has a case, and every case has a check', () => {

@@ -101,7 +101,7 @@ describe('a request body', () => {
     ['objects', nested(100_000, '{"a":', '}')],
     ['an argument', call(`{"query":${nested(200_000, '[', ']')}}`)],
     ['metadata', `{"jsonrpc":"2.0","id":1,"method":"ping","params":{"_meta":${nested(100_000, '{"a":', '}')}}}`],
-    ['never closed', '['.repeat(500_000)],
+    ['unclosed brackets', '['.repeat(500_000)],
   ])('is rejected if nested too deeply: %s', async (_what, body) => {
     const response = await sendBody(body);
     expect(response.status).toBe(400);

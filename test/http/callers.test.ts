@@ -86,9 +86,9 @@ describe('the callers file', () => {
     ['an ambiguous time', [{ name: 'a', sha256: alice.sha256, expires: '31' }], /expires is not a time/],
     ['a date in another format', [{ name: 'a', sha256: alice.sha256, expires: '31.01.2027' }], /expires is not a time/],
     ['no callers', [], /callers/],
-  ])('refuses to start with %s', (_what, callers, words) => {
+  ])('refuses to start with %s', (_what, callers, message) => {
     const open = () => openAuthFile({ path: authFile(callers), clusters: ['lab'], tokens: true, printLine: () => {} });
-    expect(open).toThrow(words);
+    expect(open).toThrow(message);
     try {
       open();
     } catch (thrown) {
@@ -100,14 +100,14 @@ describe('the callers file', () => {
     ['2027-01-31', '2027-01-31T00:00:00Z'],
     ['2027-01-31T12:30', '2027-01-31T12:30:00Z'],
     ['2027-01-31T12:30:00+02:00', '2027-01-31T10:30:00Z'],
-  ])('parses %s as %s in any time zone', (expires, meant) => {
+  ])('parses %s as %s in any time zone', (expires, expected) => {
     const file = openAuthFile({
       path: authFile([{ name: 'alice', sha256: alice.sha256, expires }]),
       clusters: ['lab'],
       tokens: true,
       printLine: () => {},
     });
-    expect(file.byName('alice')?.expiresAt).toBe(Date.parse(meant));
+    expect(file.byName('alice')?.expiresAt).toBe(Date.parse(expected));
     file.close();
   });
 

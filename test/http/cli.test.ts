@@ -13,18 +13,18 @@ const PROGRAM = fileURLToPath(new URL('../../dist/mcp-proxmox.mjs', import.meta.
 
 describe('serve --http as a process', () => {
   it.each<[string, string[], RegExp]>([
-    ['no way to tell callers apart', ['serve', '--http', '--demo'], /--http needs an authentication method/],
+    ['no authentication method', ['serve', '--http', '--demo'], /--http needs an authentication method/],
     [
-      '--no-auth beyond loopback',
+      '--no-auth on a non-loopback address',
       ['--http', '0.0.0.0:0', '--demo', '--no-auth', '--allowed-host', 'x'],
       /--no-auth works only on a loopback address/,
     ],
-    ['a flag of HTTP without it', ['serve', '--demo', '--no-auth'], /--no-auth works only with --http/],
-    ['no file of callers', ['serve', '--http', ':0', '--demo', '--auth-file', '/nowhere.json'], /does not exist/],
-  ])('does not start with %s', async (_what, args, words) => {
+    ['an HTTP-only flag but no --http', ['serve', '--demo', '--no-auth'], /--no-auth works only with --http/],
+    ['a missing callers file', ['serve', '--http', ':0', '--demo', '--auth-file', '/nowhere.json'], /does not exist/],
+  ])('does not start with %s', async (_what, args, message) => {
     const { code, stdout, stderr } = await runCli(args);
     expect(code).toBe(2);
-    expect(stderr).toMatch(words);
+    expect(stderr).toMatch(message);
     expect(stdout).toBe('');
   });
 
@@ -109,14 +109,14 @@ describe('serve --http as a process', () => {
         if (stdout.includes('"id":2')) resolve();
       });
     });
-    const say = (message: object) => child.stdin.write(`${JSON.stringify({ jsonrpc: '2.0', ...message })}\n`);
-    say({
+    const send = (message: object) => child.stdin.write(`${JSON.stringify({ jsonrpc: '2.0', ...message })}\n`);
+    send({
       id: 1,
       method: 'initialize',
       params: { protocolVersion: '2025-06-18', capabilities: {}, clientInfo: { name: 't', version: '1' } },
     });
-    say({ method: 'notifications/initialized' });
-    say({ id: 2, method: 'tools/call', params: { name: 'list_nodes', arguments: {} } });
+    send({ method: 'notifications/initialized' });
+    send({ id: 2, method: 'tools/call', params: { name: 'list_nodes', arguments: {} } });
     await answered;
     const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
     child.stdin.end();

@@ -53,16 +53,20 @@ describe('serve --http flags', () => {
   });
 
   it.each<[string, Partial<HttpFlags>, RegExp]>([
-    ['half of TLS', { tlsCert: 'c' }, /--tls-cert can't be used on its own/],
-    ['a header that means something else', { trustProxyHeader: 'Authorization' }, /--trust-proxy-header/],
-    ['a peer that is no address', { trustProxyHeader: 'X-User', trustedProxy: ['proxy.example'] }, /--trusted-proxy/],
+    ['a TLS certificate without a key', { tlsCert: 'c' }, /--tls-cert can't be used on its own/],
+    ['a reserved header as the proxy header', { trustProxyHeader: 'Authorization' }, /--trust-proxy-header/],
+    [
+      'a trusted proxy that is not an IP address',
+      { trustProxyHeader: 'X-User', trustedProxy: ['proxy.example'] },
+      /--trusted-proxy/,
+    ],
     ['an origin with a path', { noAuth: true, allowedOrigin: ['https://a.example/app'] }, /--allowed-origin/],
     ['a host with a scheme', { noAuth: true, allowedHost: ['https://a.example'] }, /--allowed-host/],
-    ['no rate at all', { noAuth: true, rateLimit: '0' }, /--rate-limit/],
-    ['no number', { noAuth: true, maxConcurrent: 'many' }, /--max-concurrent/],
-    ['a port that there is not', { noAuth: true, http: '127.0.0.1:70000' }, /--http/],
-  ])('reject %s', (_what, flags, words) => {
-    expect(refusal({ http: '', ...flags })).toMatch(words);
+    ['a rate limit of zero', { noAuth: true, rateLimit: '0' }, /--rate-limit/],
+    ['a non-numeric concurrency limit', { noAuth: true, maxConcurrent: 'many' }, /--max-concurrent/],
+    ['an out-of-range port', { noAuth: true, http: '127.0.0.1:70000' }, /--http/],
+  ])('reject %s', (_what, flags, message) => {
+    expect(refusal({ http: '', ...flags })).toMatch(message);
   });
 
   it('warn about unencrypted tokens', () => {

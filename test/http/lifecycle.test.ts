@@ -219,13 +219,13 @@ describe('metrics', () => {
 describe('TLS', () => {
   it('serves HTTPS with a certificate, and rejects invalid files', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'mcp-tls-'));
-    const made = await generate([{ name: 'commonName', value: 'localhost' }], { keySize: 2048 });
+    const pems = await generate([{ name: 'commonName', value: 'localhost' }], { keySize: 2048 });
     const [tlsCert, tlsKey] = [join(folder, 'cert.pem'), join(folder, 'key.pem')];
-    writeFileSync(tlsCert, made.cert);
-    writeFileSync(tlsKey, made.private);
+    writeFileSync(tlsCert, pems.cert);
+    writeFileSync(tlsKey, pems.private);
     const server = await openHttp(settings(), { noAuth: true, tlsCert, tlsKey });
     expect(server.url).toMatch(/^https:/);
-    expect((await post(server.url, ping, {}, { ca: made.cert, servername: 'localhost' } as object)).status).toBe(200);
+    expect((await post(server.url, ping, {}, { ca: pems.cert, servername: 'localhost' } as object)).status).toBe(200);
     await server.close();
     await expect(openHttp(settings(), { noAuth: true, tlsCert, tlsKey: tlsCert })).rejects.toThrow(/--tls-cert can't be used/);
   });

@@ -43,7 +43,7 @@ describe('the HTTP endpoint', () => {
     ['a token that differs in its last character', { authorization: `${alice.headers['authorization']?.slice(0, -1)}u` }],
     ['the hash in place of the token', { authorization: `Bearer ${alice.sha256}` }],
     ['another scheme', { authorization: `Basic ${alice.token}` }],
-    ['a token that is too short to be one', { authorization: 'Bearer secret' }],
+    ['a token that is too short', { authorization: 'Bearer secret' }],
     ['an expired token', late.headers],
   ])('rejects %s with 401', async (_what, headers) => {
     const response = await post(server.url, ping, headers);

@@ -34,7 +34,7 @@ import { wrongTimes } from './times.ts';
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 /** Number of calls to run concurrently. This saves time, because identical in-flight requests are sent only once. */
-const AT_ONCE = 24;
+const CONCURRENCY = 24;
 /** Large enough to avoid truncation, so that the whole answer can be checked. */
 const MAX_CHARS = 40_000;
 
@@ -60,7 +60,7 @@ const ROUNDS: readonly Round[] = [
   { release: '7.4', role: 'auditor', form: 'structured', calls: someCalls },
   { release: '7.4', role: 'noacl', form: 'structured', calls: few },
 ];
-const LESS: readonly DemoRole[] = ['noacl', 'scoped', 'blind-one', 'auditor', 'backup-one', 'logs'];
+const LIMITED_ROLES: readonly DemoRole[] = ['noacl', 'scoped', 'blind-one', 'auditor', 'backup-one', 'logs'];
 /** Exempt from the check for hidden rows: this tool describes the token itself, so its rows naturally differ between tokens. */
 const ABOUT_ITSELF = 'check_token_access';
 
@@ -72,7 +72,7 @@ const harnesses = new Map<string, Harness>();
 beforeAll(async () => {
   for (const release of RELEASES) clusters.set(release, await createLocalCluster({ release, authDelayMs: 20 }));
   addDetours(clusterOf('9.0').world);
-  for (const { release, role } of [...ROUNDS, ...LESS.map((role) => ({ release: '9.2.11', role }) as const)])
+  for (const { release, role } of [...ROUNDS, ...LIMITED_ROLES.map((role) => ({ release: '9.2.11', role }) as const)])
     harnesses.set(`${release} ${role}`, await openHarness({ demo: clusterOf(release), role, settings: { health: HEALTH } }));
 });
 afterAll(async () => {
@@ -125,11 +125,16 @@ async function faultsOf(
   const examples = examplesOf(tool, examplesFor(demo.world));
   const secrets = [...demo.canaries, ...encodingsOf(demo.token(role).secret)];
   const from = demo.requests.length;
-  const limit = pLimit(AT_ONCE);
+  const limit = pLimit(CONCURRENCY);
   const check = async (args: Args): Promise<string[]> => {
     const spy = spyOn(reader);
-    const told = (done: number, total: number | undefined, what: string) => progress.push(`${done} ${total} ${what}`);
-    const outcome = await runTool(tool, pageOf(tool, args), spy, { form, maxChars: MAX_CHARS, progress: told, whole: true });
+    const onProgress = (done: number, total: number | undefined, what: string) => progress.push(`${done} ${total} ${what}`);
+    const outcome = await runTool(tool, pageOf(tool, args), spy, {
+      form,
+      maxChars: MAX_CHARS,
+      progress: onProgress,
+      whole: true,
+    });
     for (const column of filledIn(tool, outcome)) filled.add(column);
     for (const { path } of spy.reads) recorded.get(tool.name)?.add(path);
     const seen: Seen = { release, tool, args, outcome };
@@ -160,16 +165,16 @@ describe.each(ROUNDS)('T1 T13 T18 T20 T22 on $release as $role', (round) => {
   });
 });
 
-const toldToAll = new Map<string, Promise<ToolOutcome>>();
+const fullAnswers = new Map<string, Promise<ToolOutcome>>();
 /** Returns the answer for a fully privileged token. Results are memoised. */
 function askAsFull(tool: string, args: Args): Promise<ToolOutcome> {
   const key = `${tool} ${JSON.stringify(args)}`;
-  const told = toldToAll.get(key) ?? harnessOf('full').call(tool, args, { form: 'structured', maxChars: MAX_CHARS });
-  toldToAll.set(key, told);
-  return told;
+  const answer = fullAnswers.get(key) ?? harnessOf('full').call(tool, args, { form: 'structured', maxChars: MAX_CHARS });
+  fullAnswers.set(key, answer);
+  return answer;
 }
 
-describe.each(LESS)("T5 T13 T29 as %s: answers say what the token can't see", (role) => {
+describe.each(LIMITED_ROLES)("T5 T13 T29 as %s: answers say what the token can't see", (role) => {
   it.each(coveredTools)('%s', async (name, tool) => {
     const compare = async ({ args, outcome }: Seen): Promise<string[]> => {
       if (name === ABOUT_ITSELF) return [];
@@ -186,13 +191,13 @@ it("T5 backups that a token can't see are never reported as absent", async () =>
     .flatMap(({ storage }) => world.nodes.map(({ node }) => ({ storage, node })))
     .filter(({ storage, node }) => world.backups(storage, node).length > 0);
   expect(asked.length).toBeGreaterThan(3);
-  for (const role of LESS) {
+  for (const role of LIMITED_ROLES) {
     const harness = harnessOf(role);
     for (const where of asked) {
       const args = { ...where, content: 'backup', limit: 1000 };
       const outcome = await harness.call('list_storage_content', args, { form: 'structured', maxChars: MAX_CHARS });
-      const told = outcome.isError || rowsIn(outcome) > 0 || Structured.parse(outcome.structured).coverage !== 'complete';
-      expect(told, `${role} ${where.storage}: ${outcome.text.slice(0, 300)}`).toBe(true);
+      const reported = outcome.isError || rowsIn(outcome) > 0 || Structured.parse(outcome.structured).coverage !== 'complete';
+      expect(reported, `${role} ${where.storage}: ${outcome.text.slice(0, 300)}`).toBe(true);
     }
   }
 });
@@ -204,9 +209,9 @@ describe('T13 secrets in the calls above', () => {
   });
 
   it('no progress message contains a secret', () => {
-    const said = progress.join('\n');
+    const messages = progress.join('\n');
     expect(progress).not.toEqual([]);
-    expect(clusterOf('9.2.11').canaries.filter((canary) => said.includes(canary))).toEqual([]);
+    expect(clusterOf('9.2.11').canaries.filter((canary) => messages.includes(canary))).toEqual([]);
   });
 });
 

@@ -10,18 +10,18 @@ const json = (answer: { text: string }): unknown => JSON.parse(answer.text);
 
 describe('authentication', () => {
   test.each([
-    ['nothing', {}, 'No ticket'],
+    ['a request without credentials', {}, 'No ticket'],
     ['another scheme', { authorization: 'Bearer x' }, 'No ticket'],
     ['a lower-case scheme', { authorization: authorization('mcp@pve!readonly').toLowerCase() }, 'No ticket'],
     ['a wrong secret', { authorization: 'PVEAPIToken=mcp@pve!readonly=nope' }, 'Authentication failed!'],
-    ['a colon', { authorization: 'PVEAPIToken=mcp@pve!readonly:secret-of-readonly' }, 'Authentication failed!'],
+    ['a colon before the secret', { authorization: 'PVEAPIToken=mcp@pve!readonly:secret-of-readonly' }, 'Authentication failed!'],
     ['an unknown token', { authorization: authorization('mcp@pve!nope') }, 'Authentication failed!'],
     ['an unknown user', { authorization: authorization('ghost@pve!readonly') }, 'Authentication failed!'],
     ['an expired token', { authorization: authorization('mcp@pve!stale') }, 'Authentication failed!'],
     ['a disabled user', { authorization: authorization('bob@pve!script') }, 'Authentication failed!'],
     ['an expired user', { authorization: authorization('carol@pve!late') }, 'Authentication failed!'],
     [
-      'a cookie beside the token',
+      'a cookie sent with the token',
       { authorization: authorization('mcp@pve!readonly'), cookie: 'PVEAuthCookie=PVE%3Ax' },
       'Authentication failed!',
     ],

@@ -18,13 +18,13 @@ function merge(
   id: string,
   text: string | undefined,
   options: Partial<EntryOptions> = {},
-): { text: string; change: string; piece: ClientSnippet } {
+): { text: string; change: string; snippet: ClientSnippet } {
   const client = CLIENTS.find((c) => c.id === id);
   if (client === undefined) throw new Error(`no client ${id}`);
-  const piece = clientSnippet(client, { ...OPTIONS, ...options });
-  const merged = mergeClientFile(client, piece, text);
+  const snippet = clientSnippet(client, { ...OPTIONS, ...options });
+  const merged = mergeClientFile(client, snippet, text);
   if (!merged.ok) throw new Error(merged.why);
-  return { ...merged, piece };
+  return { ...merged, snippet };
 }
 
 describe('JSON files', () => {
@@ -83,11 +83,11 @@ describe('JSON files', () => {
     ['an object without servers', '{"a": 1}'],
     ['an empty list of servers', '{"mcpServers": {}}'],
     ['a byte order mark', '\uFEFF{"a": 1}'],
-    ['the same key twice, of which the last one counts', '{"mcpServers": {"a": 1}, "mcpServers": {"b": 2}}'],
+    ['a duplicate key, where the last one wins', '{"mcpServers": {"a": 1}, "mcpServers": {"b": 2}}'],
   ])('adds the server, given %s', (_, before) => {
-    const { text: after, piece } = merge('cursor', before);
+    const { text: after, snippet } = merge('cursor', before);
     const value = parseJsonc(after);
-    expect(value).toMatchObject({ mcpServers: { proxmox: piece.entry } });
+    expect(value).toMatchObject({ mcpServers: { proxmox: snippet.entry } });
     expect(after.endsWith('}') || after.endsWith('}\n')).toBe(true);
   });
 
@@ -113,7 +113,7 @@ describe('JSON files', () => {
     ['a truncated file', '{\n"a": 1', 'line 2 is not JSON: the file ends too early'],
     ['a list', '[]', 'the file is not an object'],
     ['servers that are not an object', '{"mcpServers": []}', 'mcpServers is not an object'],
-    ['text after the end', '{} {}', 'line 1 is not JSON'],
+    ['trailing text', '{} {}', 'line 1 is not JSON'],
     ['a malformed number', '{"a": 1.2.3}', 'line 1 is not JSON'],
   ])('rejects %s', (_, before, why) => {
     expect(() => merge('cursor', before)).toThrow(why);
@@ -168,7 +168,7 @@ describe('TOML files', () => {
   it.each([
     ['an inline table', 'mcp_servers = { proxmox = { command = "x" } }'],
     ['dotted keys', 'mcp_servers.proxmox.command = "x"'],
-    ['a key of the parent', '[mcp_servers]\nproxmox = { command = "x" }'],
+    ['a key in the parent table', '[mcp_servers]\nproxmox = { command = "x" }'],
   ])('rejects %s', (_, before) => {
     expect(() => merge('codex', before)).toThrow(/defines mcp_servers.* without a table of its own/);
   });

@@ -66,14 +66,14 @@ const codes = (f: AccessFacts, known = KNOWN): string[] =>
 
 describe('findings', () => {
   test.each<[string, Partial<AccessFacts>, string[]]>([
-    ['nothing to find', { users: [user('a@pve')], acl: [entry('/vms/100', 'a@pve', 'Operator')] }, []],
+    ['nothing to report', { users: [user('a@pve')], acl: [entry('/vms/100', 'a@pve', 'Operator')] }, []],
     [
       'an administrator without a second factor',
       { users: [user('a@pve')], acl: [entry('/', 'a@pve', 'Administrator')] },
       ['warning admin-without-second-factor a@pve'],
     ],
     [
-      'an administrator by group, without a second factor',
+      'an administrator via a group, without a second factor',
       {
         users: [user('a@pve', { groups: ['g'] })],
         groups: [{ group: 'g', members: ['a@pve'] }],
@@ -99,8 +99,12 @@ describe('findings', () => {
       },
       ['warning admin-without-second-factor a@pve'],
     ],
-    ['a realm that demands a second factor', { users: [user('a@ad')], acl: [entry('/', 'a@ad', 'Administrator')] }, []],
-    ['an identity provider that may demand one', { users: [user('a@sso')], acl: [entry('/', 'a@sso', 'Administrator')] }, []],
+    ['a realm that requires a second factor', { users: [user('a@ad')], acl: [entry('/', 'a@ad', 'Administrator')] }, []],
+    [
+      'an identity provider that may require a second factor',
+      { users: [user('a@sso')], acl: [entry('/', 'a@sso', 'Administrator')] },
+      [],
+    ],
     [
       'no finding for an operator without a second factor',
       { users: [user('a@pve')], acl: [entry('/vms', 'a@pve', 'Operator')] },
@@ -122,7 +126,7 @@ describe('findings', () => {
       [],
     ],
     [
-      'a token with all privileges of its user that never expires',
+      "a non-expiring token with all its user's privileges",
       {
         users: [user('a@pve', { tokens: [token('a@pve!t', false, 'never')] })],
         acl: [entry('/vms', 'a@pve', 'Operator')],
@@ -130,12 +134,12 @@ describe('findings', () => {
       ['warning token-not-separated a@pve!t', 'info token-never-expires a@pve!t'],
     ],
     [
-      'a separated token that expires',
+      'a privilege-separated token that expires',
       { users: [user('a@pve', { tokens: [token('a@pve!t', true, NOW + DAY)] })], acl: [entry('/vms', 'a@pve', 'Operator')] },
       [],
     ],
     [
-      'a separated token without permissions needs no expiry',
+      'a privilege-separated token without permissions needs no expiry',
       { users: [user('a@pve', { tokens: [token('a@pve!t', true, 'never')] })] },
       [],
     ],
@@ -153,7 +157,7 @@ describe('findings', () => {
       ['info token-expired a@pve!t'],
     ],
     [
-      'a token of root',
+      'a root token',
       {
         users: [user('root@pam', { tokens: [token('root@pam!t', true, NOW + DAY)] })],
         realms: [{ realm: 'pam', type: 'pam', tfa: 'oath' }],
@@ -175,30 +179,30 @@ describe('findings', () => {
       ['info expired-with-rights a@pve'],
     ],
     ['a disabled user without rights', { users: [user('a@pve', { enabled: false })] }, ['info unused-user a@pve']],
-    ['an entry for a user that is gone', { acl: [entry('/vms', 'x@pve', 'Operator')] }, ['warning dangling-entry x@pve']],
-    ['an entry for a group that is gone', { acl: [entry('/vms', 'x', 'Operator', 'group')] }, ['warning dangling-entry x']],
+    ['an entry for a deleted user', { acl: [entry('/vms', 'x@pve', 'Operator')] }, ['warning dangling-entry x@pve']],
+    ['an entry for a deleted group', { acl: [entry('/vms', 'x', 'Operator', 'group')] }, ['warning dangling-entry x']],
     [
-      'an entry for a token that is gone',
+      'an entry for a deleted token',
       { users: [user('a@pve')], acl: [entry('/vms', 'a@pve!x', 'Operator', 'token')] },
       ['warning dangling-entry a@pve!x'],
     ],
     ['hidden users do not count as deleted', { users: undefined, acl: [entry('/vms', 'x@pve', 'Operator')] }, []],
     [
-      'an entry with a role that is gone',
+      'an entry with a deleted role',
       { users: [user('a@pve')], acl: [entry('/vms', 'a@pve', 'Vanished')] },
       ['info dangling-entry a@pve'],
     ],
     [
-      'an entry for a guest that is gone',
+      'an entry for a deleted guest',
       { users: [user('a@pve')], acl: [entry('/vms/999', 'a@pve', 'Operator')] },
       ['info dangling-path a@pve'],
     ],
     [
-      'an entry for a storage that is gone',
+      'an entry for a deleted storage',
       { users: [user('a@pve')], acl: [entry('/storage/x', 'a@pve', 'Operator')] },
       ['info dangling-path a@pve'],
     ],
-    ['paths of other kinds are left alone', { users: [user('a@pve')], acl: [entry('/sdn/zones/z', 'a@pve', 'Operator')] }, []],
+    ['other kinds of path are ignored', { users: [user('a@pve')], acl: [entry('/sdn/zones/z', 'a@pve', 'Operator')] }, []],
     [
       'a custom role that is not assigned to anyone',
       { roles: [...facts({}).roles, { role: 'Mine', builtIn: false, privileges: new Set() }] },
@@ -206,7 +210,7 @@ describe('findings', () => {
     ],
     ['an expired user without rights', { users: [user('a@pve', { expires: NOW - DAY })] }, ['info unused-user a@pve']],
     [
-      'an administrator of guests is not one of the cluster',
+      'a guest administrator does not count as a cluster administrator',
       {
         users: [user('a@pve', { tokens: [token('a@pve!t', true, 'never')] })],
         acl: ['/vms', '/pool/prod', '/storage/nas'].flatMap((path) => [
@@ -217,7 +221,7 @@ describe('findings', () => {
       ['info token-never-expires a@pve!t'],
     ],
     [
-      'an administrator of one node counts as one of the cluster',
+      'an administrator of one node counts as a cluster administrator',
       { users: [user('a@pve')], acl: [entry('/nodes/pve1', 'a@pve', 'Administrator')] },
       ['warning admin-without-second-factor a@pve'],
     ],

@@ -75,22 +75,22 @@ test.each<[string, readonly GuestRun[], readonly Backup[], readonly RegExp[]]>([
   ['the last backup exists', [run(5 * H)], [backup(4 * H)], []],
   ['the last backup was deleted', [run(5 * H)], [backup(30 * H)], [/^the successful backup from 2033-.*Z has been deleted$/]],
   [
-    'the storage of the last backup is silent',
+    "the last backup's storage is unreachable",
     [run(5 * H, { storage: 'usb' })],
     [],
     [/^there may be a backup on a storage that couldn't/],
   ],
   [
-    'the storage of the last backup is unknown',
+    "the last backup's storage is unknown",
     [run(5 * H, { storage: undefined })],
     [],
     [/^there may be a backup on a storage that couldn't/],
   ],
   ['the last run failed', [run(H, { ok: false, why: 'full' }), run(30 * H)], [backup(30 * H)], [/^last run failed: full$/]],
 ])('reports the expected issues if %s', (_, runs, backups, issues) => {
-  const said = judge({ backups, runs: new Map([[100, runs]]) }).issues;
-  expect(said).toHaveLength(issues.length);
-  for (const [index, issue] of issues.entries()) expect(said[index]).toMatch(issue);
+  const reported = judge({ backups, runs: new Map([[100, runs]]) }).issues;
+  expect(reported).toHaveLength(issues.length);
+  for (const [index, issue] of issues.entries()) expect(reported[index]).toMatch(issue);
 });
 
 const weekly = { schedule: 'sun 01:00' };
@@ -98,24 +98,24 @@ const monthly = { id: 'monthly', schedule: '*-01 01:00' };
 
 describe('state', () => {
   test.each<[string, Given, number | undefined, string]>([
-    ['young enough for a daily job', { backups: [backup(35 * H)] }, undefined, 'covered'],
+    ['recent enough for a daily job', { backups: [backup(35 * H)] }, undefined, 'covered'],
     ['too old for a daily job', { backups: [backup(37 * H)] }, undefined, 'stale'],
-    ['young enough for a weekly job', { jobs: [job(weekly)], backups: [backup(7.5 * D)] }, undefined, 'covered'],
+    ['recent enough for a weekly job', { jobs: [job(weekly)], backups: [backup(7.5 * D)] }, undefined, 'covered'],
     ['too old for a weekly job', { jobs: [job(weekly)], backups: [backup(8.5 * D)] }, undefined, 'stale'],
-    ['the tightest job counts', { jobs: [job(weekly), job()], backups: [backup(3 * D)] }, undefined, 'stale'],
+    ['the most frequent job sets the age limit', { jobs: [job(weekly), job()], backups: [backup(3 * D)] }, undefined, 'stale'],
     [
-      'young enough for an unknown schedule',
+      'recent enough for an unknown schedule',
       { jobs: [job({ schedule: 'now and then' })], backups: [backup(7 * D)] },
       undefined,
       'covered',
     ],
-    ['young enough for the requested age', { backups: [backup(37 * H)] }, 2 * D, 'covered'],
-    ['too old for the requested age', { backups: [backup(3 * H)] }, 2 * H, 'stale'],
+    ['within the requested maximum age', { backups: [backup(37 * H)] }, 2 * D, 'covered'],
+    ['older than the requested maximum age', { backups: [backup(3 * H)] }, 2 * H, 'stale'],
     ['no backup', {}, undefined, 'no-usable-backup-found'],
     ['no job', { jobs: [], backups: [backup(H)] }, undefined, 'no-job'],
     ['a disabled job does not count', { jobs: [job({ enabled: false })], backups: [backup(H)] }, undefined, 'no-job'],
     ['hidden jobs', { jobs: undefined, backups: [backup(H)] }, undefined, 'hidden'],
-    ['hidden jobs, young enough for max_age', { jobs: undefined, backups: [backup(H)] }, 2 * H, 'covered'],
+    ['hidden jobs, recent enough for max_age', { jobs: undefined, backups: [backup(H)] }, 2 * H, 'covered'],
     ['hidden jobs, too old for max_age', { jobs: undefined, backups: [backup(95 * D)] }, 2 * H, 'stale'],
     ['hidden jobs and no visible backup', { jobs: undefined }, 2 * H, 'hidden'],
     ['a hidden target', { jobs: [job({ storage: 'far' })] }, undefined, 'hidden'],
@@ -130,13 +130,13 @@ describe('state', () => {
     ['a disabled target', { jobs: [job({ storage: 'off' })], backups: [backup(9 * D)] }, undefined, 'stale'],
     ['a target that may be hidden', { jobs: [job({ storage: 'gone' })], allStorages: false }, undefined, 'hidden'],
     [
-      'a backup server that was not asked about the guest',
+      'a backup server that was not queried for the guest',
       { jobs: [job({ storage: 'pbs' })], places: [place('pbs', 'guests')], server: NO_SERVER },
       undefined,
       'hidden',
     ],
     [
-      'a backup server that was asked about the guest',
+      'a backup server that was queried for the guest',
       { jobs: [job({ storage: 'pbs' })], places: [place('pbs', 'guests')] },
       undefined,
       'no-usable-backup-found',
@@ -193,8 +193,8 @@ describe('state', () => {
     const bare = job({ storage: undefined, defaults: new Map([['pve1', 'nas']]) });
     expect(judge({ jobs: [bare], backups: [backup(9 * D)] }).state).toBe('stale');
     expect(judge({ jobs: [bare] }).state).toBe('no-usable-backup-found');
-    const untold = judge({ jobs: [{ ...bare, defaults: new Map() }] });
-    expect(untold).toMatchObject({ state: 'hidden', issues: ['backups on the default storage of pve1 not visible'] });
+    const unknownDefault = judge({ jobs: [{ ...bare, defaults: new Map() }] });
+    expect(unknownDefault).toMatchObject({ state: 'hidden', issues: ['backups on the default storage of pve1 not visible'] });
   });
 
   test('a guest whose pool is hidden may be covered by a pool-based job', () => {

@@ -9,9 +9,9 @@ const DAY = 86_400;
 const inventory = parseInventory([{ type: 'node', node: 'n1', status: 'online' }]);
 const night = Math.floor(Date.now() / 1000) - 5 * 3_600;
 
-/** Reads the failed runs on a node. `ends` are the results of its nightly backup tasks, newest first. */
-const read = (ends: readonly string[], jobs: readonly BackupJob[], more: readonly object[] = [], user = 'root@pam') => {
-  const tasks = ends.map((status, ago) => {
+/** Reads the failed runs on a node. `statuses` are the results of its nightly backup tasks, newest first. */
+const read = (statuses: readonly string[], jobs: readonly BackupJob[], more: readonly object[] = [], user = 'root@pam') => {
+  const tasks = statuses.map((status, ago) => {
     const starttime = night - ago * DAY + (ago % 3);
     return {
       upid: `UPID:n1:00000001:00000001:${starttime.toString(16).toUpperCase()}:vzdump::${user}:`,
@@ -46,8 +46,8 @@ describe('failed runs of a job', () => {
     ['a token started them', ['job errors'], [all], 'root@pam!script'],
     ['two jobs are identical', ['job errors'], [all, job('other')], 'root@pam'],
     ['the job has changed since', ['job errors'], [job('nightly', { storage: 'new' })], 'root@pam'],
-  ])('are not reported if %s', async (_why, ends, jobs, user) => {
-    expect((await read(ends, jobs, [], user)).data).toEqual([]);
+  ])('are not reported if %s', async (_why, statuses, jobs, user) => {
+    expect((await read(statuses, jobs, [], user)).data).toEqual([]);
   });
 
   test('an hourly job counts as working again after a later run succeeds', async () => {

@@ -26,7 +26,7 @@ describe('explain_firewall_path', () => {
     ['a disabled rule in the group is skipped', { source: '203.0.113.9', vmid: 100, port: 8085 }, 'blocked', 'policy_in DROP'],
     ['an alias defined on the guest', { source: '198.51.100.7', vmid: 100, port: 22 }, 'allowed', 'from office'],
     ['any other source', { source: '198.51.100.8', vmid: 100, port: 22 }, 'blocked', 'policy_in DROP'],
-    ['a source inside the network of a rule', { source: '192.0.2.77', vmid: 101, port: 5432 }, 'allowed', 'from 192.0.2.0/24'],
+    ["a source within a rule's network", { source: '192.0.2.77', vmid: 101, port: 5432 }, 'allowed', 'from 192.0.2.0/24'],
     [
       'only part of the source matches',
       { source: '192.0.0.0/16', vmid: 101, port: 5432 },
@@ -57,7 +57,12 @@ describe('explain_firewall_path', () => {
       'rule 0 (DROP SMB on net2)',
     ],
     ['another interface', { source: '203.0.113.9', vmid: 112, port: 445, nic: 'net0' }, 'not filtered', 'net0 has firewall=0'],
-    ['interfaces that differ', { source: '203.0.113.9', vmid: 112, port: 445 }, 'depends on the interface', 'blocked through '],
+    [
+      'interfaces with different verdicts',
+      { source: '203.0.113.9', vmid: 112, port: 445 },
+      'depends on the interface',
+      'blocked through ',
+    ],
     ['every interface allows it', { source: '203.0.113.9', vmid: 112, port: 80 }, 'allowed', 'every interface lets it in'],
     ['from guest to guest', { source: '100', vmid: 101, port: 5432 }, 'allowed', 'guest 100 net0 outbound: rule 2 (ACCEPT)'],
     ['ping', { source: '203.0.113.9', vmid: 100, protocol: 'icmp' }, 'blocked', 'policy_in DROP'],
@@ -113,10 +118,10 @@ describe('explain_firewall_path', () => {
     ['a source without an interface', { source: '103', vmid: 100, port: 1 }, 'Guest 103 has no network interface', 'auditor'],
     ['the guest itself as source', { source: '100', vmid: 100, port: 1 }, 'the same guest', 'auditor'],
     ['a guest on the offline node', { source: '10.0.0.1', vmid: 130, port: 1 }, 'pve3 is offline', 'auditor'],
-  ])('%s is rejected', async (_what, args, said, role) => {
+  ])('%s is rejected', async (_what, args, message, role) => {
     const { text, isError } = await ask(args, role);
     expect(isError).toBe(true);
-    expect(text).toContain(said);
+    expect(text).toContain(message);
   });
 
   test('requests are bounded, none go to the offline node, and no secrets are shown', async () => {

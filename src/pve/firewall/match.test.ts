@@ -31,7 +31,7 @@ describe('matching a rule', () => {
     ['a server port as source port', { proto: 'tcp', sport: '53' }, {}, 'no-match'],
     ['some client ports', { proto: 'tcp', sport: '40000:50000' }, {}, 'unknown'],
     ['macro', { macro: 'SSH' }, {}, 'match'],
-    ['macro in another case', { macro: 'ssh' }, {}, 'match'],
+    ['macro name in lower case', { macro: 'ssh' }, {}, 'match'],
     ['another macro', { macro: 'HTTP' }, {}, 'no-match'],
     ['an unknown macro', { macro: 'Frobnicate' }, {}, 'unknown'],
     ['macro with several patterns', { macro: 'DNS' }, { proto: 'udp', port: 53 }, 'match'],

@@ -5,12 +5,12 @@ import { metricsAge, type UptimeSample } from './metrics-age.ts';
  * Runs `metricsAge` on successive samples from one node and returns the ages. Each sample pairs the time on our clock with the
  * uptime that the node reported.
  */
-function looks(...pairs: readonly (readonly [at: number, uptime: number])[]): (number | undefined)[] {
+function agesOf(...pairs: readonly (readonly [at: number, uptime: number])[]): (number | undefined)[] {
   let seen: UptimeSample | undefined;
   return pairs.map(([at, uptime]) => {
-    const look = metricsAge(seen, uptime, at);
-    seen = look.seen;
-    return look.age;
+    const result = metricsAge(seen, uptime, at);
+    seen = result.seen;
+    return result.age;
   });
 }
 
@@ -26,7 +26,7 @@ test.each<[string, readonly (readonly [number, number])[], (number | undefined)[
     [undefined, undefined, undefined, undefined],
   ],
   [
-    'a node that stopped reporting after the first look',
+    'a node that stopped reporting after the first sample',
     [
       [1000, 500],
       [1100, 500],
@@ -44,7 +44,7 @@ test.each<[string, readonly (readonly [number, number])[], (number | undefined)[
     [undefined, 120],
   ],
   [
-    'a node that reports again',
+    'a node that resumes reporting',
     [
       [1000, 500],
       [1100, 500],
@@ -71,7 +71,7 @@ test.each<[string, readonly (readonly [number, number])[], (number | undefined)[
     [undefined, 123, undefined],
   ],
   [
-    'a restart that was not seen',
+    'a restart that went unnoticed',
     [
       [1000, 500],
       [9000, 600],
@@ -90,5 +90,5 @@ test.each<[string, readonly (readonly [number, number])[], (number | undefined)[
     [undefined, 120, 120, undefined],
   ],
 ])('%s', (_what, pairs, ages) => {
-  expect(looks(...pairs)).toEqual(ages);
+  expect(agesOf(...pairs)).toEqual(ages);
 });

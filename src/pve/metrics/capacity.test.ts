@@ -42,7 +42,7 @@ describe('losing a node', () => {
       [guest(100, 'a', 64, 0, { status: 'stopped' })],
       'nothing-runs',
     ],
-    ['room only for what is used now', [node('a', 32, 8), node('b', 32, 4)], [guest(100, 'a', 32, 8)], 'fits-by-use'],
+    ['room only for the memory currently in use', [node('a', 32, 8), node('b', 32, 4)], [guest(100, 'a', 32, 8)], 'fits-by-use'],
     ['no room', [node('a', 32, 30), node('b', 32, 28)], [guest(100, 'a', 30, 29), guest(101, 'b', 26, 25)], 'does-not-fit'],
     [
       'allocated memory counts, not only used memory',

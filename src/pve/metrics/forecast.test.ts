@@ -40,7 +40,7 @@ describe('forecast', () => {
 
   test.each<[string, FillPoint[], string, string | undefined]>([
     ['constant', series(30, () => 400 * GB), 'flat', undefined],
-    ['a little noise around a level', series(30, (day) => 400 * GB + noise(day) * GB), 'flat', undefined],
+    ['constant with a little noise', series(30, (day) => 400 * GB + noise(day) * GB), 'flat', undefined],
     ['shrinking', series(30, (day) => 900 * GB - day * 10 * GB), 'shrinking', undefined],
     ['a sawtooth from pruning', series(30, (day) => 300 * GB + (day % 5) * 100 * GB), 'noisy', undefined],
     ['two days only', series(2, (day) => day * 100 * GB), 'short-history', undefined],
@@ -53,7 +53,12 @@ describe('forecast', () => {
       'growing',
       'low',
     ],
-    ['growth that takes decades', series(30, (day) => 10 * GB + day * 0.2 * GB), 'flat', undefined],
+    [
+      'growth that would take over a decade to fill the storage',
+      series(30, (day) => 10 * GB + day * 0.2 * GB),
+      'flat',
+      undefined,
+    ],
   ])('%s: %#', (_what, points, trend, confidence) => {
     const f = forecast(points, 1_000 * GB, 900 * GB);
     expect(f.trend).toBe(trend);
@@ -95,7 +100,7 @@ test('storages on the same file system share a fill date; others are forecast se
   const [local, fast, other] = [dir('local', 100), dir('fast', 100), dir('other', 200)];
   const history = (perDay: number) =>
     series(30, (day) => (30 + day * perDay) * GIB).map(({ time, used }) => ({ time, values: new Map([['used', used]]) }));
-  const told = forecastStorages(
+  const forecasts = forecastStorages(
     [
       { storage: local, points: history(0) },
       { storage: fast, points: history(1) },
@@ -103,5 +108,5 @@ test('storages on the same file system share a fill date; others are forecast se
     ],
     new Map([local, fast, other].map((one) => [one, 40 * GIB])),
   );
-  expect(told.map((one) => Math.round((one.forecast?.fullIn ?? 0) / DAY))).toEqual([40, 40, 0]);
+  expect(forecasts.map((one) => Math.round((one.forecast?.fullIn ?? 0) / DAY))).toEqual([40, 40, 0]);
 });

@@ -23,9 +23,9 @@ test.each([
   ['the right size', vm(4, 8), 0.5, 0.6, []],
   ['at its limit', vm(4, 8), 0.97, 0.6, ['needs more cores']],
   ['saving one of two cores is not suggested', vm(2, 2), 0.01, 0.6, []],
-  ['full memory of a VM may include cache', vm(4, 8), 0.5, 1, []],
-  ['full memory of a container is really full', ct(4, 8), 0.5, 0.98, ['needs more memory']],
-  ['small memory is left alone', vm(4, 1), 0.5, 0.1, []],
+  ['high memory usage in a VM may just be cache', vm(4, 8), 0.5, 1, []],
+  ['high memory usage in a container is a real shortage', ct(4, 8), 0.5, 0.98, ['needs more memory']],
+  ['a small memory allocation is left alone', vm(4, 1), 0.5, 0.1, []],
 ] as const)('%s', (_what, guest, cpu, mem, advice) => {
   expect(
     sizingOf(

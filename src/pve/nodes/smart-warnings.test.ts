@@ -5,9 +5,9 @@ import { smartWarnings } from './smart-warnings.ts';
 const attribute = (name: string, raw: string) => ({ name, raw, value: '100', threshold: '0' });
 
 test.each<[string, Record<string, unknown>, readonly string[]]>([
-  ['a sound disk', { attributes: [attribute('Reallocated_Sector_Ct', '0'), attribute('Power_On_Hours', '9000')] }, []],
+  ['a healthy disk', { attributes: [attribute('Reallocated_Sector_Ct', '0'), attribute('Power_On_Hours', '9000')] }, []],
   [
-    'a disk that passes its self-check, but has lost sectors',
+    'a disk that passes its health check but has bad sectors',
     {
       health: 'PASSED',
       attributes: [
@@ -27,9 +27,9 @@ test.each<[string, Record<string, unknown>, readonly string[]]>([
     },
     ['1204 media errors', 'critical warning 0x04', '8% spare left'],
   ],
-  ['a sound NVMe disk', { text: 'Critical Warning:  0x00\nAvailable Spare:  100%\nMedia and Data Integrity Errors:  0' }, []],
+  ['a healthy NVMe disk', { text: 'Critical Warning:  0x00\nAvailable Spare:  100%\nMedia and Data Integrity Errors:  0' }, []],
   ['a SAS disk', { text: 'Elements in grown defect list: 7\n' }, ['7 grown defects']],
   ['a disk without SMART data', {}, []],
-])('%s', (_, answer, signs) => {
-  expect(smartWarnings(parseSmart(answer))).toEqual(signs);
+])('%s', (_, answer, warnings) => {
+  expect(smartWarnings(parseSmart(answer))).toEqual(warnings);
 });

@@ -69,16 +69,16 @@ const vm = (config: Record<string, unknown>): GuestConfig =>
   parseGuestConfig({ scsi0: 'nas:100/a.raw,size=8G', net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr0', ...config }, 'qemu');
 const ct = (config: Record<string, unknown>): GuestConfig => parseGuestConfig({ rootfs: 'nas:a,size=8G', ...config }, 'lxc');
 const judged = (f: MigrationFacts): MigrationReadiness => judgeMigration(f);
-const said = (m: MigrationReadiness): readonly string[] => m.findings.map((f) => `${f.effect}: ${f.what}`);
+const findingsOf = (m: MigrationReadiness): readonly string[] => m.findings.map((f) => `${f.effect}: ${f.what}`);
 const verdicts = ({ live, off, recovery }: { live: Verdict; off: Verdict; recovery: Verdict }): string =>
   `${live} ${off} ${recovery}`;
 
 describe('the guest itself', () => {
   test.each<[string, MigrationFacts, string, readonly string[]]>([
-    ['nothing prevents it', facts(vm({})), 'yes yes yes', []],
+    ['nothing prevents migration', facts(vm({})), 'yes yes yes', []],
     ['an empty drive does not matter', facts(vm({ ide2: 'none,media=cdrom' })), 'yes yes yes', []],
     ['a shared ISO does not matter', facts(vm({ ide2: 'nas:iso/x.iso,media=cdrom' })), 'yes yes yes', []],
-    ['a container moves with a restart', facts(ct({})), 'no yes yes', ['blocks live migration: container']],
+    ['a container migrates in restart mode', facts(ct({})), 'no yes yes', ['blocks live migration: container']],
     ['a lock', facts(vm({}), {}, { lock: 'backup' }), 'no no yes', ['blocks migration: lock']],
     ['local disks are copied', facts(vm({ scsi1: 'lvm:b,size=20G' })), 'yes yes no', ['needs copying: local disks']],
     [
@@ -93,9 +93,9 @@ describe('the guest itself', () => {
       'yes yes yes',
       ['needs copying: local disks'],
     ],
-    ['a disk of the host', facts(vm({ scsi1: '/dev/disk/by-id/x' })), 'no no no', ['blocks migration: host paths']],
+    ['a passed-through host disk', facts(vm({ scsi1: '/dev/disk/by-id/x' })), 'no no no', ['blocks migration: host paths']],
     [
-      'a directory of the host',
+      'a bind-mounted host directory',
       facts(ct({ mp0: '/mnt/x,mp=/x' })),
       'no no no',
       ['blocks migration: host paths', 'blocks live migration: container'],
@@ -114,11 +114,11 @@ describe('the guest itself', () => {
     ],
     ['a linked clone on a shared storage', facts(vm({ scsi1: 'nas:base-9-disk-0/vm-100-disk-0' })), 'yes yes yes', []],
     ['a local ISO', facts(vm({ ide2: 'lvm:iso/x.iso,media=cdrom' })), 'no no no', ['blocks migration: local ISO']],
-    ["the node's own drive", facts(vm({ ide2: 'cdrom,media=cdrom' })), 'no no no', ['blocks migration: host drive']],
-    ['a device without mapping', facts(vm({ hostpci0: '0000:01:00.0' })), 'no no no', ['blocks migration: host devices']],
+    ["the node's physical CD drive", facts(vm({ ide2: 'cdrom,media=cdrom' })), 'no no no', ['blocks migration: host drive']],
+    ['a device without a mapping', facts(vm({ hostpci0: '0000:01:00.0' })), 'no no no', ['blocks migration: host devices']],
     ['a serial socket is not a device', facts(vm({ serial0: 'socket', usb0: 'spice' })), 'yes yes yes', []],
     [
-      'a device of a container',
+      'a device passed through to a container',
       facts(ct({ dev0: '/dev/ttyUSB0' })),
       'no yes no',
       ['blocks live migration: container', 'note: devices'],
@@ -137,7 +137,7 @@ describe('the guest itself', () => {
     ['the snapshots could not be read, with shared disks', facts(vm({}), { snapshots: undefined }), 'yes yes yes', []],
   ])('%s', (_name, given, expected, findings) => {
     const result = judged(given);
-    expect(said(result)).toEqual(findings);
+    expect(findingsOf(result)).toEqual(findings);
     expect(verdicts(result)).toBe(expected);
   });
 
@@ -185,7 +185,7 @@ describe('snapshots', () => {
       ['needs copying: local disks'],
     ],
     [
-      'not all of them read',
+      'that were not all read',
       facts(vm({ scsi1: 'lvm:b' }), { ...holds('nas:100/a.raw'), snapshotsLeft: 3 }),
       'unknown unknown no',
       ['unknown: snapshots', 'needs copying: local disks'],
@@ -197,20 +197,20 @@ describe('snapshots', () => {
       ['blocks live migration: container', 'needs copying: local disks'],
     ],
     [
-      'with memory on a local storage',
+      'with RAM state on local storage',
       facts(vm({}), { snapshots: memory, stateStorages: ['lvm'] }),
       'no yes yes',
       ['blocks live migration: RAM state'],
     ],
     [
-      'with memory on a shared storage',
+      'with RAM state on shared storage',
       facts(vm({}), { snapshots: memory, stateStorages: ['nas'] }),
       'yes yes yes',
       ['note: RAM state'],
     ],
   ])('%s', (_name, given, expected, findings) => {
     const result = judged(given);
-    expect(said(result)).toEqual(findings);
+    expect(findingsOf(result)).toEqual(findings);
     expect(verdicts(result)).toBe(expected);
   });
 });
@@ -258,7 +258,7 @@ describe('the target', () => {
       "unknown unknown unknown: can't see whether bridge vmbr0 exists there",
     ],
     [
-      'VNets could not be read',
+      'may have the VNet, but the VNets could not be read',
       on('a', { vnets: undefined }),
       "unknown unknown unknown: can't see whether bridge a exists there",
     ],
@@ -297,19 +297,19 @@ describe('the target', () => {
     ['has the mapping', mapped(['node=n1', 'node=n2']), 'no yes yes: '],
     ['lacks the mapping', mapped(['node=n1']), 'no no no: mapping gpu has no entry for that node'],
     [
-      'mappings could not be read',
+      'may have the mapping, but the mappings could not be read',
       facts(vm({ hostpci0: 'mapping=gpu' })),
       "no unknown unknown: can't see whether mapping gpu has a device there",
     ],
     ['has the same processor', host('AMD EPYC'), 'yes yes yes: '],
     [
-      'has another processor',
+      'has a different processor',
       host('Intel(R) Xeon(R) CPU E5-2680 v4 @ 2.40GHz'),
       'risky yes yes: different CPU (Intel Xeon E5-2680 v4)',
     ],
     ['has an unknown processor', host(undefined), "unknown yes yes: can't tell whether that node has the same CPU"],
     [
-      'has little memory',
+      'has too little free memory',
       facts(vm({}), {}, { maxMem: 100 * GIB }),
       'risky yes risky: the guest needs up to 100 GiB of memory, but only 56 GiB is free',
     ],
@@ -355,7 +355,7 @@ describe('HA', () => {
     { type: 'service', sid: 'vm:101', state: 'started', node: 'n2' },
     { type: 'service', sid: 'vm:102', state: 'started', node: 'n1' },
   ]);
-  const ruled = (rules: unknown, guest: Partial<Guest> = { haState: 'started' }, groups?: unknown): string => {
+  const verdictWithRules = (rules: unknown, guest: Partial<Guest> = { haState: 'started' }, groups?: unknown): string => {
     const ha = {
       status,
       rules: groups === undefined ? parseHaRules(rules) : undefined,
@@ -378,14 +378,16 @@ describe('HA', () => {
     ['kept apart from a guest elsewhere', [{ ...apart, resources: 'vm:100,vm:102' }], 'yes yes yes: '],
     ['kept together with a guest', [{ ...apart, affinity: 'positive' }], 'yes yes yes: HA rule r would also move vm:101'],
   ])('%s', (_name, rules, expected) => {
-    expect(ruled(rules)).toBe(expected);
+    expect(verdictWithRules(rules)).toBe(expected);
   });
   test('HA rules do not apply to a guest that HA does not manage', () => {
-    for (const haState of [undefined, 'ignored']) expect(ruled([strict], { haState })).toBe('yes yes yes: ');
+    for (const haState of [undefined, 'ignored']) expect(verdictWithRules([strict], { haState })).toBe('yes yes yes: ');
   });
   test('on older releases, a restricted HA group allows only its member nodes', () => {
-    expect(ruled([], undefined, [{ group: 'g', nodes: 'n1', restricted: 1 }])).toBe('no no no: HA group g allows only n1');
-    expect(ruled([], undefined, [{ group: 'g', nodes: 'n1', restricted: 0 }])).toBe('yes yes yes: ');
+    expect(verdictWithRules([], undefined, [{ group: 'g', nodes: 'n1', restricted: 1 }])).toBe(
+      'no no no: HA group g allows only n1',
+    );
+    expect(verdictWithRules([], undefined, [{ group: 'g', nodes: 'n1', restricted: 0 }])).toBe('yes yes yes: ');
   });
   test("if the HA rules can't be read, migration is unknown", () => {
     const [target] = judged(facts(vm({}), { ha: undefined }, { haState: 'started' })).targets;
@@ -394,7 +396,7 @@ describe('HA', () => {
   test('an HA resource in error state is noted', () => {
     const broken = parseHaStatus([{ type: 'service', sid: 'vm:100', state: 'error', node: 'n1' }]);
     const ha = { status: broken, rules: [], groups: undefined, placement: 'rules' as const };
-    expect(said(judged(facts(vm({}), { ha }, { haState: 'error' })))).toEqual(['note: HA']);
+    expect(findingsOf(judged(facts(vm({}), { ha }, { haState: 'error' })))).toEqual(['note: HA']);
   });
 });
 
@@ -417,6 +419,6 @@ test.each<[MigrationFacts, string]>([
   [facts(vm({ net0: 'virtio=A,bridge=vmbr9' })), "can't migrate: no other node can run it"],
   [facts(vm({}), { targets: [] }), "can't migrate: there is no other node"],
   [facts(undefined), "can't tell whether it can migrate"],
-])('summary text, case %#', (given, words) => {
-  expect(describeMigration(judged(given), given.guest)).toBe(words);
+])('summary text, case %#', (given, expected) => {
+  expect(describeMigration(judged(given), given.guest)).toBe(expected);
 });

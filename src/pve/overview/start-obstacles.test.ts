@@ -27,11 +27,11 @@ const facts: StartFacts = {
 const NOW = 1_700_000_000;
 
 test.each<[string, Partial<StartFacts>, string | undefined]>([
-  ['nothing prevents the start', {}, undefined],
+  ['nothing prevents the guest from starting', {}, undefined],
   ['locked', { guest: { ...guest, lock: 'backup' } }, "CAN'T START: locked (backup)"],
   ['suspended to disk, so a start resumes it', { guest: { ...guest, lock: 'suspended' } }, undefined],
   [
-    'an error under HA',
+    'in the HA error state',
     { guest: { ...guest, haState: 'error' } },
     "CAN'T START: HA keeps it in the error state until someone clears it",
   ],
@@ -42,7 +42,7 @@ test.each<[string, Partial<StartFacts>, string | undefined]>([
     { storages: [storage('nas', { nodes: ['a'], state: 'inactive' })] },
     "CAN'T START: scsi0 is on nas, which is not reachable",
   ],
-  ['a disk that is gone', { lost: disks }, "CAN'T START: scsi0 nas:100/vm-100-disk-0.raw does not exist"],
+  ['a missing disk', { lost: disks }, "CAN'T START: scsi0 nas:100/vm-100-disk-0.raw does not exist"],
   [
     'a device that another guest uses',
     { taken: [{ device: { key: 'hostpci0', device: '0000:01:00,pcie=1', mapping: undefined }, by: other }] },
@@ -60,12 +60,12 @@ test.each<[string, Partial<StartFacts>, string | undefined]>([
   ],
   ['a container takes memory as it needs it', { guest: { ...guest, type: 'lxc', maxMem: 64 * GIB } }, undefined],
   [
-    'only the last start shows the reason',
+    'only the last start attempt shows the reason',
     { failure: { start: NOW - 7_200, why: 'Could not open: No such file' } },
     "CAN'T START: Could not open: No such file (last attempt 2 h ago)",
   ],
   [
-    'the last start failed for a reason that may be gone',
+    'the last start failed for a reason that may no longer apply',
     { failure: { start: NOW - 7_200, why: 'got timeout' } },
     'its last start failed 2 h ago: got timeout',
   ],
@@ -74,6 +74,6 @@ test.each<[string, Partial<StartFacts>, string | undefined]>([
     { guest: { ...guest, lock: 'migrate' }, lost: disks },
     "CAN'T START: locked (migrate), scsi0 nas:100/vm-100-disk-0.raw does not exist",
   ],
-])('%s', (_, change, said) => {
-  expect(describeStartObstacles({ ...facts, ...change }, NOW * 1000)).toBe(said);
+])('%s', (_, change, expected) => {
+  expect(describeStartObstacles({ ...facts, ...change }, NOW * 1000)).toBe(expected);
 });

@@ -50,7 +50,7 @@ describe('a storage', () => {
     ['root file system', {}, ct({ rootfs: 'nas:subvol' }), 'would stop working: no root file system'],
     ['mount point', {}, ct({ rootfs: 'lvm:a', mp0: 'nas:b,mp=/srv' }), 'would get I/O errors on mp0'],
     ['a directory on it', {}, ct({ rootfs: 'lvm:a', mp0: '/mnt/pve/nas/scans,mp=/srv' }), 'would get I/O errors on mp0'],
-    ['a directory beside it', {}, ct({ rootfs: 'lvm:a', mp0: '/mnt/pve/nas2/scans,mp=/srv' }), undefined],
+    ['a directory with a similar path', {}, ct({ rootfs: 'lvm:a', mp0: '/mnt/pve/nas2/scans,mp=/srv' }), undefined],
     ['EFI variables', {}, vm({ scsi0: 'lvm:a', efidisk0: 'nas:e' }), 'would get I/O errors on efidisk0'],
     ['not running', stopped, vm({ scsi0: 'nas:100/a.raw' }), 'would fail to start'],
     [
@@ -77,7 +77,12 @@ describe('a storage', () => {
       vm({ scsi0: 'lvm:a', hookscript: 'nas:snippets/h.pl' }),
       'would keep running, but would fail to restart without its hookscript file',
     ],
-    ['saved memory', stopped, vm({ scsi0: 'lvm:a', vmstate: 'nas:s' }), 'would lose its hibernation state and boot from scratch'],
+    [
+      'hibernation state',
+      stopped,
+      vm({ scsi0: 'lvm:a', vmstate: 'nas:s' }),
+      'would lose its hibernation state and boot from scratch',
+    ],
     ['unused volume', {}, vm({ scsi0: 'lvm:a', unused0: 'nas:u' }), 'would only lose an unused volume'],
     ['nothing on it', {}, vm({ scsi0: 'lvm:a', ide2: 'none,media=cdrom' }), undefined],
     ['a storage with a similar name', {}, vm({ scsi0: 'nas2:a' }), undefined],
@@ -166,7 +171,7 @@ describe('a node', () => {
       'would be down; you can start it on another node from its replica, losing changes since the last sync',
     ],
     [
-      'a replication that never succeeded',
+      'a replication job that never succeeded',
       { vmid: 107 },
       local,
       'would be down until the node is back (disks only on this node: scsi0 on lvm)',
@@ -210,7 +215,7 @@ describe('a node', () => {
       "would be down; can't tell whether it can start elsewhere (scsi0 on secret: storage hidden or not defined)",
     ],
     [
-      'a directory of the node',
+      'a bind-mounted host directory',
       {},
       ct({ rootfs: 'nas:a', mp0: '/mnt/x,mp=/x' }),
       'would be down until the node is back (disks only on this node: mp0 (/mnt/x))',
@@ -379,16 +384,16 @@ describe('networks', () => {
       ct({ net0: 'name=eth0,bridge=office' }),
       ['net0 via VNet office', 'would lose network access'],
     ],
-    ['a VNet in a tunnel', 'bridge:vmbr0', vm({ net0: 'virtio=A,bridge=far' }), undefined],
+    ['a VNet in a VXLAN zone', 'bridge:vmbr0', vm({ net0: 'virtio=A,bridge=far' }), undefined],
     ['the VNet itself', 'vnet:far', vm({ net0: 'virtio=A,bridge=far' }), ['net0', 'would lose network access']],
     [
-      'a VLAN by its tag',
+      'a VLAN used via a tag',
       'vlan:20',
       vm({ net0: 'virtio=A,bridge=vmbr0,tag=20' }),
       ['net0 on vmbr0', 'would lose network access'],
     ],
     [
-      'a VLAN by its VNet',
+      'a VLAN used via a VNet',
       'vlan:20',
       vm({ net0: 'virtio=A,bridge=office' }),
       ['net0 via VNet office', 'would lose network access'],
@@ -438,9 +443,14 @@ describe('a mapping', () => {
     ['running', {}, vm({ hostpci0: 'mapping=gpu,pcie=1' }), 'would lose hostpci0 and fail to restart'],
     ['stopped', { status: 'stopped' }, vm({ usb0: 'mapping=gpu' }), 'would fail to start'],
     ['a directory', {}, vm({ virtiofs0: 'dirid=gpu,cache=auto' }), 'would lose virtiofs0 and fail to restart'],
-    ['a directory without its key', {}, vm({ virtiofs0: 'gpu,cache=auto' }), 'would lose virtiofs0 and fail to restart'],
+    [
+      'a directory without the dirid= prefix',
+      {},
+      vm({ virtiofs0: 'gpu,cache=auto' }),
+      'would lose virtiofs0 and fail to restart',
+    ],
     ['another mapping', {}, vm({ hostpci0: 'mapping=gpu2' }), undefined],
-    ['a device by its address', {}, vm({ hostpci0: '0000:01:00.0' }), undefined],
+    ['a device passed through by address', {}, vm({ hostpci0: '0000:01:00.0' }), undefined],
   ])('%s', (_name, guest, config, expected) => {
     expect(effect(gpu, guest, config)).toBe(expected);
   });

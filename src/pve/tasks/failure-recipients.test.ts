@@ -4,7 +4,7 @@ import { parseMatchers, parseTargets } from './read-notifications.ts';
 
 const targets = parseTargets([{ name: 'mail' }, { name: 'chat' }, { name: 'old', disable: 1 }], new Map());
 const job = { id: 'nightly', type: 'vzdump', schedule: '02:00' };
-const told = (...matchers: readonly object[]) =>
+const recipients = (...matchers: readonly object[]) =>
   failureRecipients(job, {
     targets,
     matchers: parseMatchers(matchers.map((m, i) => ({ name: `m${i}`, target: ['chat'], ...m }))),
@@ -13,7 +13,7 @@ const told = (...matchers: readonly object[]) =>
 test.each<[string, object, string]>([
   ['without conditions', {}, 'chat'],
   ['for errors', { 'match-severity': ['error,warning'] }, 'chat'],
-  ['for notices', { 'match-severity': ['info'] }, 'nobody'],
+  ['for info messages', { 'match-severity': ['info'] }, 'nobody'],
   ['for backups', { 'match-field': ['exact:type=vzdump,fencing'] }, 'chat'],
   ['for another job', { 'match-field': ['exact:job-id=weekly'] }, 'nobody'],
   ['for anything but replication', { 'match-field': ['exact:type=replication'], 'invert-match': 1 }, 'chat'],
@@ -26,14 +26,14 @@ test.each<[string, object, string]>([
     'chat (except mon..fri 00:00-06:00)',
   ],
   ['except at night', { 'match-calendar': ['00:00-06:00'], 'invert-match': 1 }, 'nobody; chat (except 00:00-06:00)'],
-  ['that inverts nothing', { 'invert-match': 1 }, 'chat'],
+  ['that is inverted but has no conditions', { 'invert-match': 1 }, 'chat'],
   ['for some hosts', { 'match-field': ['regex:hostname=^pve'] }, 'chat (only regex:hostname=^pve)'],
   ['that is disabled', { disable: 1 }, 'nobody'],
   ['with a disabled target', { target: ['mail', 'old'] }, 'mail; old (disabled)'],
 ])('a matcher %s', (_, matcher, expected) => {
-  expect(told(matcher)).toBe(expected);
+  expect(recipients(matcher)).toBe(expected);
 });
 
 test('a target that is always notified is not listed again with limited hours', () => {
-  expect(told({}, { 'match-calendar': ['22:00-23:30'] })).toBe('chat');
+  expect(recipients({}, { 'match-calendar': ['22:00-23:30'] })).toBe('chat');
 });

@@ -5,33 +5,33 @@ import { taskStreaks } from './streaks.ts';
 const NIGHT = 1_795_000_000 - (1_795_000_000 % 86_400);
 
 /** Builds one task per day on a single node, newest first, from strings such as `qmstart 100 OK`. */
-function history(...ends: readonly string[]) {
+function history(...runs: readonly string[]) {
   return parseTasks(
-    ends.map((end, ago) => {
-      const [type, id, status] = end.split(' ');
+    runs.map((run, ago) => {
+      const [type, id, status] = run.split(' ');
       const starttime = NIGHT - ago * 86_400;
       return { upid: `${ago}`, node: 'n1', type, id: id === '-' ? undefined : id, status, starttime, endtime: starttime + 60 };
     }),
   );
 }
 
-const rows = (ends: readonly string[], states: readonly TaskState[] = ['failed']) =>
-  taskStreaks(history(...ends), states).map(({ last, count, since = 0 }) => [last.upid, count, (NIGHT - since) / 86_400]);
+const rows = (runs: readonly string[], states: readonly TaskState[] = ['failed']) =>
+  taskStreaks(history(...runs), states).map(({ last, count, since = 0 }) => [last.upid, count, (NIGHT - since) / 86_400]);
 
 test.each([
   ['repeated failures of the same task form one row', ['qmstart 100 bad', 'qmstart 100 worse'], [['0', 2, 1]]],
   [
-    'a success ends the row',
+    'a success ends the streak',
     ['qmstart 100 bad', 'qmstart 100 OK', 'qmstart 100 bad'],
     [
       ['0', 1, 0],
       ['2', 1, 2],
     ],
   ],
-  ['a success of another guest does not end it', ['qmstart 100 bad', 'qmstart 101 OK', 'qmstart 100 bad'], [['0', 2, 2]]],
-  ['jobs without a guest are matched by their time', ['vzdump - bad', 'vzdump - bad'], [['0', 2, 1]]],
-])('%s', (_, ends, expected) => {
-  expect(rows(ends)).toEqual(expected);
+  ['a success on another guest does not end the streak', ['qmstart 100 bad', 'qmstart 101 OK', 'qmstart 100 bad'], [['0', 2, 2]]],
+  ['jobs without a guest are matched by time of day', ['vzdump - bad', 'vzdump - bad'], [['0', 2, 1]]],
+])('%s', (_, runs, expected) => {
+  expect(rows(runs)).toEqual(expected);
 });
 
 test('a job that starts a minute late continues the streak', () => {
