@@ -102,9 +102,9 @@ try {
       `| ${question} | ${median(ratios).toFixed(2)} | ${median(more.ratios).toFixed(2)} | ${grown(requests, more.requests)} | ${grown(characters, more.characters)} |`,
     );
   }
-  console.log(`| start-up until \`initialize\` is answered | ${first.hello} | ${second.hello} | | |`);
-  console.log(`| start-up until \`tools/list\` is answered | ${first.list} | ${second.list} | | ${first.ours.bytes} |`);
-  console.log(`| start-up until the first \`list_guests\` is answered | ${first.answer} | ${second.answer} | | |`);
+  console.log(`| time from launch until \`initialize\` is answered | ${first.hello} | ${second.hello} | | |`);
+  console.log(`| time from launch until \`tools/list\` is answered | ${first.list} | ${second.list} | | ${first.ours.bytes} |`);
+  console.log(`| time from launch until the first \`list_guests\` is answered | ${first.answer} | ${second.answer} | | |`);
   console.log(`| memory after \`tools/list\`, MiB | ${first.ours.rss} | ${second.ours.rss} | | |`);
   console.log(`| memory after the first \`list_guests\`, MiB | ${first.ours.rssAfter} | ${second.ours.rssAfter} | | |`);
   console.log(`\nThe SDK's smallest server: \`tools/list\` after ${Math.round(first.sdk.list)} ms, ${first.sdk.rss} MiB.`);

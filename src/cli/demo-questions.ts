@@ -37,7 +37,7 @@ export const QUESTIONS: readonly Question[] = [
     ask: 'Which guests are not backed up?',
     approaches: [
       { tool: 'check_backup_coverage', args: {} },
-      { tool: 'list_backup_jobs', args: { fields: ['state', 'schedule', 'storage', 'selects', 'guests'] } },
+      { tool: 'list_backup_jobs', args: { fields: ['state', 'schedule', 'storage', 'selection', 'guests'] } },
     ],
   },
   {

@@ -29,12 +29,12 @@ export const HEALTH_THRESHOLDS = {
   'clock-warning': {
     default: 5,
     unit: 'seconds',
-    about: "difference between a node's clock and that of the node this server is connected to",
+    about: "a node's clock offset from the node this server is connected to",
   },
   'clock-critical': {
     default: 30,
     unit: 'seconds',
-    about: "difference between a node's clock and that of the node this server is connected to",
+    about: "a node's clock offset from the node this server is connected to",
   },
   'certificate-warning': { default: 30, unit: 'days', about: 'time until a certificate expires' },
   'certificate-critical': { default: 7, unit: 'days', about: 'time until a certificate expires' },

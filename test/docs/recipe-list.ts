@@ -55,7 +55,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
       },
       {
         ask: 'What do the backup jobs cover?',
-        calls: one('list_backup_jobs', { fields: ['state', 'schedule', 'storage', 'selects', 'guests'] }),
+        calls: one('list_backup_jobs', { fields: ['state', 'schedule', 'storage', 'selection', 'guests'] }),
       },
       {
         ask: 'Which storage is filling up?',
@@ -86,7 +86,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
         calls: one('get_node_log', { node: 'pve1' }),
       },
       {
-        ask: 'What happened, in order?',
+        ask: 'What happened, and in what order?',
         note: 'Needs the optional logs toolset and the Sys.Syslog privilege.',
         as: 'logs',
         calls: one('get_incident_timeline', { since: '24h' }),

@@ -88,7 +88,7 @@ export function toolIndex(tools: readonly Tool[]): string {
     NOTE,
     '# Tools',
     '',
-    'Each page has the parameters and a real answer from the demo cluster. Your assistant chooses which tools to call.',
+    "Each page shows a tool's parameters and a real answer from the demo cluster. Your assistant chooses which tools to call.",
     '',
   ];
   for (const toolset of TOOLSETS) {

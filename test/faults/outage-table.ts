@@ -66,7 +66,7 @@ export const TABLE: readonly Row[] = [
       [...OVERVIEW, /pve2 is not responding, so its 7 guests can't be checked;/],
       [...HEALTH, /pve2 is not responding, so its 7 guests can't be checked;/],
       [...STATUS, /^pve2 is not responding\. ci-node/, /pve1/],
-      [...HISTORY, /^Metrics for guest 124 ci-node on pve2/],
+      [...HISTORY, /^Metrics for guest 124 \(ci-node\) on pve2/],
       [...GUESTS, ALL_GUESTS],
       [...SHARED, /^\d+ .*volumes/],
     ],
@@ -185,7 +185,7 @@ export const TABLE: readonly Row[] = [
       [...OVERVIEW, OFFLINE],
       [...HEALTH, NO_QUORUM],
       [...REPLICATION, /^No quorum/, /pve1 did not respond/],
-      ['list_recent_tasks', {}, /^\d+ tasks on the nodes that responded/],
+      ['list_recent_tasks', {}, /^\d+ tasks \(from the nodes that responded\)/],
     ],
   },
   {

@@ -93,7 +93,7 @@ describe('questions about the recorded cluster', () => {
     expect(nightly).toMatchObject({
       state: 'enabled',
       schedule: '02:00',
-      selects: 'all except 102, 111',
+      selection: 'all except 102, 111',
       retention: 'keep-daily=7,keep-weekly=4',
     });
     expect(nightly?.['next_run']).toContain('2026-12-01T02:00Z');

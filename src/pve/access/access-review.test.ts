@@ -260,7 +260,7 @@ describe('who can do what', () => {
   test('guest access accounts for groups, pools, NoAccess and disabled users', () => {
     expect(holdersOf(f, '/vms/100').map((h) => [h.principal, h.level, h.through, h.blocked])).toEqual([
       ['a@pve', 'has admin rights', 'group g on /', undefined],
-      ['a@pve!all', 'has admin rights', 'inherited from its owner, via group g on /', undefined],
+      ['a@pve!all', 'has admin rights', 'same as its owner: group g on /', undefined],
       ['b@pve', 'can make changes', 'permission on /vms', 'user disabled'],
       ['d@pve', 'can make changes', 'permission on /pool/prod', undefined],
       ['c@pve', 'locked out', 'permission on /vms/100', undefined],

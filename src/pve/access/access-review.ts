@@ -283,7 +283,7 @@ function factorFindings(facts: AccessFacts, user: AccessUser, level: Level | und
       severity: 'info',
       code: 'legacy-second-factor',
       subject: user.user,
-      what: 'second factor still in the old format, in user.cfg: set it up again',
+      what: 'second factor is still stored in the legacy user.cfg format; set it up again',
       evidence: 'stored in user.cfg',
       fix: undefined,
     });

@@ -118,7 +118,7 @@ function holderAt(resolution: Resolution, who: Principal, path: string, privileg
     path,
     level: relevant.length === 0 ? 'locked out' : (levelOf(relevant) ?? 'read-only'),
     roles: grants.map((g) => g.role).sort(byText),
-    through: who.asUser === who.id ? through : `inherited from its owner, via ${through}`,
+    through: who.asUser === who.id ? through : `same as its owner: ${through}`,
     may: describeAbilities(relevant, all),
     privileges: relevant,
     inherits: relevant.some((p) => held.get(p) === true),

@@ -15,7 +15,7 @@ export const listPools = defineTool({
   title: 'Resource pools',
   toolset: 'cluster',
   description:
-    'Resource pools: which VMs, containers and storages are in each pool, and how much they use. pool= shows the members of one.',
+    'Resource pools: which VMs, containers and storages are in each pool, and how much they use. pool= shows the members of one pool.',
   searchHint: 'pool pools members resource group dev prod',
   params: { pool: z.string().min(1).max(200).optional() },
   paged: true,

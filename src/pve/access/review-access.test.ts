@@ -153,7 +153,7 @@ describe('review_access', () => {
     const of = (who: string) => rows.find((r) => r['who'] === who);
     expect(of('anna@pve!deploy')).toMatchObject({
       level: 'has admin rights',
-      through: 'inherited from its owner, via group admins on /',
+      through: 'same as its owner: group admins on /',
     });
     expect(of('carla@pve')).toMatchObject({
       level: 'can make changes',

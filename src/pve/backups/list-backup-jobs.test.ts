@@ -28,7 +28,7 @@ describe('list_backup_jobs', () => {
     expect(told.get('backup-nightly')).toBe('mail-relay; chat (only mon..fri 06:00-20:00); pager (disabled)');
     expect(told.get('6c2f41d0a9c3be17f7d5e0f4a1b2c3d4e5f60718:1')).toBe('mail to ops@demo.example');
     expect(told.get('backup-lab')).toBe('');
-    expect(text).toContain('nas-backup is 95.3% full, and the remaining space is reserved, so writes fail.');
+    expect(text).toContain('nas-backup is 95.3% full; the remaining space is reserved, so writes fail.');
   });
 
   test('a disabled job covers no guests', async () => {

@@ -30,7 +30,7 @@ export const listBackupJobs = defineTool({
       schedule: text(),
       next_run: time(),
       storage: text(),
-      selects: text(),
+      selection: text(),
       guests: int('visible guests it backs up, including templates'),
       mode: text(),
       retention: text(),
@@ -85,7 +85,7 @@ function toRow(job: BackupJob, guests: readonly Guest[]) {
     state: job.enabled ? 'enabled' : 'disabled',
     next_run: job.enabled ? job.nextRun : undefined,
     storage: job.storage ?? `default (${targetsOf(job).join(', ') || 'not known'})`,
-    selects: selectionText(job),
+    selection: selectionText(job),
     guests: guests.filter((g) => jobSelects(job, g) === true).length,
   };
 }
@@ -134,7 +134,7 @@ async function readTargets(call: Call, inventory: Inventory, jobs: readonly Back
         `${where} can't be reached, so ${failing.length === 1 ? 'job' : 'jobs'} ${failing.join(', ')} will fail${s.shared ? '' : ' on that node'}.`,
       ];
     }
-    return free.get(s) === 0 ? [`${where} is ${formatPercent(shareOf(s.used, s.total) ?? 0)} full, and ${RESERVED}.`] : [];
+    return free.get(s) === 0 ? [`${where} is ${formatPercent(shareOf(s.used, s.total) ?? 0)} full; ${RESERVED}.`] : [];
   });
   return { data: messages, ...gaps };
 }

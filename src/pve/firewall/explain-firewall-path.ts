@@ -179,7 +179,7 @@ function stepsOf(levels: readonly LevelResult[]) {
 
 function notesOf(question: PathQuestion, path: TracedPath): readonly string[] {
   const notes = [
-    'Not checked: firewalls inside guests, routers, NAT, and whether anything listens on the port. Replies to an accepted connection always pass.',
+    'Not checked: firewalls inside guests, routers, NAT, and whether anything is listening on the port. Replies to an accepted connection always pass.',
   ];
   if (question.proto === 'icmp') notes.push('For ICMP, only ping (echo request) is checked.');
   if (question.target.status !== 'running')

@@ -12,7 +12,7 @@ export const getGuestNetwork = defineTool({
   title: 'Guest IP addresses',
   toolset: 'guests',
   description:
-    'What is the IP address of this VM or container? Its addresses from the guest agent or the configuration, with MAC, bridge and VLAN.',
+    'What is the IP address of this VM or container? Shows addresses from the guest agent or the configuration, with MAC, bridge and VLAN.',
   searchHint: 'vm ip address addresses dhcp nic mac bridge vlan hostname agent container',
   params: guest,
   severalGuests: true,

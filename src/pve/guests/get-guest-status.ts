@@ -14,7 +14,7 @@ export const getGuestStatus = defineTool({
   name: 'get_guest_status',
   title: 'Guest status right now',
   toolset: 'guests',
-  description: 'Is this VM or container running, stopped or paused? Its CPU usage, memory, disk I/O and uptime right now.',
+  description: 'Is this VM or container running, stopped or paused? Shows its CPU usage, memory, disk I/O and uptime right now.',
   searchHint: 'vm container running stopped paused up down state live current cpu usage memory uptime server',
   params: guest,
   severalGuests: true,

@@ -67,7 +67,7 @@ describe('list_snapshots', () => {
 
   test('stuck snapshots are reported in the first line', async () => {
     const { text } = await h.call('list_snapshots', { vmid: 109 });
-    expect(text.split('\n')[0]).toContain('2 UNFINISHED ("no-time" in state delete, "half-done" in state prepare)');
+    expect(text.split('\n')[0]).toContain('2 UNFINISHED ("no-time" in the delete state, "half-done" in the prepare state)');
     expect(text).toContain('locked (snapshot)');
     expect(tableOf(text).find((r) => r['name'] === 'no-time')?.['time']).toBe('');
   });

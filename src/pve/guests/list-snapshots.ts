@@ -110,7 +110,7 @@ async function listAllSnapshots(
   };
 }
 
-/** Summarises the snapshots, e.g. `3 snapshots, the oldest 52 d old; 1 UNFINISHED ("half-done" in state prepare)`. */
+/** Summarises the snapshots, e.g. `3 snapshots, the oldest 52 d old; 1 UNFINISHED ("half-done" in the prepare state)`. */
 export function describeSnapshots(tree: Pick<SnapshotTree, 'snapshots'>, nowMs: number): string {
   const { snapshots } = tree;
   if (snapshots.length === 0) return 'no snapshots';
@@ -123,7 +123,7 @@ export function describeSnapshots(tree: Pick<SnapshotTree, 'snapshots'>, nowMs: 
   const unfinishedText =
     unfinished.length === 0
       ? ''
-      : `; ${unfinished.length} UNFINISHED (${unfinished.map((s) => `"${s.name}" in state ${s.state}`).join(', ')})`;
+      : `; ${unfinished.length} UNFINISHED (${unfinished.map((s) => `"${s.name}" in the ${s.state} state`).join(', ')})`;
   return `${counted(snapshots.length, 'snapshot')}${oldest}${unfinishedText}`;
 }
 

@@ -73,7 +73,7 @@ export async function withPermissionHint<T>(guest: Guest, read: () => Promise<T>
 
 /** Advice for a container whose configuration can't be read because of its environment variables. */
 export const ENVIRONMENT_HINT =
-  "VM.Config.Options allows reading the configuration and pending changes, but also editing them. get_guest_status, get_guest_network and list_snapshots don't need this privilege.";
+  "VM.Config.Options would let the token read the configuration, but also change the guest's options. get_guest_status, get_guest_network and list_snapshots don't need this privilege.";
 
 /**
  * Detects the Proxmox VE bug that makes a container's configuration unreadable without VM.Config.Options if it sets environment

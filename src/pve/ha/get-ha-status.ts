@@ -148,7 +148,7 @@ function resourceRow(resource: HaResource, { rules, groups }: HaOverview, invent
 /** Describes what is wrong with a resource, or returns undefined if it is fine. */
 function resourceProblem(resource: HaResource, inventory: Inventory | undefined): string | undefined {
   const { state, requested, node } = resource;
-  if (state === 'error') return 'error state: HA ignores it until you set it to disabled, then to started';
+  if (state === 'error') return 'in error state: HA ignores it until you set its state to "disabled" and then back to "started"';
   if (state === 'fence') return 'its node is being fenced';
   if (state === 'recovery') return 'waiting for a node to recover to';
   if (BAD_STATES.has(state)) return `state ${state}`;

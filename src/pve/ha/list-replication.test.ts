@@ -63,7 +63,7 @@ describe('list_replication', () => {
     expect((await h.call('list_replication', { job: '112-9' })).text).toContain('Use one of these: 101-0');
     expect(await h.call('list_replication', { job: '../x' })).toMatchObject({ isError: true, errorKind: 'bad-argument' });
     const hidden = await callAs(h.demo, 'noacl', 'list_replication', { job: '112-0' });
-    expect(hidden.text).toContain('No replication job 112-0 is visible');
+    expect(hidden.text).toContain('No replication job with id 112-0 is visible');
   });
 
   test('takes one request per source, and none to the offline node', async () => {

@@ -78,9 +78,7 @@ export const listReplication = defineTool({
         ...(log?.lines.length === 0 && log.gaps.problems.length === 0 ? ['The source node has no log for this job.'] : []),
         ...(never.length === 0 ? [] : [`These jobs have not created a replica yet: ${never.join(', ')}.`]),
         ...(rows.some((r) => r.state === 'late')
-          ? [
-              `A job is late if the time since its last sync exceeds ${intervals} times its interval plus the duration of its last run.`,
-            ]
+          ? [`A job is late if it hasn't synced for ${intervals} scheduled intervals (allowing extra time for the sync itself).`]
           : []),
       ],
     };
@@ -111,17 +109,21 @@ async function readLog(
 
 function noSuchJob(id: string, jobs: readonly Replication[], gaps: Gaps): ApiError {
   const whole = gaps.coverage === 'complete';
-  return new ApiError('not-found', whole ? `There is no replication job ${id}.` : `No replication job ${id} is visible.`, {
-    hint:
-      jobs.length > 0
-        ? `Use one of these: ${jobs
-            .slice(0, 12)
-            .map(({ job }) => job.id)
-            .join(', ')}.`
-        : whole
-          ? 'list_replication lists all jobs.'
-          : 'check_token_access shows what this token can see.',
-  });
+  return new ApiError(
+    'not-found',
+    whole ? `There is no replication job ${id}.` : `No replication job with id ${id} is visible to this token.`,
+    {
+      hint:
+        jobs.length > 0
+          ? `Use one of these: ${jobs
+              .slice(0, 12)
+              .map(({ job }) => job.id)
+              .join(', ')}.`
+          : whole
+            ? 'list_replication lists all jobs.'
+            : 'check_token_access shows what this token can see.',
+    },
+  );
 }
 
 type JobRow = ReturnType<typeof toRow>;

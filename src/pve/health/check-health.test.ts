@@ -694,7 +694,7 @@ test('does not report a gap because a standalone node has no peers to compare wi
 });
 
 test('an answer for one node or guest states its limited scope', async () => {
-  const but = /^Note: Showing only findings for (\S+(?: \d+)?)\. Without node= and vmid=/m;
+  const but = /^Note: Showing only findings for (\S+(?: \d+)?)\. Omit node= and vmid=/m;
   expect(but.exec((await auditor.call('check_health', { node: 'pve2' })).text)?.[1]).toBe('pve2');
   expect(but.exec((await auditor.call('check_health', { vmid: 100 })).text)?.[1]).toBe('guest 100');
   expect((await auditor.call('check_health', {})).text).not.toMatch(but);

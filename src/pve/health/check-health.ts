@@ -70,7 +70,7 @@ export const checkHealth = defineTool({
   title: 'Health check',
   toolset: 'cluster',
   description:
-    'Anything wrong or worth worrying about? Full diagnostics and best-practice checks: problems and misconfigurations, most severe first, with the fix. area= and check= limit the scope; deep=true also checks each guest in detail (up to 6 requests per guest).',
+    'Anything wrong or worth worrying about? Full diagnostics and best-practice checks: problems and misconfigurations, most severe first, each with a fix. area= and check= limit the scope; deep=true also checks each guest in detail (up to 6 requests per guest).',
   searchHint:
     'health problems issues errors warnings diagnose diagnostics audit best practice misconfigured broken worry alerts recommendations',
   params: {
@@ -283,9 +283,7 @@ function notesOf(call: Call, { verdict, deep, asked, guests, from, only }: NoteF
     notes.push(`deep=true makes at most ${counted(each, 'request')} per guest (${each * guests} in total)${skippedClause}.`);
   }
   if (only !== undefined)
-    notes.push(
-      `Showing only findings for ${only}. Without node= and vmid=, the answer also covers the cluster as a whole and compares nodes and guests.`,
-    );
+    notes.push(`Showing only findings for ${only}. Omit node= and vmid= to include cluster-wide checks and comparisons.`);
   if (from > 0) {
     const left =
       comparing === ''

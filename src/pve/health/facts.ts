@@ -82,7 +82,7 @@ const agents = guestFact(
       : {},
   { from: [details], right: agentPrivilege },
 );
-const guestFirewalls = guestFact('firewall of each guest', 2, async (call, { guest: { node, vmid, type } }) => ({
+const guestFirewalls = guestFact("each guest's firewall settings", 2, async (call, { guest: { node, vmid, type } }) => ({
   firewall: await readLevelRules(call, { scope: 'guest', node, vmid, type }),
 }));
 

@@ -38,7 +38,7 @@ export const getClusterOverview = defineTool({
   title: 'Cluster overview',
   toolset: 'cluster',
   description:
-    'How is my cluster or homelab doing, is everything OK? A short briefing: what is broken and why, quorum, which guests have no backup, what is full or soon will be, what is off, locked or paused, and what stops if a node fails. Start here.',
+    'How is my cluster or homelab doing? Is everything OK? A short briefing: what is broken and why, quorum, which guests have no backup, what is full or soon will be, what is off, locked or paused, and what stops if a node fails. Start here.',
   searchHint: 'overview summary dashboard briefing morning homelab datacenter cluster status quorum ok',
   params: {},
   output: {

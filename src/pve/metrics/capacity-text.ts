@@ -107,7 +107,7 @@ export function overviewNotes(
       'if_node_fails only checks memory: it gives HA guests priority and assumes that every guest uses all its memory. CPU type, local disks, passthrough, affinity and ballooning are ignored. Only HA guests restart automatically.',
     );
     if (guests.coverage !== 'complete')
-      notes.push('Only visible guests are counted. Hidden ones may need memory, too, so if_node_fails can be "unknown".');
+      notes.push('Only visible guests are counted. Hidden guests may also need memory, so if_node_fails may be "unknown".');
   }
   if (forecasts.some((f) => f.forecast !== undefined))
     notes.push(

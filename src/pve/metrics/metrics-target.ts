@@ -39,7 +39,7 @@ export async function resolveMetricsTarget(call: Call, query: MetricsQuery): Pro
     const { node, vmid, type, name } = guest;
     return {
       target: { kind: 'guest', node, vmid, type },
-      words: `guest ${vmid}${name === undefined ? '' : ` ${name}`} on ${node}`,
+      words: `guest ${vmid}${name === undefined ? '' : ` (${name})`} on ${node}`,
       nodeOnline: isOnline(inventory.nodes, node),
       notes,
     };

@@ -10,7 +10,7 @@ export const listNodes = defineTool({
   title: 'Nodes',
   toolset: 'nodes',
   description:
-    'Which hosts (nodes, servers) are online or offline, and how busy is each one: CPU load, memory, root disk, uptime, number of guests.',
+    'Which hosts (nodes, servers) are online or offline, and how busy is each one? CPU load, memory, root disk, uptime, number of guests.',
   searchHint: 'node nodes host hosts server servers hypervisor up down online offline load cpu memory ram',
   params: {},
   paged: true,

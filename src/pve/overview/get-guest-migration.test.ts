@@ -51,7 +51,7 @@ describe('get_guest, section migration', () => {
     [116, "can't migrate (blocked by lock)", ['blocks migration: lock']],
     [117, "can't migrate (blocked by snapshots)", ['blocks migration: snapshots']],
     [122, 'can be live-migrated to pve1', []],
-    [221, 'can migrate in restart mode to pve1', ['blocks live migration: container']],
+    [221, 'can migrate to pve1 in restart mode', ['blocks live migration: container']],
   ])('guest %i: %s', async (vmid, words, blocking) => {
     const { text, obstacles } = await ask(vmid);
     expect(text.split('\n')[0]).toContain(words);

@@ -357,7 +357,9 @@ function describeBackups({ backups }: Dossier, nowMs: number): string {
   // The storages that couldn't be read may hold a good backup.
   if (backups.unread > 0 && (good !== '' || backups.storages.every((s) => s.count === 0))) {
     const read =
-      backups.storages.length > 3 ? `the ${backups.storages.length} storages checked` : backups.storages.map(placeOf).join(', ');
+      backups.storages.length > 3
+        ? `the ${backups.storages.length} storages checked`
+        : inSentence(backups.storages.map(placeOf), 'or');
     return `no ${good}backup found on ${read} (${counted(backups.unread, 'other storage')} couldn't be read)`;
   }
   if (good !== '') return 'NO GOOD BACKUP on the storages checked';

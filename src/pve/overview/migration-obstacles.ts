@@ -32,7 +32,7 @@ export function findingsOf(facts: MigrationFacts): MigrationFinding[] {
     add(
       'blocks live migration',
       'container',
-      isActive(guest) ? 'can only migrate in restart mode' : "can't migrate while it is running",
+      isActive(guest) ? 'can only migrate in restart mode' : "containers can't be live-migrated",
     );
   diskFindings(facts, config, add);
   snapshotFindings(facts, config, add);
@@ -46,7 +46,7 @@ export function findingsOf(facts: MigrationFacts): MigrationFinding[] {
     add('note', 'args', 'its raw QEMU arguments (args) may refer to files or devices on this node; check them yourself');
   if (config.values.has('hugepages')) add('note', 'hugepages', 'the target needs enough free hugepages');
   if (facts.ha?.status?.resources.some((r) => r.vmid === guest.vmid && r.state === 'error') === true)
-    add('note', 'HA', "in the error state: HA won't move it until that is cleared");
+    add('note', 'HA', "HA won't move the guest until its error state is cleared");
   return found;
 }
 
@@ -63,7 +63,7 @@ function diskFindings(facts: MigrationFacts, config: GuestConfig, add: Add): voi
     add(
       'blocks migration',
       'linked clone',
-      `${diskNames(clones)}: linked clone of ${bases}, whose base disk is on local storage and isn't migrated`,
+      `${diskNames(clones)}: linked clone of ${bases}; the base disk is on local storage and wouldn't be migrated with it`,
     );
   }
   const copied = copiedDisks(facts, config);

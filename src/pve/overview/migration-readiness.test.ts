@@ -402,7 +402,7 @@ describe('HA', () => {
 
 test.each<[MigrationFacts, string]>([
   [facts(vm({})), 'can be live-migrated to n2'],
-  [facts(ct({})), 'can migrate in restart mode to n2'],
+  [facts(ct({})), 'can migrate to n2 in restart mode'],
   [facts(vm({}), {}, { status: 'stopped' }), 'can migrate to n2'],
   [
     facts(vm({ hostpci0: '0000:01:00.0', ide2: 'lvm:iso/x.iso,media=cdrom' })),

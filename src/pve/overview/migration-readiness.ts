@@ -111,7 +111,10 @@ export function describeMigration({ findings, targets, live, off }: MigrationRea
   // A stopped guest can only migrate offline, so the headline omits the mode.
   const how = stopped ? '' : guest.type === 'lxc' ? ' in restart mode' : ' offline';
   const risky = !stopped && live === 'risky' ? `; live migration to ${to('live', 'risky')} is risky` : '';
-  if (off === 'yes') return `can migrate${how} to ${to('off', 'yes')}${risky}`;
+  if (off === 'yes')
+    return how === ' offline'
+      ? `can migrate offline to ${to('off', 'yes')}${risky}`
+      : `can migrate to ${to('off', 'yes')}${how}${risky}`;
   if (risky !== '' && to('off', 'risky') === to('live', 'risky'))
     return `migrating to ${to('off', 'risky')} is risky, live or offline`;
   if (off === 'risky') return `migrating to ${to('off', 'risky')}${how} is risky${risky}`;

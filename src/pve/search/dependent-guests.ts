@@ -123,7 +123,7 @@ function routeOf({ target, vnets, zones }: ImpactFacts, nic: GuestNic): string |
     const vlan = Number(target.id);
     if (nic.vlan === vlan) return `on ${nic.bridge ?? 'no bridge'}`;
     if (vnet !== undefined && isVlanZone(zone) && Number(vnet.settings.get('tag')) === vlan) return `via VNet ${vnet.id}`;
-    return nic.trunks !== undefined && holdsVlan(nic.trunks, vlan) ? `as a trunk on ${nic.bridge ?? 'no bridge'}` : undefined;
+    return nic.trunks !== undefined && holdsVlan(nic.trunks, vlan) ? `(trunk) on ${nic.bridge ?? 'no bridge'}` : undefined;
   }
   if (nic.bridge === target.id) return nic.vlan === undefined ? '' : `VLAN ${nic.vlan}`;
   return target.kind === 'bridge' && vnet !== undefined && zone?.settings.get('bridge') === target.id

@@ -403,7 +403,7 @@ describe('networks', () => {
       'a trunk',
       'vlan:20',
       vm({ net0: 'virtio=A,bridge=vmbr0,trunks=10;15-25' }),
-      ['net0 as a trunk on vmbr0', 'would lose network access'],
+      ['net0 (trunk) on vmbr0', 'would lose network access'],
     ],
     ['another bridge', 'bridge:vmbr0', vm({ net0: 'virtio=A,bridge=vmbr01' }), undefined],
   ])('%s', (_name, on, config, expected) => {

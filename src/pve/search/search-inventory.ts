@@ -21,7 +21,7 @@ export const searchInventoryTool = defineTool({
       .string()
       .min(3)
       .max(120)
-      .describe(`kind:id; ${TARGET_KINDS.join(', ')}`)
+      .describe(`kind:id, where kind is one of ${TARGET_KINDS.join(', ')}`)
       .optional(),
   },
   paged: true,

@@ -51,7 +51,7 @@ export const listRecentTasks = defineTool({
   searchHint: 'jobs activity history failed running who started stopped migration migrated log events user errors last night',
   params: {
     node: node.optional(),
-    state: z.enum(STATES).describe('problem: failed or unknown').optional(),
+    state: z.enum(STATES).describe('"problem" means failed or unknown').optional(),
     type: z.string().max(40).describe('backup, migrate, qmstart, ...').optional(),
     user: z.string().max(80).optional(),
     vmid: vmid.optional(),
@@ -106,7 +106,7 @@ export const listRecentTasks = defineTool({
     const names = new Map(inventory.guests.map((g) => [g.vmid, g.name]));
     const [adjective, rest] = state === undefined ? ['', ''] : STATE_WORDS[state];
     return {
-      headline: `${counted(tasks.length, `${visiblePrefix(reading)}${adjective}task`)}${rest}${reading.problems.length === 0 ? '' : ' on the nodes that responded'}${state === undefined || state === 'problem' ? summary(tasks) : ''}`,
+      headline: `${counted(tasks.length, `${visiblePrefix(reading)}${adjective}task`)}${rest}${reading.problems.length === 0 ? '' : ' (from the nodes that responded)'}${state === undefined || state === 'problem' ? summary(tasks) : ''}`,
       sections: {
         tasks: {
           rows: rows.map(({ last: t, count, since }) => ({

@@ -25,14 +25,16 @@ describe('list_recent_tasks and get_task', () => {
 
   test('the headline describes the state as an administrator would', async () => {
     const about = async (state: string) => (await h.call('list_recent_tasks', { state })).text.split('\n')[0];
-    expect(await about('failed')).toMatch(/^\d+ failed tasks on the nodes that responded$/);
-    expect(await about('warning')).toMatch(/^\d+ tasks? with warnings on the nodes that responded$/);
-    expect(await about('problem')).toMatch(/^\d+ tasks with problems on the nodes that responded: \d+ failed, \d+ unknown$/);
+    expect(await about('failed')).toMatch(/^\d+ failed tasks \(from the nodes that responded\)$/);
+    expect(await about('warning')).toMatch(/^\d+ tasks? with warnings \(from the nodes that responded\)$/);
+    expect(await about('problem')).toMatch(
+      /^\d+ tasks with problems \(from the nodes that responded\): \d+ failed, \d+ unknown$/,
+    );
   });
 
-  test('with a node offline, the headline counts only tasks on the nodes that responded', async () => {
+  test('with a node offline, the headline counts only tasks (from the nodes that responded)', async () => {
     const { text } = await h.call('list_recent_tasks', { type: 'no-such-type' });
-    expect(text).toMatch(/^0 tasks on the nodes that responded/);
+    expect(text).toMatch(/^0 tasks \(from the nodes that responded\)/);
     expect((await h.call('list_recent_tasks', { node: 'pve1', type: 'no-such-type' })).text).toMatch(/^0 tasks$/m);
   });
 

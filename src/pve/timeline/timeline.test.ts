@@ -71,9 +71,9 @@ describe('bootEvents', () => {
     );
     expect(events.map((e) => [e.time - NOW, e.grade, e.vmid, e.what])).toEqual([
       [-900, 'warning', undefined, 'node n1 started'],
-      [-800, 'info', undefined, '2 guests started: 100 guest-100, 101 guest-101'],
-      [-300, 'info', 102, 'guest 102 guest-102 started'],
-      [-800, 'info', 103, 'guest 103 guest-103 started'],
+      [-800, 'info', undefined, '2 guests started: 100 (guest-100), 101 (guest-101)'],
+      [-300, 'info', 102, 'guest 102 (guest-102) started'],
+      [-800, 'info', 103, 'guest 103 (guest-103) started'],
     ]);
   });
 });

@@ -143,7 +143,7 @@ export function createAccess(core: WorldCore): AccessArea {
         token('mcp@pve', 'auditor', 1, now + 365 * DAY, 'PVEAuditor on /'),
         token('mcp@pve', 'noacl', 1, now + 365 * DAY),
         token('mcp@pve', 'scoped', 1, now + 365 * DAY, 'one pool, one storage'),
-        token('mcp@pve', 'backup-one', 1, now + 365 * DAY, 'auditor, plus the backups of one guest'),
+        token('mcp@pve', 'backup-one', 1, now + 365 * DAY, "auditor, plus access to one guest's backups"),
         token('mcp@pve', 'blind-one', 1, now + 365 * DAY, 'auditor, one guest closed'),
         token('mcp@pve', 'logs', 1, now + 365 * DAY, 'auditor, plus logs and backups'),
       ],

@@ -177,7 +177,7 @@ export const backupChecks: readonly Check[] = [
     id: 'PVE-B10',
     area: 'backups',
     severity: 'critical',
-    what: 'In a backup job, but no usable backup found',
+    what: 'No usable backup found for a guest in a backup job',
     why: 'there may be nothing to restore the guest from',
     command: 'ssh <node> vzdump <vmid> --storage STORAGE',
     needs: ['jobs', 'guests', 'nodes', 'backups', 'definitions'],

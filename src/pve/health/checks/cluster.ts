@@ -121,7 +121,7 @@ export const clusterChecks: readonly Check[] = [
     area: 'cluster',
     severity: 'info',
     what: 'Cluster has only one corosync link',
-    why: 'if that network fails, every node is on its own, and with HA they all fence themselves',
+    why: 'if that network fails, every node is isolated, and with HA they all fence themselves',
     command: 'less /etc/pve/corosync.conf',
     needs: ['quorum'],
     judge: ({ quorum: { nodes } }) =>

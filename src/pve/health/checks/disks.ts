@@ -32,7 +32,7 @@ export const diskChecks: readonly Check[] = [
         list.map((d) => ({
           on: onPart(node, d.path),
           share: d.lifeLeft === undefined ? undefined : 1 - d.lifeLeft,
-          of: `its life used, ${d.model ?? 'model unknown'}`,
+          of: `its rated life used, ${d.model ?? 'model unknown'}`,
         })),
       ),
   }),

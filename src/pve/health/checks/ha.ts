@@ -126,7 +126,7 @@ export const haChecks: readonly Check[] = [
     area: 'ha',
     severity: 'warning',
     what: 'HA resource unexpectedly stopped',
-    why: "its requested state is started, but it isn't running",
+    why: 'its requested state is "started", but it isn\'t running',
     command: 'ha-manager status; ha-manager set <name> --state started',
     needs: ['ha'],
     judge: ({ ha: { status } }) =>

@@ -50,7 +50,7 @@ export const networkChecks: readonly Check[] = [
     area: 'network',
     severity: 'warning',
     what: 'Bridge or bond down',
-    why: 'it is set to autostart; anything that uses it is cut off',
+    why: 'it should have come up at boot; anything that uses it has no connectivity',
     command: 'ssh <node> ip link',
     needs: ['networks'],
     judge: ({ networks }) =>

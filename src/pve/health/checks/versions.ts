@@ -46,7 +46,7 @@ export const versionChecks: readonly Check[] = [
     judge: ({ versions }) =>
       [...versions].flatMap(([node, v]) =>
         kernelPending(v.runningKernel, v.newestKernel) === true
-          ? [{ on: onNode(node), evidence: `runs ${v.runningKernel}, but ${v.newestKernel} is installed` }]
+          ? [{ on: onNode(node), evidence: `running kernel ${v.runningKernel}, but ${v.newestKernel} is installed` }]
           : [],
       ),
   }),
