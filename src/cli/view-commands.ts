@@ -9,7 +9,7 @@ function withClusterOptions(command: Command): Command {
     .option('--fault <name>', 'with --demo: simulate an outage; --fault list shows the choices')
     .option('--settings <path>', 'read the settings from this file')
     .option('--config <path>', 'JSON file with one or more clusters')
-    .option('--cluster <name>', 'which cluster, if several are configured');
+    .option('--cluster <name>', 'the cluster to show, if several are configured');
 }
 
 /** Adds the `view` and `report` commands. Their code is only loaded when they run. */
@@ -17,7 +17,7 @@ export function addViewCommands(program: Command, done: (code: ExitCode) => void
   withClusterOptions(program.command('view'))
     .description('Show the cluster in a browser on this machine.')
     .option('--port <number>', 'port on 127.0.0.1; 0 picks a free port', '0')
-    .option('--no-open', 'only print the address')
+    .option('--no-open', 'print the URL without opening a browser')
     .action(async (flags: ViewFlags) => {
       const { runView } = await import('./view.ts');
       done(await runView(flags));

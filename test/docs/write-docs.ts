@@ -32,7 +32,7 @@ export function toolPage(tool: Tool, shown: readonly Shown[]): string {
     '',
     '## Reads',
     '',
-    '| endpoint | needs | incomplete without |',
+    '| endpoint | required privileges | also needed for full results |',
     '| --- | --- | --- |',
     ...readsOf(tool).map((path) => {
       const { needs, needsBefore9: before, since, rows } = endpointSpec(path);
@@ -65,7 +65,7 @@ function parameters(tool: Tool): string[] {
     const type = values === undefined ? (s.type ?? '') : values.map((v) => `\`${String(v)}\``).join(', ');
     return `| \`${name}\` | ${items === undefined ? type : `list of ${values === undefined ? `${items.type}s` : type}`} | ${required.includes(name) ? 'required' : ''} | ${s.description ?? ''} |`;
   });
-  return rows.length === 0 ? ['None.'] : ['| name | values | | meaning |', '| --- | --- | --- | --- |', ...rows];
+  return rows.length === 0 ? ['None.'] : ['| name | values | required | meaning |', '| --- | --- | --- | --- |', ...rows];
 }
 
 function needText(needs: Need | 'any-user'): string {
@@ -98,7 +98,7 @@ export function toolIndex(tools: readonly Tool[]): string {
     lines.push(
       `## ${toolset}${optIn ? ' (opt-in)' : ''}`,
       '',
-      '| tool | answers |',
+      '| tool | what it answers |',
       '| --- | --- |',
       ...mine.map((t) => `| [${t.name}](${t.name}.md) | ${t.description} |`),
       '',

@@ -12,7 +12,7 @@ export function healthChecksPage(checks: readonly Check[]): string {
     NOTE,
     '# Health checks',
     '',
-    `What \`check_health\` looks for: ${checks.length} checks in ${AREAS.length} areas. \`critical\` means something is broken or about to lose data, \`warning\` will`,
+    `What \`check_health\` looks for: ${checks.length} checks in ${AREAS.length} areas. \`critical\` means something is broken or data loss is imminent, \`warning\` means something will`,
     "cause trouble if left alone, and `info` is good to know. The tables show the highest severity that a check can report. If a check can't be run,",
     'the answer lists it as not checked, with the reason; it never counts as passed.',
     '',
@@ -82,7 +82,7 @@ export function healthChecksPage(checks: readonly Check[]): string {
     "With many guests, a deep check is split into pages of results. Checks that need `all guests` compare guests with each other, so they can't be split",
     'across pages; the answer says how to run them with `check=`. Checks that need `all nodes` are skipped if you pass `node` or `vmid`.',
     '',
-    '| data | requests per cluster | per node | per guest | |',
+    '| data | requests per cluster | per node | per guest | mode |',
     '| --- | --- | --- | --- | --- |',
   );
   for (const { what, cluster, node, guest, deep } of new Set(FACT_NAMES.flatMap((name) => withSources(entryOf(name)))))

@@ -34,7 +34,7 @@ export const reviewAccess = defineTool({
     'user users accounts permissions acl roles rights admin administrator root login log in api token tokens 2fa tfa two factor security who can delete allowed',
   params: {
     on: z.string().min(1).max(200).describe('Guest (name or vmid), node, storage, pool or ACL path').optional(),
-    user: z.string().min(1).max(160).describe('What this user or token can do').optional(),
+    user: z.string().min(1).max(160).describe('Show what this user or token can do').optional(),
     privilege: z.string().min(3).max(60).describe('Only users and tokens with this privilege, such as VM.Backup').optional(),
     list: z.enum(ACCESS_LISTS).optional(),
   },

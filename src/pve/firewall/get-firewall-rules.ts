@@ -55,7 +55,7 @@ export const getFirewallRules = defineTool({
   params: {
     scope: z
       .enum(['cluster', 'node', 'guest', 'vnet'])
-      .describe('Default: the given guest, VNet or node; otherwise cluster')
+      .describe('Defaults to the given guest, VNet or node, or else the cluster')
       .optional(),
     ...guest,
     node: node.optional(),

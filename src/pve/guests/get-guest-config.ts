@@ -66,8 +66,8 @@ export const getGuestConfig = defineTool({
     'vm configuration configured settings hardware cores cpu ram disk disks nic nics cloud-init boot order pending changes notes description options',
   params: {
     ...guest,
-    snapshot: z.string().min(1).max(60).describe('As of this snapshot').optional(),
-    current: z.boolean().describe('Without pending changes').optional(),
+    snapshot: z.string().min(1).max(60).describe('Read from this snapshot').optional(),
+    current: z.boolean().describe('Exclude pending changes').optional(),
     notes: z.boolean().describe('Include the notes').optional(),
   },
   severalGuests: true,

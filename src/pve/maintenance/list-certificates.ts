@@ -21,7 +21,8 @@ export const listCertificates = defineTool({
   name: 'list_certificates',
   title: 'Certificates',
   toolset: 'maintenance',
-  description: 'When does the SSL (TLS) certificate of each node expire? Names, issuer, self-signed or not, and fingerprint.',
+  description:
+    'When does the SSL (TLS) certificate of each node expire? Shows its names, issuer, fingerprint and whether it is self-signed.',
   searchHint: 'certificate ssl tls https expire expires expiry acme letsencrypt self signed fingerprint',
   params: { node: node.optional() },
   paged: true,

@@ -80,7 +80,7 @@ export const checkCapacity = defineTool({
   title: 'Capacity and forecast',
   toolset: 'metrics',
   description:
-    'When will a disk or storage be full? Is there room for another VM, is memory overcommitted, and what happens if a node fails or goes down for maintenance: can the others keep everything running (N-1)? deep=true finds oversized VMs (one request per guest).',
+    'When will a disk or storage be full? Is there room for another VM? Is memory overcommitted? What happens if a node fails or goes down for maintenance: can the others keep everything running (N-1)? deep=true finds oversized VMs (one request per guest).',
   searchHint:
     'forecast growth grow full space room fit another vm overcommit overcommitted memory n-1 node host fails failover oversized rightsizing planning',
   params: {

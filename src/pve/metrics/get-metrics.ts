@@ -58,7 +58,7 @@ export const getMetrics = defineTool({
   title: 'Metrics over time',
   toolset: 'metrics',
   description:
-    'Performance graphs and history of CPU usage, memory, disk and network traffic for a node, guest or storage, over the last hour, day, week, month or year. Was it busy yesterday?',
+    'Performance graphs and history of CPU usage, memory, disk and network traffic for a node, guest or storage, over the last hour, day, week, month or year. Was a node busy yesterday?',
   searchHint:
     'graph graphs chart history trend performance usage cpu memory ram network traffic io rrd statistics busy yesterday last week month',
   params: {
@@ -66,7 +66,7 @@ export const getMetrics = defineTool({
     node: node.optional(),
     storage: storage.optional(),
     timeframe: z.enum(TIMEFRAMES).describe('Default day').optional(),
-    series: z.array(z.string().min(1).max(40)).max(20).describe('Names such as cpu, or "all"').optional(),
+    series: z.array(z.string().min(1).max(40)).max(20).describe('Metric names such as cpu, or "all"').optional(),
     points: z.boolean().describe('Raw data points, not a summary').optional(),
   },
   output: {

@@ -56,7 +56,7 @@ export const getNodeStatus = defineTool({
   title: 'Node status',
   toolset: 'nodes',
   description:
-    'One host (server) in detail, for example when it is slow: load, IO delay, memory, swap, uptime, kernel, failed services, time sync (NTP). sections= shows Proxmox version, subscription, DNS and more. If the host is down, shows its guests and where their backups and replicas are.',
+    'One host (server) in detail, for example when it is slow: load, IO delay, memory, swap, uptime, kernel, failed services, time sync (NTP). sections= shows the Proxmox version, subscription, DNS and more. If the host is down, shows its guests and where their backups and replicas are.',
   searchHint:
     'host server load io delay iowait laggy slow services daemon kernel version uptime ntp clock swap pressure down dead lost guests',
   params: {

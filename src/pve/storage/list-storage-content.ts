@@ -59,7 +59,7 @@ export const listStorageContent = defineTool({
   searchHint:
     'iso isos image images template templates volume volumes file files backup backups orphaned disks vzdump uploaded downloaded',
   params: {
-    node: node.describe('Default: any node with the storage').optional(),
+    node: node.describe('Defaults to any node that has the storage').optional(),
     storage: storage.optional(),
     content: z.enum(CONTENT_KINDS).optional(),
     vmid: vmid.optional(),

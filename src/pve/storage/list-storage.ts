@@ -16,7 +16,7 @@ export const listStorage = defineTool({
   title: 'Storage usage',
   toolset: 'storage',
   description:
-    'How much free space is left on each storage (local, local-lvm, NFS, PBS), and which datastore is almost full, offline or not mounted.',
+    'How much free space is left on each storage (local, local-lvm, NFS, PBS), and which datastore is almost full, offline or not mounted?',
   searchHint:
     'disk space free full usage datastore datastores storages nfs smb cifs ceph lvm local-lvm zfs local offline inactive mounted capacity',
   params: {

@@ -30,7 +30,7 @@ export const getTask = defineTool({
   title: 'Task log and failure reason',
   toolset: 'tasks',
   description:
-    'Why did the backup, restore or migration fail? Log, error message and known causes of one task (upid from list_recent_tasks), or the progress of a running one.',
+    'Why did the backup, restore or migration fail? Shows the log, error message and likely causes for one task (upid from list_recent_tasks), or the progress of a running one.',
   searchHint: 'log output error message reason why failed fail failure progress upid backup restore migration',
   params: {
     upid,

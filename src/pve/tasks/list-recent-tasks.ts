@@ -47,7 +47,7 @@ export const listRecentTasks = defineTool({
   title: 'Recent tasks',
   toolset: 'tasks',
   description:
-    'What failed last night, which jobs are running now, who started or stopped a VM: history of recent activity on all nodes, newest first. state=problem shows only failures; get_task shows why.',
+    'What failed last night? Which jobs are running now? Who started or stopped a VM? History of recent activity on all nodes, newest first. state=problem shows only failures; get_task shows why.',
   searchHint: 'jobs activity history failed running who started stopped migration migrated log events user errors last night',
   params: {
     node: node.optional(),

@@ -21,7 +21,7 @@ export const haChecks: readonly Check[] = [
     area: 'ha',
     severity: 'critical',
     what: 'HA resource being fenced or recovered',
-    why: 'its node was lost; it stays down until HA can start it on another node',
+    why: 'its node was lost, so the guest stays down until HA can start it on another node',
     command: 'ha-manager status',
     needs: ['ha'],
     judge: ({ ha: { status } }) => inStates(status, ['fence', 'recovery']),
