@@ -173,6 +173,6 @@ export function shortList(names: readonly (string | number)[], most = 4): string
 
 /** Joins names for use in a sentence: `a, b and c`, or `a, b and 3 more` if there are more than `most`. */
 export function inSentence(names: readonly (string | number)[], word: 'and' | 'or' = 'and', most = names.length): string {
-  if (names.length > most) return `${names.slice(0, most).join(', ')} and ${names.length - most} more`;
+  if (names.length > most) return `${names.slice(0, most).join(', ')} ${word} ${names.length - most} more`;
   return names.length < 2 ? names.join() : `${names.slice(0, -1).join(', ')} ${word} ${names.at(-1)}`;
 }

@@ -20,7 +20,7 @@ export function silentNode(node: string): Broken {
 export function daemonDown(node: string): Broken {
   return {
     what: `pvedaemon on ${node} is not responding`,
-    next: `Run systemctl restart pvedaemon on that node. Everything else there can still be read.`,
+    next: `Run systemctl restart pvedaemon on ${node}. Everything else there can still be read.`,
   };
 }
 

@@ -24,7 +24,7 @@ export const clusterSchema = z
     caFile: text.optional().describe('PEM file with the CA certificate (path relative to the configuration file).'),
     fingerprints: z.array(text).min(1).max(256).optional().describe("SHA-256 fingerprints of the nodes' own certificates."),
     servername: text.optional().describe('Host name to look for in the certificate instead of the one in the URL.'),
-    verifyTls: z.boolean().optional().describe('False disables certificate verification for this cluster.'),
+    verifyTls: z.boolean().optional().describe('Set to false to disable certificate verification for this cluster.'),
     timeoutSeconds: z
       .number()
       .min(TIMEOUT_SECONDS.min)
@@ -48,7 +48,13 @@ export const ignoreSchema = z.strictObject({
     .string()
     .regex(/^PVE-[A-Z]{1,3}[0-9]{2,3}$/)
     .describe('The check, for example PVE-Q01.'),
-  on: z.string().trim().min(1).max(200).optional().describe('Node, guest or storage; applies everywhere if omitted.'),
+  on: z
+    .string()
+    .trim()
+    .min(1)
+    .max(200)
+    .optional()
+    .describe('The node, guest or storage to ignore it on; if omitted, it is ignored everywhere.'),
   reason: z.string().trim().min(1).max(500).describe('Why the finding is accepted; shown in answers.'),
 });
 

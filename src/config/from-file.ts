@@ -176,7 +176,8 @@ function readSecret(
 ): Secret | undefined {
   const places = (['tokenSecret', 'tokenSecretFile', 'tokenSecretEnv'] as const).filter((key) => entry[key] !== undefined);
   if (places.length !== 1) {
-    const what = places.length === 0 ? 'is missing' : `and ${places.slice(1).join(' and ')} are both set`;
+    const what =
+      places.length === 0 ? 'is missing' : `and ${places.slice(1).join(' and ')} are ${places.length > 2 ? 'all' : 'both'} set`;
     problems.add(at(places[0] ?? 'tokenSecretFile'), {
       what,
       accepts: 'exactly one of tokenSecretFile, tokenSecretEnv and tokenSecret',

@@ -151,7 +151,7 @@ describe("check, with each of the embedded cluster's tokens", () => {
   it('blind-one: reports the hidden guest and the ACL entry that hides it', async () => {
     const { code, stdout } = await check(envOf('blind-one'));
     const closed = demo.world.acl.find((row) => row.ugid === 'mcp@pve!blind-one' && row.roleid === 'NoAccess')?.path;
-    expect(area(stdout, 'guests')).toBe(`guests all with exceptions no access to ${closed}; needs VM.Audit on ${closed}`);
+    expect(area(stdout, 'guests')).toBe(`guests all with exceptions no VM.Audit on ${closed}; needs VM.Audit on ${closed}`);
     expect(stdout).toContain(`pveum acl delete ${closed} --tokens 'mcp@pve!blind-one' --roles NoAccess`);
     expect(code).toBe(1);
   });

@@ -43,7 +43,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
         lines: 24,
       },
       { ask: 'Which guests have "web" in their name, address or tags?', calls: one('search_inventory', { query: 'web' }) },
-      { ask: 'Which addresses does web-01 have?', calls: one('get_guest_network', { vmid: 100 }) },
+      { ask: "What are web-01's IP addresses?", calls: one('get_guest_network', { vmid: 100 }) },
       { ask: 'What snapshots are there, and how old are they?', calls: one('list_snapshots', { vmid: 101 }) },
     ],
     'Backups and storage': [

@@ -67,7 +67,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('a replica that was never created is reported as missing', () => {
-    expect(answer(role, 'list_replication')).toContain('Note: These jobs have not created a replica yet: 305-0.');
+    expect(answer(role, 'list_replication')).toContain('Note: No replica has been created yet for 305-0.');
   });
 
   it('task rows label a template as a template', () => {

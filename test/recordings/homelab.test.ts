@@ -47,7 +47,7 @@ it("HA doesn't fence any node unless it is armed", () => {
   const said = (tool: string) => asked.filter((a) => a.tool === tool).map(({ text }) => text);
   expect(said('get_ha_status').join()).toContain('standby');
   expect(said('get_cluster_overview').join()).toContain('3 guests would stop; quorum would be lost');
-  expect([...said('get_cluster_overview'), ...said('search_inventory')].join()).not.toMatch(/HA \w* ?fences/);
+  expect([...said('get_cluster_overview'), ...said('search_inventory')].join()).not.toMatch(/HA would (?:then )?also fence/);
 });
 
 function answer(role: RecordedRole, name: string, given: Asked['args']): string {

@@ -106,7 +106,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     alwaysEnv: false,
     secretBy: ['file', 'env'],
     file: (place) => below(place, place.env['CODEX_HOME'] ?? below(place, place.home, '.codex'), 'config.toml'),
-    after: 'Restart codex; /mcp shows its servers.',
+    after: 'Restart Codex, then type /mcp to list its MCP servers.',
   },
   {
     id: 'gemini',
@@ -118,7 +118,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
     secretBy: ['file', 'env'],
     reference: (variable) => `\${${variable}}`,
     file: (place) => below(place, place.home, '.gemini', 'settings.json'),
-    after: 'Restart gemini; /mcp shows its servers.',
+    after: 'Restart Gemini CLI, then type /mcp to list its MCP servers.',
   },
   {
     id: 'zed',

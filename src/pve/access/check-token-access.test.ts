@@ -77,7 +77,7 @@ describe('check_token_access', () => {
     const closed = demo.world.acl.find((entry) => entry.ugid === 'mcp@pve!blind-one' && entry.roleid === 'NoAccess')?.path;
     const blind = (await as('blind-one')).text;
     expect(row(blind, 'guests')).toEqual(
-      expect.arrayContaining(['guests', 'all with exceptions', `VM.Audit on ${closed}`, `no access to ${closed}`]),
+      expect.arrayContaining(['guests', 'all with exceptions', `VM.Audit on ${closed}`, `no VM.Audit on ${closed}`]),
     );
   });
 

@@ -11,7 +11,7 @@ export const checkTokenAccess = defineTool({
   title: 'What this token can see',
   toolset: 'access',
   description:
-    "Permission denied (403), or something hidden or missing? Shows what this MCP server's API token can see, which privileges are missing, the command that grants them, and whether the token is read-only.",
+    "Permission denied (403)? Something hidden or missing? Shows what this MCP server's API token can see, which privileges are missing, the command that grants them, and whether the token is read-only.",
   searchHint: 'permission permissions denied 403 forbidden hidden missing privilege privileges allowed read only see api',
   params: {},
   output: {

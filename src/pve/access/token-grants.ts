@@ -153,7 +153,7 @@ function overrideNotes({ on, any: [privilege] }: ReadAccess['read'], { permissio
   );
   if (own.length === 0) return [];
   const paths = own.length > MAX_PATHS ? `paths below ${on}` : own.sort().join(', ');
-  return [`Any permissions set directly on ${paths} override those inherited from ${on}, so grant the role on those paths too.`];
+  return [`Any permissions set directly on ${paths} override those inherited from ${on}, so grant the role there too.`];
 }
 
 function isBelow(path: string, above: string): boolean {

@@ -26,7 +26,7 @@ const NAMED_PATHS = 4;
 export function reachText(area: AreaAccess): string | undefined {
   const words = area.reads.flatMap((r) => {
     if (r.held === 'some') return [`only ${pathsText(r.paths)}`];
-    if (r.held === 'except') return [`no access to ${pathsText(r.paths)}`];
+    if (r.held === 'except') return [`no ${r.read.any[0]} on ${pathsText(r.paths)}`];
     return r.held === 'unknown' && r.why !== undefined ? [r.why] : [];
   });
   return words.length === 0 ? undefined : [...new Set(words)].join('; ');

@@ -58,6 +58,6 @@ test('gives the most specific known reason', () => {
   expect(why({}, ok(1), failed(2))).toBe('never backed up by nightly');
   expect(why({ jobs: [] })).toBe('not in any job');
   expect(why({ issues: ['nas was not asked'] })).toBe('nas was not asked');
-  expect(why({ age: 9 * DAY })).toBe('no recent backup from job nightly; the last backup is 9 d old');
+  expect(why({ age: 9 * DAY })).toBe('no recent backup from nightly; the last backup is 9 d old');
   expect(reasonOf(guest([], { excluded: ['scsi1'] }), 'fresh', runs(0))).toBe('backups exclude scsi1');
 });

@@ -58,5 +58,5 @@ export function reasonOf(c: GuestCoverage, today: Restorable, runs: BackupRuns):
   if (job === undefined) return undefined;
   return c.age === undefined
     ? `never backed up by ${job}`
-    : `no recent backup from job ${job}; the last backup is ${formatDuration(c.age)} old`;
+    : `no recent backup from ${job}; the last backup is ${formatDuration(c.age)} old`;
 }

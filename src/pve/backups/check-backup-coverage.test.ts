@@ -35,12 +35,12 @@ describe('check_backup_coverage', () => {
       124: 'no-job',
       130: 'stale',
       205: 'no-job',
+      220: 'stale',
       221: 'covered',
     });
     // The only job that selects guest 124 (through its pool) is disabled, so the guest isn't covered.
     expect(rows.find((r) => r['vmid'] === '124')?.['jobs']).toBe('');
     expect(rows.find((r) => r['vmid'] === '100')?.['excluded']).toBe('scsi1');
-    // Guest 220's state isn't asserted, because its last backup is right at the age limit.
     expect(text).toContain('8 no-job');
     expect(text.length).toBeLessThan(6_000);
   });

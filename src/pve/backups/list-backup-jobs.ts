@@ -1,5 +1,5 @@
 import { int, record, table, text, time } from '../../answer/spec.ts';
-import { counted, formatPercent, shareOf, shortList } from '../../answer/units.ts';
+import { counted, formatPercent, inSentence, shareOf, shortList } from '../../answer/units.ts';
 import type { Call } from '../../api/call.ts';
 import { deniedAsHidden, mergeGaps, type Reading, visiblePrefix, whole } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
@@ -71,7 +71,10 @@ export const listBackupJobs = defineTool({
       },
       gaps: mergeGaps(gaps, coverage, targets, definitions, deniedAsHidden(notifications, 'who is notified')),
       notes: [
-        ...[...missing].map(([id, vmids]) => `Job ${id} includes VMID ${vmids.join(', ')}, but no such guest is visible.`),
+        ...[...missing].map(
+          ([id, vmids]) =>
+            `Job ${id} includes ${vmids.length === 1 ? 'VMID' : 'VMIDs'} ${inSentence(vmids)}, but no matching guest is visible.`,
+        ),
         ...targets.data,
       ],
       next: uncovered.length === 0 ? [] : ["check_backup_coverage shows the age of each guest's latest backup"],

@@ -29,7 +29,7 @@ export const getCephStatus = defineTool({
   title: 'Ceph status',
   toolset: 'ceph',
   description:
-    'Is Ceph healthy, and if not, why (HEALTH_WARN)? Monitors, OSDs up and in, placement groups, pools, usage and flags.',
+    'Is Ceph healthy? Why does it report HEALTH_WARN? Monitors, OSDs up and in, placement groups, pools, usage and flags.',
   searchHint: 'health healthy pg placement groups monitors pools warning usage rebalance',
   params: { sections: z.array(z.enum(SECTIONS)).min(1).optional() },
   output: {

@@ -55,7 +55,7 @@ export const getFirewallRules = defineTool({
   params: {
     scope: z
       .enum(['cluster', 'node', 'guest', 'vnet'])
-      .describe('Defaults to the given guest, VNet or node, or else the cluster')
+      .describe('Defaults to the guest, VNet or node specified; otherwise the cluster')
       .optional(),
     ...guest,
     node: node.optional(),

@@ -41,7 +41,7 @@ describe('addresses', () => {
     const network = assembleNetwork(nics, undefined);
     expect(new Set(network.addresses.map((a) => a.source))).toEqual(new Set(['config']));
     expect(networkNotes(network, guestOf({ status: 'stopped' }))).toEqual([
-      'The DHCP address of net1 is unknown while the guest is not running.',
+      'No DHCP address is known for net1 while the guest is not running.',
     ]);
   });
 

@@ -212,7 +212,7 @@ export function networkNotes(network: GuestNetwork, guest: Guest): readonly stri
     const names = dynamic.map((nic) => nic.key).join(', ');
     notes.push(
       network.liveSource === undefined
-        ? `The DHCP address of ${names} is unknown${guest.status === 'running' ? '' : ' while the guest is not running'}.`
+        ? `No DHCP address is known for ${names}${guest.status === 'running' ? '' : ' while the guest is not running'}.`
         : `No DHCP address is currently assigned to ${names}.`,
     );
   }

@@ -76,7 +76,7 @@ export const listReplication = defineTool({
       gaps: mergeGaps(reading, coverage, ...[...logs.values()].map((read) => read?.gaps ?? NO_GAPS)),
       notes: [
         ...(log?.lines.length === 0 && log.gaps.problems.length === 0 ? ['The source node has no log for this job.'] : []),
-        ...(never.length === 0 ? [] : [`These jobs have not created a replica yet: ${never.join(', ')}.`]),
+        ...(never.length === 0 ? [] : [`No replica has been created yet for ${never.join(', ')}.`]),
         ...(rows.some((r) => r.state === 'late')
           ? [`A job is late if it hasn't synced for ${intervals} scheduled intervals (allowing extra time for the sync itself).`]
           : []),

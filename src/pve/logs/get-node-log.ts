@@ -34,7 +34,7 @@ export const getNodeLog = defineTool({
   searchHint: 'syslog journal journalctl dmesg kernel error errors messages tail logs lines systemd service host',
   params: {
     node: node.describe('Not needed for the cluster log').optional(),
-    vmid: vmid.describe('Firewall log of this guest; needs VM.Console').optional(),
+    vmid: vmid.describe("Show this guest's firewall log; needs VM.Console").optional(),
     source: z.enum(SOURCES).describe('Default journal').optional(),
     lines: z.number().int().min(1).max(500).describe(`Default ${DEFAULT_LINES}`).optional(),
     since: since.optional(),

@@ -17,7 +17,7 @@ describe('list_updates', () => {
       ['pve-qemu-kvm', 'pve2'],
     ]);
     expect(text.split('\n')[0]).toMatch(
-      /^The full list of updates on 2 nodes is hidden from this token; 2 updates found among Proxmox's own packages; 1 node needs/,
+      /^The full list of updates on 2 nodes is hidden from this token; 2 updates visible; 1 node needs/,
     );
     expect(text).toContain('Hidden: the list of updates: needs Sys.Modify on /nodes/pve1, /nodes/pve2');
     expect(text).toContain('there may be more updates');
@@ -88,7 +88,7 @@ describe('list_updates', () => {
     const stuck = await openHarness({ cluster: { timeoutMs: 600 } });
     stuck.demo.faults.add({ kind: 'hang', match: '/nodes/pve2/' });
     const { text } = await stuck.call('list_updates');
-    expect(text.split('\n')[0]).toContain("updates found among Proxmox's own packages; 1 node could not be read");
+    expect(text.split('\n')[0]).toContain('updates visible; 1 node could not be read');
     expect(tableOf(text, 'nodes').find((n) => n['node'] === 'pve1')?.['pve_manager']).toBe('9.2.11');
     expect(text).toMatch(/Problem: pve2 \(timeout\)/);
     await stuck.close();

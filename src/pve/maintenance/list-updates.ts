@@ -183,7 +183,7 @@ function headline(
   const parts = [
     hiddenOn === 0
       ? `${counted(rows.length, 'package')} to update on ${counted(nodes, 'node')}${fixes === 0 ? '' : `, ${fixes === rows.length ? 'all' : `${fixes} of them`} from Debian (security or important bug fixes)`}`
-      : `The full list of updates on ${counted(hiddenOn, 'node')} is hidden from this token; ${counted(rows.length, 'update')} found among Proxmox's own packages`,
+      : `The full list of updates on ${counted(hiddenOn, 'node')} is hidden from this token; ${counted(rows.length, 'update')} visible`,
   ];
   if (unread > 0) parts.push(`${counted(unread, 'node')} could not be read`);
   if (waiting > 0) parts.push(`${waiting} ${waiting === 1 ? 'node needs' : 'nodes need'} a reboot to load a newer kernel`);

@@ -58,7 +58,7 @@ export const getMetrics = defineTool({
   title: 'Metrics over time',
   toolset: 'metrics',
   description:
-    'Performance graphs and history of CPU usage, memory, disk and network traffic for a node, guest or storage, over the last hour, day, week, month or year. Was a node busy yesterday?',
+    'Was a host or VM busy yesterday? Performance graphs and history of CPU usage, memory, disk and network traffic for a node, guest or storage, over the last hour, day, week, month or year.',
   searchHint:
     'graph graphs chart history trend performance usage cpu memory ram network traffic io rrd statistics busy yesterday last week month',
   params: {

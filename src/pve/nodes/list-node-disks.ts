@@ -32,7 +32,7 @@ export const listNodeDisks = defineTool({
   title: 'Physical disks',
   toolset: 'nodes',
   description:
-    'Physical disks of one host or all of them. Is a hard drive, SSD or NVMe failing or worn out? Does the ZFS pool have errors? How full is LVM? health=true reads the SMART status of all drives; smart=/dev/sda shows the attributes of one drive.',
+    'Physical disks on one or all hosts. Is a hard drive, SSD or NVMe failing or worn out? Does the ZFS pool have errors? How full is LVM? health=true reads the SMART status of all drives; smart=/dev/sda shows the attributes of one drive.',
   searchHint:
     'drive drives hard disk disks ssd hdd nvme smart wear wearout failing zfs pool zpool degraded lvm thin raid physical',
   params: {

@@ -29,7 +29,7 @@ describe('get_guest, section migration', () => {
       live_migration: 'no',
       offline_migration: 'no',
       ha_recovery: 'no',
-      remarks: 'the node is offline',
+      remarks: 'node status: offline',
     });
   });
 

@@ -270,7 +270,7 @@ describe('the target', () => {
     [
       'lacks the local storage',
       facts(vm({ scsi1: 'here:b' })),
-      'yes yes no: storage "here" does not exist on that node, so choose a target storage',
+      'yes yes no: storage "here" is not available on that node, so choose a target storage',
     ],
     [
       'is too full',
@@ -292,7 +292,7 @@ describe('the target', () => {
     [
       'has a replication job, but not the storage',
       facts(vm({ scsi1: 'here:b' }), { replication: job }),
-      'yes yes no: storage "here" does not exist on that node, so choose a target storage',
+      'yes yes no: storage "here" is not available on that node, so choose a target storage',
     ],
     ['has the mapping', mapped(['node=n1', 'node=n2']), 'no yes yes: '],
     ['lacks the mapping', mapped(['node=n1']), 'no no no: mapping gpu has no entry for that node'],

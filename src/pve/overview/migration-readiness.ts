@@ -49,7 +49,7 @@ export function judgeMigration(facts: MigrationFacts): MigrationReadiness {
         off: 'no',
         recovery: 'no',
         freeMemory: undefined,
-        remarks: [`the node is ${n.status}`],
+        remarks: [`node status: ${n.status}`],
       }),
     );
   const sorted = [...targets].sort(

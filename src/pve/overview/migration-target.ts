@@ -101,7 +101,7 @@ function judgeStorages(facts: MigrationFacts, config: GuestConfig, target: Targe
       );
     const here = copied.filter((d) => d.storage === name);
     if (reach !== 'local' || here.length === 0) continue;
-    if (onTarget === 'no') remark(judged, 'yes', `storage "${name}" does not exist on that node, so choose a target storage`);
+    if (onTarget === 'no') remark(judged, 'yes', `storage "${name}" is not available on that node, so choose a target storage`);
     else if (!replicated) roomFor(target, name, total(here), judged);
   }
   if (copied.length === 0) return;

@@ -21,7 +21,7 @@ export const getSdn = defineTool({
   title: 'Software-defined network (SDN)',
   toolset: 'sdn',
   description:
-    'SDN zones, VNets, subnets, controllers, IPAM and DNS, with changes that are not applied yet. sections=addresses shows DHCP leases and IPAM addresses.',
+    'SDN zones, VNets, subnets, controllers, IPAM and DNS, including changes not yet applied. sections=addresses shows DHCP leases and IPAM addresses.',
   searchHint: 'software defined network vnet vnets zone zones vxlan evpn ipam dhcp leases subnet fabric controller',
   params: {
     sections: z.array(z.enum(SECTIONS)).min(1).max(SECTIONS.length).describe('Default: all but addresses').optional(),

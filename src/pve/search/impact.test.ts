@@ -326,11 +326,11 @@ describe('a node', () => {
     const fences = 'HA would then also fence n2, stopping all guests there.';
     expect(notes(2, 'started')).toContain(fences);
     expect(notes(2, 'started', 'armed')).toContain(fences);
-    expect(notes(2, 'started', 'disarmed')).not.toContain('fences');
+    expect(notes(2, 'started', 'disarmed')).not.toContain('fence');
     // The node is still up even though its HA manager (LRM) is dead, so its watchdog must be off.
-    expect(notes(2, 'started', 'armed', 'old timestamp - dead?')).not.toContain('fences');
-    expect(notes(2, 'ignored')).not.toContain('fences');
-    expect(notes(3, 'started')).not.toContain('fences');
+    expect(notes(2, 'started', 'armed', 'old timestamp - dead?')).not.toContain('fence');
+    expect(notes(2, 'ignored')).not.toContain('fence');
+    expect(notes(3, 'started')).not.toContain('fence');
   });
 });
 

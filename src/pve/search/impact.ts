@@ -94,7 +94,7 @@ function rulesOf({ ha, target }: ImpactFacts): Dependent[] {
         kind: 'HA rule',
         id: rule.rule,
         status,
-        why: [`assigns ${rule.resources.join(', ')} to this node`],
+        why: [`lists this node as a host for ${rule.resources.join(', ')}`],
         effect: status === 'enabled' ? effectOn(rule.nodes, rule.strict === true) : `no effect: the rule is ${status}`,
       };
     }),

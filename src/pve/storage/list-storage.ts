@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { bytes, extra, list, percent, table, text } from '../../answer/spec.ts';
-import { counted, formatBytes, shareOf } from '../../answer/units.ts';
+import { counted, formatBytes, inSentence, shareOf } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { node } from '../../tool/params.ts';
@@ -80,11 +80,13 @@ export const listStorage = defineTool({
       gaps,
       notes: [
         ...systems.flatMap((group) =>
-          group.length < 2 ? [] : [`These storages share a file system, so their free space is counted once: ${placed(group)}.`],
+          group.length < 2
+            ? []
+            : [`These storages share a file system, so their free space is counted once: ${placed(group).join(', ')}.`],
         ),
         ...(onRoot.length === 0
           ? []
-          : [`Filling up any of these storages also fills the node's root file system: ${placed(onRoot)}.`]),
+          : [`Filling up ${inSentence(placed(onRoot), 'or')} would also fill the node's root file system.`]),
         ...(unsure.length === 0
           ? []
           : [`The state of ${counted(names(unsure), 'more storage')} is currently unknown; use state=unknown to list them.`]),
@@ -101,8 +103,8 @@ function names(storages: readonly Storage[]): number {
   return new Set(storages.map((s) => s.storage)).size;
 }
 
-function placed(storages: readonly Storage[]): string {
-  return storages.map((s) => (s.shared ? s.storage : `${s.storage} (${s.nodes.join()})`)).join(', ');
+function placed(storages: readonly Storage[]): string[] {
+  return storages.map((s) => (s.shared ? s.storage : `${s.storage} (${s.nodes.join()})`));
 }
 
 /** Builds a suffix such as `: 2 inactive, 1 disabled` or `, all available`; empty if there are no storages. */

@@ -165,7 +165,12 @@ const ENDINGS: Readonly<Record<TaskState, string>> = {
 function headline(parts: { type: string; id: string; node: string }, status: TaskStatus, total: number | undefined): string {
   const what = `Task ${parts.type}${parts.id === '' ? '' : ` ${parts.id}`} on ${parts.node}`;
   const detail = status.exitStatus?.replace(/^\d+$/, 'exit status $&').replace(/^OK$/, '') ?? '';
-  return `${what} ${ENDINGS[status.state]}${detail === '' ? '' : ` (${detail})`}${total === undefined ? '' : `; ${counted(total, 'log line')}`}`;
+  const warnings = /^WARNINGS: (\d+)$/.exec(detail)?.[1];
+  const ending =
+    status.state === 'warning' && warnings !== undefined
+      ? `ended with ${counted(Number(warnings), 'warning')}`
+      : `${ENDINGS[status.state]}${detail === '' ? '' : ` (${detail})`}`;
+  return `${what} ${ending}${total === undefined ? '' : `; ${counted(total, 'log line')}`}`;
 }
 
 function numbered(lines: readonly { readonly n: number; readonly text: string }[]): string {

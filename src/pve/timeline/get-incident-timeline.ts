@@ -33,10 +33,10 @@ export const getIncidentTimeline = defineTool({
   title: 'Incident timeline',
   toolset: 'logs',
   description:
-    'What happened around 3 am? Why did a server crash or reboot, or a VM go down? Events in order: tasks, logins, reboots, HA, gaps in metrics. since= and until= set the period.',
+    'What happened around 3 am? Why did a server crash or reboot, or a VM go down? Lists events in order: tasks, logins, reboots, HA, gaps in metrics. since= and until= set the period.',
   searchHint: 'outage crash crashed reboot rebooted down sequence events happened night am before why',
   params: {
-    since: since.describe(`ISO time or age; default ${DEFAULT_SPAN}`).optional(),
+    since: since.describe(`ISO or relative time; default ${DEFAULT_SPAN}`).optional(),
     until: until.optional(),
     node: node.optional(),
     vmid: vmid.optional(),

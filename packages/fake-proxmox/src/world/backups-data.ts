@@ -130,7 +130,7 @@ export function handMadeBackups(sink: CanarySink, now: number): DemoBackup[] {
   rows.push(fileBackup('local', 9001, 'qemu', now - 330 * DAY, { node: 'pve1', notes: 'orphaned' }, true));
   rows.push(fileBackup('local', 220, 'lxc', now - 15 * DAY, { node: 'pve2' }));
   rows.push(fileBackup('backup-dir', 121, 'qemu', now - 40 * DAY, { node: 'pve2' }, true));
-  rows.push(fileBackup('backup-dir', 220, 'lxc', now - 5 * DAY, { node: 'pve2', size: 161 }));
+  rows.push(fileBackup('backup-dir', 220, 'lxc', now - 6 * DAY, { node: 'pve2', size: 161 }));
   rows.push(fileBackup('smb-archive', 901, 'lxc', now - 800 * DAY, { notes: 'old wiki', protected: true }));
   return rows;
 }

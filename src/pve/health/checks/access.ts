@@ -44,7 +44,7 @@ const RULES: readonly AccessCheck[] = [
     code: 'token-never-expires',
     severity: 'warning',
     what: 'Non-expiring token with more than read access',
-    why: 'a forgotten copy keeps working indefinitely',
+    why: 'a forgotten copy of the token keeps working indefinitely',
   },
   {
     id: 'PVE-A05',

@@ -53,7 +53,7 @@ export const backupChecks: readonly Check[] = [
     area: 'backups',
     severity: 'info',
     what: 'Backup job disabled',
-    why: 'it backs up nothing, although it is still in the job list',
+    why: "it is still listed but doesn't back anything up",
     command: 'pvesh set /cluster/backup/<name> --enabled 1',
     needs: ['jobs'],
     judge: ({ jobs }) =>
@@ -123,7 +123,7 @@ export const backupChecks: readonly Check[] = [
     id: 'PVE-B07',
     area: 'backups',
     severity: 'warning',
-    what: "Backup job tied to a node that isn't online",
+    what: "Backup job restricted to a node that isn't online",
     why: "it doesn't run",
     command: 'pvesh get /cluster/backup/<name>',
     needs: ['jobs', 'nodes'],

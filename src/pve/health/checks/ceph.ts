@@ -55,7 +55,7 @@ export const cephChecks: readonly Check[] = [
     'PVE-E03',
     'warning',
     'Ceph flags set',
-    'automatic tasks such as scrubbing or rebalancing are turned off',
+    'background operations such as scrubbing or rebalancing are disabled',
     'ceph osd unset FLAG',
     ({ flags }) => {
       const set = flags ?? [];
@@ -119,7 +119,7 @@ export const cephChecks: readonly Check[] = [
     area: 'ceph',
     severity: 'critical',
     what: 'Ceph filling up',
-    why: 'all writes stop once one OSD is 95% full, and recovery from a lost node needs space',
+    why: 'all writes stop once one OSD is 95% full, and recovering from a node failure needs free space',
     command: 'ceph df; ceph osd df',
     needs: ['ceph'],
     limits: ['ceph-warning', 'ceph-critical'],

@@ -95,7 +95,7 @@ export const clusterChecks: readonly Check[] = [
     area: 'cluster',
     severity: 'info',
     what: 'Node with an unusual number of votes',
-    why: 'it counts for more (or less) than the other nodes in the quorum',
+    why: 'it counts more (or less) towards quorum than the other nodes',
     needs: ['quorum'],
     judge: ({ quorum: { nodes } }) =>
       nodes.filter((n) => n.votes !== 1).map((n) => ({ on: onNode(n.node), evidence: `${n.votes} votes` })),

@@ -194,7 +194,7 @@ export const firewallChecks: readonly Check[] = [
     area: 'firewall',
     severity: 'info',
     what: 'Unused security group',
-    why: 'it looks like protection but does nothing',
+    why: 'it appears to provide protection but has no effect',
     command: 'pvesh delete /cluster/firewall/groups/<name> (delete its rules first)',
     needs: ['securityGroups', 'clusterFirewall', 'nodes', 'nodeFirewalls', 'vnetFirewalls', 'guestFirewalls', 'everyFirewall'],
     judge: ({ securityGroups, clusterFirewall, nodes, nodeFirewalls, vnetFirewalls, guestFirewalls, everyFirewall }) => {

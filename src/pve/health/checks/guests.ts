@@ -73,7 +73,7 @@ export const guestChecks: readonly Check[] = [
     area: 'guests',
     severity: 'info',
     what: 'Guests with the same name',
-    why: 'a command or restore meant for one may hit the other',
+    why: 'a command or restore meant for one may be run on the other',
     needs: ['guests'],
     judge: ({ guests }) => {
       const names = new Map<string, Guest[]>();

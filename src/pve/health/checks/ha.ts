@@ -67,7 +67,7 @@ export const haChecks: readonly Check[] = [
     area: 'ha',
     severity: 'warning',
     what: 'Fencing not armed',
-    why: "a lost node isn't fenced, so its guests aren't started elsewhere",
+    why: "a failed node isn't fenced, so its guests aren't started elsewhere",
     command: 'ha-manager status',
     needs: ['ha'],
     judge: ({ ha: { status } }) =>

@@ -36,7 +36,7 @@ export const storageChecks: readonly Check[] = [
     area: 'storage',
     severity: 'warning',
     what: 'Shared storage unreachable from some nodes',
-    why: "guests on it can't start on those nodes or migrate to them",
+    why: "guests that use it can't start on those nodes or migrate to them",
     command: 'ssh <node> pvesm status --storage <storage>',
     needs: ['storages'],
     judge: ({ storages }) =>
@@ -97,7 +97,7 @@ export const storageChecks: readonly Check[] = [
     area: 'storage',
     severity: 'critical',
     what: 'Thin pool metadata nearly full',
-    why: 'once it is full, writes to the pool fail even with data space left, and the repair needs downtime',
+    why: 'once it is full, writes to the pool fail even if there is still room for data, and repairing it requires downtime',
     command: 'ssh <node> lvextend --poolmetadatasize +1G <name>',
     needs: ['thinPools'],
     limits: ['metadata-warning', 'metadata-critical'],

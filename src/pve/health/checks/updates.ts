@@ -23,7 +23,7 @@ export const updateChecks: readonly Check[] = [
     area: 'updates',
     severity: 'info',
     what: 'Updates available',
-    why: 'the node is missing fixes, possibly more than shown if its package lists are old',
+    why: 'the node is missing fixes; there may be more updates than shown if its package lists are out of date',
     command: 'ssh <node> "apt update && apt dist-upgrade"',
     needs: ['updates'],
     judge: ({ updates }) =>
