@@ -67,8 +67,7 @@ function noQuorum({ nodes, guests }: Inventory): Broken {
 function gone(nodes: readonly string[], guests: number): Broken {
   const names = nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(' and ');
   const [are, their] = nodes.length === 1 ? ['is', 'its'] : ['are', 'their'];
-  const state =
-    guests === 0 ? '' : `, so the state of ${their} ${guests === 1 ? 'one guest' : counted(guests, 'guest')} is unknown`;
+  const state = guests === 0 ? '' : `, so the state of ${their} ${guests === 1 ? 'guest' : counted(guests, 'guest')} is unknown`;
   return {
     what: `${names} ${are} offline${state}`,
     next: `Check whether ${names} still ${nodes.length === 1 ? 'responds' : 'respond'} over SSH. If so, run systemctl status corosync pve-cluster there; if not, check power and network.`,

@@ -88,7 +88,7 @@ describe('list_updates', () => {
     const stuck = await openHarness({ cluster: { timeoutMs: 600 } });
     stuck.demo.faults.add({ kind: 'hang', match: '/nodes/pve2/' });
     const { text } = await stuck.call('list_updates');
-    expect(text.split('\n')[0]).toContain('updates visible; 1 node could not be read');
+    expect(text.split('\n')[0]).toContain('; 0 updates visible; 1 node could not be read');
     expect(tableOf(text, 'nodes').find((n) => n['node'] === 'pve1')?.['pve_manager']).toBe('9.2.11');
     expect(text).toMatch(/Problem: pve2 \(timeout\)/);
     await stuck.close();

@@ -1,4 +1,4 @@
-/**
+/*
  * The problems deliberately built into the demo cluster, which the health checks must find. Each is paired with a similar but
  * harmless case (a near miss) that must not be reported. Tests refer to the findings by id.
  *
