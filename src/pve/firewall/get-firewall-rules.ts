@@ -6,6 +6,7 @@ import { ApiError } from '../../api/errors.ts';
 import { attempt, deniedAsHidden, errorOf, type Gaps, mergeGaps, type Problem, whole } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { guest, node } from '../../tool/params.ts';
+import { labelInSentence } from '../inventory/guest-names.ts';
 import { readInventory } from '../inventory/read-inventory.ts';
 import { requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';
 import { macroPatterns } from './macros.ts';
@@ -185,7 +186,7 @@ async function locate(args: FirewallQuery, call: Call): Promise<Located> {
   requireOnlineNode(inventory, found.node);
   return {
     level: { scope, node: found.node, vmid: found.vmid, type: found.type },
-    label: `guest ${found.vmid}${found.name === undefined ? '' : ` (${found.name})`}`,
+    label: `guest ${labelInSentence(found)}`,
     notes: [...notes, "A guest's firewall works only on network interfaces with firewall=1 (get_guest_config shows them)."],
   };
 }

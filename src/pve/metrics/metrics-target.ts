@@ -3,6 +3,7 @@ import type { Call } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { checkSegment } from '../../api/segments.ts';
 import { noSuch } from '../../tool/no-such.ts';
+import { labelInSentence } from '../inventory/guest-names.ts';
 import { type Inventory, isOnline, readInventory } from '../inventory/read-inventory.ts';
 import { type GuestQuery, requireNode, requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';
 import { readDisabledStorages } from '../storage/read-storage.ts';
@@ -39,7 +40,7 @@ export async function resolveMetricsTarget(call: Call, query: MetricsQuery): Pro
     const { node, vmid, type, name } = guest;
     return {
       target: { kind: 'guest', node, vmid, type },
-      words: `guest ${vmid}${name === undefined ? '' : ` (${name})`} on ${node}`,
+      words: `guest ${labelInSentence({ vmid, name })} on ${node}`,
       nodeOnline: isOnline(inventory.nodes, node),
       notes,
     };

@@ -5,7 +5,7 @@ import { byText } from '../../api/lenient.ts';
 import { attempt, errorOf, mergeGaps } from '../../api/reading.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { type Inventory, isOnline, offlineGaps, readInventory } from '../inventory/read-inventory.ts';
-import { type IpamEntry, readIpam } from './read-address-sources.ts';
+import { externalIpamNote, type IpamEntry, readIpam } from './read-address-sources.ts';
 import { readSdn, SDN_SECTIONS, type Sdn, type SdnObject, type SdnSection, zoneNodes } from './read-sdn.ts';
 
 /** There can be many addresses, so they are read only on request. */
@@ -126,7 +126,7 @@ function addressRow(entry: IpamEntry, inventory: Inventory | undefined) {
 }
 
 function foreignNotes(foreign: readonly string[]): readonly string[] {
-  return foreign.length === 0 ? [] : [`Addresses in an external IPAM (${foreign.join(', ')}) can't be read through Proxmox VE.`];
+  return foreign.length === 0 ? [] : [externalIpamNote(foreign)];
 }
 
 function zoneRow(zone: SdnObject, inventory: Inventory | undefined) {

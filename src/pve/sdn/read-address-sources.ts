@@ -210,3 +210,7 @@ async function readVlansOfVnets(call: Call): Promise<Reading<readonly VlanOfVnet
   });
   return withGaps(found, sdn);
 }
+
+export function externalIpamNote(ipams: readonly string[]): string {
+  return `Addresses in an external IPAM (${ipams.join(', ')}) can't be read through Proxmox VE.`;
+}

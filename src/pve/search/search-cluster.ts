@@ -15,7 +15,7 @@ import {
   storageCoverage,
 } from '../inventory/read-inventory.ts';
 import { namelessNote } from '../inventory/resolve.ts';
-import { type AddressSources, readAddressSources } from '../sdn/read-address-sources.ts';
+import { type AddressSources, externalIpamNote, readAddressSources } from '../sdn/read-address-sources.ts';
 import { readDisabledStorages } from '../storage/read-storage.ts';
 import {
   type AddressEntry,
@@ -338,7 +338,7 @@ function unknownAddressGaps(plan: Plan, scan: ConfigScan | undefined, asked: Liv
 
 function externalIpamNotes(address: AddressQuery | undefined, sources: AddressSources | undefined): readonly string[] {
   if (address?.kind !== 'ip' || sources === undefined || sources.foreignIpams.length === 0) return [];
-  return [`Addresses in an external IPAM (${sources.foreignIpams.join(', ')}) can't be read through Proxmox VE.`];
+  return [externalIpamNote(sources.foreignIpams)];
 }
 
 function plainNotes(search: Search, count: number): readonly string[] {

@@ -22,7 +22,7 @@ import { type Guest, guestCoverage, type Inventory, isOnline, offlineGaps, readI
 import { absenceOf, requireOnlineNode } from '../inventory/resolve.ts';
 import { backupColumns, backupsByGuest } from './backups-by-guest.ts';
 import { hiddenDetails } from './read-backups.ts';
-import { mergeStorages, readStorageDefinitions, type Storage } from './read-storage.ts';
+import { mergeStorages, readStorageDefinitions, type Storage, storageLabel } from './read-storage.ts';
 import { CONTENT_KINDS, readStorageContent, type Volume } from './read-storage-content.ts';
 
 const volumeColumns = {
@@ -151,9 +151,7 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
 function emptyNotes(
   results: readonly { readonly storage: Storage; readonly volumes: readonly unknown[]; readonly isWhole: boolean }[],
 ) {
-  const empty = results
-    .filter((r) => r.isWhole && r.volumes.length === 0)
-    .map(({ storage: s }) => (s.shared ? s.storage : `${s.storage} (${s.nodes.join()})`));
+  const empty = results.filter((r) => r.isWhole && r.volumes.length === 0).map(({ storage }) => storageLabel(storage));
   return empty.length === 0 ? [] : [`No matching volumes on ${inSentence(empty, 'or', 8)}.`];
 }
 

@@ -8,7 +8,7 @@ import { readInventory, reportGaps } from '../inventory/read-inventory.ts';
 import { requireNode } from '../inventory/resolve.ts';
 import { byFileSystem, isOnRoot } from './file-systems.ts';
 import { readFreeSpace } from './read-space.ts';
-import { mergeStorages, readStorageDefinitions, type Storage, storagesOf } from './read-storage.ts';
+import { mergeStorages, readStorageDefinitions, type Storage, storageLabel, storagesOf } from './read-storage.ts';
 import { CONTENT_KINDS } from './read-storage-content.ts';
 
 export const listStorage = defineTool({
@@ -82,11 +82,11 @@ export const listStorage = defineTool({
         ...systems.flatMap((group) =>
           group.length < 2
             ? []
-            : [`These storages share a file system, so their free space is counted once: ${placed(group).join(', ')}.`],
+            : [`These storages share a file system, so their free space is counted once: ${group.map(storageLabel).join(', ')}.`],
         ),
         ...(onRoot.length === 0
           ? []
-          : [`Filling up ${inSentence(placed(onRoot), 'or')} would also fill the node's root file system.`]),
+          : [`Filling up ${inSentence(onRoot.map(storageLabel), 'or')} would also fill the node's root file system.`]),
         ...(unsure.length === 0
           ? []
           : [`The state of ${counted(names(unsure), 'more storage')} is currently unknown; use state=unknown to list them.`]),
@@ -101,10 +101,6 @@ const ORDER: readonly string[] = ['inactive', 'available', 'unknown', 'disabled'
 /** Local storages with the same name on several nodes are one storage in the configuration, so they count once. */
 function names(storages: readonly Storage[]): number {
   return new Set(storages.map((s) => s.storage)).size;
-}
-
-function placed(storages: readonly Storage[]): string[] {
-  return storages.map((s) => (s.shared ? s.storage : `${s.storage} (${s.nodes.join()})`));
 }
 
 /** Builds a suffix such as `: 2 inactive, 1 disabled` or `, all available`; empty if there are no storages. */

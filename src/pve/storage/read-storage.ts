@@ -189,3 +189,8 @@ function mergeRows(rows: readonly StorageRow[], first: StorageRow, definition: S
     namespace: definition?.namespace,
   };
 }
+
+/** Formats a storage as `nas` if it is shared, or `local (pve1)` if it isn't. */
+export function storageLabel({ storage, shared, nodes }: Storage): string {
+  return shared ? storage : `${storage} (${nodes.join()})`;
+}

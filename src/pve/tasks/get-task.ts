@@ -7,6 +7,7 @@ import { attempt, mergeGaps, type Reading } from '../../api/reading.ts';
 import { checkSegment } from '../../api/segments.ts';
 import { defineTool } from '../../tool/define-tool.ts';
 import { upid } from '../../tool/params.ts';
+import { labelOf } from '../inventory/guest-names.ts';
 import { statusOf as guestStatus } from '../inventory/guest-state.ts';
 import { type Inventory, readInventory } from '../inventory/read-inventory.ts';
 import { requireOnlineNode } from '../inventory/resolve.ts';
@@ -164,13 +165,14 @@ const ENDINGS: Readonly<Record<TaskState, string>> = {
 
 function headline(parts: { type: string; id: string; node: string }, status: TaskStatus, total: number | undefined): string {
   const what = `Task ${parts.type}${parts.id === '' ? '' : ` ${parts.id}`} on ${parts.node}`;
-  const detail = status.exitStatus?.replace(/^\d+$/, 'exit status $&').replace(/^OK$/, '') ?? '';
-  const warnings = /^WARNINGS: (\d+)$/.exec(detail)?.[1];
-  const ending =
-    status.state === 'warning' && warnings !== undefined
-      ? `ended with ${counted(Number(warnings), 'warning')}`
-      : `${ENDINGS[status.state]}${detail === '' ? '' : ` (${detail})`}`;
-  return `${what} ${ending}${total === undefined ? '' : `; ${counted(total, 'log line')}`}`;
+  return `${what} ${endingOf(status)}${total === undefined ? '' : `; ${counted(total, 'log line')}`}`;
+}
+
+function endingOf({ state, exitStatus = '' }: TaskStatus): string {
+  const warnings = /^WARNINGS: (\d+)$/.exec(exitStatus)?.[1];
+  if (state === 'warning' && warnings !== undefined) return `ended with ${counted(Number(warnings), 'warning')}`;
+  if (exitStatus === '' || exitStatus === 'OK') return ENDINGS[state];
+  return `${ENDINGS[state]} (${exitStatus.replace(/^\d+$/, 'exit status $&')})`;
 }
 
 function numbered(lines: readonly { readonly n: number; readonly text: string }[]): string {
@@ -195,7 +197,7 @@ function involved(
   const wanted = new Set([parts.id, ...outcomes.filter((o) => o.result !== 'ok').map((o) => String(o.vmid))]);
   for (const guest of inventory.guests.filter((g) => wanted.has(String(g.vmid))).slice(0, MAX_INVOLVED))
     rows.push({
-      what: `guest ${guest.vmid}${guest.name === undefined ? '' : ` ${guest.name}`}`,
+      what: `guest ${labelOf(guest)}`,
       current_state: `${guestStatus(guest)} on ${guest.node}${guest.lock === undefined ? '' : `, locked (${guest.lock})`}`,
     });
   for (const storage of new Set(

@@ -3,6 +3,7 @@ import { byText } from '../../api/lenient.ts';
 import { type HaStatus, silentFor } from '../ha/read-ha.ts';
 import type { Replication } from '../ha/read-replication.ts';
 import { isFailing } from '../ha/replication-status.ts';
+import { labelInSentence } from '../inventory/guest-names.ts';
 import type { Guest, Node } from '../inventory/read-inventory.ts';
 import type { ClusterLogEntry } from '../logs/read-node-log.ts';
 import { holesOf } from '../metrics/metrics-digest.ts';
@@ -158,10 +159,7 @@ export function bootEvents(nodes: readonly Node[], guests: readonly Guest[], rea
   for (const { time, guests: together } of groups) {
     const [first] = together;
     if (first === undefined) continue;
-    const names = shortList(
-      together.map((g) => (g.name === undefined ? g.vmid : `${g.vmid} (${g.name})`)),
-      6,
-    );
+    const names = shortList(together.map(labelInSentence), 6);
     events.push({
       time,
       source: 'boot',
