@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { openHarness } from '../../test/support/harness.ts';
 import { Secret } from '../redact/secret.ts';
 import { createRuntime } from './runtime.ts';
 
@@ -83,4 +84,13 @@ describe('sessions for caller-supplied tokens', () => {
     for (let i = 1; i <= 500; i += 1) runtime.sessionFor('lab', `a${i}@pve!t`, SECRET, 'alice');
     expect(runtime.sessionFor('lab', 'a0@pve!t', SECRET, 'alice')).not.toBe(first);
   });
+});
+
+it('empties its caches when it closes, whose timers would otherwise run on', async () => {
+  const harness = await openHarness({ backupServer: {}, clock: () => Date.UTC(2026, 10, 30, 12) });
+  await harness.call('check_backup_coverage');
+  const sessions = [harness.session, ...harness.runtime.backupServers()];
+  expect(harness.session.cacheSize()).toBeGreaterThan(0);
+  await harness.close();
+  expect(sessions.map((session) => session.cacheSize())).toEqual([0, 0]);
 });

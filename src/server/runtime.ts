@@ -105,6 +105,9 @@ export function createRuntime(settings: Settings, now: () => number = Date.now, 
       return servers.map(({ session }) => session);
     },
     close: async () => {
+      // A cache keeps timers to evict its entries, and they would keep it in memory.
+      for (const session of [...own.values(), ...callerSessions.values(), ...(servers ?? []).map(({ session }) => session)])
+        session.clearCache();
       callerSessions.clear();
       unverifiedSessions.clear();
       const all = [...connections.values(), ...(servers ?? []).map(({ connection }) => connection)];
