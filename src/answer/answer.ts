@@ -1,5 +1,6 @@
 import type { Outage } from '../api/outage.ts';
 import type { Gaps } from '../api/reading.ts';
+import type { Words } from '../api/words.ts';
 import type { OutputSpec, SectionsOf, SortKey } from './spec.ts';
 
 export interface Subject {
@@ -33,8 +34,8 @@ export interface Answer<O extends OutputSpec = OutputSpec> {
   readonly output?: OutputSpec | undefined;
   /** Ever shorter first pages. The renderer takes the first that fits, instead of cutting every section. */
   shorter?(): Iterable<Pick<Answer<O>, 'sections' | 'notes'>>;
-  /** Suggested follow-up calls, such as `get_guest vmid=100`. */
-  readonly next?: readonly string[] | undefined;
+  /** Suggested follow-up calls, made with `see`. Repeats and the tools that the caller lacks are left out. */
+  readonly next?: readonly Words[] | undefined;
 }
 
 export interface RenderOptions {

@@ -5,8 +5,10 @@ import { groupBy } from '../api/group-by.ts';
 import { byText } from '../api/lenient.ts';
 import type { Gaps, Hidden, Problem, Where } from '../api/reading.ts';
 import { privilegesText, requirementText } from '../api/requirement.ts';
+import { asClause, type Variable, withBlanks } from '../api/words.ts';
 import { oneLine } from '../redact/plain-text.ts';
 import { compareNatural, compareSortKeys } from './sort-key.ts';
+import { LABELS } from './text-lines.ts';
 
 /** Names, paths and privileges are shortened to this many characters. */
 const NAME_CHARS = 80;
@@ -28,17 +30,19 @@ export interface HiddenGroup {
   readonly paths: readonly string[];
 }
 
-/** Replaces a name where it appears as a whole word. */
-function replaceName(text: string, name: string | number | undefined, by: string): string {
-  if (name === undefined || name === '' || !text.includes(String(name))) return text;
-  const escaped = String(name).replace(/[.*+?^${}()|[\]\\/-]/g, '\\$&');
-  return text.replace(new RegExp(`(?<![\\w-])${escaped}(?![\\w-])`, 'g'), by);
-}
+const PLACES = ['node', 'storage', 'vmid'] as const;
 
-function withoutNames(text: string, where: Where): string {
-  let general = replaceName(text, where.node, '<node>');
-  general = replaceName(general, where.storage, '<storage>');
-  return replaceName(general, where.vmid, '<vmid>');
+/** Words a problem, with `<node>`, `<storage>` or `<vmid>` instead of its own name for each of the given parts of its location. */
+function worded({ message, needs, where }: Problem, blanked: readonly (typeof PLACES)[number][]) {
+  const names = new Map<Variable, string>(
+    blanked.flatMap((part) => (where[part] === undefined ? [] : [[part, `${where[part]}`]])),
+  );
+  const blanks = new Map([...names].map(([part, name]) => [name, `<${part}>`]));
+  const inPath = (segment: string): string => blanks.get(segment) ?? segment;
+  return {
+    message: withBlanks(message, (kind, value) => names.get(kind) === value),
+    needs: needs && requirementText({ ...needs, path: needs.path.split('/').map(inPath).join('/') }),
+  };
 }
 
 function placeKey(where: Where): (string | number)[] {
@@ -47,31 +51,17 @@ function placeKey(where: Where): (string | number)[] {
 
 /** Merges identical problems from different locations. The result doesn't depend on the input order. */
 export function groupProblems(problems: readonly Problem[]): ProblemGroup[] {
-  const worded = problems.map(({ needs, ...problem }) => ({ ...problem, needs: needs && requirementText(needs) }));
-  const groups = groupBy(worded, ({ kind, message, needs = '', where }) =>
-    JSON.stringify([kind, withoutNames(message, where), withoutNames(needs, where)]),
-  );
+  const groups = groupBy(problems, (problem) => {
+    const { message, needs = '' } = worded(problem, PLACES);
+    return JSON.stringify([problem.kind, message, needs]);
+  });
   return [...groups.entries()]
     .sort(([a], [b]) => byText(a, b))
-    .flatMap(([, members]) => {
-      const sorted = [...members].sort((a, b) => compareSortKeys(placeKey(a.where), placeKey(b.where)));
-      const [first] = sorted;
-      if (first === undefined) return [];
-      const ifDifferent = <K extends keyof Where>(part: K): Where[K] | undefined =>
-        sorted.some(({ where }) => where[part] !== first.where[part]) ? first.where[part] : undefined;
-      const differing = { node: ifDifferent('node'), storage: ifDifferent('storage'), vmid: ifDifferent('vmid') };
-      const general = (words: string) =>
-        sorted.some(({ message, needs }) => message !== first.message || needs !== first.needs)
-          ? withoutNames(words, differing)
-          : words;
-      return [
-        {
-          kind: first.kind,
-          message: general(first.message),
-          needs: first.needs === undefined ? undefined : general(first.needs),
-          places: sorted.map((member) => member.where),
-        },
-      ];
+    .map(([, members]) => {
+      const [first] = members.sort((a, b) => compareSortKeys(placeKey(a.where), placeKey(b.where)));
+      const differing = PLACES.filter((part) => members.some(({ where }) => where[part] !== first.where[part]));
+      const isAlike = new Set(members.map((problem) => JSON.stringify(worded(problem, [])))).size === 1;
+      return { kind: first.kind, ...worded(first, isAlike ? [] : differing), places: members.map(({ where }) => where) };
     });
 }
 
@@ -125,22 +115,19 @@ function truncatedList(names: readonly string[], max: number): string {
   return shown;
 }
 
-const trimFullStop = (words: string) => words.replace(/[.\s]+$/, '');
-
 /** Whether the problems belong to a multi-cluster answer, in which case each location must include its cluster's name. */
 export function manyClusters(problems: readonly Problem[]): boolean {
   return problems.some((problem) => problem.where.cluster !== undefined);
 }
 
-/**
- * Formats a problem on one line of up to roughly `max` characters: `pve2, pve3 (timeout): no answer within 10 s`.
- */
-export function problemText(group: ProblemGroup, max: number, withCluster: boolean): string {
+/** Formats a problem on one line of up to roughly `max` characters: `Problem: pve2, pve3 (timeout): no answer within 10 s`. */
+export function problemLine(group: ProblemGroup, max: number, withCluster: boolean): string {
   const names = [...new Set(group.places.map((where) => placeName(where, withCluster)))].filter((name) => name !== '');
   const places = truncatedList(names, Math.floor(max / 3));
   const needs = group.needs === undefined ? '' : `; needs ${oneLine(group.needs, Math.floor(max / 3))}`;
   const head = places === '' ? `(${group.kind}): ` : `${places} (${group.kind}): `;
-  return head + trimFullStop(oneLine(group.message, Math.max(40, max - head.length - needs.length))) + needs;
+  const message = asClause(oneLine(group.message, Math.max(40, max - head.length - needs.length)));
+  return `${LABELS.problem}${places === '' ? '' : ':'} ${head}${message}${needs}`;
 }
 
 /** Describes hidden data on one line of up to roughly `max` characters: `backups of guests: needs PRIVILEGE on PATH`. */
@@ -166,7 +153,7 @@ export function countKinds(groups: readonly ProblemGroup[]): string {
  */
 export function coverageReason(gaps: Gaps): string | undefined {
   if (gaps.coverage === 'complete') return undefined;
-  if (gaps.why !== undefined) return trimFullStop(gaps.why.join('; '));
+  if (gaps.why !== undefined) return String(asClause(gaps.why.join('; ')));
   if (gaps.problems.length > 0 || gaps.hidden.length > 0) return undefined;
   return gaps.coverage === 'partial' ? 'some data is missing, for an unknown reason' : 'some data may be hidden from this token';
 }

@@ -1,9 +1,11 @@
 /** Combines answers from several clusters. Every row and every note about missing data is labelled with its cluster. */
+
 import type { ApiError } from '../api/errors.ts';
 import { byText } from '../api/lenient.ts';
 import { type Gaps, mergeGaps, type Problem } from '../api/reading.ts';
 import type { Answer } from './answer.ts';
 import { inOrder, pageOf } from './page.ts';
+import { isPaged, isRow, type Row } from './sections.ts';
 import { compareFolded, compareSortKeys, foldKey } from './sort-key.ts';
 import { type Cell, type OutputSpec, type Paged, type SectionSpec, type SortKey, text } from './spec.ts';
 
@@ -22,7 +24,6 @@ export interface PageWindow {
 /** Default row limit per cluster. It is higher than the number of rows that could fit in an answer. */
 const MAX_ROWS = 500;
 
-type Row = Readonly<Record<string, Cell>>;
 interface ClusterData<T> {
   readonly cluster: string;
   readonly data: T;
@@ -102,7 +103,7 @@ function failureGaps(failed: readonly { readonly cluster: string; readonly error
     ({ cluster, error }): Problem => ({
       where: { cluster },
       kind: error.kind,
-      message: error.message,
+      message: error.words,
       needs: error.needs,
     }),
   );
@@ -134,14 +135,6 @@ function mergeSection(
 }
 
 /** Whether a value is a row. Its cells aren't validated, because they were type-checked where the answer was created. */
-export function isRow(value: unknown): value is Row {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-function isPaged(value: unknown): value is Paged<Row> {
-  return typeof value === 'object' && value !== null && 'rows' in value && 'key' in value && typeof value.key === 'function';
-}
-
 export function rowsOf(data: unknown): readonly Row[] {
   if (isPaged(data)) return inOrder(data.rows, (row) => data.key(row));
   return Array.isArray(data) ? data.filter(isRow) : [];

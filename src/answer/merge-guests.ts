@@ -2,7 +2,8 @@
 import { groupBy } from '../api/group-by.ts';
 import { mergeGaps, type Reading } from '../api/reading.ts';
 import type { Answer } from './answer.ts';
-import { isRow, rowsOf } from './merge-clusters.ts';
+import { rowsOf } from './merge-clusters.ts';
+import { isRow } from './sections.ts';
 import { extra, int, type OutputSpec, type SectionSpec, table, text } from './spec.ts';
 
 /** One guest's answer, or the reason it is missing. */
@@ -44,7 +45,7 @@ export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): 
     sections: { guests: answered.map(({ vmid, answer }) => ({ vmid, guest: answer.headline })), ...Object.fromEntries(sections) },
     gaps: mergeGaps(...parts, ...answered.map(({ answer }) => answer.gaps)),
     notes: mergeNotes(answered.flatMap(({ vmid, answer }) => (answer.notes ?? []).map((text) => ({ vmid, text })))),
-    next: [...new Set(answered.flatMap(({ answer }) => answer.next ?? []))],
+    next: answered.flatMap(({ answer }) => answer.next ?? []),
   };
 }
 

@@ -2,22 +2,26 @@
 
 import { type ErrorKind, toApiError } from '../api/errors.ts';
 import { requirementText } from '../api/requirement.ts';
+import { type MissingTools, onlyWith, stepFor, textFor, type Words } from '../api/words.ts';
 import { oneLine } from '../redact/plain-text.ts';
 import { shorten } from './cut.ts';
-import { type MissingTools, without } from './without-tools.ts';
+
+function use(tool: string, purpose: string): Words {
+  return onlyWith(tool, `Use ${tool} to ${purpose}.`);
+}
 
 /** The default next step for each error kind, used if the error has no hint. */
-const NEXT: Readonly<Record<ErrorKind, string | undefined>> = {
+const NEXT: Readonly<Record<ErrorKind, Words | undefined>> = {
   unauthenticated: 'Check the token id and its secret in the configuration; the token may have expired or been deleted.',
-  forbidden: 'Use check_token_access to see which privileges are missing and how to grant them.',
-  'not-found': 'Use search_inventory to find what exists.',
+  forbidden: use('check_token_access', 'see which privileges are missing and how to grant them'),
+  'not-found': use('search_inventory', 'find what exists'),
   'wrong-node': 'Omit node=; the guest is located automatically.',
-  'node-unreachable': 'Use get_cluster_overview to see which nodes are online.',
+  'node-unreachable': use('get_cluster_overview', 'see which nodes are online'),
   unreachable: 'Check the configured URL and that the API port (8006) can be reached from here.',
   timeout: 'Try again in 30 seconds, or request less data.',
   'bad-parameter': 'Correct the arguments and repeat the call.',
   'bad-argument': 'Correct the arguments and repeat the call.',
-  'unsupported-by-this-release': 'Use get_cluster_overview to see which releases are running.',
+  'unsupported-by-this-release': use('get_cluster_overview', 'see which releases are running'),
   'not-configured': undefined,
   'malformed-answer': 'Check that PROXMOX_URL points to a Proxmox VE node, not to a proxy or another product.',
   'too-large': 'Ask for less: a narrower filter or a smaller limit.',
@@ -35,8 +39,8 @@ export function renderError(
   thrown: unknown,
   options: { readonly maxChars: number; readonly missing?: MissingTools | undefined },
 ): string {
-  const { kind, message: what, needs, hint } = toApiError(thrown);
-  const next = without(options.missing && { ...options.missing, everywhere: true }, hint ?? NEXT[kind] ?? '');
+  const { kind, words, needs, hint } = toApiError(thrown);
+  const next = stepFor(options.missing, hint ?? NEXT[kind] ?? '');
   const share = Math.floor(options.maxChars / 4);
   const extra = [
     ...(needs === undefined ? [] : [`Needs: ${oneLine(requirementText(needs), share)}`]),
@@ -44,6 +48,6 @@ export function renderError(
   ];
   const used = extra.reduce((sum, line) => sum + line.length + 1, 0);
   const head = `Error (${kind}): `;
-  const first = head + oneLine(without(options.missing, what), Math.max(20, options.maxChars - used - head.length));
+  const first = head + oneLine(textFor(options.missing, words), Math.max(20, options.maxChars - used - head.length));
   return shorten([first, ...extra].join('\n'), options.maxChars);
 }

@@ -221,7 +221,7 @@ export function renderStructured(sections: readonly Section[], answer: Remarks, 
   );
   const hidden = listBlock('hidden', 2, groupHidden(answer.gaps.hidden), maxChars, (group) => hiddenObject(group, remarkMax));
   const notes = listBlock('notes', 1, answer.notes ?? [], maxChars, (note) => oneLine(note, remarkMax));
-  const next = listBlock('next', 1, answer.next ?? [], maxChars, (call) => oneLine(call, remarkMax));
+  const next = listBlock('next', 1, answer.next ?? [], maxChars, (call) => oneLine(String(call), remarkMax));
   const blocks = [...bodies, problems, hidden, notes, next];
 
   const compose = (counts: readonly number[]): { text: string; structured: Frame } => {

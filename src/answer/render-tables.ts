@@ -1,12 +1,14 @@
 /** Renders an answer's tables for export: every row, with raw numbers and ISO times. */
+
 import { oneLine } from '../redact/plain-text.ts';
 import type { Answer, RenderOptions } from './answer.ts';
-import { coverageReason, groupHidden, groupProblems, hiddenText, manyClusters, problemText } from './gap-groups.ts';
+import { coverageReason, groupHidden, groupProblems, hiddenText, manyClusters, problemLine } from './gap-groups.ts';
 import { progressOf } from './page.ts';
 import { typedValue, type Value } from './render-structured.ts';
 import { cellOf, pagedTable, resolveSections } from './sections.ts';
 import type { OutputSpec } from './spec.ts';
 import { columnKey, sectionKey } from './structured-shape.ts';
+import { LABELS } from './text-lines.ts';
 
 /** The most that a spreadsheet's cell can hold. */
 const MAX_CELL = 32_000;
@@ -53,9 +55,9 @@ export function renderTables(
       };
     }),
     gaps: [
-      ...groupProblems(gaps.problems).map((group) => `Problem: ${problemText(group, MAX_REMARK, manyClusters(gaps.problems))}`),
-      ...groupHidden(gaps.hidden).map((group) => `Hidden: ${hiddenText(group, MAX_REMARK)}`),
-      ...(why === undefined ? [] : [`Coverage: ${oneLine(why, MAX_REMARK)}`]),
+      ...groupProblems(gaps.problems).map((group) => problemLine(group, MAX_REMARK, manyClusters(gaps.problems))),
+      ...groupHidden(gaps.hidden).map((group) => `${LABELS.hidden}: ${hiddenText(group, MAX_REMARK)}`),
+      ...(why === undefined ? [] : [`${LABELS.coverage}: ${oneLine(why, MAX_REMARK)}`]),
     ],
     cursor: progress?.after === undefined ? undefined : cursorFor(progress.after, progress.reached),
   };

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ApiError } from '../api/errors.ts';
 import { type Gaps, NO_GAPS, type Problem } from '../api/reading.ts';
+import { phrase, variable, type Words } from '../api/words.ts';
 import type { Answer, RenderOptions } from './answer.ts';
 import { renderAnswer } from './render.ts';
 import { bool, bytes, duration, entries, int, list, type OutputSpec, percent, prose, record, table, text, time } from './spec.ts';
@@ -245,7 +246,7 @@ describe('several sections', () => {
 
 describe('missing data', () => {
   const sections = { guests: paged([]) };
-  const problem = (node: string, message: string, more: Partial<Problem> = {}): Problem => ({
+  const problem = (node: string, message: Words, more: Partial<Problem> = {}): Problem => ({
     where: { node },
     kind: 'timeout',
     message,
@@ -256,8 +257,8 @@ describe('missing data', () => {
     const gaps: Gaps = {
       coverage: 'partial',
       problems: [
-        problem('pve3', 'node pve3 did not respond within 10 s.'),
-        problem('pve10', 'node pve10 did not respond within 10 s.'),
+        problem('pve3', phrase`node ${variable('node', 'pve3')} did not respond within 10 s.`),
+        problem('pve10', phrase`node ${variable('node', 'pve10')} did not respond within 10 s.`),
         {
           where: { node: 'pve1', vmid: 100 },
           kind: 'forbidden',
@@ -272,8 +273,16 @@ describe('missing data', () => {
         },
         { where: {}, kind: 'not-configured', message: 'there is no Ceph here' },
         { where: { node: 'pve1', storage: 'nfs' }, kind: 'upstream', message: 'mount error' },
-        { where: { node: 'pve1', storage: 'a' }, kind: 'upstream', message: 'pve1 lost a' },
-        { where: { node: 'pve1', storage: 'b' }, kind: 'upstream', message: 'pve1 lost b' },
+        {
+          where: { node: 'pve1', storage: 'a' },
+          kind: 'upstream',
+          message: phrase`${variable('node', 'pve1')} lost ${variable('storage', 'a')}`,
+        },
+        {
+          where: { node: 'pve1', storage: 'b' },
+          kind: 'upstream',
+          message: phrase`${variable('node', 'pve1')} lost ${variable('storage', 'b')}`,
+        },
       ],
       hidden: [
         { what: 'backups of guests', privilege: 'VM.Backup', path: '/vms/101' },

@@ -4,7 +4,7 @@ import { cleanText, fenceText, oneLine } from '../redact/plain-text.ts';
 import type { Answer, RenderOptions } from './answer.ts';
 import { buildUpTo, fitToBudget, type Part } from './budget.ts';
 import { firstFitting, portion, shorten } from './cut.ts';
-import { countKinds, coverageReason, groupHidden, groupProblems, hiddenText, manyClusters, problemText } from './gap-groups.ts';
+import { countKinds, coverageReason, groupHidden, groupProblems, hiddenText, manyClusters, problemLine } from './gap-groups.ts';
 import { redactionNotice, redactionsIn, truncationNotice, unfinishedNotice } from './notices.ts';
 import { describeProgress, type Page, type Progress, progressOf } from './page.ts';
 import {
@@ -17,6 +17,7 @@ import {
   type Section,
   type TableSection,
 } from './sections.ts';
+import { cursorLine, LABELS } from './text-lines.ts';
 import { formatCell, isAbsent } from './units.ts';
 
 /** Longer cells are truncated. */
@@ -172,22 +173,19 @@ type Remarks = Pick<Answer, 'headline' | 'gaps' | 'notes' | 'next'>;
 function problemsBlock({ gaps }: Remarks, limits: Limits): Block {
   const groups = groupProblems(gaps.problems);
   const many = manyClusters(gaps.problems);
-  const lines = groups.map((group) => {
-    const words = problemText(group, limits.remark, many);
-    return words.startsWith('(') ? `Problem ${words}` : `Problem: ${words}`;
-  });
+  const lines = groups.map((group) => problemLine(group, limits.remark, many));
   const more = (shown: number) => {
     const rest = groups.slice(shown);
     const count = rest.reduce((sum, group) => sum + group.places.length, 0);
-    return shorten(`Problem: ${count} more, not shown (${countKinds(rest)})`, Math.min(limits.remark, 160));
+    return shorten(`${LABELS.problem}: ${count} more, not shown (${countKinds(rest)})`, Math.min(limits.remark, 160));
   };
   return block({ weight: 2, lines, more });
 }
 
 function hiddenBlock({ gaps }: Remarks, limits: Limits): Block {
   const groups = groupHidden(gaps.hidden);
-  const lines = groups.map((group) => `Hidden: ${hiddenText(group, limits.remark)}`);
-  return block({ weight: 2, lines, more: (shown) => `Hidden: ${groups.length - shown} more, not shown` });
+  const lines = groups.map((group) => `${LABELS.hidden}: ${hiddenText(group, limits.remark)}`);
+  return block({ weight: 2, lines, more: (shown) => `${LABELS.hidden}: ${groups.length - shown} more, not shown` });
 }
 
 function remarkBlock(label: string, remarks: readonly string[], limits: Limits): Block {
@@ -201,7 +199,7 @@ function headlineText(headline: string, limits: Limits, progress: string | undef
   return `${words} (${name === undefined ? '' : `${name}: `}${progress})`;
 }
 
-function cursorLine(
+function continuation(
   progress: Progress | undefined,
   page: Page<Row> | undefined,
   cursorFor: RenderOptions['cursorFor'],
@@ -209,7 +207,7 @@ function cursorLine(
   if (progress?.after === undefined || page === undefined) return [];
   const left = page.available - progress.shown;
   const rest = left > 0 ? `${left}${progress.soFar ? '+' : ''} more` : 'the rest';
-  return [`Next: ${rest} with cursor="${cursorFor(progress.after, progress.reached)}"`];
+  return [cursorLine(rest, cursorFor(progress.after, progress.reached))];
 }
 
 /** Truncates the text as a last resort. Keeps the cursor line (`end`), unless that would leave too little room for `body`. */
@@ -238,12 +236,12 @@ export function renderText(sections: readonly Section[], answer: Remarks, option
   const pagedBody = bodies[sections.findIndex((section) => section.name === paged?.name)];
   const problems = problemsBlock(answer, limits);
   const hidden = hiddenBlock(answer, limits);
-  const notes = remarkBlock('Note', answer.notes ?? [], limits);
-  const next = remarkBlock('Next', answer.next ?? [], limits);
+  const notes = remarkBlock(LABELS.note, answer.notes ?? [], limits);
+  const next = remarkBlock(LABELS.next, answer.next?.map(String) ?? [], limits);
   const blocks = [...bodies, problems, hidden, notes, next];
 
-  const unfinishedLine = unfinished === undefined ? [] : [`Note: ${unfinishedNotice(unfinished.why, limits.remark)}`];
-  const coverageLine = why === undefined ? [] : [`Coverage: ${answer.gaps.coverage} - ${oneLine(why, limits.remark)}`];
+  const unfinishedLine = unfinished === undefined ? [] : [`${LABELS.note}: ${unfinishedNotice(unfinished.why, limits.remark)}`];
+  const coverageLine = why === undefined ? [] : [`${LABELS.coverage}: ${answer.gaps.coverage} - ${oneLine(why, limits.remark)}`];
 
   const compose = (shown: readonly number[]) => {
     const lines = new Map(blocks.map((each, index) => [each, each.lines(shown[index] ?? 0)]));
@@ -263,12 +261,12 @@ export function renderText(sections: readonly Section[], answer: Remarks, option
       ...linesOf(hidden),
       ...coverageLine,
       ...linesOf(notes),
-      ...(cut ? [`Note: ${truncationNotice(maxChars)}`] : []),
+      ...(cut ? [`${LABELS.note}: ${truncationNotice(maxChars)}`] : []),
     ];
     const redacted = options.redacted + redactionsIn([...outputLines, ...linesOf(next)].join('\n'));
-    const redactedLine = redacted > 0 ? [`Redacted: ${redactionNotice(redacted)}`] : [];
+    const redactedLine = redacted > 0 ? [`${LABELS.redacted}: ${redactionNotice(redacted)}`] : [];
     const body = [...outputLines, ...redactedLine, ...linesOf(next)];
-    const end = cursorLine(progress, paged?.page, options.cursorFor);
+    const end = continuation(progress, paged?.page, options.cursorFor);
     return { text: [...body, ...end].join('\n'), body, end };
   };
 

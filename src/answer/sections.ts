@@ -3,9 +3,9 @@ import { ApiError } from '../api/errors.ts';
 import type { Answer, RenderOptions } from './answer.ts';
 import { type Page, pageOf } from './page.ts';
 import { compareNatural } from './sort-key.ts';
-import type { Column, Columns, OutputSpec, Paged, SortKey } from './spec.ts';
+import type { Cell, Column, Columns, OutputSpec, Paged, SortKey } from './spec.ts';
 
-export type Row = Readonly<Record<string, unknown>>;
+export type Row = Readonly<Record<string, Cell>>;
 export type NamedColumn = readonly [key: string, column: Column];
 
 export interface TableSection {

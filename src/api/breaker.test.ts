@@ -31,7 +31,7 @@ test('an unresponsive node is skipped for a while, then exactly one probe is let
   clock += 4_000;
   expect(refusal(NODE)).toContain('node pve1 did not respond 4 s ago; next retry in 4 s.');
   clock += SILENCE_MS;
-  expect(breaker.check(NODE)?.label).toBe('node pve1');
+  expect(String(breaker.check(NODE)?.label)).toBe('node pve1');
   expect(refusal(NODE)).toContain('retrying now');
   breaker.reset(NODE);
   expect(refusal(NODE)).toBeUndefined();
@@ -44,7 +44,7 @@ test('if a probe ends without a result, the next request becomes the probe', () 
   clock += SILENCE_MS;
   breaker.check(NODE);
   breaker.releaseProbe(NODE);
-  expect(breaker.check(NODE)?.label).toBe('node pve1');
+  expect(String(breaker.check(NODE)?.label)).toBe('node pve1');
 });
 
 test('an unresponsive component does not block its node, and an unresponsive node does not block the cluster', () => {

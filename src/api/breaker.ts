@@ -2,6 +2,7 @@ import type { Blame } from './blame.ts';
 import { ApiError } from './errors.ts';
 import type { Outage } from './outage.ts';
 import type { Product, Route } from './product.ts';
+import { phrase, variable, type Words } from './words.ts';
 
 /**
  * How long requests to an unresponsive node or component are blocked. Kept short so that tools recover within 10 s after an outage
@@ -12,7 +13,7 @@ export const SILENCE_MS = 8_000;
 /** Something that must be working for a request to succeed. */
 export interface Dependency {
   /** As in a sentence, such as `node pve1`. Also identifies the dependency. */
-  readonly label: string;
+  readonly label: Words;
   /** What to report at the top of an answer if it doesn't respond. Only nodes have this. */
   readonly outage?: Outage | undefined;
   /** What else is affected if it doesn't respond. */
@@ -37,7 +38,9 @@ export interface Breaker {
 
 /** Returns the node to which a request is relayed, if it is. */
 export function nodeIn({ relay }: Product, { node }: Route): (Dependency & { readonly name: string }) | undefined {
-  return node === undefined ? undefined : { name: node, label: `node ${node}`, outage: relay?.silentNode(node) };
+  return node === undefined
+    ? undefined
+    : { name: node, label: phrase`node ${variable('node', node)}`, outage: relay?.silentNode(node) };
 }
 
 /** Lists a request's dependencies, the widest first. */
@@ -67,15 +70,15 @@ export function createBreaker(product: Product, now: () => number): Breaker {
   /** Consecutive failures per group, reset when any member responds. */
   const consecutiveFailures = new Map<string, number>();
 
-  function silence(label: string): void {
+  function silence(label: Words): void {
     const since = now();
-    silent.set(label, { since, until: since + SILENCE_MS, probing: false });
+    silent.set(String(label), { since, until: since + SILENCE_MS, probing: false });
   }
 
   function silentIn(route: Route): { readonly dependency: Dependency; readonly entry: Silence }[] {
     if (silent.size === 0) return [];
     return dependenciesOf(product, route).flatMap((dependency) => {
-      const entry = silent.get(dependency.label);
+      const entry = silent.get(String(dependency.label));
       return entry === undefined ? [] : [{ dependency, entry }];
     });
   }
@@ -86,10 +89,11 @@ export function createBreaker(product: Product, now: () => number): Breaker {
       const affected = silentIn(route);
       for (const { dependency, entry } of affected) {
         if (t >= entry.until) continue;
-        const ago = Math.max(1, Math.round((t - entry.since) / 1000));
-        const next = entry.probing ? 'retrying now' : `next retry in ${Math.ceil((entry.until - t) / 1000)} s`;
+        const ago = variable('number', Math.max(1, Math.round((t - entry.since) / 1000)));
+        const wait = variable('number', Math.ceil((entry.until - t) / 1000));
+        const next = entry.probing ? 'retrying now' : phrase`next retry in ${wait} s`;
         const { label, outage, hint } = dependency;
-        throw new ApiError('timeout', `${label} did not respond ${ago} s ago; ${next}.`, { hint, broken: outage });
+        throw new ApiError('timeout', phrase`${label} did not respond ${ago} s ago; ${next}.`, { hint, broken: outage });
       }
       // Let this request through to test whether the target has recovered. Other requests keep failing fast until it completes.
       for (const { entry } of affected) {
@@ -105,13 +109,13 @@ export function createBreaker(product: Product, now: () => number): Breaker {
       if (who === 'node' && node !== undefined) return silence(node.label);
       silence(part);
       if (group === undefined) return;
-      const count = (consecutiveFailures.get(group) ?? 0) + 1;
-      consecutiveFailures.set(group, count);
+      const count = (consecutiveFailures.get(String(group)) ?? 0) + 1;
+      consecutiveFailures.set(String(group), count);
       if (count >= MAX_CONSECUTIVE_FAILURES) silence(group);
     },
     reset(route) {
-      for (const { dependency } of silentIn(route)) silent.delete(dependency.label);
-      if (route.group !== undefined) consecutiveFailures.delete(route.group);
+      for (const { dependency } of silentIn(route)) silent.delete(String(dependency.label));
+      if (route.group !== undefined) consecutiveFailures.delete(String(route.group));
     },
     releaseProbe(route) {
       for (const { entry } of silentIn(route)) if (entry.probing) Object.assign(entry, { probing: false, until: now() });

@@ -5,6 +5,7 @@ import type { Product } from './product.ts';
 import type { Release } from './release.ts';
 import type { ApiResponse } from './response.ts';
 import type { Memory, Requester, Session } from './session.ts';
+import type { MissingTools } from './words.ts';
 
 /** Time limit for a tool call, in milliseconds. */
 const CALL_BUDGET_MS = 20_000;
@@ -31,6 +32,7 @@ export interface CallContext {
   remaining(): number;
   /** Reports the progress of a long read to a waiting client. */
   progress(done: number, total: number): void;
+  readonly missing?: MissingTools | undefined;
   /** The call's part on each session with this product that the caller can use; always the same objects. */
   callsOn<E extends Endpoints>(product: Product<E>): readonly Call<E>[];
 }
@@ -58,6 +60,7 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
   readonly budgetMs?: number | undefined;
   readonly progress?: ((done: number, total: number) => void) | undefined;
+  readonly missing?: MissingTools | undefined;
 }
 
 export function createCallContext(sessions: readonly Session[], options: CallOptions = {}): CallContext {
@@ -74,6 +77,7 @@ export function createCallContext(sessions: readonly Session[], options: CallOpt
     now,
     remaining: () => deadline - now(),
     progress: options.progress ?? (() => undefined),
+    missing: options.missing,
     callsOn: (product) => calls.filter(({ session }) => session.product === product),
   };
   const calls = sessions.map((session) => callOn(session, context, deadline));

@@ -10,6 +10,7 @@ import type { HostResponse, Product } from './product.ts';
 import { TransportError, timeoutError } from './transport-error.ts';
 import { createUrlBackoff } from './url-backoff.ts';
 import { TIMED_OUT, withTimeout } from './with-timeout.ts';
+import { phrase } from './words.ts';
 
 /** Connection timeout in milliseconds. Short if there is another entry node to try, otherwise long enough for a distant node. */
 const CONNECT_MS = { several: 4_000, only: 12_000 };
@@ -89,7 +90,7 @@ export function createConnection(
       const quick = await withTimeout(PROBE_MS, response);
       if (quick !== TIMED_OUT) return quick;
       limits.linger(route.node, response);
-      throw new ApiError('timeout', `${probed.label} is still not responding.`, { broken: probed.outage });
+      throw new ApiError('timeout', phrase`${probed.label} is still not responding.`, { broken: probed.outage });
     });
   }
 
@@ -131,7 +132,7 @@ export function createConnection(
 
   function silentError({ label, outage }: Dependency, cause: TransportError): ApiError {
     const wait = `It won't be tried again for ${SILENCE_MS / 1000} s. ${product.help.prefix}_TIMEOUT sets the timeout for each request.`;
-    return new ApiError('timeout', `${label}: ${cause.message}.`, { hint: outage?.next ?? wait, broken: outage, cause });
+    return new ApiError('timeout', phrase`${label}: ${cause.words}.`, { hint: outage?.next ?? wait, broken: outage, cause });
   }
 
   const secrets = [...(headers?.values() ?? [])].filter((value) => value.reveal().length >= MIN_HEADER_SECRET);

@@ -1,6 +1,7 @@
 import { reportInternalError } from './internal-errors.ts';
 import type { Outage } from './outage.ts';
 import type { Requirement } from './requirement.ts';
+import type { Words } from './words.ts';
 
 /** Error kinds, as they appear in tool answers. */
 export type ErrorKind =
@@ -24,12 +25,12 @@ export type ErrorKind =
 
 export interface ApiErrorDetail {
   /** What to do next, in one sentence. */
-  readonly hint?: string | undefined;
+  readonly hint?: Words | undefined;
   /** The missing privilege, if that is the reason. */
   readonly needs?: Requirement | undefined;
   /** Describes the data that the token can't see, if that isn't obvious from the name of the missing privilege. */
   readonly hides?: string | undefined;
-  /** The API's own words, cleaned, for callers that quote them in a sentence of their own. */
+  /** The API's own words, cleaned. Match or quote these, never `message`. */
   readonly reason?: string | undefined;
   /** HTTP status of the response, if there was one. */
   readonly status?: number | undefined;
@@ -46,16 +47,19 @@ export interface ApiErrorDetail {
 export class ApiError extends Error {
   override readonly name = 'ApiError';
   readonly kind: ErrorKind;
-  readonly hint: string | undefined;
+  /** `message`, with its parts. */
+  readonly words: Words;
+  readonly hint: Words | undefined;
   readonly needs: Requirement | undefined;
   readonly hides: string | undefined;
   readonly reason: string | undefined;
   readonly status: number | undefined;
   readonly broken: Outage | undefined;
 
-  constructor(kind: ErrorKind, message: string, detail: ApiErrorDetail = {}) {
-    super(message, detail.cause === undefined ? undefined : { cause: detail.cause });
+  constructor(kind: ErrorKind, words: Words, detail: ApiErrorDetail = {}) {
+    super(String(words), detail.cause === undefined ? undefined : { cause: detail.cause });
     this.kind = kind;
+    this.words = words;
     this.hint = detail.hint ?? detail.broken?.next;
     this.needs = detail.needs;
     this.hides = detail.hides;

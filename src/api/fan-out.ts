@@ -81,7 +81,7 @@ export function eachNode<C extends CallContext, T>(
  */
 function asReadError(thrown: unknown): unknown {
   const error = toApiError(thrown);
-  return error.kind === 'bad-argument' ? new ApiError('malformed-answer', error.message, { cause: error }) : error;
+  return error.kind === 'bad-argument' ? new ApiError('malformed-answer', error.words, { cause: error }) : error;
 }
 
 const EARLY_MS = 50;

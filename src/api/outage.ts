@@ -1,3 +1,5 @@
+import type { Words } from './words.ts';
+
 /** An outage that affects more than one read. It is reported at the top of the answer. */
 export interface Outage {
   /** The node that can't be queried because of the outage. */
@@ -5,7 +7,7 @@ export interface Outage {
   /** Describes the outage in a form that can be embedded in a sentence, such as `pve2 is not responding`. */
   readonly what: string;
   /** The suggested next step. */
-  readonly next: string;
+  readonly next: Words;
 }
 
 /** Returns the distinct outages that caused these failures. */

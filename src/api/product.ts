@@ -6,6 +6,7 @@ import type { RawResponse } from './http-client.ts';
 import type { Outage } from './outage.ts';
 import type { Release } from './release.ts';
 import type { ApiResponse } from './response.ts';
+import type { Words } from './words.ts';
 
 /** Everything that this folder needs to know about a product's API. */
 export interface Product<E extends Endpoints = Endpoints> {
@@ -44,9 +45,9 @@ export interface Route {
   /** The name of the node to which the request is relayed, if it is. */
   readonly node?: string | undefined;
   /** Parts that tend to hang together, as in a sentence: `the storages of node pve1`. */
-  readonly group?: string | undefined;
+  readonly group?: Words | undefined;
   /** The request's target, as in a sentence: `storage nfs on node pve1`. It can hang even if its host is healthy. */
-  readonly part: string;
+  readonly part: Words;
   /** True if nearly every tool needs this part. */
   readonly isVital?: boolean;
 }

@@ -1,6 +1,7 @@
 import { ApiError, type ErrorKind, toApiError } from './errors.ts';
 import type { Outage } from './outage.ts';
 import type { Requirement } from './requirement.ts';
+import { phrase, type Words } from './words.ts';
 
 /** Where a problem occurred. */
 export interface Where {
@@ -17,7 +18,9 @@ export interface Where {
 export interface Problem {
   readonly where: Where;
   readonly kind: ErrorKind;
-  readonly message: string;
+  readonly message: Words;
+  /** The API's own words, if it gave any. */
+  readonly reason?: string | undefined;
   /** The missing privilege, if that is the reason. */
   readonly needs?: Requirement | undefined;
   /** Describes the data that the missing privilege would reveal. */
@@ -79,7 +82,7 @@ export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
   for (const gap of gaps) {
     if (RANK[gap.coverage] > RANK[coverage]) coverage = gap.coverage;
     for (const clause of gap.why ?? []) clauses.add(clause);
-    for (const p of gap.problems) problems.set(JSON.stringify([p.where, p.kind, p.message, p.needs]), p);
+    for (const p of gap.problems) problems.set(JSON.stringify([p.where, p.kind, String(p.message), p.needs]), p);
     for (const h of gap.hidden) hidden.set(JSON.stringify([h.what, h.privilege, h.or, h.and, h.path, h.cluster]), h);
   }
   const why = clauses.size === 0 ? undefined : [...clauses];
@@ -88,12 +91,13 @@ export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
 
 export function problemFrom(thrown: unknown, where: Where): Problem {
   const error: ApiError = toApiError(thrown, placeText(where));
-  const { kind, message, needs, hides, broken } = error;
+  const { kind, words, reason, needs, hides, broken } = error;
   return {
     where,
     kind,
-    message,
+    message: words,
     needs,
+    ...(reason === undefined ? {} : { reason }),
     ...(hides === undefined ? {} : { hides }),
     ...(broken === undefined ? {} : { broken }),
   };
@@ -165,8 +169,8 @@ export function truncationGaps(cut: boolean, why: string): Gaps {
  */
 export function errorOf({ kind, message, needs }: Problem, what?: string): ApiError {
   // The missing privilege is shown on a separate line of the error, so the "not permitted" message would be redundant.
-  const why = needs === undefined ? `: ${message}` : ' with this token.';
-  return new ApiError(kind, what === undefined ? message : `${what} can't be read${why}`, { needs });
+  const why = needs === undefined ? phrase`: ${message}` : ' with this token.';
+  return new ApiError(kind, what === undefined ? message : phrase`${what} can't be read${why}`, { needs });
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { ConnectionHelp } from './connection-help.ts';
 import { ApiError } from './errors.ts';
+import { phrase, variable, type Words } from './words.ts';
 
 /**
  * How a request failed.
@@ -18,11 +19,14 @@ export type Phase = 'connect' | 'tls' | 'proxy' | 'lost' | 'timeout';
 export class TransportError extends Error {
   override readonly name = 'TransportError';
   readonly phase: Phase;
+  /** `message`, with its parts. */
+  readonly words: Words;
   /** A suggested fix, if known. */
   readonly hint: string | undefined;
-  constructor(phase: Phase, message: string, detail: { readonly hint?: string; readonly cause?: unknown } = {}) {
-    super(message, { cause: detail.cause });
+  constructor(phase: Phase, words: Words, detail: { readonly hint?: string; readonly cause?: unknown } = {}) {
+    super(String(words), { cause: detail.cause });
     this.phase = phase;
+    this.words = words;
     this.hint = detail.hint;
   }
 }
@@ -30,7 +34,7 @@ export class TransportError extends Error {
 /** Builds the error for a connection or response timeout. */
 export function timeoutError(phase: 'connect' | 'timeout', ms: number): TransportError {
   const what = phase === 'connect' ? 'no connection' : 'no answer';
-  return new TransportError(phase, `${what} within ${Math.round(ms / 100) / 10} s`);
+  return new TransportError(phase, phrase`${what} within ${variable('number', Math.round(ms / 100) / 10)} s`);
 }
 
 /** Connection failure messages, keyed by system error code. */

@@ -1,9 +1,7 @@
+import { isCursorLine, isGapLine } from '../answer/text-lines.ts';
 import { alignColumns, clip } from './terminal.ts';
 
 const MAX_CELL = 32;
-
-/** Lines that report what is missing from an answer. They are shown even if the answer is truncated. */
-const REMARK = /^(?:Problem|Hidden|Coverage|Redacted)\b/;
 
 /** Aligns consecutive tab-separated rows in columns. */
 export function columnsOf(text: string): readonly string[] {
@@ -26,12 +24,12 @@ export function columnsOf(text: string): readonly string[] {
 }
 
 /**
- * Formats an answer for a terminal: aligns columns and truncates long lines. After `maxLines`, only lines that match REMARK are
- * shown.
+ * Formats an answer for a terminal: aligns columns and truncates long lines. After `maxLines`, only the lines about missing
+ * data are shown.
  */
 export function answerForTerminal(text: string, width: number, maxLines: number | undefined): readonly string[] {
   // Drop the cursor line, which is only useful to a model. Terminal users have --full.
-  const lines = columnsOf(text).filter((line) => !line.includes('cursor="'));
+  const lines = columnsOf(text).filter((line) => !isCursorLine(line));
   const shown = maxLines === undefined || lines.length <= maxLines ? lines : shorten(lines, maxLines);
   return shown.map((line) => clip(line, width));
 }
@@ -39,7 +37,7 @@ export function answerForTerminal(text: string, width: number, maxLines: number 
 function shorten(lines: readonly string[], maxLines: number): readonly string[] {
   const head = lines.slice(0, maxLines);
   const rest = lines.slice(maxLines);
-  const remarks = rest.filter((line) => REMARK.test(line));
+  const remarks = rest.filter(isGapLine);
   const left = rest.length - remarks.length;
   return [...head, ...(left === 0 ? [] : [`... ${left} more lines`]), ...remarks];
 }

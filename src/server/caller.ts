@@ -1,4 +1,5 @@
 import { ApiError } from '../api/errors.ts';
+import { onlyWith, phrase } from '../api/words.ts';
 import type { ClusterSettings } from '../config/settings.ts';
 import { BACKUP_SERVER_TOOLSET, type ToolsetName } from '../config/toolsets.ts';
 import type { Secret } from '../redact/secret.ts';
@@ -88,6 +89,6 @@ export function whichCluster(names: readonly string[], wanted: string | undefine
   const what = wanted === undefined ? 'Which cluster?' : `There is no cluster ${JSON.stringify(wanted.slice(0, 40))} here.`;
   if (names.length === 0) return new ApiError('forbidden', 'This caller has no access to any cluster.');
   return new ApiError('bad-argument', `${what} There ${names.length === 1 ? 'is' : 'are'}: ${names.join(', ')}.`, {
-    hint: `Give cluster=${names[0] ?? ''}${names.length > 1 ? ' or one of the others' : ''}; list tools and search_inventory take cluster=all.`,
+    hint: phrase`Give cluster=${names[0] ?? ''}${names.length > 1 ? ' or one of the others' : ''}${onlyWith('search_inventory', '; list tools and search_inventory take cluster=all')}.`,
   });
 }

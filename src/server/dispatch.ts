@@ -185,7 +185,7 @@ function askAll(
         targets.map(async ({ cluster, session }): Promise<ClusterAnswer> => {
           if (session instanceof Error) return { cluster, answer: session };
           // No progress is reported, because progress from several clusters can't be combined.
-          const call = createCallContext([session, ...servers], { signal: options.signal, budgetMs: options.budgetMs });
+          const call = createCallContext([session, ...servers], { ...options, progress: undefined });
           try {
             return { cluster, answer: await prepared.run(call, { after: resumeAt(after, cluster), asked }) };
           } catch (thrown) {

@@ -1,4 +1,4 @@
-import type { MissingTools } from '../answer/without-tools.ts';
+import type { MissingTools } from '../api/words.ts';
 import { isChosen, type ToolChoice } from '../config/toolsets.ts';
 import { TOOL_INDEX } from './tool-index.ts';
 

@@ -1,5 +1,6 @@
 import type { z } from 'zod';
 import { ApiError } from '../api/errors.ts';
+import { joinWords, see } from '../api/words.ts';
 import { quoted } from '../config/quoted.ts';
 import { closest } from '../config/suggest.ts';
 
@@ -26,19 +27,24 @@ export function badArguments(tool: string, known: readonly string[], given: unkn
   const names = issues.flatMap(({ path: [name] }) => (typeof name === 'string' ? [name] : []));
   const tools = new Set(names.flatMap((name) => SHOWN_BY.get(name) ?? []));
   // List the accepted parameters only if an argument was unknown or missing; the list doesn't help with an invalid value.
-  const named = issues.every((issue) => issue.path.length > 0 && !isMissing(issue));
+  const named = issues.every((issue) => issue.path.length > 0 && !isMissing(issue, given));
   const hint = [
-    ...[...tools].map((by) => `${by} lists them.`),
+    ...[...tools].map((by) => see(by, 'lists them.')),
     ...(named ? [] : [`Accepted: ${known.length === 0 ? 'no arguments' : known.join(', ')}.`]),
   ];
-  return new ApiError('bad-argument', `${tool}: ${messages.join(' ')}`, hint.length === 0 ? {} : { hint: hint.join(' ') });
+  return new ApiError('bad-argument', `${tool}: ${messages.join(' ')}`, hint.length === 0 ? {} : { hint: joinWords(hint, ' ') });
 }
 
 function describeIssue(issue: z.core.$ZodIssue, known: readonly string[], given: unknown): string {
   const name = issue.path[0] === undefined ? 'the arguments' : String(issue.path[0]);
-  if (isMissing(issue)) return `${name} is missing.`;
+  if (isMissing(issue, given)) return `${name} is missing.`;
   const value = valueAt(given, issue.path);
-  const shown = typeof value === 'object' && value !== null ? 'the value' : quoted(String(value)).replace(/^"(-?[\d.]+)"$/, '$1');
+  const shown =
+    typeof value === 'object' && value !== null
+      ? 'the value'
+      : /^-?[\d.]{1,20}$/.test(String(value))
+        ? String(value)
+        : quoted(String(value));
   switch (issue.code) {
     case 'unrecognized_keys':
       return issue.keys.map((key) => unknownName(key, known)).join(' ');
@@ -72,8 +78,8 @@ function unknownName(name: string, known: readonly string[]): string {
   return `There is no parameter ${quoted(name)}${meant === undefined ? '.' : `; did you mean ${meant}?`}`;
 }
 
-function isMissing(issue: z.core.$ZodIssue): boolean {
-  return issue.path.length === 1 && issue.message.endsWith('received undefined');
+function isMissing({ code, path }: z.core.$ZodIssue, given: unknown): boolean {
+  return code === 'invalid_type' && path.length === 1 && valueAt(given, path) === undefined;
 }
 
 function valueAt(given: unknown, path: readonly PropertyKey[]): unknown {

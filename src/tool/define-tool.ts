@@ -5,6 +5,7 @@ import type { CallContext } from '../api/call.ts';
 import { brokenIn } from '../api/outage.ts';
 import type { Product } from '../api/product.ts';
 import { deniedAsHidden } from '../api/reading.ts';
+import { stepFor } from '../api/words.ts';
 import type { ToolsetName } from '../config/toolsets.ts';
 import { badArguments } from './bad-arguments.ts';
 import { coerceArguments } from './coerce.ts';
@@ -105,7 +106,9 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
       fields,
       async run(context, position) {
         const answer = await definition.run(typed, context, { ...position, limit, fields });
-        return outagesFirst({ ...answer, gaps: deniedAsHidden(answer.gaps) });
+        const { next, ...rest } = outagesFirst({ ...answer, gaps: deniedAsHidden(answer.gaps) });
+        const steps = next?.map((step) => stepFor(context.missing, step)).filter((step) => step !== '');
+        return { ...rest, next: steps && [...new Set(steps)] };
       },
     };
   }
@@ -124,6 +127,6 @@ function outagesFirst(answer: Answer): Answer {
   return {
     ...answer,
     headline: `${[...shown.map(({ what }) => what), ...more].join('; ')}. ${answer.headline}`,
-    next: [...new Set(shown.map(({ next }) => next)), ...(answer.next ?? [])],
+    next: [...shown.map(({ next }) => next), ...(answer.next ?? [])],
   };
 }

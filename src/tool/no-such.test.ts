@@ -9,7 +9,8 @@ test.each([
   ['nope', [], true, 'There is no pool "nope"; there are none at all.', 'search_inventory shows what exists.'],
   ['nope', [], false, 'No pool "nope" is visible to this token.', 'check_token_access shows what this token can see.'],
 ])('%s is not among %j (complete list: %s)', (given, known, all, message, hint) => {
-  expect(noSuch('pool', given, known, { coverage: all ? 'complete' : 'unknown' })).toMatchObject({ message, hint });
+  const error = noSuch('pool', given, known, { coverage: all ? 'complete' : 'unknown' });
+  expect([error.message, String(error.hint)]).toEqual([message, hint]);
 });
 
 test('truncates a long list of names', () => {

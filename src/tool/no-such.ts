@@ -1,5 +1,6 @@
 import { ApiError } from '../api/errors.ts';
 import { NO_GAPS, type Reading } from '../api/reading.ts';
+import { see } from '../api/words.ts';
 import { closest } from '../config/suggest.ts';
 
 /** Maximum number of known names to list when there is no close match. */
@@ -32,8 +33,8 @@ export function noSuch(
         ? `Did you mean ${plain(near)}?`
         : names.length === 0
           ? all
-            ? 'search_inventory shows what exists.'
-            : 'check_token_access shows what this token can see.'
+            ? see('search_inventory', 'shows what exists.')
+            : see('check_token_access', 'shows what this token can see.')
           : `${all && names.length === 1 ? 'The only valid value is' : 'Use one of these:'} ${some}${names.length > MAX_NAMES ? ', ...' : '.'}`,
   });
 }

@@ -7,7 +7,6 @@ import { renderTables, type Tables } from '../answer/render-tables.ts';
 import { renderWhole } from '../answer/render-whole.ts';
 import type { OutputSpec, SortKey } from '../answer/spec.ts';
 import { withEarlierNames } from '../answer/with-earlier-names.ts';
-import { answerWithout, type MissingTools } from '../answer/without-tools.ts';
 import { type CallOptions, type CallStats, createCallContext } from '../api/call.ts';
 import { toApiError } from '../api/errors.ts';
 import type { Session } from '../api/session.ts';
@@ -36,7 +35,6 @@ export interface RunOptions extends CallOptions {
   readonly whole?: boolean | undefined;
   /** Also return the answer's tables in full, for export. */
   readonly tables?: boolean | undefined;
-  readonly missing?: MissingTools | undefined;
 }
 
 const MAX_ERROR_CHARS = 1_000;
@@ -100,7 +98,7 @@ export async function respond(around: AnswerContext, ask: () => ValidatedCall): 
       prepared.cursor === undefined
         ? { after: undefined, before: 0, asked: Math.floor(around.now() / 1000) }
         : decodeCursor(prepared.cursor, scope);
-    const answer = answerWithout(around.missing, await read({ after, asked }));
+    const answer = await read({ after, asked });
     const declared = withEarlierNames(scope.tool, answer.output ?? output);
     const options = {
       now: around.now(),

@@ -10,7 +10,7 @@ import { counts, drawOverview, OVERVIEW, verdict } from './overview.ts';
 import { page } from './page.ts';
 import { part, type ViewContext } from './parts.ts';
 import { type SavedFindings, savedFindingsOf, savedFindingsTag } from './saved-findings.ts';
-import { type Child, type Element, h, toHtml } from './tree.ts';
+import { type Child, h, toText } from './tree.ts';
 
 /** The same tool calls as the overview, plus the accepted findings and each guest's backups day by day. */
 export function reportQuestions(deep = false): Readonly<Record<string, Question>> {
@@ -71,13 +71,6 @@ function topFindings(findings: readonly Row[]): readonly Row[] {
     texts(row, 'names').length === 1 &&
     findings.slice(0, index).some((other) => texts(row, 'caused_by').includes(text(other, 'id') ?? ''));
   return findings.filter((row, index) => !isExplained(row, index)).slice(0, TOP_FINDINGS);
-}
-
-function toText(element: Element): string {
-  return toHtml(element)
-    .replace(/<[^>]*>/g, '')
-    .replace(/\s+/g, ' ')
-    .trim();
 }
 
 function changesSince(previous: SavedFindings, replies: Replies, now: SavedFindings): Comparison {

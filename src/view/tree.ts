@@ -52,6 +52,12 @@ export function escapeHtml(text: string): string {
 /** Void elements, which have no closing tag. */
 const EMPTY: ReadonlySet<string> = new Set(['br', 'input', 'meta']);
 
+/** The text that an element shows, on one line. */
+export function toText(child: Child): string {
+  const textOf = (node: Element | string): string => (typeof node === 'string' ? node : node.children.map(textOf).join(''));
+  return flat(child).map(textOf).join('').replace(/\s+/g, ' ').trim();
+}
+
 export function toHtml(child: Child): string {
   return flat(child)
     .map((node) => {

@@ -25,7 +25,7 @@ describe('a missing required argument', () => {
     expect(kind).toBe('bad-argument');
     expect(message).toContain(`${key} is missing`);
     expect(message).not.toContain('undefined');
-    if (['node', 'storage', 'upid'].includes(key)) expect(hint).toMatch(/list_\w+ lists them/);
+    if (['node', 'storage', 'upid'].includes(key)) expect(String(hint)).toMatch(/list_\w+ lists them/);
   });
 });
 

@@ -52,3 +52,16 @@ test('the folders that serve every product name no path or privilege of one', ()
     );
   expect(named).toEqual([]);
 });
+
+/** Matches code that searches or rewrites one of our own sentences. A server's words are in `reason`, and lists have no `replace`. */
+const OURS = String.raw`(?:\b(?:error|thrown|problem|failure|answer|finding)|toApiError\(\w+\))\??\.(?:message|hint|headline|evidence)`;
+const PARSES = new RegExp(
+  String.raw`${OURS}\??\.(?:replace|replaceAll|includes|split|match|startsWith|endsWith)\(|\.(?:test|exec)\(${OURS}`,
+);
+
+test('no module matches the message of an error or a problem', () => {
+  expect(PARSES.test("if (/no such/.test(toApiError(thrown).message)) return problem.message.split(':');")).toBe(true);
+  const parsing = [...sources].filter(([, source]) => PARSES.test(source)).map(([file]) => file);
+  // That one reads the errors of Node.js.
+  expect(parsing).toEqual(['src/api/transport-error.ts']);
+});

@@ -11,7 +11,7 @@ import { type GuestConfig, parseGuestConfig } from '../../src/pve/guests/read-gu
 import type { HaRule } from '../../src/pve/ha/read-ha.ts';
 import type { Replication } from '../../src/pve/ha/read-replication.ts';
 import { type Guest, type Node, parseInventory } from '../../src/pve/inventory/read-inventory.ts';
-import type { Certificate } from '../../src/pve/maintenance/read-certificates.ts';
+import { type Certificate, parseCertificates } from '../../src/pve/maintenance/read-certificates.ts';
 import type { NodeInterface } from '../../src/pve/nodes/read-node-network.ts';
 import type { Storage, StorageDefinition } from '../../src/pve/storage/read-storage.ts';
 import type { Task } from '../../src/pve/tasks/read-tasks.ts';
@@ -133,8 +133,26 @@ export function task(type: string, part: Partial<Task> = {}): Task {
   };
 }
 
-export function certificate(file: string, use: Certificate['use'], notAfter: number, key = 'rsaEncryption 2048'): Certificate {
-  return { file, use, notAfter, key, subject: 'n1', issuer: 'ca', san: [], notBefore: NOW - 100 * DAY, fingerprint: undefined };
+export function certificate(
+  file: string,
+  use: Certificate['use'],
+  notAfter: number,
+  type = 'rsaEncryption',
+  bits = 2048,
+): Certificate {
+  const [{ key, rsaBits }] = parseCertificates([{ filename: file, 'public-key-type': type, 'public-key-bits': bits }]);
+  return {
+    file,
+    use,
+    notAfter,
+    key,
+    rsaBits,
+    subject: 'n1',
+    issuer: 'ca',
+    san: [],
+    notBefore: NOW - 100 * DAY,
+    fingerprint: undefined,
+  };
 }
 
 export function rule(part: Partial<FirewallRule> = {}): FirewallRule {

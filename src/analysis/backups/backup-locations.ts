@@ -1,6 +1,7 @@
 import { groupBy } from '../../api/group-by.ts';
 import { byText } from '../../api/lenient.ts';
 import type { Problem } from '../../api/reading.ts';
+import { phrase, variable } from '../../api/words.ts';
 import { type Inventory, onlineNodes, queryableStorages, type StorageRow } from '../../pve/inventory/read-inventory.ts';
 
 export interface StorageLocation {
@@ -57,7 +58,7 @@ function unreachableStorage(rows: readonly StorageRow[], home: string, online: R
       where: shared ? { storage } : { node, storage },
       kind: down ? 'node-unreachable' : 'unreachable',
       message: down
-        ? `${node} is offline, so the backups stored on it can't be listed.`
+        ? phrase`${variable('node', node)} is offline, so the backups stored on it can't be listed.`
         : "The storage is not active, so its backups can't be listed.",
     },
   ];

@@ -6,7 +6,7 @@ import { type Gaps, mergeGaps, truncationGaps, visiblePrefix } from '../../api/r
 import type { Call } from '../../pve/api/call.ts';
 import { isInPool, requirePool } from '../../pve/inventory/pools.ts';
 import { type Guest, guestCoverage, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
-import { type Absence, absenceOf, requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { ABSENCE_LABELS, type Absence, absenceOf, requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { node, vmid } from '../../pve/tool/params.ts';
 import { parseTimeParam } from '../../tool/time-param.ts';
@@ -125,7 +125,8 @@ function ageOf(given: string): number {
 }
 
 interface LabelledOrphan extends OrphanGroup {
-  readonly label: Absence | typeof REUSED;
+  /** Undefined if the VMID now belongs to another guest. */
+  readonly absence: Absence | undefined;
 }
 
 /**
@@ -135,8 +136,8 @@ async function labelled(call: Call, orphans: readonly OrphanGroup[], guests: Gap
   const numbers = orphans.filter((o) => !o.numberReused).flatMap((o) => o.vmid ?? []);
   const absence = await absenceOf(call, numbers, guests);
   return orphans
-    .map((o): LabelledOrphan => ({ ...o, label: o.numberReused ? REUSED : absence(o.vmid) }))
-    .filter(({ label }) => label !== '(hidden from this token)');
+    .map((o): LabelledOrphan => ({ ...o, absence: o.numberReused ? undefined : absence(o.vmid) }))
+    .filter(({ absence }) => absence !== 'hidden');
 }
 
 interface HeadlineFacts {
@@ -157,7 +158,7 @@ function headlineOf({ covered, visible, asked, soFar, orphans }: HeadlineFacts):
   const excluded = judged.filter((c) => c.leftOut.volumes.length > 0).length;
   const disks = excluded === 0 ? '' : `; ${excluded} with volumes excluded`;
   const vmids = new Set(orphans.map(({ vmid }) => vmid)).size;
-  const orphanClause = orphans.some(({ label }) => label === '(deleted or hidden)')
+  const orphanClause = orphans.some(({ absence }) => absence === 'unknown')
     ? 'whose guest is deleted or hidden'
     : 'with no matching guest';
   const left = vmids === 0 ? '' : `; also found backups of ${counted(vmids, 'VMID')} ${orphanClause}`;
@@ -181,7 +182,7 @@ function orphanRow(o: LabelledOrphan) {
     backups: o.count,
     newest: o.newest.time,
     protected: o.protectedCount === 0 ? undefined : o.protectedCount,
-    guest: o.label,
+    guest: o.absence === undefined ? REUSED : ABSENCE_LABELS[o.absence],
     other_owner: o.newest.otherOwner,
   };
 }
@@ -205,7 +206,7 @@ function notesOf({ templates, everywhere, found, covered, scan, orphans, maxAge 
     notes.push(`On ${servers}, this token sees only the backups of visible guests, not those of deleted guests.`);
   const shared = orphans.some((o) => everywhere.places.some((p) => p.storage === o.storage && p.node === undefined));
   if (shared) notes.push('On shared storage, backups with no matching guest may belong to another cluster.');
-  if (orphans.some(({ label }) => label === '(deleted or hidden)'))
+  if (orphans.some(({ absence }) => absence === 'unknown'))
     notes.push("Guests that this token can't see look like deleted guests.");
   return notes;
 }

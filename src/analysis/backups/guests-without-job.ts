@@ -1,5 +1,6 @@
 import { counted } from '../../answer/units.ts';
 import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { see } from '../../api/words.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobCoverage } from '../../pve/backups/job-coverage.ts';
 import { readSelections } from '../../pve/backups/read-jobs.ts';
@@ -18,6 +19,8 @@ export async function guestsWithoutJob(call: Call, guests: readonly Guest[]) {
       },
     },
     gaps: mergeGaps(gaps, coverage),
-    next: uncovered.slice(0, 1).map(({ vmid }) => `check_backup_coverage vmid=${vmid} shows whether that guest has any backups`),
+    next: uncovered
+      .slice(0, 1)
+      .map(({ vmid }) => see('check_backup_coverage', `vmid=${vmid} shows whether that guest has any backups`)),
   };
 }

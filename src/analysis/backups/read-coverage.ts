@@ -2,6 +2,7 @@ import { ApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Requirement } from '../../api/requirement.ts';
+import { phrase, variable } from '../../api/words.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, onlineNodes, queryableStorages } from '../../pve/inventory/read-inventory.ts';
 import { type Backup, readDryRun } from '../../pve/storage/read-backups.ts';
@@ -141,7 +142,7 @@ export async function readServerBackups(
         (place) => place,
         (place) => readDryRun(call, place),
       );
-      if (out.left.length > 0) throw new ApiError('timeout', `Guest ${guest.vmid} was not read in time.`);
+      if (out.left.length > 0) throw new ApiError('timeout', phrase`Guest ${variable('vmid', guest.vmid)} was not read in time.`);
       return out;
     },
     { most },

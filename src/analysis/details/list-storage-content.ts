@@ -12,6 +12,7 @@ import {
   visiblePrefix,
   withGaps,
 } from '../../api/reading.ts';
+import { onlyWith, phrase, see, type Words } from '../../api/words.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
 import { type Inventory, isOnline, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
@@ -118,9 +119,11 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
       next: results
         .filter((r) => r.volumes.length > 0)
         .slice(0, 1)
-        .map(
-          ({ storage }) =>
-            `list_storage_content storage=${storage.storage} lists its volumes, and marks orphaned disks (also: content=, vmid=)`,
+        .map(({ storage }) =>
+          see(
+            'list_storage_content',
+            `storage=${storage.storage} lists its volumes, and marks orphaned disks (also: content=, vmid=)`,
+          ),
         ),
     };
   const { gaps: owners, orphans, ...table } = await volumeTable(call, volumes, inventory);
@@ -135,7 +138,7 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
       next: rows
         .flatMap(({ vmid }) => vmid ?? [])
         .slice(0, 1)
-        .map((vmid) => `list_storage_content content=backup vmid=${vmid} lists the backups of that guest`),
+        .map((vmid) => see('list_storage_content', `content=backup vmid=${vmid} lists the backups of that guest`)),
     };
   }
   return {
@@ -272,9 +275,8 @@ function detailsOf(call: Call, volumes: readonly Volume[]): Promise<Gaps> {
 }
 
 /** Suggests querying one guest at a time if a Proxmox Backup Server storage has backups that the token can't list. */
-function nextFor({ storage: id, plugin }: Storage, { hidden }: Gaps, { guests: [guest] }: Inventory): string[] {
+function nextFor({ storage: id, plugin }: Storage, { hidden }: Gaps, { guests: [guest] }: Inventory): Words[] {
   if (plugin !== 'pbs' || guest === undefined || hidden.length === 0) return [];
-  return [
-    `list_storage_content storage=${id} vmid=${guest.vmid} finds that guest's backups; check_backup_coverage checks all guests`,
-  ];
+  const one = see('list_storage_content', `storage=${id} vmid=${guest.vmid} finds that guest's backups`);
+  return [phrase`${one}${onlyWith('check_backup_coverage', '; check_backup_coverage checks all guests')}`];
 }

@@ -1,5 +1,6 @@
 import { counted } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, type Reading, visiblePrefix } from '../../api/reading.ts';
+import { see } from '../../api/words.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { type Inventory, type Node, offlineGaps } from '../../pve/inventory/read-inventory.ts';
 import type { LostGuest } from './read-lost-guests.ts';
@@ -37,7 +38,7 @@ export function offlineAnswer(
         lost.data.length === 0 ? undefined : lost.data.toSorted((a, b) => Number(isGone(b)) - Number(isGone(a))).map(lostRow),
     },
     gaps: mergeGaps(offlineGaps(inventory, new Set([name])), seen, { ...lost, problems }),
-    next: seesMetrics ? [`get_metrics node=${name} timeframe=week shows its metrics from before it went offline`] : [],
+    next: seesMetrics ? [see('get_metrics', `node=${name} timeframe=week shows its metrics from before it went offline`)] : [],
   };
 }
 

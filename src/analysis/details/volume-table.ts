@@ -6,7 +6,7 @@ import { counted, formatBytes } from '../../answer/units.ts';
 import { mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
-import { absenceOf } from '../../pve/inventory/resolve.ts';
+import { ABSENCE_LABELS, absenceOf } from '../../pve/inventory/resolve.ts';
 import type { Volume } from '../../pve/storage/read-storage-content.ts';
 import { isCopyOf } from '../backups/copy.ts';
 import { REUSED } from '../backups/orphans.ts';
@@ -51,7 +51,7 @@ export async function volumeTable(call: Call, volumes: readonly PlacedVolume[], 
   };
   const nameOf = ({ vmid: of, backup }: Volume): string | undefined => {
     const guest = guests.get(of ?? 0);
-    if (guest === undefined) return of === undefined ? undefined : absence(of);
+    if (guest === undefined) return of === undefined ? undefined : ABSENCE_LABELS[absence(of)];
     return backup === undefined || isCopyOf(backup, guest, births) ? guest.name : REUSED;
   };
   return {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { finds, verdictOn } from '../../../test/support/findings.ts';
 import { guest } from '../../../test/support/health-facts.ts';
 import { onGuest, onObject, type Severity } from './check.ts';
-import { dataRows, textRows } from './finding-rows.ts';
+import { dataRows, rowContext, textRows } from './finding-rows.ts';
 import { groupsOf, type Verdict } from './judge.ts';
 
 const on = (vmid: number, cause?: string) => ({
@@ -15,13 +15,14 @@ const JOB = finds('B14', 'backups', 'critical', { ...on(100, 'G01'), on: onObjec
 const OLD = finds('B09', 'backups', 'warning', on(100, 'B14'), on(101, 'B14'));
 
 const text = ({ findings }: Verdict, minimum: Severity = 'info') =>
-  textRows(findings, [], minimum).map((row) => [
+  textRows(findings, rowContext([]), minimum).map((row) => [
     row.severity,
     row.id,
     row.names.join(),
     row.leads_to?.map((c) => c.slice(0, 3)).join(),
   ]);
-const data = ({ findings }: Verdict) => dataRows(groupsOf(findings), []).map((row) => [row.severity, row.id, row.caused_by]);
+const data = ({ findings }: Verdict) =>
+  dataRows(groupsOf(findings), rowContext([])).map((row) => [row.severity, row.id, row.caused_by]);
 
 test('text has one row for a chain, as severe as its worst link; other objects keep their rows', () => {
   expect(text(verdictOn([LOCK, JOB, OLD]))).toEqual([
@@ -57,5 +58,7 @@ test('findings that blame each other both stay', () => {
 test('a consequence names its object if that is not the object of the cause', () => {
   const storage = finds('S01', 'storage', 'critical', { on: onObject('nas'), evidence: 'e' });
   const disk = finds('G24', 'guests', 'critical', { ...on(100), causedBy: [{ check: 'PVE-S01', name: 'nas' }] });
-  expect(textRows(verdictOn([storage, disk]).findings, [], 'info')).toMatchObject([{ leads_to: ['G24 Trouble G24: 100 (e)'] }]);
+  expect(textRows(verdictOn([storage, disk]).findings, rowContext([]), 'info')).toMatchObject([
+    { leads_to: ['G24 Trouble G24: 100 (e)'] },
+  ]);
 });

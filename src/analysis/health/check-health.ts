@@ -5,6 +5,7 @@ import { counted } from '../../answer/units.ts';
 import { groupBy } from '../../api/group-by.ts';
 import { mergeGaps } from '../../api/reading.ts';
 import type { Session } from '../../api/session.ts';
+import { see } from '../../api/words.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
@@ -13,7 +14,7 @@ import { requestsPerGuest } from './budget.ts';
 import { healthChecks } from './catalog.ts';
 import { AREAS, type Check, SEVERITIES, type Severity } from './check.ts';
 import { examine } from './examine.ts';
-import { dataRows, detailRows, type FindingRow, findingColumns, textRows } from './finding-rows.ts';
+import { dataRows, detailRows, type FindingRow, findingColumns, rowContext, textRows } from './finding-rows.ts';
 import { CELL_LIMITS, fitsIn, shortened } from './fit-text.ts';
 import { ageNote, countsOf, isComplete, notLookedAt } from './headline.ts';
 import { idRanges, shortId } from './id-ranges.ts';
@@ -130,11 +131,12 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
   });
   const minimum = args.severity ?? 'info';
   const groups = groupsOf(verdict.findings, minimum);
-  const rows = dataRows(groups, base.inventory.guests);
+  const context = rowContext(base.inventory.guests, call.missing);
+  const rows = dataRows(groups, context);
   // Someone who names checks or columns is after the findings themselves, so none is folded into its cause.
   const folds = !picksColumns && !namesChecks(args);
-  const unfolded = picksColumns || folds ? rows : detailRows(groups, base.inventory.guests);
-  const causes = folds ? textRows(verdict.findings, base.inventory.guests, minimum) : unfolded;
+  const unfolded = picksColumns || folds ? rows : detailRows(groups, context);
+  const causes = folds ? textRows(verdict.findings, context, minimum) : unfolded;
   const incomplete = verdict.unchecked.filter((u) => u.whole || !isReportedElsewhere(u));
   const [worst] = causes;
   const answer: HealthAnswer = {
@@ -155,10 +157,13 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
     next: [
       ...(worst === undefined || namesChecks(args)
         ? []
-        : [`check_health check=${shortId(worst)} explains that finding and how to fix it (works with any id)`]),
+        : [see('check_health', `check=${shortId(worst)} explains that finding and how to fix it (works with any id)`)]),
       ...(verdict.unchecked.some(({ skipped }) => skipped === 'budget')
         ? [
-            `check_health deep=true runs every check on all ${guests.length} guests (up to ${counted(requestsPerGuest(asked), 'request')} each)`,
+            see(
+              'check_health',
+              `deep=true runs every check on all ${guests.length} guests (up to ${counted(requestsPerGuest(asked), 'request')} each)`,
+            ),
           ]
         : []),
     ],

@@ -1,4 +1,5 @@
 import { formatBytes, shareOf } from '../../answer/units.ts';
+import type { Words } from '../../api/words.ts';
 import { type ThresholdName, thresholdOf } from '../../config/health-thresholds.ts';
 import type { HealthSettings } from '../../config/settings.ts';
 import type { Guest, GuestType } from '../../pve/inventory/read-inventory.ts';
@@ -77,6 +78,11 @@ export function onPart(node: string, object: string): Target {
   return { name: `${node} ${object}`, object, node };
 }
 
+/** The node in a name that `onNode`, `onStorage` or `onPart` made. A saved report has only these names. */
+export function nodeInName(name: string, nodes: readonly string[]): string | undefined {
+  return nodes.find((node) => name === node || [onStorage('', node), onPart(node, '')].some((on) => name.startsWith(on.name)));
+}
+
 /**
  * What would be lost, worst first. It orders findings of the same severity.
  * - `data`: data is being damaged or lost, or is about to be
@@ -104,8 +110,8 @@ export interface Finding {
   /** The findings that explain this one, the likeliest first, e.g. `[{ check: 'PVE-G01', vmid }]`. */
   readonly causedBy?: readonly Cause[] | undefined;
   /** Replaces the check's command and its remark. */
-  readonly command?: string | undefined;
-  readonly remark?: string | undefined;
+  readonly command?: Words | undefined;
+  readonly remark?: Words | undefined;
 }
 
 /** A finding with the check that made it. */
@@ -176,15 +182,15 @@ interface CheckDefinition<N extends FactName, A extends FactName, U extends Fact
   /** The finding's title, e.g. `Node offline`. It must make sense whether one object is affected or several. */
   readonly what: string;
   /** Why the problem matters, in one clause. */
-  readonly why: string;
+  readonly why: Words;
   /**
-   * Shell commands separated by `; `, or one tool call. Never prose: people paste it. `<node>`, `<vmid>`, `<storage>` and `<name>` are filled in
+   * Shell commands separated by `; `, or one tool call made with `see`. Never prose: people paste it. `<node>`, `<vmid>`, `<storage>` and `<name>` are filled in
    * from the finding's target; `<type>` becomes `qemu` or `lxc`, and `<qm>` becomes `qm` or `pct`. Upper-case words are
    * placeholders for the user to fill in.
    */
-  readonly command?: string;
+  readonly command?: Words;
   /** What to know before running the command, or what to do if there is no command. */
-  readonly remark?: string;
+  readonly remark?: Words;
   /** What would be lost. Defaults to the usual stake of the area. */
   readonly stake?: Stake;
   /**
@@ -207,9 +213,9 @@ export interface Check {
   readonly area: Area;
   readonly severity: Severity;
   readonly what: string;
-  readonly why: string;
-  readonly command: string | undefined;
-  readonly remark: string | undefined;
+  readonly why: Words;
+  readonly command: Words | undefined;
+  readonly remark: Words | undefined;
   readonly stake: Stake;
   readonly about: About;
   readonly needs: readonly FactName[];

@@ -1,6 +1,7 @@
 /** Builds the commands that findings suggest. People paste them into a root shell, so every name from the cluster is quoted. */
 
 import { shellWord } from '../../answer/shell-word.ts';
+import { type MissingTools, textFor, type Words } from '../../api/words.ts';
 import type { Check, Finding } from './check.ts';
 
 /** Builds a command that runs on a node. The words are quoted twice, because ssh hands them to a second shell. */
@@ -12,7 +13,13 @@ export function overSsh(node: string, ...words: readonly string[]): string {
 const TOKEN = /(?<!\w)(?:'[^']*'|\\')+|(^|; )(ssh )?|<(\w+)>/g;
 
 /** Returns the command for a finding, with its placeholders filled in. */
-export function commandFor(check: Pick<Check, 'command'>, { on, command = check.command }: Finding): string | undefined {
+export function commandFor(
+  check: Pick<Check, 'command'>,
+  { on, command = check.command }: Finding,
+  missing?: MissingTools,
+): string | undefined {
+  const template = textFor(missing, command ?? '');
+  if (template === '') return undefined;
   const values: Readonly<Record<string, string | number | undefined>> = {
     node: on.node ?? on.nodes?.[0],
     vmid: on.vmid,
@@ -24,7 +31,7 @@ export function commandFor(check: Pick<Check, 'command'>, { on, command = check.
   /** Where the host stands in the current command, if it uses ssh. Only what follows the host passes through two shells. */
   let host: number | undefined;
   // Quoted strings are skipped, because they contain names from the cluster that could look like placeholders.
-  return command?.replace(TOKEN, (match, start: string | undefined, ssh: string | undefined, key = '', at: number) => {
+  return template.replace(TOKEN, (match, start: string | undefined, ssh: string | undefined, key = '', at: number) => {
     if (start !== undefined) host = ssh === undefined ? undefined : at + match.length;
     if (values[key] === undefined) return match;
     const word = shellWord(String(values[key]));
@@ -33,6 +40,6 @@ export function commandFor(check: Pick<Check, 'command'>, { on, command = check.
 }
 
 /** Returns the remark that belongs to the command for a finding. */
-export function remarkFor(check: Pick<Check, 'remark'>, finding: Finding): string | undefined {
+export function remarkFor(check: Pick<Check, 'remark'>, finding: Finding): Words | undefined {
   return finding.remark ?? (finding.command === undefined ? check.remark : undefined);
 }

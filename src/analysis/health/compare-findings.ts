@@ -1,5 +1,7 @@
 /** Compares the findings of two health checks. A check that only one of them ran makes nothing new and resolves nothing. */
 
+import { nodeInName } from './check.ts';
+
 export interface KnownFinding {
   /** The check's id. */
   readonly check: string;
@@ -43,7 +45,7 @@ type Key = Pick<KnownFinding, 'check' | 'on'>;
  */
 export function compareFindings(before: Run, now: Run, accepted: readonly Key[], nodes: readonly string[]): Comparison {
   const keyOf = ({ check, on }: Key): string => `${check} ${on}`;
-  const nodeOf = ({ on }: Key) => nodes.find((node) => on === node || on.startsWith(`${node} `) || on.startsWith(`${node}/`));
+  const nodeOf = ({ on }: Key) => nodeInName(on, nodes);
   const [old, current] = [new Set(before.findings.map(keyOf)), new Set([...now.findings, ...accepted].map(keyOf))];
   const added = now.findings.filter((finding) => !old.has(keyOf(finding)));
   const gone = before.findings.filter((finding) => !current.has(keyOf(finding)));

@@ -17,7 +17,7 @@ describe('omissionsOf', () => {
       coverage: 'partial',
       hidden: [{ what: 'guests', privilege: 'VM.Audit', path: '/vms' }],
     });
-    expect(omissions).toEqual([
+    expect(omissions.map((omission) => ({ ...omission, why: String(omission.why) }))).toEqual([
       { why: 'needs Sys.Audit on /nodes/n1', needs: { privilege: 'Sys.Audit', path: '/nodes/n1' }, nodes: ['n1'] },
       { why: 'node n2: no answer', nodes: ['n2'], kind: 'timeout' },
       { why: 's: Not active', nodes: ['n2'], kind: 'unreachable' },

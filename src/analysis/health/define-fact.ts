@@ -8,13 +8,14 @@ import { fanOut } from '../../api/fan-out.ts';
 import type { Outage } from '../../api/outage.ts';
 import { attemptReading, type Gaps, isNotApplicable, type Problem, type Reading } from '../../api/reading.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
+import { asClause, phrase, type Words } from '../../api/words.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 
 /** Explains why some or all of the data for a check is missing. */
 export interface Omission {
   /** The reason as a single clause, e.g. `pve3 is offline` or `needs Sys.Audit on /`. */
-  readonly why: string;
+  readonly why: Words;
   /** The nodes whose data is missing; undefined means all nodes. */
   readonly nodes?: readonly string[] | undefined;
   /** The missing privilege, if any. */
@@ -256,6 +257,6 @@ function omissionOf(problem: Problem): Omission {
   if (problem.needs !== undefined) return denied(problem.needs, nodes);
   // A feature that the release lacks or the cluster doesn't use counts as skipped, not as missing data.
   if (isNotApplicable(problem)) return { why: 'not available in this release or cluster', nodes, skipped: 'asked' };
-  const words = problem.message.replace(/\.$/, '');
-  return { why: storage === undefined ? words : `${storage}: ${words}`, nodes, kind: problem.kind, broken: problem.broken };
+  const words = asClause(problem.message);
+  return { why: storage === undefined ? words : phrase`${storage}: ${words}`, nodes, kind: problem.kind, broken: problem.broken };
 }

@@ -5,6 +5,7 @@ import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { deprecated, extra, int, list, text } from '../../answer/spec.ts';
 import { shortList } from '../../answer/units.ts';
 import { groupBy } from '../../api/group-by.ts';
+import { type MissingTools, textFor } from '../../api/words.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { folded } from './causes.ts';
 import { SEVERITIES, type Severity } from './check.ts';
@@ -34,22 +35,28 @@ export type FindingRow = ReturnType<typeof rowOf> & {
   readonly leads_to?: readonly string[] | undefined;
 };
 
-type Names = ReadonlyMap<number | undefined, string | undefined>;
+/** What a row's words depend on, besides its findings. */
+export interface RowContext {
+  readonly names: ReadonlyMap<number | undefined, string | undefined>;
+  readonly missing: MissingTools | undefined;
+}
+
+export function rowContext(guests: readonly Guest[], missing?: MissingTools): RowContext {
+  return { names: new Map(guests.map(({ vmid, name }) => [vmid, name])), missing };
+}
 
 /** Returns a row for each group. */
-export function dataRows(groups: readonly FindingGroup[], guests: readonly Guest[]): readonly FindingRow[] {
-  const names = namesOf(guests);
+export function dataRows(groups: readonly FindingGroup[], context: RowContext): readonly FindingRow[] {
   return groups.map((group) => {
     const causes = unique(group.members.flatMap(({ causes }) => causes.map(({ check }) => check.id)));
-    return { ...rowOf(group, names), caused_by: nonEmpty(causes) };
+    return { ...rowOf(group, context), caused_by: nonEmpty(causes) };
   });
 }
 
 /** Returns a row for each cause, down to the `minimum` severity of what it leads to. */
-export function textRows(findings: readonly Judged[], guests: readonly Guest[], minimum: Severity): readonly FindingRow[] {
-  const names = namesOf(guests);
+export function textRows(findings: readonly Judged[], context: RowContext, minimum: Severity): readonly FindingRow[] {
   return groupsOf(folded(findings), minimum).map((group) => ({
-    ...rowOf(group, names),
+    ...rowOf(group, context),
     leads_to: consequencesOf(group.members),
   }));
 }
@@ -58,26 +65,21 @@ export function textRows(findings: readonly Judged[], guests: readonly Guest[], 
 const MAX_SPLIT = 20;
 
 /** Like `dataRows`, but splits a row whose evidence would be cut off in text. */
-export function detailRows(groups: readonly FindingGroup[], guests: readonly Guest[]): readonly FindingRow[] {
-  const names = namesOf(guests);
+export function detailRows(groups: readonly FindingGroup[], context: RowContext): readonly FindingRow[] {
   const isCut = (group: FindingGroup): boolean =>
-    group.members.length <= MAX_SPLIT && (rowOf(group, names).evidence?.length ?? 0) > MAX_CELL_CHARS;
+    group.members.length <= MAX_SPLIT && (rowOf(group, context).evidence?.length ?? 0) > MAX_CELL_CHARS;
   return dataRows(
     groups.flatMap((group) => (isCut(group) ? group.members.map((one) => ({ ...group, members: [one] })) : [group])),
-    guests,
+    context,
   );
 }
 
-function namesOf(guests: readonly Guest[]): Names {
-  return new Map(guests.map(({ vmid, name }) => [vmid, name]));
-}
-
-function rowOf({ check, severity, priority, members }: FindingGroup, guests: Names) {
+function rowOf({ check, severity, priority, members }: FindingGroup, { names: guests, missing }: RowContext) {
   const findings = members.map(({ finding }) => finding);
   const names = unique(findings.map(({ on }) => on.name));
-  const [first, ...others] = groupBy(findings, (finding) => commandFor(check, finding));
+  const [first, ...others] = groupBy(findings, (finding) => commandFor(check, finding, missing));
   const remarks = [
-    first && remarkFor(check, first[1][0]),
+    first && textFor(missing, remarkFor(check, first[1][0]) ?? ''),
     first?.[0] !== undefined && others.length > 0 && `${others.length} more like it`,
   ];
   const labelled = findings.map(({ on, evidence }) => ({
@@ -94,7 +96,7 @@ function rowOf({ check, severity, priority, members }: FindingGroup, guests: Nam
     objects: names.length,
     count: names.length > 1 ? names.length : undefined,
     ...cellsOf(labelled),
-    why: check.why,
+    why: textFor(missing, check.why),
     command: first?.[0],
     remark: remarks.filter(Boolean).join('; ') || undefined,
   };

@@ -17,7 +17,7 @@ const [OUTAGES, JOINING_CHARS] = [3, 10];
 /** Whether the answer's text will be at most `maxChars` long. */
 export function fitsIn<O extends OutputSpec>(maxChars: number, output: O, answer: Answer<O>, now: number): boolean {
   const { text } = renderAnswer(output, answer, { form: 'text', maxChars: 4 * maxChars, now, redacted: 0, cursorFor: () => '' });
-  const outages = (answer.broken ?? []).slice(0, OUTAGES).map(({ what, next }) => what.length + next.length + JOINING_CHARS);
+  const outages = (answer.broken ?? []).slice(0, OUTAGES).map(({ what, next }) => `${what}${next}`.length + JOINING_CHARS);
   return outages.reduce((sum, length) => sum + length, text.length + NOTICE_CHARS) <= maxChars;
 }
 

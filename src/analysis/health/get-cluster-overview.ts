@@ -2,12 +2,13 @@ import type { Answer } from '../../answer/answer.ts';
 import { extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { onlyWith, phrase, textFor } from '../../api/words.ts';
 import { runningText } from '../../pve/inventory/guest-state.ts';
 import type { ClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { healthChecks } from './catalog.ts';
 import { type Examination, examine } from './examine.ts';
-import { dataRows, type FindingRow, findingColumns, textRows } from './finding-rows.ts';
+import { dataRows, type FindingRow, findingColumns, rowContext, textRows } from './finding-rows.ts';
 import { CELL_LIMITS, fitsIn, shortened } from './fit-text.ts';
 import { ageNote, countsOf, isComplete, notLookedAt } from './headline.ts';
 import { type FindingGroup, groupsOf } from './judge.ts';
@@ -84,7 +85,8 @@ export const getClusterOverview = defineTool({
     const guests = guestSummary(examination, call.now() / 1000);
     const totals = guestTotals(examination);
     const cluster = clusterSummary(examination);
-    const findings = dataRows(groups, inventory.guests);
+    const context = rowContext(inventory.guests, call.missing);
+    const findings = dataRows(groups, context);
     const frame: Overview = {
       broken: outages,
       headline: headline(examination, groups),
@@ -99,11 +101,18 @@ export const getClusterOverview = defineTool({
       inView: { incomplete_checks: uncheckedRows(verdict.unchecked.filter((u) => u.whole || !isReportedElsewhere(u))) },
       gaps: mergeGaps(gapsFor(examination), nextVmid),
       notes: [
-        ...(nodes > MAX_NODES ? [`${MAX_NODES} of ${nodes} nodes shown; list_nodes shows them all.`] : []),
+        ...(nodes > MAX_NODES
+          ? [
+              textFor(
+                call.missing,
+                phrase`${MAX_NODES} of ${nodes} nodes shown${onlyWith('list_nodes', '; list_nodes shows them all')}.`,
+              ),
+            ]
+          : []),
         ...ageNote(remembered),
       ],
     };
-    return withFindings(frame, findings, textRows(verdict.findings, inventory.guests, 'warning'), call.now());
+    return withFindings(frame, findings, textRows(verdict.findings, context, 'warning'), call.now());
   },
 });
 

@@ -5,7 +5,7 @@ import { healthChecks } from './catalog.ts';
 import { type Check, checkContext, type Severity } from './check.ts';
 import { ABSENT, denied } from './define-fact.ts';
 import type { HealthFacts } from './facts.ts';
-import { dataRows } from './finding-rows.ts';
+import { dataRows, rowContext } from './finding-rows.ts';
 import { idRanges } from './id-ranges.ts';
 import { type Focus, groupsOf, judgeHealth } from './judge.ts';
 import { gapsOf, uncheckedRows } from './unchecked.ts';
@@ -24,7 +24,7 @@ const judge = (
   const guests = [guest(100, { name: 'mail' })];
   const asked = checks.map((each) => (typeof each === 'string' ? check(each) : each));
   const verdict = judgeHealth(asked, facts, { by: checkContext(NOW * 1000, {}), focus: { node, vmid }, guests, ignore });
-  return { ...verdict, groups: dataRows(groupsOf(verdict.findings, minimum), guests) };
+  return { ...verdict, groups: dataRows(groupsOf(verdict.findings, minimum), rowContext(guests)) };
 };
 
 const locked = given({

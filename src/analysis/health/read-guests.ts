@@ -5,6 +5,7 @@ import { fanOut } from '../../api/fan-out.ts';
 import { groupBy } from '../../api/group-by.ts';
 import { gapFrom, isNotApplicable, type Problem } from '../../api/reading.ts';
 import { requirementText } from '../../api/requirement.ts';
+import { asClause, withBlanks } from '../../api/words.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readableGuests } from '../../pve/guests/config-scan.ts';
 import type { agentPrivilege } from '../../pve/guests/read-agent.ts';
@@ -278,14 +279,14 @@ export function statesOf(scope: Scope): Fact<readonly Guest[]> {
 
 /** Groups guests that couldn't be read for the same reason into one entry. */
 function problemOmissions(problems: readonly Problem[]): readonly Omission[] {
-  const reasonOf = ({ kind, needs, message }: Problem): string => `${kind} ${needs?.privilege ?? message.replace(/\d+/g, 'N')}`;
+  const reasonOf = ({ kind, needs, message }: Problem): string => `${kind} ${needs?.privilege ?? withBlanks(message)}`;
   return [...groupBy(problems, reasonOf).values()].map((same): Omission => {
     const vmids = [...new Set(same.flatMap(({ where }) => where.vmid ?? []))].sort((a, b) => a - b);
     const who = vmids.length === 0 ? '' : `${vmids.length === 1 ? 'guest' : 'guests'} ${shortList(vmids, 3)}: `;
     const [problem] = same.sort((a, b) => (a.where.vmid ?? 0) - (b.where.vmid ?? 0));
     const { needs, kind, message, broken } = problem;
     if (needs !== undefined) return { why: `${who}needs ${requirementText(needs)}`, needs };
-    const why = `${who}${message.replace(/\.$/, '')}`;
+    const why = `${who}${asClause(message)}`;
     return isNotApplicable(problem) ? { why, skipped: 'unable' } : { why, kind, broken };
   });
 }

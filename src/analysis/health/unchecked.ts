@@ -81,7 +81,7 @@ export function isReportedElsewhere({ needs, kind, isDown }: Unchecked): boolean
 export function uncheckedRows(unchecked: readonly Unchecked[]) {
   // The same privilege missing on several nodes is one reason.
   const reasonOf = ({ needs, nodes, why }: Unchecked): string =>
-    needs !== undefined && nodes !== undefined ? `needs ${privilegesText(needs)}` : why;
+    needs !== undefined && nodes !== undefined ? `needs ${privilegesText(needs)}` : String(why);
   const rows = [...groupBy(unchecked, (u) => `${u.whole} ${reasonOf(u)}`).values()].map((same) => {
     const nodes = [...new Set(same.flatMap(({ nodes = [] }) => nodes))].sort();
     const paths = [...new Set(same.flatMap(({ needs }) => needs?.path ?? []))];
@@ -90,7 +90,7 @@ export function uncheckedRows(unchecked: readonly Unchecked[]) {
       checks: idRanges(same.map(({ check }) => check)),
       nodes: nonEmpty(nodes),
       run: first.whole ? 'no' : 'partly',
-      why: nodes.length > 1 && paths.length > 1 ? `${reasonOf(first)} on ${paths.join(', ')}` : first.why,
+      why: nodes.length > 1 && paths.length > 1 ? `${reasonOf(first)} on ${paths.join(', ')}` : String(first.why),
     };
   });
   return nonEmpty(rows);

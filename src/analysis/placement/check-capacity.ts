@@ -3,6 +3,7 @@ import { bytes, duration, extra, int, list, number, percent, type RowOf, record,
 import { counted, shareOf } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
+import { see } from '../../api/words.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
@@ -172,7 +173,7 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
     notes: overviewNotes(outlooks.some(({ down }) => down !== undefined) ? model : undefined, forecasts),
     next:
       about && running > 0
-        ? [`check_capacity deep=true finds oversized and undersized guests (${counted(running, 'request')})`]
+        ? [see('check_capacity', `deep=true finds oversized and undersized guests (${counted(running, 'request')})`)]
         : [],
   };
 }

@@ -1,6 +1,7 @@
 import type { Paged, SortKey } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
+import type { Words } from '../../api/words.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { isActive, runningText } from '../../pve/inventory/guest-state.ts';
@@ -23,7 +24,7 @@ export interface Dependents {
   readonly rows: Paged<ReturnType<typeof toRow>>;
   readonly gaps: Gaps;
   readonly notes: readonly string[];
-  readonly next: readonly string[];
+  readonly next: readonly Words[];
 }
 
 /**

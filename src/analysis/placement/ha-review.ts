@@ -3,6 +3,7 @@
 import { counted, formatBytes, inSentence } from '../../answer/units.ts';
 import { groupBy } from '../../api/group-by.ts';
 import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { onlyWith, textFor } from '../../api/words.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
@@ -34,7 +35,8 @@ export async function readHaReview(
   const managed = guests.filter(({ haState }) => isManaged(haState));
   const query = inventory.nodes.length > 1 ? { guests: managed.slice(0, most) } : {};
   const { data: model, ...gaps } = await readPlacement(call, inventory, query);
-  const why = `only ${most} of ${managed.length} HA guests were checked; search_inventory depends_on=node:NAME checks those of one node`;
+  const advice = onlyWith('search_inventory', '; search_inventory depends_on=node:NAME checks those of one node');
+  const why = `only ${most} of ${managed.length} HA guests were checked${textFor(call.missing, advice)}`;
   return withGaps(reviewHa(model, managed), gaps, truncationGaps(managed.length > most, why));
 }
 

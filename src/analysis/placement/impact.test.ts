@@ -114,7 +114,7 @@ describe('a storage', () => {
     expect(impactNotes(nas)).toEqual([
       "Storage nas can't be reached from n2 now: guests there that use it are already affected.",
     ]);
-    expect(impactNext(nas)).toEqual(['list_storage_content storage=nas content=backup lists the backups on it']);
+    expect(impactNext(nas).map(String)).toEqual(['list_storage_content storage=nas content=backup lists the backups on it']);
     expect(impactNotes(facts('storage:lvm'))).toEqual([
       'Each node has its own "lvm" storage; a failure on one node affects only the guests there.',
     ]);

@@ -1,5 +1,6 @@
 import { inSentence } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
+import { see, type Words } from '../../api/words.ts';
 import { targetsOf } from '../../pve/backups/read-jobs.ts';
 import type { HaGroup, HaRule } from '../../pve/ha/read-ha.ts';
 import { neverSynced } from '../../pve/ha/read-replication.ts';
@@ -217,13 +218,14 @@ export function impactNotes(facts: ImpactFacts): readonly string[] {
 }
 
 /** Suggests a call that plans a node's reboot, or shows which backups a storage holds. */
-export function impactNext({ target, inventory, storages }: ImpactFacts): readonly string[] {
+export function impactNext({ target, inventory, storages }: ImpactFacts): readonly Words[] {
   const { kind, id } = target;
-  if (kind === 'node' && isOnline(inventory.nodes, id)) return [`get_node_status node=${id} sections=reboot plans a reboot`];
+  if (kind === 'node' && isOnline(inventory.nodes, id))
+    return [see('get_node_status', `node=${id} sections=reboot plans a reboot`)];
   const content =
     storages?.find((s) => s.storage === id)?.content ?? inventory.storages.find((s) => s.storage === id)?.content ?? [];
   return kind === 'storage' && content.includes('backup')
-    ? [`list_storage_content storage=${id} content=backup lists the backups on it`]
+    ? [see('list_storage_content', `storage=${id} content=backup lists the backups on it`)]
     : [];
 }
 

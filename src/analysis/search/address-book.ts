@@ -52,6 +52,8 @@ export interface AddressEntry {
   readonly value: string;
   /** Interface: `net0`, `eth0`, `vmbr0`. */
   readonly at: string | undefined;
+  /** The key of the guest's interface, such as `net0`, if its configuration is the source. */
+  readonly nic?: string;
   readonly origin: AddressOrigin;
   /**
    * False for values that guests can legitimately share: VLAN IDs, subnet gateways, and the addresses of guest-internal interfaces
@@ -73,7 +75,7 @@ export function entriesOfConfig(vmid: number, config: GuestConfig, vnets: readon
   for (const nic of config.nics) {
     const at = nic.key;
     if (nic.mac !== undefined)
-      entries.push({ holder, what: 'mac', value: nic.mac, at: place(at, nic.bridge), origin: 'config', unique: true });
+      entries.push({ holder, what: 'mac', value: nic.mac, at: place(at, nic.bridge), nic: at, origin: 'config', unique: true });
     for (const ip of [nic.ip, nic.ip6]) {
       if (ip === undefined || isIP(bare(ip)) === 0) continue;
       entries.push({
@@ -81,12 +83,13 @@ export function entriesOfConfig(vmid: number, config: GuestConfig, vnets: readon
         what: 'ip',
         value: ip,
         at,
+        nic: at,
         origin: config.type === 'qemu' ? 'cloud-init' : 'config',
         unique: true,
       });
     }
     const vlan = (value: string, where: string) =>
-      entries.push({ holder, what: 'vlan', value, at: where, origin: 'config', unique: false });
+      entries.push({ holder, what: 'vlan', value, at: where, nic: at, origin: 'config', unique: false });
     if (nic.vlan !== undefined) vlan(String(nic.vlan), place(at, nic.bridge));
     if (nic.trunks !== undefined) vlan(nic.trunks, `${place(at, nic.bridge)}, trunk`);
     for (const vnet of vnets) if (vnet.vnet === nic.bridge) vlan(String(vnet.vlan), `${at} on VNet ${vnet.vnet}`);

@@ -59,7 +59,7 @@ describe('searchConfig', () => {
     },
     'qemu',
   );
-  const match = (query: string) => searchConfig(config, parseSearch(query)).map((m) => m.split(':')[0]);
+  const match = (query: string) => searchConfig(config, parseSearch(query)).map(({ key, text }) => key ?? text);
 
   test.each([
     ['10.0.0.11', ['ipconfig0']],
@@ -90,7 +90,7 @@ describe('searchConfig', () => {
   test("notes are searched after redaction, so a search can't reveal secrets", () => {
     const noted = parseGuestConfig({ description: 'login admin password: hunter2butlonger' }, 'qemu');
     expect(searchConfig(noted, parseSearch('hunter2butlonger'))).toEqual([]);
-    expect(searchConfig(noted, parseSearch('login admin'))).toEqual(['notes']);
+    expect(searchConfig(noted, parseSearch('login admin'))).toEqual([{ text: 'notes' }]);
   });
 
   test('excess matches are omitted and counted', () => {
@@ -98,7 +98,7 @@ describe('searchConfig', () => {
       Object.fromEntries(Array.from({ length: 9 }, (_, i) => [`unused${i}`, `local:x-${i}`])),
       'qemu',
     );
-    expect(searchConfig(many, parseSearch('local:x')).at(-1)).toBe('5 more');
+    expect(searchConfig(many, parseSearch('local:x')).at(-1)).toEqual({ text: '5 more' });
   });
 });
 

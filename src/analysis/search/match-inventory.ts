@@ -142,15 +142,15 @@ const MAX_MATCHES = 4;
  * Returns the matching parts of a guest's configuration, such as `net0: virtio=BC:24:11:..,bridge=vmbr0`. A match in the guest's
  * notes is shown as `notes`, without the text.
  */
-export function searchConfig(config: GuestConfig, search: Search): readonly string[] {
-  const hits: string[] = [];
+export function searchConfig(config: GuestConfig, search: Search): readonly { readonly key?: string; readonly text: string }[] {
+  const hits: { key?: string; text: string }[] = [];
   const lines = [...config.values, ...config.rawLines.map(({ key, value }) => [key, value] as const)];
   for (const [key, value] of lines) {
-    if (!SKIPPED.has(key) && matches(value, search)) hits.push(`${key}: ${oneLine(value, 120)}`);
+    if (!SKIPPED.has(key) && matches(value, search)) hits.push({ key, text: `${key}: ${oneLine(value, 120)}` });
   }
-  hits.sort(byText);
-  if (config.notes !== undefined && matches(scrubFreeText(config.notes).text, search)) hits.push('notes');
-  return hits.length <= MAX_MATCHES ? hits : [...hits.slice(0, MAX_MATCHES), `${hits.length - MAX_MATCHES} more`];
+  hits.sort((a, b) => byText(a.text, b.text));
+  if (config.notes !== undefined && matches(scrubFreeText(config.notes).text, search)) hits.push({ text: 'notes' });
+  return hits.length <= MAX_MATCHES ? hits : [...hits.slice(0, MAX_MATCHES), { text: `${hits.length - MAX_MATCHES} more` }];
 }
 
 function matches(value: string, search: Search): boolean {

@@ -3,6 +3,7 @@ import type { Paged, SortKey } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
 import { groupBy } from '../../api/group-by.ts';
 import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
+import { see, type Words } from '../../api/words.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ConfigScan, readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -90,7 +91,7 @@ export interface SearchResults {
   readonly rows: Paged<ReturnType<typeof toRow>>;
   readonly gaps: Gaps;
   readonly notes: readonly string[];
-  readonly next: readonly string[];
+  readonly next: readonly Words[];
 }
 
 /**
@@ -256,7 +257,9 @@ function scannedFindings(
   const rows: Found[] = [];
   for (const { guest, config } of scan?.configs ?? []) {
     const own = match(entriesOfConfig(guest.vmid, config, vnets));
-    const texts = searchConfig(config, plan.search).filter((hit) => !own.some((entry) => repeats(hit, entry)));
+    const texts = searchConfig(config, plan.search).flatMap(({ key, text }) =>
+      own.some((entry) => repeats(key, entry)) ? [] : text,
+    );
     if (own.length === 0 && texts.length === 0) continue;
     const answer = answers.get(guest.vmid);
     const live = answer === undefined ? [] : match(liveEntries(plan, answer));
@@ -287,10 +290,9 @@ function matchesByConfig(
   return hit || searchConfig(config, plan.search).length > 0;
 }
 
-/** Whether this configuration line describes an interface that is already listed as an address match. */
-function repeats(line: string, { at }: AddressEntry): boolean {
-  const nic = /^net(\d+)\b/.exec(at ?? '')?.[1];
-  return nic !== undefined && (line.startsWith(`net${nic}: `) || line.startsWith(`ipconfig${nic}: `));
+/** Whether this configuration key describes an interface that is already listed as an address match. */
+function repeats(key: string | undefined, { nic }: AddressEntry): boolean {
+  return nic !== undefined && (key === nic || key === nic.replace('net', 'ipconfig'));
 }
 
 function liveEntries(plan: Plan, { guest, config, live }: LiveAnswer): readonly AddressEntry[] {
@@ -343,14 +345,14 @@ function plainNotes(search: Search, count: number): readonly string[] {
 }
 
 /** Suggests a deep search, and says how many guests it would query. */
-function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: ConfigScan | undefined): readonly string[] {
-  const call = `search_inventory query=${JSON.stringify(plan.text)} deep=true`;
+function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: ConfigScan | undefined): readonly Words[] {
+  const deep = (cost: string): Words => see('search_inventory', `query=${JSON.stringify(plan.text)} deep=true (${cost})`);
   if (plan.live !== undefined || readable.length === 0) return [];
   if (scan === undefined) {
     if (count > 0 && !plan.search.inConfigs) return [];
     const machines =
       HOST_NAME.test(plan.search.text) && !plan.search.inConfigs ? ', then queries running VMs for their host names' : '';
-    return [`${call} (reads ${readable.length} guest configurations${machines})`];
+    return [deep(`reads ${readable.length} guest configurations${machines}`)];
   }
   // The MAC addresses that a guest reports are usually already in its configuration, so for a MAC search, only suggest querying the
   // guests if nothing has matched.
@@ -360,6 +362,8 @@ function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: C
   const containers = readable.filter((g) => g.type === 'lxc' && g.status === 'running').length;
   if (agents + containers === 0) return [];
   return [
-    `${call} (also queries ${counted(agents, 'guest agent')} and ${counted(containers, 'container')}; may take a few seconds if one doesn't respond)`,
+    deep(
+      `also queries ${counted(agents, 'guest agent')} and ${counted(containers, 'container')}; may take a few seconds if one doesn't respond`,
+    ),
   ];
 }

@@ -91,7 +91,7 @@ async function checkTarget(product: Product, url: string, settings: ConnectionSe
 }
 
 function failureOf({ kind, message, hint }: ApiError): Failure {
-  return { kind, message, hint };
+  return { kind, message, hint: hint?.toString() };
 }
 
 /** Picks the most useful failure when no URL works. A rejected token is more informative than a dead node. */

@@ -25,7 +25,7 @@ import { clusterVerdictOf } from './verdict.ts';
 /** Renders the report for a terminal, with a trailing newline. */
 export function renderClusterReport(report: ClusterReport, options: ReportOptions): string {
   const { access, writes } = report;
-  const problems = report.problems.map((p) => p.message);
+  const problems = report.problems.map((p) => String(p.message));
   return renderBlocks([
     [options.paint.strong(`${report.name}: ${report.tokenId}`)],
     connectionBlock(report, { help: pve.help, trustAdvice: trustAdvice(options) }, options),

@@ -1,9 +1,11 @@
 /** Explains a backup server's error. Its message is the body, as plain text, and nearly every failure has status 400. */
+
 import { endpointIn, type Params } from '../../api/allow-list.ts';
 import { ApiError } from '../../api/errors.ts';
 import type { HostResponse } from '../../api/product.ts';
 import type { Requirement } from '../../api/requirement.ts';
 import { lineOf } from '../../api/shown-text.ts';
+import { see } from '../../api/words.ts';
 import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
 
 export function errorFromResponse(
@@ -12,6 +14,7 @@ export function errorFromResponse(
 ): ApiError {
   const isPage = /<html|<!doctype/i.test(body.slice(0, 500));
   const message = isPage ? '' : lineOf(body.slice(0, 2_000), 300);
+  const detail = { status, reason: message };
   if (status === 401) {
     return new ApiError('unauthenticated', 'It refused the token.', {
       hint: "It doesn't say why: check the token's id and secret, and that neither the token nor its user is disabled or expired.",
@@ -27,10 +30,10 @@ export function errorFromResponse(
     });
   }
   if (status === 400 && message.startsWith('parameter verification failed'))
-    return new ApiError('bad-parameter', message, { status });
+    return new ApiError('bad-parameter', message, detail);
   if (status === 400 && /^(?:no such |ENOENT|No such file)/.test(message))
-    return new ApiError('not-found', message, { hint: 'get_backup_server shows what exists.', status });
-  if (status === 400) return new ApiError('upstream', message || 'The backup server gave no reason for the error.', { status });
+    return new ApiError('not-found', message, { ...detail, hint: see('get_backup_server', 'shows what exists.') });
+  if (status === 400) return new ApiError('upstream', message || 'The backup server gave no reason for the error.', detail);
   if (status === 404 && message.startsWith('Path ')) {
     return new ApiError('unsupported-by-this-release', `This release of Proxmox Backup Server has no ${path}.`, { status });
   }
@@ -40,8 +43,8 @@ export function errorFromResponse(
     return new ApiError('unreachable', `${host} can't reach the backup server (HTTP ${status}).`, { hint, status });
   }
   return new ApiError('upstream', `${host} responded with HTTP ${status}${message === '' ? '.' : `: ${message}`}`, {
+    ...detail,
     hint,
-    status,
   });
 }
 

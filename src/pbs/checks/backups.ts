@@ -2,6 +2,7 @@ import { shorten } from '../../answer/cut.ts';
 import { DAY, HOUR } from '../../answer/durations.ts';
 import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
 import { groupBy } from '../../api/group-by.ts';
+import { onlyWith, phrase, see } from '../../api/words.ts';
 import { aclPathOf, covers, placeText } from '../datastores/place.ts';
 import { isScheduled } from '../jobs/job.ts';
 import { groupName, groupText } from '../snapshots/read-groups.ts';
@@ -43,7 +44,7 @@ export const backupChecks: readonly ServerCheck[] = [
     stake: 'copy',
     what: 'Verify job reports OK over a failed backup',
     why: 'it skips every snapshot that has a result, even a failed one',
-    remark: 'judge by the snapshots: list_backup_snapshots state=failed',
+    remark: phrase`judge by the snapshots${onlyWith('list_backup_snapshots', ': list_backup_snapshots state=failed')}`,
     parts: ['jobs', 'backups'],
     judge: ({ jobs }) =>
       jobs.flatMap(({ job, state, damaged }) => {
@@ -92,7 +93,7 @@ export const backupChecks: readonly ServerCheck[] = [
     stake: 'copy',
     what: 'Last backup did not finish',
     why: "an unfinished snapshot is listed like any other, but can't be restored",
-    remark: 'run the backup again; list_backup_server_tasks type=backup state=failed has the logs',
+    remark: phrase`run the backup again${onlyWith('list_backup_server_tasks', '; list_backup_server_tasks type=backup state=failed has the logs')}`,
     parts: ['backups'],
     judge: ({ groups }, by) => groups.flatMap((verdict) => unfinishedFindings(verdict, by)),
   },
@@ -154,7 +155,7 @@ export const backupChecks: readonly ServerCheck[] = [
 
 function about({ group, name }: GroupVerdict, evidence: string): ServerFinding {
   const which = group.type === 'host' ? `name=${group.id}` : `vmid=${group.id}`;
-  const next = `list_backup_snapshots datastore=${group.datastore} namespace=${group.namespace || '/'} ${which}`;
+  const next = see('list_backup_snapshots', `datastore=${group.datastore} namespace=${group.namespace || '/'} ${which}`);
   return { on: groupText(group), group, evidence: name === undefined ? evidence : `${shorten(name, 40)}: ${evidence}`, next };
 }
 
@@ -209,7 +210,7 @@ function unverifiedFindings({ groups, survey, datastores }: ServerReport, by: Li
       ? `in ${shortList(here.map(([{ group }]) => group.namespace || 'the root namespace'))}`
       : 'and no scheduled verify job';
     const evidence = `${counted(countMarks(here.flat(), 'never', 'elsewhere'), 'snapshot')} never verified here, ${where}`;
-    return [{ on: datastore, evidence, next: `list_backup_snapshots datastore=${datastore} state=unverified` }];
+    return [{ on: datastore, evidence, next: see('list_backup_snapshots', `datastore=${datastore} state=unverified`) }];
   });
 }
 

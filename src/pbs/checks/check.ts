@@ -1,5 +1,7 @@
 /** The checks that need only a backup server. The briefing and `check_health` both run them. */
+
 import { formatDuration } from '../../answer/units.ts';
+import type { Words } from '../../api/words.ts';
 import type { ThresholdName } from '../../config/health-thresholds.ts';
 import type { Part, ServerReport } from '../survey/read-reports.ts';
 import type { ServerGroup } from '../survey/read-survey.ts';
@@ -18,7 +20,7 @@ export interface ServerFinding {
   /** The group that it is about, if any. */
   readonly group?: ServerGroup | undefined;
   /** A tool call that shows more. */
-  readonly next?: string | undefined;
+  readonly next?: Words | undefined;
 }
 
 export interface Limits {
@@ -38,7 +40,7 @@ export interface ServerCheck {
   readonly what: string;
   readonly why: string;
   /** What to do. */
-  readonly remark: string;
+  readonly remark: Words;
   /** The parts of the report that it looks at. */
   readonly parts: readonly [Part, ...Part[]];
   readonly thresholds?: readonly ThresholdName[];

@@ -1,5 +1,6 @@
 import { DAY } from '../../answer/durations.ts';
 import { formatBytes, formatDuration } from '../../answer/units.ts';
+import { see } from '../../api/words.ts';
 import { isReadable } from '../datastores/read-datastores.ts';
 import { isScheduled } from '../jobs/job.ts';
 import type { DatastoreReport, ServerReport } from '../survey/read-reports.ts';
@@ -87,5 +88,5 @@ function fillFindings(
     ...(space.fullAt === undefined ? [] : [`full in ${formatDuration(left)}`]),
     ...(isUnpruned === true ? ['no prune job'] : []),
   ];
-  return [{ on: datastore, severity, evidence: facts.join(', '), next: `get_backup_server datastore=${datastore}` }];
+  return [{ on: datastore, severity, evidence: facts.join(', '), next: see('get_backup_server', `datastore=${datastore}`) }];
 }

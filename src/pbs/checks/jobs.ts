@@ -1,5 +1,6 @@
 import { shortList } from '../../answer/units.ts';
 import { groupBy } from '../../api/group-by.ts';
+import { see } from '../../api/words.ts';
 import { UNKNOWN_SCHEDULE } from '../../tool/schedule.ts';
 import { covers, placeText } from '../datastores/place.ts';
 import { isScheduled, type Job } from '../jobs/job.ts';
@@ -26,7 +27,7 @@ export const jobChecks: readonly ServerCheck[] = [
     stake: 'copy',
     what: 'Backup server job failed or warned',
     why: 'its backups were not all verified, copied, pruned or collected',
-    remark: "list_backup_server_tasks state=failed gives each failure's reason and log",
+    remark: see('list_backup_server_tasks', "state=failed gives each failure's reason and log"),
     parts: ['jobs', 'datastores'],
     judge: (report, by) => allJobs(report).flatMap((verdict) => failureFindings(verdict, report, by)),
   },
@@ -104,7 +105,7 @@ function failureFindings(
       // The last result of a job that is only started by hand stays for ever.
       severity: isScheduled(job) || by.now - (end ?? by.now) < UNKNOWN_SCHEDULE ? 'warning' : 'info',
       causedBy: cause && { check: cause === unfinished ? 'PBS-B01' : 'PBS-V01', on: groupText(cause.group) },
-      next: survey.rights.has('Sys.Audit', '/system/tasks') ? upid && `list_backup_server_tasks upid=${upid}` : undefined,
+      next: survey.rights.has('Sys.Audit', '/system/tasks') ? upid && see('list_backup_server_tasks', `upid=${upid}`) : undefined,
     },
   ];
 }
@@ -144,6 +145,6 @@ function skippedFindings(
       8,
     )}`,
     causedBy: { check: 'PBS-S02', on: jobName(job) },
-    next: 'list_backup_snapshots state=uncopied',
+    next: see('list_backup_snapshots', 'state=uncopied'),
   }));
 }

@@ -54,7 +54,7 @@ export async function readDatastores(call: ServerCall, only?: readonly string[])
   const datastores = listed.map((store): Datastore => {
     if (!isReadable(store) || namespaces.has(store)) return { ...store, namespaces: namespaces.get(store) };
     const problem = opened.gaps.problems.find(({ where }) => where.datastore === store.datastore);
-    return { ...store, state: problem?.kind === 'upstream' ? 'error' : 'unknown', reason: problem?.message };
+    return { ...store, state: problem?.kind === 'upstream' ? 'error' : 'unknown', reason: problem?.message.toString() };
   });
   const paths = only?.map((datastore) => `/datastore/${datastore}`) ?? ['/datastore'];
   const unseen = paths.map((path) => rights.canSeeAll('other backups', 'Datastore.Audit', path));

@@ -84,7 +84,7 @@ async function readZfsPools(call: ServerCall): Promise<Host['zfsPools']> {
     return rows.map((row) => ({ name: textOf(row['name']) ?? '', health: textOf(row['health']) ?? 'unknown' }));
   } catch (thrown) {
     // Without the ZFS tools or module there are no pools, which the server reports as an error.
-    if (/zpool.*(?:No such file|modules (?:are not|cannot be)|\/dev\/zfs)/.test(toApiError(thrown).message)) return [];
+    if (/zpool.*(?:No such file|modules (?:are not|cannot be)|\/dev\/zfs)/.test(toApiError(thrown).reason ?? '')) return [];
     throw thrown;
   }
 }

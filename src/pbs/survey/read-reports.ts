@@ -1,7 +1,9 @@
 /** Reads all that the briefing and the health checks judge. */
+
 import { DAY } from '../../answer/durations.ts';
 import { groupBy } from '../../api/group-by.ts';
 import { complete, type Gaps, mergeGaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { onlyWith, textFor } from '../../api/words.ts';
 import { onServer, type ServerCall } from '../api/call.ts';
 import { covers, placeText } from '../datastores/place.ts';
 import type { Datastore } from '../datastores/read-datastores.ts';
@@ -67,10 +69,8 @@ export async function readReports(
   const parts = await Promise.all(servers.map((server) => readParts(server, selection, now)));
   const opened = countOf(survey.groups) <= SNAPSHOT_BUDGET ? survey.groups : withinBudget(byInterest(survey), sample);
   const left = countOf(survey.groups) - countOf(opened);
-  const unread = truncationGaps(
-    left > 0,
-    `${left} of ${countOf(survey.groups)} snapshots were not read; list_backup_snapshots pages through all`,
-  );
+  const advice = textFor(calls[0]?.missing, onlyWith('list_backup_snapshots', '; list_backup_snapshots pages through all'));
+  const unread = truncationGaps(left > 0, `${left} of ${countOf(survey.groups)} snapshots were not read${advice}`);
   const { data, ...snapshotGaps } = await readVerdicts(survey, survey.groups, opened);
   const verdicts = groupBy(data.verdicts, ({ group }) => group.server);
   return {

@@ -1,4 +1,5 @@
 import { counted, inSentence } from '../../answer/units.ts';
+import { groupBy } from '../../api/group-by.ts';
 import { mergeGaps, visiblePrefix, withGaps } from '../../api/reading.ts';
 import { defineToolFor, type Tool } from '../../tool/define-tool.ts';
 import { backupServersOf } from '../api/call.ts';
@@ -73,7 +74,14 @@ export function getBackupServer(readClaims: ReadClaims): Tool {
             : []),
           'Updates and SMART data are not read: on a backup server those requests can change its state or wake its disks.',
         ],
-        next: [...new Set(found.flatMap(({ next }) => next ?? []))].slice(0, 2),
+        next: [
+          ...groupBy(
+            found.flatMap(({ next }) => next ?? []),
+            String,
+          ).values(),
+        ]
+          .slice(0, 2)
+          .map(([step]) => step),
       };
     },
   });

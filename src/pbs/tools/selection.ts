@@ -1,9 +1,11 @@
 /** The arguments that the backup server's tools share, and the errors and advice that go with them. */
+
 import { z } from 'zod';
 import { shellWord } from '../../answer/shell-word.ts';
 import type { CallContext } from '../../api/call.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps } from '../../api/reading.ts';
+import { see } from '../../api/words.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { backupServersOf, type ServerCall } from '../api/call.ts';
 import { readRights } from '../api/rights.ts';
@@ -112,7 +114,7 @@ function missing(
   const message = `No ${what} ${JSON.stringify(given.slice(0, 60))} is visible to this token.`;
   return new ApiError(needs === undefined ? 'not-found' : 'forbidden', message, {
     needs,
-    hint: 'get_backup_server shows what it can see.',
+    hint: see('get_backup_server', 'shows what it can see.'),
   });
 }
 

@@ -4,6 +4,7 @@ import { bool, extra, int, list, record, table, text } from '../../answer/spec.t
 import { counted } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { attemptReading, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { see } from '../../api/words.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import type { Call } from '../api/call.ts';
 import { labelOf } from '../inventory/guest-names.ts';
@@ -227,8 +228,8 @@ async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inven
     next: [
       ...inventory.guests
         .slice(0, 1)
-        .map(({ vmid }) => `review_access on=${vmid} shows who can do what to that guest (works with any)`),
-      ...(facts.users === undefined ? [] : ['review_access list=users shows names, comments and last activity']),
+        .map(({ vmid }) => see('review_access', `on=${vmid} shows who can do what to that guest (works with any)`)),
+      ...(facts.users === undefined ? [] : [see('review_access', 'list=users shows names, comments and last activity')]),
     ],
   };
 }

@@ -1,12 +1,14 @@
 import type { Params } from '../../api/allow-list.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import type { HostResponse } from '../../api/product.ts';
+import { quoting } from '../../api/quoting.ts';
 import { atLeast, type Release } from '../../api/release.ts';
 import type { Requirement } from '../../api/requirement.ts';
+import { phrase, see, variable, type Words } from '../../api/words.ts';
 import { cleanText, oneLine, repairMojibake } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
 import { endpointSpec, isRelayed } from './endpoints.ts';
-import { daemonDown, NO_QUORUM, silentNode } from './outages.ts';
+import { daemonDown, daemonDownText, NO_QUORUM, silentNode } from './outages.ts';
 
 /**
  * Converts an error response to an ApiError. The API may describe the error in the reason phrase, the body's `message`, both or
@@ -16,8 +18,7 @@ export function errorFromResponse(path: string, params: Params, response: HostRe
   const { message, errors } = errorBody(response.body);
   const apiMessage = tidy(message ?? response.reason);
   const { status } = response;
-  const detail = { status };
-  const node = params['node'] === undefined ? undefined : String(params['node']);
+  const detail = { status, reason: apiMessage };
 
   if (status === 401) {
     return new ApiError('unauthenticated', `Proxmox VE refused the token${apiMessage === '' ? '' : ` (${apiMessage})`}.`, {
@@ -31,15 +32,17 @@ export function errorFromResponse(path: string, params: Params, response: HostRe
     const needs = missingPrivilege(apiMessage, path, params, release);
     return new ApiError(
       'forbidden',
-      needs === undefined ? `Not allowed: ${apiMessage || 'permission denied'}.` : 'This token lacks a required privilege.',
+      needs === undefined
+        ? phrase`Not allowed: ${quoting(apiMessage || 'permission denied', params)}.`
+        : 'This token lacks a required privilege.',
       {
         ...detail,
         needs,
-        hint: 'check_token_access shows what the token can see and how to grant the missing privileges.',
+        hint: see('check_token_access', 'shows what the token can see and how to grant the missing privileges.'),
       },
     );
   }
-  if (status >= 595) return relayError(isRelayed(path) ? node : undefined, response, apiMessage, detail);
+  if (status >= 595) return relayError(isRelayed(path) ? params['node']?.toString() : undefined, response, params, detail);
   if (status === 501) {
     return new ApiError(
       'unsupported-by-this-release',
@@ -47,9 +50,9 @@ export function errorFromResponse(path: string, params: Params, response: HostRe
       detail,
     );
   }
-  if (status === 400) return badParameter(errors, apiMessage, detail);
-  if (status === 404) return new ApiError('not-found', apiMessage || 'Not found.', detail);
-  return applicationError(apiMessage, node, detail);
+  if (status === 400) return badParameter(errors, params, detail);
+  if (status === 404) return new ApiError('not-found', quoting(apiMessage || 'Not found.', params), detail);
+  return applicationError(params, detail);
 }
 
 /** API error messages that mean "not found". */
@@ -67,24 +70,33 @@ const NOT_CONFIGURED = [
   { pattern: /sdn.*(not installed|not available)|libpve-network/i, text: 'SDN is not installed' },
 ] as const;
 
-function applicationError(apiMessage: string, node: string | undefined, detail: { status: number }): ApiError {
+interface Detail {
+  readonly status: number;
+  /** The API's own message. */
+  readonly reason: string;
+}
+
+function applicationError(params: Params, detail: Detail): ApiError {
+  const apiMessage = detail.reason;
+  const quoted = quoting(apiMessage, params);
   // The text after `Agent error:` comes from the guest and could be anything, so it is shortened, quoted, and not matched against
   // known errors.
   const agent = /^Agent error: (.*)$/.exec(apiMessage)?.[1];
-  if (agent !== undefined)
-    return new ApiError('upstream', `The guest agent returned an error: ${JSON.stringify(oneLine(agent, 100))}.`, detail);
+  if (agent !== undefined) {
+    const said = quoting(JSON.stringify(oneLine(agent, 100)), params);
+    return new ApiError('upstream', phrase`The guest agent returned an error: ${said}.`, { status: detail.status });
+  }
   for (const { pattern, text } of NOT_CONFIGURED) {
-    if (pattern.test(apiMessage))
-      return new ApiError('not-configured', `${text} (${apiMessage}).`, { ...detail, reason: apiMessage });
+    if (pattern.test(apiMessage)) return new ApiError('not-configured', phrase`${text} (${quoted}).`, detail);
   }
   if (/no quorum/i.test(apiMessage))
-    return new ApiError('upstream', `The cluster has no quorum (${apiMessage}).`, { ...detail, broken: NO_QUORUM });
+    return new ApiError('upstream', phrase`The cluster has no quorum (${quoted}).`, { ...detail, broken: NO_QUORUM });
   // Ceph is configured but not responding.
-  if (/rados_\w+ failed/.test(apiMessage)) return new ApiError('timeout', `Ceph is not responding (${apiMessage}).`, detail);
+  if (/rados_\w+ failed/.test(apiMessage)) return new ApiError('timeout', phrase`Ceph is not responding (${quoted}).`, detail);
   if (/hostname lookup '.*' failed|address lookup for '.*' did not find/.test(apiMessage)) {
-    return new ApiError('wrong-node', `There is no node ${node ?? ''} in this cluster.`, {
+    return new ApiError('wrong-node', phrase`There is no node ${variable('node', params['node'] ?? '')} in this cluster.`, {
       ...detail,
-      hint: 'list_nodes shows the names; they are case-sensitive.',
+      hint: see('list_nodes', 'shows the names; they are case-sensitive.'),
     });
   }
   if (/No QEMU guest agent configured/i.test(apiMessage))
@@ -92,13 +104,9 @@ function applicationError(apiMessage: string, node: string | undefined, detail: 
   if (/guest agent is not running|command 'guest-[\w-]+' failed - got timeout/i.test(apiMessage))
     return new ApiError('timeout', 'The guest agent is not responding.', detail);
   if (/\b(?:VM|CT|guest|container)\b.*not running/i.test(apiMessage))
-    return new ApiError('not-configured', `The guest is not running (${apiMessage}).`, detail);
-  if (NOT_FOUND.test(apiMessage)) return new ApiError('not-found', apiMessage, detail);
-  return new ApiError(
-    'upstream',
-    apiMessage === '' ? `Proxmox VE returned ${detail.status} without a message.` : apiMessage,
-    detail,
-  );
+    return new ApiError('not-configured', phrase`The guest is not running (${quoted}).`, detail);
+  if (NOT_FOUND.test(apiMessage)) return new ApiError('not-found', quoted, detail);
+  return new ApiError('upstream', apiMessage === '' ? `Proxmox VE returned ${detail.status} without a message.` : quoted, detail);
 }
 
 /** Whether the node reported that the agent is not responding. Any other timeout could be the node's fault. */
@@ -113,45 +121,41 @@ export function isAgentSilent(thrown: unknown): boolean {
  *
  * @param node the node that the proxy contacted; undefined for its local daemon
  */
-function relayError(
-  node: string | undefined,
-  { host, withoutDaemon }: HostResponse,
-  apiMessage: string,
-  detail: { status: number },
-): ApiError {
-  const why = apiMessage === '' ? '' : ` (${apiMessage})`;
+function relayError(node: string | undefined, { host, withoutDaemon }: HostResponse, params: Params, detail: Detail): ApiError {
+  const apiMessage = detail.reason;
+  const why = apiMessage === '' ? '' : phrase` (${quoting(apiMessage, params)})`;
   if (node === undefined || withoutDaemon !== undefined) {
-    const broken = daemonDown(withoutDaemon ?? host);
-    return new ApiError('node-unreachable', `${broken.what}${why}.`, { ...detail, broken });
+    const down = withoutDaemon ?? host;
+    return new ApiError('node-unreachable', phrase`${daemonDownText(down)}${why}.`, { ...detail, broken: daemonDown(down) });
   }
-  const unreachable = (message: string, hint?: string): ApiError =>
+  const name = variable('node', node);
+  const unreachable = (message: Words, hint?: string): ApiError =>
     new ApiError('node-unreachable', message, { ...detail, hint, broken: silentNode(node) });
   if (/certificate|tls_/i.test(apiMessage))
     return unreachable(
-      `Node ${node} can't be reached: the nodes do not trust each other's certificates, or the node name is wrong${why}.`,
+      phrase`Node ${name} can't be reached: the nodes do not trust each other's certificates, or the node name is wrong${why}.`,
     );
   if (/\bSSL\b/.test(apiMessage))
-    return unreachable(`Node ${node} does not speak TLS on its API port${why}.`, restartProxyHint(node));
+    return unreachable(phrase`Node ${name} does not speak TLS on its API port${why}.`, restartProxyHint(node));
   if (/refused/i.test(apiMessage))
-    return unreachable(`Node ${node} is refusing connections: its pveproxy is down${why}.`, restartProxyHint(node));
-  if (detail.status === 595) return unreachable(`Node ${node} can't be reached from ${host}${why}.`);
-  return new ApiError('timeout', `Node ${node} did not respond in time (via ${host})${why}.`, detail);
+    return unreachable(phrase`Node ${name} is refusing connections: its pveproxy is down${why}.`, restartProxyHint(node));
+  if (detail.status === 595) return unreachable(phrase`Node ${name} can't be reached from ${host}${why}.`);
+  return new ApiError('timeout', phrase`Node ${name} did not respond in time (via ${host})${why}.`, detail);
 }
 
 function restartProxyHint(node: string): string {
   return `Run systemctl restart pveproxy on ${node}. Other nodes can still be read.`;
 }
 
-function badParameter(errors: Readonly<Record<string, string>>, apiMessage: string, detail: { status: number }): ApiError {
+function badParameter(errors: Readonly<Record<string, string>>, params: Params, detail: Detail): ApiError {
   const listed = Object.entries(errors).sort(([a], [b]) => (a < b ? -1 : 1));
   const text = listed.map(([name, why]) => `${name}: ${tidy(why)}`).join('; ');
-  if (text !== '' && listed.every(([, why]) => /no such|not found|does not exist/i.test(why)))
-    return new ApiError('not-found', text, detail);
-  return new ApiError(
-    'bad-parameter',
-    text === '' ? apiMessage || 'Proxmox VE rejected a parameter.' : `Proxmox VE rejected a parameter: ${text}`,
-    detail,
-  );
+  if (text === '')
+    return new ApiError('bad-parameter', quoting(detail.reason || 'Proxmox VE rejected a parameter.', params), detail);
+  const quoted = quoting(text, params);
+  return listed.every(([, why]) => /no such|not found|does not exist/i.test(why))
+    ? new ApiError('not-found', quoted, { ...detail, reason: text })
+    : new ApiError('bad-parameter', phrase`Proxmox VE rejected a parameter: ${quoted}`, { ...detail, reason: text });
 }
 
 function errorBody(body: string): { message: string | undefined; errors: Record<string, string> } {

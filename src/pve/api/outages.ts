@@ -1,4 +1,5 @@
 import type { Outage } from '../../api/outage.ts';
+import { type Phrase, phrase, variable } from '../../api/words.ts';
 
 export function silentNode(node: string): Outage {
   return {
@@ -9,9 +10,13 @@ export function silentNode(node: string): Outage {
 }
 
 /** @param node the node's name, or its address if the name is unknown */
+export function daemonDownText(node: string): Phrase {
+  return phrase`pvedaemon on ${variable('node', node)} is not responding`;
+}
+
 export function daemonDown(node: string): Outage {
   return {
-    what: `pvedaemon on ${node} is not responding`,
+    what: String(daemonDownText(node)),
     next: `Run systemctl restart pvedaemon on ${node}. Everything else there can still be read.`,
   };
 }

@@ -5,6 +5,7 @@ import { toApiError } from '../../api/errors.ts';
 import { boolOf, commaList, listOf, rawOf, textOf } from '../../api/lenient.ts';
 import { type Gaps, type Hidden, NO_GAPS } from '../../api/reading.ts';
 import type { ApiResponse } from '../../api/response.ts';
+import { asClause } from '../../api/words.ts';
 import type { EndpointPath, QueryOf } from './endpoints.ts';
 import type { Privilege } from './privileges.ts';
 
@@ -100,7 +101,7 @@ export function createRights(ask: Get, identity: string): Rights {
       return {
         ...NO_GAPS,
         coverage: 'unknown',
-        why: [`the token's own privileges could not be read (${error.message.replace(/\.$/, '')})`],
+        why: [`the token's own privileges could not be read (${asClause(error.words)})`],
       };
     } finally {
       await ended;

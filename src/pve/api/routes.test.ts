@@ -17,6 +17,6 @@ test.each([
   [routeOf('/cluster/status', {}), { part: '/cluster/status' }],
   // Metric history is replicated, so the entry node handles this request itself.
   [routeOf('/nodes/{node}/rrddata', { node: 'pve1' }), { part: '/nodes/{node}/rrddata' }],
-])('a request depends on %o', (found, expected) => {
-  expect(found).toEqual(expected);
+])('route %# names what a request depends on', ({ group, part, ...rest }, expected) => {
+  expect({ ...rest, group: group?.toString(), part: String(part) }).toEqual(expected);
 });

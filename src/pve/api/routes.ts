@@ -1,5 +1,6 @@
 import type { Params } from '../../api/allow-list.ts';
 import type { Route } from '../../api/product.ts';
+import { phrase, variable, type Words } from '../../api/words.ts';
 import { isRelayed } from './endpoints.ts';
 
 /** Names the node and the part of it that must be working for a request to succeed. */
@@ -10,7 +11,12 @@ export function routeOf(path: string, params: Params): Route {
   if (!isRelayed(path)) return { part: isCeph ? 'Ceph' : path };
   const node = String(params['node']);
   const group = groupOf(path, params);
-  return { node, group: group && `${group} of node ${node}`, part: `${isCeph ? 'Ceph' : partOf(path, params)} on node ${node}` };
+  const name = variable('node', node);
+  return {
+    node,
+    group: group && phrase`${group} of node ${name}`,
+    part: phrase`${isCeph ? 'Ceph' : partOf(path, params)} on node ${name}`,
+  };
 }
 
 function groupOf(path: string, { storage }: Params): string | undefined {
@@ -18,8 +24,8 @@ function groupOf(path: string, { storage }: Params): string | undefined {
   return path.includes('/disks/') ? 'the disks' : undefined;
 }
 
-function partOf(path: string, { storage, vmid }: Params): string {
-  if (storage !== undefined) return `storage ${storage}`;
-  if (path.includes('/agent/')) return `the guest agent of ${vmid}`;
-  return vmid === undefined ? path.replace('/nodes/{node}/', '') : `guest ${vmid}`;
+function partOf(path: string, { storage, vmid }: Params): Words {
+  if (storage !== undefined) return phrase`storage ${variable('storage', storage)}`;
+  if (vmid === undefined) return path.replace('/nodes/{node}/', '');
+  return phrase`${path.includes('/agent/') ? 'the guest agent of' : 'guest'} ${variable('vmid', vmid)}`;
 }

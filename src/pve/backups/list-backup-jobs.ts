@@ -1,6 +1,7 @@
 import { int, record, table, text, time } from '../../answer/spec.ts';
 import { counted, formatPercent, inSentence, shareOf, shortList } from '../../answer/units.ts';
 import { attemptReading, deniedAsHidden, mergeGaps, type Reading, visiblePrefix } from '../../api/reading.ts';
+import { see } from '../../api/words.ts';
 import type { Call } from '../api/call.ts';
 import { labelOf } from '../inventory/guest-names.ts';
 import { type Guest, guestCoverage, type Inventory, readInventory } from '../inventory/read-inventory.ts';
@@ -77,7 +78,7 @@ export const listBackupJobs = defineTool({
         ),
         ...targets.data,
       ],
-      next: uncovered.length === 0 ? [] : ["check_backup_coverage shows the age of each guest's latest backup"],
+      next: uncovered.length === 0 ? [] : [see('check_backup_coverage', "shows the age of each guest's latest backup")],
     };
   },
 });

@@ -80,7 +80,7 @@ export const listCephOsds = defineTool({
     const set = flags.filter((flag) => /^(?:no|pause)/.test(flag));
     return {
       headline: headline(rows, osds.length, args.node),
-      sections: { osds: { rows, key: (row: OsdRow) => [row.rank, Number(row.osd.slice(4))] }, detail: detail?.data },
+      sections: { osds: { rows, key: (row: OsdRow) => [row.rank, row.id] }, detail: detail?.data },
       gaps: detail ?? NO_GAPS,
       notes: [
         ...reading.notes,

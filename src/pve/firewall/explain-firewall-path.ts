@@ -3,6 +3,7 @@ import { nonEmpty } from '../../answer/non-empty.ts';
 import { list, record, table, text } from '../../answer/spec.ts';
 import { ApiError } from '../../api/errors.ts';
 import { mergeGaps } from '../../api/reading.ts';
+import { see } from '../../api/words.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { resolveValue } from '../../tool/synonyms.ts';
 import type { Call } from '../api/call.ts';
@@ -89,7 +90,7 @@ export const explainFirewallPath = defineTool({
       },
       gaps: path.traces.some(({ result }) => result.verdict === 'unknown') ? mergeGaps(gaps, path.addressGaps) : gaps,
       notes: notesOf(question, path),
-      next: [`get_firewall_rules vmid=${target.vmid} shows all rules`],
+      next: [see('get_firewall_rules', `vmid=${target.vmid} shows all rules`)],
     };
   },
 });

@@ -3,6 +3,7 @@ import { entries, int, list, type RowOf, record, table, text } from '../../answe
 import { counted } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { attempt, attemptReading, deniedAsHidden, errorOf, type Gaps, mergeGaps, type Problem } from '../../api/reading.ts';
+import { see } from '../../api/words.ts';
 import type { Call } from '../api/call.ts';
 import type { GuestNic } from '../guests/guest-nics.ts';
 import { readGuestConfig } from '../guests/read-guest-config.ts';
@@ -122,7 +123,7 @@ export const getFirewallRules = defineTool({
       notes,
       next:
         level.scope === 'guest' && (config?.data?.nics.length ?? 0) > 0
-          ? [`explain_firewall_path vmid=${level.vmid} source=any port=22 shows whether that source can reach that port`]
+          ? [see('explain_firewall_path', `vmid=${level.vmid} source=any port=22 shows whether that source can reach that port`)]
           : [],
     };
   },
@@ -139,13 +140,13 @@ const UNKNOWN_VNET = /invalid vnet/i;
 
 /** Builds the error for a VNet whose options and rules are both unreadable. */
 function noVnet(vnet: string, [problem]: readonly Problem[]): ApiError {
-  if (problem !== undefined && !UNKNOWN_VNET.test(problem.message)) return errorOf(problem);
+  if (problem !== undefined && !UNKNOWN_VNET.test(problem.reason ?? '')) return errorOf(problem);
   return new ApiError('not-found', `VNet ${JSON.stringify(vnet)} does not exist, or has not been applied yet.`, {
     hint: VNETS_HINT,
   });
 }
 
-const VNETS_HINT = 'get_sdn (in the sdn toolset) lists the VNets.';
+const VNETS_HINT = see('get_sdn', '(in the sdn toolset) lists the VNets.');
 
 const DATACENTER = 'datacenter';
 
@@ -190,7 +191,7 @@ async function locate(args: FirewallQuery, call: Call): Promise<Located> {
   }
   if (scope === 'node') {
     if (args.node === undefined)
-      throw new ApiError('bad-argument', 'Which node? Give node=.', { hint: 'list_nodes shows the node names.' });
+      throw new ApiError('bad-argument', 'Which node? Give node=.', { hint: see('list_nodes', 'shows the node names.') });
     const target = requireOnlineNode(await readInventory(call), args.node);
     return { level: { scope, node: target }, label: `node ${target}`, notes: unused(scope, args, ['vmid', 'name', 'vnet']) };
   }

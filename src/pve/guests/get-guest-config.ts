@@ -4,6 +4,7 @@ import { bool, bytes, entries, int, list, number, prose, record, table, text, ti
 import { counted } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { attempt, type Gaps, mergeGaps, NO_GAPS, problemFrom } from '../../api/reading.ts';
+import { see, textFor } from '../../api/words.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import type { Call } from '../api/call.ts';
 import { readAhead } from '../inventory/read-ahead.ts';
@@ -155,7 +156,7 @@ function checkSnapshotName(name: string): void {
   }
   if (!/^[A-Za-z][\w-]{1,39}$/.test(name))
     throw new ApiError('bad-argument', `snapshot: ${JSON.stringify(name)} is not a snapshot name.`, {
-      hint: 'list_snapshots shows them.',
+      hint: see('list_snapshots', 'shows them.'),
     });
 }
 
@@ -216,7 +217,7 @@ async function withoutConfig(call: Call, target: Guest, error: ApiError, notes: 
       },
     },
     gaps: mergeGaps(refused, status),
-    notes: [...notes, ENVIRONMENT_HINT],
+    notes: [...notes, textFor(call.missing, ENVIRONMENT_HINT)],
   };
 }
 

@@ -2,6 +2,7 @@ import { nonEmpty } from '../../answer/non-empty.ts';
 import { bool, bytes, deprecated, duration, int, list, number, percent, record, text } from '../../answer/spec.ts';
 import { counted, shareOf } from '../../answer/units.ts';
 import { attempt, deniedAsHidden, mergeGaps } from '../../api/reading.ts';
+import { see, type Words } from '../../api/words.ts';
 import { readAhead } from '../inventory/read-ahead.ts';
 import { type Guest, type Inventory, offlineGaps } from '../inventory/read-inventory.ts';
 import { resolveGuest } from '../inventory/resolve.ts';
@@ -77,7 +78,7 @@ export const getGuestStatus = defineTool({
         ],
         next: [
           offlineNodeHint(target),
-          `get_metrics vmid=${target.vmid} timeframe=week shows its metrics from before the node went offline`,
+          see('get_metrics', `vmid=${target.vmid} timeframe=week shows its metrics from before the node went offline`),
         ],
       };
     }
@@ -108,8 +109,8 @@ export const getGuestStatus = defineTool({
 });
 
 /** The next step to suggest while a guest's node is down. */
-export function offlineNodeHint({ node }: Guest): string {
-  return `get_node_status node=${node} shows which guests on that node have a backup or replica elsewhere`;
+export function offlineNodeHint({ node }: Guest): Words {
+  return see('get_node_status', `node=${node} shows which guests on that node have a backup or replica elsewhere`);
 }
 
 /** True unless the node is known to be online. Used to skip requests that are bound to fail. */

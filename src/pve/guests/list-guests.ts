@@ -19,6 +19,7 @@ import { derive } from '../../api/derive.ts';
 import { ApiError } from '../../api/errors.ts';
 import { byText } from '../../api/lenient.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { see } from '../../api/words.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { resolveValue } from '../../tool/synonyms.ts';
@@ -121,7 +122,7 @@ export const listGuests = defineTool({
       },
       gaps: mergeGaps(coverage, reportGaps(inventory, derive(found, nodesOf))),
       notes: leftOutNotes(args, listed, inventory),
-      next: args.status === 'locked' && found.length > 0 ? ['check_health check=G01 shows which locks are stale'] : [],
+      next: args.status === 'locked' && found.length > 0 ? [see('check_health', 'check=G01 shows which locks are stale')] : [],
     };
   },
 });

@@ -1,6 +1,7 @@
 import { bool, int, type RowOf, type SortKey, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import { mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
+import { see } from '../../api/words.ts';
 import type { Call } from '../api/call.ts';
 import { readAhead } from '../inventory/read-ahead.ts';
 import { type GuestType, guestCoverage, offlineGaps, readInventory } from '../inventory/read-inventory.ts';
@@ -67,7 +68,7 @@ export const listSnapshots = defineTool({
       ],
       next:
         unfinished.length > 0
-          ? [`list_recent_tasks vmid=${target.vmid} shows whether a snapshot task is still running`]
+          ? [see('list_recent_tasks', `vmid=${target.vmid} shows whether a snapshot task is still running`)]
           : undefined,
     };
   },

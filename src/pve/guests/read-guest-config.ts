@@ -2,6 +2,7 @@ import { counted } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { boolOf, intOf, isRaw, numberOf, propertiesOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import type { Problem } from '../../api/reading.ts';
+import { onlyWith, phrase, variable } from '../../api/words.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, GuestType } from '../inventory/read-inventory.ts';
@@ -60,7 +61,7 @@ export async function withPermissionHint<T>(guest: Guest, read: () => Promise<T>
     if (!isEnvironmentBug(error, guest)) throw error;
     throw new ApiError(
       'forbidden',
-      `Container ${guest.vmid} has environment variables (env), and a bug in Proxmox VE hides its whole configuration from tokens without VM.Config.Options.`,
+      phrase`Container ${variable('vmid', guest.vmid)} has environment variables (env), and a bug in Proxmox VE hides its whole configuration from tokens without VM.Config.Options.`,
       {
         hint: ENVIRONMENT_HINT,
         needs: error.needs,
@@ -73,8 +74,10 @@ export async function withPermissionHint<T>(guest: Guest, read: () => Promise<T>
 }
 
 /** Advice for a container whose configuration can't be read because of its environment variables. */
-export const ENVIRONMENT_HINT =
-  "VM.Config.Options would let the token read the configuration, but also change the guest's options. get_guest_status, get_guest_network and list_snapshots don't need this privilege.";
+export const ENVIRONMENT_HINT = phrase`VM.Config.Options would let the token read the configuration, but also change the guest's options. ${onlyWith(
+  ['get_guest_status', 'get_guest_network', 'list_snapshots'],
+  "get_guest_status, get_guest_network and list_snapshots don't need this privilege.",
+)}`;
 
 /**
  * Detects the Proxmox VE bug that makes a container's configuration unreadable without VM.Config.Options if it sets environment

@@ -4,6 +4,7 @@ import { ApiError } from '../../api/errors.ts';
 import { byText, listOf, numberOf, rowsOf, textOf } from '../../api/lenient.ts';
 import { attempt, type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { oneLineOf } from '../../api/shown-text.ts';
+import { phrase, variable } from '../../api/words.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
@@ -106,7 +107,10 @@ function notLive(guest: Guest): Gaps {
 async function readLxcInterfaces(call: Call, guest: Guest): Promise<readonly GuestInterface[]> {
   const { data } = await call.get('/nodes/{node}/lxc/{vmid}/interfaces', { node: guest.node, vmid: guest.vmid });
   if (data === null)
-    throw new ApiError('not-configured', `Container ${guest.vmid} has no network namespace, so it is no longer running.`);
+    throw new ApiError(
+      'not-configured',
+      phrase`Container ${variable('vmid', guest.vmid)} has no network namespace, so it is no longer running.`,
+    );
   return parseLxcInterfaces(data);
 }
 

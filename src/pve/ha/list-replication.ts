@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { duration, int, prose, table, text, time } from '../../answer/spec.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { see } from '../../api/words.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { guestCoverage, type Inventory, readInventory } from '../inventory/read-inventory.ts';
 import { requireNode } from '../inventory/resolve.ts';
@@ -96,8 +97,8 @@ function noSuchJob(id: string, jobs: readonly Replication[], gaps: Gaps): ApiErr
               .map(({ job }) => job.id)
               .join(', ')}.`
           : whole
-            ? 'list_replication lists all jobs.'
-            : 'check_token_access shows what this token can see.',
+            ? see('list_replication', 'lists all jobs.')
+            : see('check_token_access', 'shows what this token can see.'),
     },
   );
 }

@@ -3,6 +3,7 @@ import { eachNode, fanOut } from '../../api/fan-out.ts';
 import { boolOf, byText, intOf, listOf, numberOf, type Raw, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
 import { attempt, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { lineOf } from '../../api/shown-text.ts';
+import { phrase, variable } from '../../api/words.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { shortenError } from '../../tool/error-line.ts';
 import { longestPause } from '../../tool/schedule.ts';
@@ -152,7 +153,7 @@ function sourceGaps(jobs: readonly JobAndState[], inventory: Inventory): Gaps {
         {
           where: { node: n.node },
           kind: 'node-unreachable' as const,
-          message: `Node ${n.node} is ${n.status}, so the state of its replication jobs can't be read.`,
+          message: phrase`Node ${variable('node', n.node)} is ${n.status}, so the state of its replication jobs can't be read.`,
         },
       ],
       coverage: 'partial' as const,

@@ -13,6 +13,7 @@ import {
   visiblePrefix,
 } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
+import { see } from '../../api/words.ts';
 import type { Call } from '../api/call.ts';
 import { type ClaimedDevice, claimedDevices, hostPaths } from '../guests/claimed-devices.ts';
 import { readableGuests, scanGuestConfigs } from '../guests/config-scan.ts';
@@ -156,7 +157,10 @@ export const listHardware = defineTool({
         wanted.has('guests') || entries.length === 0
           ? []
           : [
-              `list_hardware sections=guests shows which guests use devices (reads ${claimants(inventory, args.node).length} guest configurations)`,
+              see(
+                'list_hardware',
+                `sections=guests shows which guests use devices (reads ${claimants(inventory, args.node).length} guest configurations)`,
+              ),
             ],
     };
   },

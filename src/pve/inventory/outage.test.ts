@@ -31,7 +31,7 @@ test('without quorum, lists the nodes that HA may reset', () => {
     const guest = { type: 'qemu', vmid: 100, node, status: 'running', hastate };
     return outageOf(parseInventory([{ type: 'node', node: 'a', status: 'online' }, guest]), false, [])[0]?.next;
   };
-  expect(next('a', 'started')).toContain('HA may reset a at any moment');
+  expect(String(next('a', 'started'))).toContain('HA may reset a at any moment');
   expect(next('a', 'ignored')).toBe(NO_QUORUM.next);
   expect(next('b', 'started')).toBe(NO_QUORUM.next);
 });

@@ -1,5 +1,6 @@
 import { counted } from '../../answer/units.ts';
 import type { Outage } from '../../api/outage.ts';
+import { phrase } from '../../api/words.ts';
 import { NO_QUORUM } from '../api/outages.ts';
 import { isFencedWithoutQuorum } from './guest-state.ts';
 import type { Inventory } from './read-inventory.ts';
@@ -34,7 +35,7 @@ function noQuorum({ nodes, guests }: Inventory): Outage {
   if (fenced.length === 0) return NO_QUORUM;
   return {
     ...NO_QUORUM,
-    next: `${NO_QUORUM.next} HA may reset ${fenced.join(' and ')} at any moment, which stops all guests there.`,
+    next: phrase`${NO_QUORUM.next} HA may reset ${fenced.join(' and ')} at any moment, which stops all guests there.`,
   };
 }
 

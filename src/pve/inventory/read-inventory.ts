@@ -20,6 +20,7 @@ import { type Gaps, mergeGaps, type Problem } from '../../api/reading.ts';
 import type { ApiResponse } from '../../api/response.ts';
 import type { Session } from '../../api/session.ts';
 import { cleaned } from '../../api/shown-text.ts';
+import { onlyWith, phrase } from '../../api/words.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { metricsAge, type UptimeSample } from './metrics-age.ts';
@@ -350,7 +351,7 @@ export function offlineGaps(inventory: Inventory, only?: ReadonlySet<string>): G
 function notReporting(node: string, since?: string): Outage {
   return {
     what: since === undefined ? `${node} reports no status or usage data` : `status and usage data from ${node} are ${since} old`,
-    next: `get_node_status and get_guest_status query the node directly. If this persists, run on ${node}: systemctl restart pvestatd.`,
+    next: phrase`${onlyWith(['get_node_status', 'get_guest_status'], 'get_node_status and get_guest_status query the node directly.')} If this persists, run on ${node}: systemctl restart pvestatd.`,
   };
 }
 

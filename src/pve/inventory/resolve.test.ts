@@ -4,7 +4,10 @@ import { ApiError } from '../../api/errors.ts';
 import { resolveGuest } from './resolve.ts';
 
 const RESOURCES = [{ type: 'node', node: 'pve1', status: 'online' }];
-const taken = new ApiError('bad-parameter', 'vmid: VM 100 already exists', { status: 400 });
+const taken = new ApiError('bad-parameter', 'vmid: VM 100 already exists', {
+  status: 400,
+  reason: 'vmid: VM 100 already exists',
+});
 
 /** Looks up guest 100 with a token that can't see any guests. `nextid` is the API's response to the vmid availability check. */
 const asking = (nextid: unknown) =>

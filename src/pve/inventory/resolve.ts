@@ -1,6 +1,7 @@
 import { ApiError, toApiError } from '../../api/errors.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { attempt } from '../../api/reading.ts';
+import { phrase, see, variable } from '../../api/words.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import type { Call } from '../api/call.ts';
 import { checkSegment } from '../api/segments.ts';
@@ -39,7 +40,7 @@ export async function resolveGuest(call: Call, query: GuestQuery): Promise<Resol
   if (query.node !== undefined) checkSegment('node', query.node);
   if (query.vmid === undefined && query.name === undefined) {
     throw new ApiError('bad-argument', 'Which guest? Give vmid or name.', {
-      hint: 'list_guests shows the vmid and name of each guest.',
+      hint: see('list_guests', 'shows the vmid and name of each guest.'),
     });
   }
   const inventory = await readInventory(call);
@@ -83,18 +84,19 @@ async function notFound(call: Call, inventory: Inventory, query: GuestQuery): Pr
       );
     }
     const exists = await existsButHidden(call, query.vmid);
+    const vmid = variable('vmid', query.vmid);
     if (exists === undefined) {
-      return new ApiError('upstream', `No guest ${query.vmid} is visible. It may exist, but that can't be checked right now.`, {
-        hint: 'list_guests shows every guest this token can see.',
+      return new ApiError('upstream', phrase`No guest ${vmid} is visible. It may exist, but that can't be checked right now.`, {
+        hint: see('list_guests', 'shows every guest this token can see.'),
       });
     }
     if (exists) {
-      return new ApiError('forbidden', `Guest ${query.vmid} exists, but this token can't see it.`, {
+      return new ApiError('forbidden', phrase`Guest ${vmid} exists, but this token can't see it.`, {
         needs: { privilege: 'VM.Audit', path: `/vms/${query.vmid}` },
       });
     }
-    return new ApiError('not-found', `There is no guest ${query.vmid} in this cluster.`, {
-      hint: 'list_guests shows every guest this token can see.',
+    return new ApiError('not-found', phrase`There is no guest ${vmid} in this cluster.`, {
+      hint: see('list_guests', 'shows every guest this token can see.'),
     });
   }
   const names = inventory.guests.flatMap((g) => g.name ?? []);
@@ -130,7 +132,7 @@ async function existsButHidden(call: Call, vmid: number): Promise<boolean | unde
     return false;
   } catch (thrown) {
     const error = toApiError(thrown);
-    if (error.status === 400 && /already exists|in use|taken/i.test(error.message)) return true;
+    if (error.status === 400 && /already exists|in use|taken/i.test(error.reason ?? '')) return true;
     if (error.kind === 'cancelled') throw error;
     return undefined;
   }
@@ -140,17 +142,24 @@ async function existsButHidden(call: Call, vmid: number): Promise<boolean | unde
 const MAX_LOOKED_UP = 10;
 
 /** Why a referenced guest is missing from the inventory. */
-export type Absence = '(no such guest)' | '(hidden from this token)' | '(deleted or hidden)';
+export type Absence = 'gone' | 'hidden' | 'unknown';
+
+/** What stands in place of the guest's name. */
+export const ABSENCE_LABELS: Readonly<Record<Absence, string>> = {
+  gone: '(no such guest)',
+  hidden: '(hidden from this token)',
+  unknown: '(deleted or hidden)',
+};
 
 /** Distinguishes hidden guests from deleted ones by checking whether their vmids are in use. Checks at most MAX_LOOKED_UP vmids. */
 export async function absenceOf(call: Call, vmids: readonly number[], seen: Gaps): Promise<(vmid?: number) => Absence> {
-  if (seen.coverage === 'complete') return () => '(no such guest)';
+  if (seen.coverage === 'complete') return () => 'gone';
   const looked = [...new Set(vmids)].slice(0, MAX_LOOKED_UP);
   const taken = new Map(await Promise.all(looked.map(async (vmid) => [vmid, await existsButHidden(call, vmid)] as const)));
   return (vmid) => {
     const found = vmid === undefined ? undefined : taken.get(vmid);
-    if (found === undefined) return '(deleted or hidden)';
-    return found ? '(hidden from this token)' : '(no such guest)';
+    if (found === undefined) return 'unknown';
+    return found ? 'hidden' : 'gone';
   };
 }
 
@@ -170,7 +179,7 @@ export function requireOnlineNode(inventory: Inventory, node: string): string {
   requireNode(inventory, node);
   const status = inventory.nodes.find((n) => n.node === node)?.status ?? 'unknown';
   if (status === 'online') return node;
-  throw new ApiError('node-unreachable', `Node ${node} is ${status}, so it can't be queried right now.`, {
-    hint: `get_node_status node=${node} shows its guests, and which of them have a backup or replica elsewhere.`,
+  throw new ApiError('node-unreachable', phrase`Node ${variable('node', node)} is ${status}, so it can't be queried right now.`, {
+    hint: see('get_node_status', `node=${node} shows its guests, and which of them have a backup or replica elsewhere.`),
   });
 }

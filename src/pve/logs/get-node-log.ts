@@ -3,6 +3,7 @@ import { prose } from '../../answer/spec.ts';
 import { isoTime } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { attempt, type Gaps, NO_GAPS } from '../../api/reading.ts';
+import { joinWords, onlyWith, phrase, see } from '../../api/words.ts';
 import { parseTimeParam } from '../../tool/time-param.ts';
 import type { Call } from '../api/call.ts';
 import { readInventory } from '../inventory/read-inventory.ts';
@@ -101,7 +102,9 @@ async function read(
     return readClusterLog(call, { ...query, node: wantedNode });
   }
   if (wantedNode === undefined)
-    throw new ApiError('bad-argument', `Which node's ${source}?`, { hint: 'Give node=; list_nodes shows the node names.' });
+    throw new ApiError('bad-argument', `Which node's ${source}?`, {
+      hint: phrase`Give node=${onlyWith('list_nodes', '; list_nodes shows the node names')}.`,
+    });
   const name = requireOnlineNode(await readInventory(call), wantedNode);
   await requireSyslog(call, name);
   const readers = { journal: readJournal, syslog: readSyslog, firewall: readFirewallLog, ceph: readCephLog };
@@ -122,7 +125,7 @@ async function readGuestLog(
     needs: { privilege: 'VM.Console', path: `/vms/${guest.vmid}` },
     hint:
       seesNodeLog.data === true
-        ? `get_node_log node=${node} source=firewall includes these lines.`
+        ? see('get_node_log', `node=${node} source=firewall includes these lines.`)
         : `Grant Sys.Syslog on /nodes/${node}: the node's firewall log includes these lines. VM.Console also allows console access.`,
   });
 }
@@ -136,7 +139,14 @@ async function requireSyslog(call: Call, name: string): Promise<void> {
     `The logs of node ${name} are hidden from this token: the PVEAuditor role does not allow reading logs.`,
     {
       needs: { privilege: 'Sys.Syslog', path: `/nodes/${name}` },
-      hint: 'check_token_access shows how to grant Sys.Syslog; get_task shows task logs without that privilege.',
+      hint: joinWords(
+        [
+          see('check_token_access', 'shows how to grant Sys.Syslog'),
+          onlyWith(['check_token_access', 'get_task'], '; '),
+          see('get_task', 'shows task logs without that privilege.'),
+        ],
+        '',
+      ),
     },
   );
 }

@@ -8,7 +8,7 @@ import type { Call } from '../api/call.ts';
 import { isConnected, parseCorosyncNodes, parseQDevice } from '../inventory/read-cluster-status.ts';
 import { readRealms } from '../inventory/read-realms.ts';
 import { readMappings } from '../nodes/read-mappings.ts';
-import { readNotifications } from '../tasks/read-notifications.ts';
+import { conditionText, type NotificationMatcher, readNotifications } from '../tasks/read-notifications.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import {
   type AcmePlugin,
@@ -293,10 +293,10 @@ async function ifSupported<T>(read: () => Promise<Reading<T | undefined>>): Prom
   return unknown ? NOTHING : reading;
 }
 
-function matcherText(m: { readonly conditions: readonly string[]; readonly mode: string; readonly inverted: boolean }): string {
+function matcherText(m: NotificationMatcher): string {
   // Without conditions, a matcher matches everything, even if it is inverted.
   if (m.conditions.length === 0) return 'everything';
-  const joined = m.conditions.join(m.mode === 'any' ? ' or ' : ' and ');
+  const joined = m.conditions.map(conditionText).join(m.mode === 'any' ? ' or ' : ' and ');
   return m.inverted ? `not (${joined})` : joined;
 }
 

@@ -16,6 +16,8 @@ export interface Certificate {
   readonly fingerprint: string | undefined;
   /** Algorithm and size, such as `rsaEncryption 2048`. */
   readonly key: string | undefined;
+  /** The size of an RSA key. */
+  readonly rsaBits: number | undefined;
   /**
    * - `web`: used by the API and the web interface
    * - `node`: issued by the cluster, but overridden by a custom certificate
@@ -55,6 +57,7 @@ export function parseCertificates(data: unknown): readonly Certificate[] {
       notAfter: timeOf(row['notafter']),
       fingerprint: cleaned(row['fingerprint']),
       key: type === undefined ? undefined : bits === undefined ? type : `${type} ${bits}`,
+      rsaBits: /rsa/i.test(type ?? '') ? bits : undefined,
       use: useOf(file, ownShown),
     };
   });

@@ -1,6 +1,7 @@
 import type { Subject } from '../../answer/answer.ts';
 import { inSentence } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
+import { onlyWith, see } from '../../api/words.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import type { Call } from '../api/call.ts';
 import { checkSegment } from '../api/segments.ts';
@@ -51,7 +52,7 @@ export async function resolveMetricsTarget(call: Call, query: MetricsQuery): Pro
   if (query.storage !== undefined) return storageTarget(call, await readInventory(call), query.storage, query.node);
   if (query.node === undefined) {
     throw new ApiError('bad-argument', 'Metrics for what? Give node, vmid, name or storage.', {
-      hint: 'list_nodes, list_guests and list_storage show them.',
+      hint: onlyWith(['list_nodes', 'list_guests', 'list_storage'], 'list_nodes, list_guests and list_storage show them.'),
     });
   }
   const inventory = await readInventory(call);
@@ -78,7 +79,7 @@ async function storageTarget(
     const disabled = await readDisabledStorages(call);
     if (disabled.data.includes(storage))
       throw new ApiError('not-configured', `Storage ${storage} is disabled, so no metrics are recorded for it.`, {
-        hint: 'list_storage shows the state of all storages.',
+        hint: see('list_storage', 'shows the state of all storages.'),
       });
     const names = inventory.storages.map((s) => s.storage);
     throw noSuch('storage', storage, names, disabled);

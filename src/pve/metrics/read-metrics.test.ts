@@ -50,7 +50,8 @@ test('sends one request to the right endpoint', async () => {
 
 test('a storage that has never been reachable has no history, which is not an API failure', async () => {
   const call = stubCall(() => {
-    throw new ApiError('not-found', "RRD error: opening '/var/lib/x/pve1/usbdisk': No such file or directory");
+    const reason = "RRD error: opening '/var/lib/x/pve1/usbdisk': No such file or directory";
+    throw new ApiError('not-found', reason, { reason });
   });
   await expect(readMetrics(call, { kind: 'storage', node: 'pve1', storage: 'usbdisk' }, 'hour')).rejects.toThrow(
     'No metrics have been recorded for storage usbdisk on pve1.',

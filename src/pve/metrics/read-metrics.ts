@@ -1,5 +1,6 @@
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { listOf, numberOf, timeOf } from '../../api/lenient.ts';
+import { phrase, see, variable } from '../../api/words.ts';
 import type { ThresholdName } from '../../config/health-thresholds.ts';
 import type { Call } from '../api/call.ts';
 import type { GuestType } from '../inventory/read-inventory.ts';
@@ -92,10 +93,14 @@ export async function readMetrics(call: Call, target: MetricsTarget, timeframe: 
       return parsePoints((await call.get('/nodes/{node}/storage/{storage}/rrddata', { node, storage }, query)).data);
     } catch (thrown) {
       // The RRD file doesn't exist until the node has connected to the storage at least once.
-      if (!/^RRD error: opening .*No such file/.test(toApiError(thrown).message)) throw thrown;
-      throw new ApiError('not-found', `No metrics have been recorded for storage ${storage} on ${node}.`, {
-        hint: 'list_storage shows whether the node can reach it.',
-      });
+      if (!/^RRD error: opening .*No such file/.test(toApiError(thrown).reason ?? '')) throw thrown;
+      throw new ApiError(
+        'not-found',
+        phrase`No metrics have been recorded for storage ${variable('storage', storage)} on ${variable('node', node)}.`,
+        {
+          hint: see('list_storage', 'shows whether the node can reach it.'),
+        },
+      );
     }
   }
   const { vmid, type } = target;

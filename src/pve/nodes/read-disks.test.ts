@@ -169,7 +169,7 @@ test('directories are sorted by path', () => {
 });
 
 test('a node without ZFS has no pools, but any other failure is an error', async () => {
-  const failing = (message: string) => stubCall(() => new ApiError('upstream', message));
+  const failing = (reason: string) => stubCall(() => new ApiError('upstream', reason, { reason }));
   expect(await readZfsPools(failing('zfsutils-linux not installed'), 'n1')).toMatchObject({ data: [], coverage: 'complete' });
   await expect(readZfsPools(failing('got timeout'), 'n1')).rejects.toThrow('got timeout');
 });

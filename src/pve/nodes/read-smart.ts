@@ -1,6 +1,7 @@
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { numberOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import { cleaned } from '../../api/shown-text.ts';
+import { onlyWith, phrase, variable } from '../../api/words.ts';
 import type { Call } from '../api/call.ts';
 
 /** A SMART attribute, as the disk reports it. */
@@ -29,7 +30,7 @@ export function devicePath(disk: string): string {
   const path = disk.startsWith('/dev/') ? disk : `/dev/${disk}`;
   if (/^\/dev\/[A-Za-z0-9][A-Za-z0-9/]{0,60}$/.test(path)) return path;
   throw new ApiError('bad-argument', `smart: ${JSON.stringify(disk.slice(0, 60))} is not a disk.`, {
-    hint: 'Give a device such as /dev/sda; list_node_disks shows them.',
+    hint: phrase`Give a device such as /dev/sda${onlyWith('list_node_disks', '; list_node_disks shows them')}.`,
   });
 }
 
@@ -40,8 +41,8 @@ export async function readSmart(call: Call, node: string, path: string): Promise
   } catch (thrown) {
     const error = toApiError(thrown);
     // smartctl exits with an error if it can't talk to the device, and it does so every time.
-    if (!/S\.M\.A\.R\.T\. data: Exit code/.test(error.message)) throw error;
-    throw new ApiError('upstream', `smartctl can't read ${path} on ${node}: ${error.message}`, {
+    if (!/S\.M\.A\.R\.T\. data: Exit code/.test(error.reason ?? '')) throw error;
+    throw new ApiError('upstream', phrase`smartctl can't read ${path} on ${variable('node', node)}: ${error.words}`, {
       hint: "Behind a RAID controller or USB enclosure, run smartctl on the node with a device type (smartctl --scan), or use the controller's own tool.",
       cause: error,
     });

@@ -54,7 +54,7 @@ async function listPools(call: Call, node: string): Promise<readonly ZfsPool[]> 
     return parseZfsPools((await call.get('/nodes/{node}/disks/zfs', { node })).data);
   } catch (thrown) {
     // A node that was installed on top of Debian may have no ZFS at all.
-    if (toApiError(thrown).message.includes('zfsutils-linux not installed')) return [];
+    if (toApiError(thrown).reason?.includes('zfsutils-linux not installed')) return [];
     throw thrown;
   }
 }

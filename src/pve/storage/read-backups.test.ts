@@ -59,7 +59,8 @@ test('a failed dry run is not reported as failed pruning', async () => {
   const call = stubCall((path) => {
     if (path === '/access/permissions') return { '/storage/nas': { 'Datastore.Audit': 1 } };
     if (path.startsWith('/access/')) return [];
-    throw new ApiError('upstream', 'error pruning backups - check log');
+    const reason = 'error pruning backups - check log';
+    throw new ApiError('upstream', reason, { reason });
   });
   const { problems } = await readStorageBackups(call, { ...place, plugin: 'nfs' });
   expect(problems.map(({ message }) => message)).toEqual([

@@ -88,7 +88,7 @@ export async function readDryRun(
     // Filter again, in case some Proxmox VE release ignores the filter in the request.
     return parseDryRun(data, where.storage).filter((backup) => vmid === undefined || (backup.vmid ?? vmid) === vmid);
   } catch (thrown) {
-    if (!(thrown instanceof ApiError && /^error pruning backups/i.test(thrown.message))) throw thrown;
+    if (!(thrown instanceof ApiError && /^error pruning backups/i.test(thrown.reason ?? ''))) throw thrown;
     // Replace the API's message that pruning failed, which would alarm an administrator when this was only a dry run.
     throw new ApiError(thrown.kind, "The node couldn't list the backups; see its system log for the reason.", {
       status: thrown.status,

@@ -2,6 +2,7 @@
 
 import { inSentence } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
+import { see } from '../../api/words.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
@@ -77,6 +78,6 @@ function requireAvailable(storage: Storage, id: string, where: string): void {
   }[storage.state];
   const kind = { disabled: 'not-configured', inactive: 'unreachable', unknown: 'node-unreachable' } as const;
   throw new ApiError(kind[storage.state], text, {
-    hint: 'list_storage shows the state of all storages.',
+    hint: see('list_storage', 'shows the state of all storages.'),
   });
 }

@@ -1,4 +1,9 @@
+import { onlyWith, phrase, type Words } from '../../api/words.ts';
 import { wordsOf } from '../../tool/error-line.ts';
+
+function shownBy(tool: string, meaning: string, advice = tool): Words {
+  return phrase`${meaning}${onlyWith(tool, ` (${advice})`)}`;
+}
 
 /** Errors whose meaning depends on a name or address in them. */
 const BY_NAME: readonly (readonly [RegExp, string])[] = [
@@ -7,13 +12,19 @@ const BY_NAME: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Wordings of an error, and what they mean. The first match counts, so narrow rows come before broad ones. */
-const BY_WORDS: readonly (readonly [RegExp, string])[] = [
-  [/no space left on device|out of space|insufficient free space|ENOSPC/i, 'A storage or file system was full (list_storage)'],
+const BY_WORDS: readonly (readonly [RegExp, Words])[] = [
+  [
+    /no space left on device|out of space|insufficient free space|ENOSPC/i,
+    shownBy('list_storage', 'A storage or file system was full'),
+  ],
   [/quota exceeded/i, "A quota, or the size of the container's disk, was reached"],
   [/cannot mknod: operation not permitted/i, "The archive holds device files, which an unprivileged container can't have"],
   [/failed to run (?:lxc\.hook|\w+ hooks)/i, 'A step that prepares the container failed: pct start with --debug shows which'],
   [/no physical interface on bridge/i, 'A VLAN tag needs a bridge that has a port or is VLAN aware'],
-  [/is locked \(/i, 'The guest is locked by another task, or by a stale lock (see lock in get_guest_status)'],
+  [
+    /is locked \(/i,
+    shownBy('get_guest_status', 'The guest is locked by another task, or by a stale lock', 'see lock in get_guest_status'),
+  ],
   [/(?:can't|cannot|unable to) (?:lock|acquire)|got lock request timeout/i, 'Another operation held a lock for too long'],
   [/guest agent is not running/i, 'The guest agent did not respond'],
   [/qmp command .* failed - .*(?:got timeout|timeout after)/i, 'QEMU did not respond in time'],
@@ -25,24 +36,27 @@ const BY_WORDS: readonly (readonly [RegExp, string])[] = [
   [/connection reset/i, 'The connection broke'],
   [
     /storage … is not (?:online|available)|stale file handle|is not mounted|unable to open backup directory/i,
-    'The storage was not reachable from the node (list_storage shows which storages are inactive)',
+    shownBy('list_storage', 'The storage was not reachable from the node', 'list_storage shows which storages are inactive'),
   ],
   [/cannot (?:open|create|mkdir|write).*permission denied/i, 'File permissions kept the task out of that path'],
   [/(?:volume|dataset) … already exists/i, 'A volume of that name already exists on the target'],
   [/no common base snapshot/i, "The replica shares no snapshot with its source, so it can't be updated"],
-  [/cannot allocate memory|out of memory|not enough memory/i, 'There was too little free memory (get_node_status)'],
+  [/cannot allocate memory|out of memory|not enough memory/i, shownBy('get_node_status', 'There was too little free memory')],
   [
     /can't migrate local|local (?:cdrom|devices?|resources?)\b|non-migratable/i,
     'A local disk, image or device ties the guest to its node',
   ],
-  [/input\/output error|medium error/i, 'A disk or storage failed to read or write (list_node_disks shows disk health)'],
+  [
+    /input\/output error|medium error/i,
+    shownBy('list_node_disks', 'A disk or storage failed to read or write', 'list_node_disks shows disk health'),
+  ],
   [/data corruption|checksum (?:error|mismatch)|wrong \w+ (?:\w+ )*che?c?ksum/i, 'The data is damaged'],
   [/received interrupt|interrupted by signal/i, 'The task was stopped from outside, for example by a user or a shutdown'],
-  [/no quorum/i, 'The cluster had no quorum, so nothing could be written (get_cluster_overview)'],
+  [/no quorum/i, shownBy('get_cluster_overview', 'The cluster had no quorum, so nothing could be written')],
 ];
 
 /** Explains the quoted reason of a failure, if its own words say enough. No other line of the log is considered. */
-export function explanationOf(reason: string): string | undefined {
+export function explanationOf(reason: string): Words | undefined {
   const words = wordsOf(reason);
   return (BY_NAME.find(([pattern]) => pattern.test(reason)) ?? BY_WORDS.find(([pattern]) => pattern.test(words)))?.[1];
 }

@@ -1,5 +1,5 @@
 import { type Coverage, runsWithin } from '../../tool/schedule.ts';
-import type { NotificationMatcher, Notifications } from './read-notifications.ts';
+import { type Condition, type NotificationMatcher, type Notifications, plainValue } from './read-notifications.ts';
 
 export interface FailingJob {
   /** Undefined for an event that belongs to no job. */
@@ -38,7 +38,7 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
     // If a matcher's schedule excludes the time when the job runs, still list its targets, because this misconfiguration is easy to
     // overlook.
     const depends = sends === 'sometimes' || (sends === 'never' && sendsFor(matcher, anyHour) !== 'never');
-    return depends && others.length > 0 ? [{ sends, text: `${others.join(', ')} (${conditionText(matcher, anyHour)})` }] : [];
+    return depends && others.length > 0 ? [{ sends, text: `${others.join(', ')} (${openConditions(matcher, anyHour)})` }] : [];
   });
   const parts = [
     ...(always.size > 0 ? [[...always].join(', ')] : conditional.some(({ sends }) => sends === 'sometimes') ? [] : ['nobody']),
@@ -52,9 +52,9 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
  * Describes the conditions that can't be evaluated from the job's id and type alone, such as `only mon..fri 08:00-17:00` or `except
  * regex:hostname=^lab`.
  */
-function conditionText({ conditions, mode, inverted }: NotificationMatcher, job: FailingJob): string {
+function openConditions({ conditions, mode, inverted }: NotificationMatcher, job: FailingJob): string {
   const open = conditions.filter((condition) => holds(condition, job) === 'sometimes');
-  const words = open.map((condition) => condition.replace(/^(?:calendar|field) (?:exact:)?/, ''));
+  const words = open.map(plainValue);
   return `${inverted ? 'except' : 'only'} ${words.join(mode === 'any' ? ' or ' : ' and ')}`;
 }
 
@@ -69,8 +69,7 @@ function sendsFor({ conditions, mode, inverted }: NotificationMatcher, job: Fail
   return all[inverted ? 2 - rank : rank] ?? 'sometimes';
 }
 
-function holds(condition: string, { id, type, schedule }: FailingJob): Coverage {
-  const [, kind, value = ''] = /^(severity|field|calendar) (.*)$/.exec(condition) ?? [];
+function holds({ kind, value }: Condition, { id, type, schedule }: FailingJob): Coverage {
   if (kind === 'severity') return value.split(/\s*,\s*/).includes('error') ? 'always' : 'never';
   if (kind === 'calendar') return (schedule === undefined ? undefined : runsWithin(schedule, value)) ?? 'sometimes';
   const [, how, name = '', wanted = ''] = /^(exact|regex):([^=]+)=(.*)$/.exec(value) ?? [];

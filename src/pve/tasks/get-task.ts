@@ -4,6 +4,7 @@ import { duration, int, list, prose, record, table, text, time } from '../../ans
 import { counted } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { attempt, mergeGaps, type Reading } from '../../api/reading.ts';
+import { type MissingTools, see, textFor } from '../../api/words.ts';
 import type { Call } from '../api/call.ts';
 import { checkSegment } from '../api/segments.ts';
 import { labelOf } from '../inventory/guest-names.ts';
@@ -66,7 +67,7 @@ export const getTask = defineTool({
     checkSegment('upid', args.upid);
     const parts = parseUpid(args.upid);
     if (parts === undefined)
-      throw new ApiError('bad-argument', 'upid: not a task id.', { hint: 'list_recent_tasks shows them.' });
+      throw new ApiError('bad-argument', 'upid: not a task id.', { hint: see('list_recent_tasks', 'shows them.') });
     const inventory = await readInventory(call);
     const node = requireOnlineNode(inventory, parts.node);
     const where = { node };
@@ -107,7 +108,7 @@ export const getTask = defineTool({
           start: status.start ?? parts.start,
           running_for: status.state === 'running' ? call.now() / 1000 - (status.start ?? parts.start) : undefined,
         },
-        why: failure && whyOf(failure, status),
+        why: failure && whyOf(failure, status, call.missing),
         guests:
           outcomes.length === 0
             ? undefined
@@ -125,11 +126,11 @@ export const getTask = defineTool({
   },
 });
 
-function whyOf({ reason, stopsAt, explanations }: FailureReading, { exitStatus }: TaskStatus) {
+function whyOf({ reason, stopsAt, explanations }: FailureReading, { exitStatus }: TaskStatus, missing: MissingTools | undefined) {
   const why = {
     reason: reason === exitStatus ? undefined : reason,
     log_stops_at: stopsAt,
-    possible_causes: nonEmpty(explanations),
+    possible_causes: nonEmpty(explanations.map((words) => textFor(missing, words))),
   };
   return Object.values(why).some((value) => value !== undefined) ? why : undefined;
 }
@@ -142,7 +143,7 @@ async function statusOf(call: Call, node: string, upid: string): Promise<TaskSta
     const error = toApiError(thrown);
     if (error.kind !== 'not-found') throw error;
     throw new ApiError('not-found', `Node ${node} has no such task, or has already deleted its log.`, {
-      hint: 'list_recent_tasks shows how tasks ended, even if their logs are gone.',
+      hint: see('list_recent_tasks', 'shows how tasks ended, even if their logs are gone.'),
     });
   }
 }

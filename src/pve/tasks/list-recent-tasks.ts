@@ -4,6 +4,7 @@ import { duration, int, type SortKey, table, text, time } from '../../answer/spe
 import { counted } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { errorOf, type Gaps, mergeGaps, type Reading, truncationGaps, visiblePrefix } from '../../api/reading.ts';
+import { type MissingTools, phrase, textFor } from '../../api/words.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { parseTimeParam } from '../../tool/time-param.ts';
 import { type Inventory, readInventory } from '../inventory/read-inventory.ts';
@@ -137,7 +138,7 @@ export const listRecentTasks = defineTool({
         truncationGaps(reading.data.more, `only the newest ${MAX_TASKS_PER_NODE} tasks of each node were read`),
       ),
       notes: [
-        ...unmatched(args, reading),
+        ...unmatched(args, reading, call.missing),
         ...(isSurvey && rows.length < tasks.length
           ? ['Recurring tasks come last, one row for each result; type= lists every run.']
           : []),
@@ -198,7 +199,7 @@ function isTrouble(state: Filters['state']): boolean {
 }
 
 /** Reports a type or user filter that matches no tasks at all, because it may be a typo. */
-function unmatched({ type, user }: Filters, reading: Reading<TaskList>): readonly string[] {
+function unmatched({ type, user }: Filters, reading: Reading<TaskList>, missing: MissingTools | undefined): readonly string[] {
   const { tasks } = reading.data;
   const wanted = [
     ['task of type', type, { type }, tasks.map((t) => t.type)],
@@ -207,7 +208,7 @@ function unmatched({ type, user }: Filters, reading: Reading<TaskList>): readonl
   return wanted.flatMap(([what, given, filter, known]) => {
     if (given === undefined || tasks.some(filterOf(filter))) return [];
     const { message, hint } = noSuch(what, given, known, reading);
-    return [`${message} ${hint}`];
+    return [textFor(missing, phrase`${message} ${hint ?? ''}`)];
   });
 }
 

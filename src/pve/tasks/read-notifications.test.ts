@@ -27,7 +27,10 @@ test('parses any number of conditions, and accepts a string instead of a list', 
   ]);
   expect(all).toMatchObject({ name: 'a', conditions: [], targets: [], mode: 'all', inverted: false, enabled: true });
   expect(some).toMatchObject({
-    conditions: ['severity error,warning', 'field exact:type=vzdump'],
+    conditions: [
+      { kind: 'severity', value: 'error,warning' },
+      { kind: 'field', value: 'exact:type=vzdump' },
+    ],
     targets: ['chat', 'phone'],
     inverted: true,
   });

@@ -14,16 +14,28 @@ export interface NotificationTarget {
   readonly destination: string | undefined;
 }
 
+export interface Condition {
+  readonly kind: 'severity' | 'field' | 'calendar';
+  /** As in the configuration: `error,warning`, `exact:type=vzdump` or `mon..fri`. */
+  readonly value: string;
+}
+
+export function conditionText({ kind, value }: Condition): string {
+  return `${kind} ${value}`;
+}
+
+/** The value without `exact:`, which goes without saying. */
+export function plainValue({ value }: Condition): string {
+  return value.replace(/^exact:/, '');
+}
+
 /** A rule that routes matching notifications to targets. */
 export interface NotificationMatcher {
   readonly name: string;
   readonly enabled: boolean;
   readonly targets: readonly string[];
-  /**
-   * The match conditions, such as `severity error,warning`, `field exact:type=vzdump` or `calendar mon..fri`. An empty list matches
-   * every notification.
-   */
-  readonly conditions: readonly string[];
+  /** An empty list matches every notification. */
+  readonly conditions: readonly Condition[];
   /** Whether `all` or `any` of the conditions must match. */
   readonly mode: string;
   readonly inverted: boolean;
@@ -103,7 +115,7 @@ export function parseTargets(data: unknown, places: ReadonlyMap<string, string>)
 export function parseMatchers(data: unknown): readonly NotificationMatcher[] {
   return namedRows(listOf(data, 'notification matchers'), 'name', (name, row) => {
     const conditions = (['severity', 'field', 'calendar'] as const).flatMap((kind) =>
-      texts(row[`match-${kind}`]).map((value) => `${kind} ${value}`),
+      texts(row[`match-${kind}`]).map((value) => ({ kind, value })),
     );
     return {
       name,

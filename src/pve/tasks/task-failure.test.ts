@@ -105,7 +105,7 @@ describe('an explanation', () => {
     ['tar: ./dev/random: Cannot mknod: Operation not permitted', /unprivileged/],
     ['Failed to fetch https://enterprise.proxmox.com/debian/pve/InRelease  401  Unauthorized', /subscription/],
   ])('is given for %s', (reason, explanation) => {
-    expect(explanationOf(reason)).toMatch(explanation);
+    expect(String(explanationOf(reason))).toMatch(explanation);
   });
 
   test.each([

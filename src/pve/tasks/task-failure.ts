@@ -1,4 +1,5 @@
 import { groupBy } from '../../api/group-by.ts';
+import type { Words } from '../../api/words.ts';
 import { messageOf, shortenError } from '../../tool/error-line.ts';
 import { labelled } from '../inventory/guest-names.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
@@ -25,7 +26,7 @@ export interface FailureReading {
   /** The last line of a task that died. */
   readonly stopsAt: string | undefined;
   /** What the quoted reasons mean, where they say enough. */
-  readonly explanations: readonly string[];
+  readonly explanations: readonly Words[];
   /** Up to `MAX_RELEVANT` relevant lines, in log order. */
   readonly relevant: readonly LogLine[];
 }

@@ -2,10 +2,12 @@
  * Paging for tools that make per-guest requests. Each page reads guests in vmid order until time runs out. The cursor, `[stage,
  * vmid]`, records the scan stage and the last guest read, so that the next page can resume from there.
  */
+
 import { compareSortKeys } from '../../answer/sort-key.ts';
 import type { Paged, SortKey } from '../../answer/spec.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { phrase, variable } from '../../api/words.ts';
 import type { Call } from '../api/call.ts';
 
 interface Guest {
@@ -97,6 +99,6 @@ export async function readByGuest<G extends Guest, T>(
 
 /** If even the first guest of a page takes too long, it is reported and skipped; otherwise the cursor would never advance. */
 function lost({ node, vmid }: Guest): Gaps {
-  const message = `Guest ${vmid} was not read in time.`;
+  const message = phrase`Guest ${variable('vmid', vmid)} was not read in time.`;
   return { ...NO_GAPS, problems: [{ where: { node, vmid }, kind: 'timeout', message }], coverage: 'partial' };
 }

@@ -337,12 +337,12 @@ export const cases: Cases = {
     ],
   },
   'PVE-C04': {
-    fires: { certificates: new Map([['n1', [certificate('pve-ssl.pem', 'web', NOW + 999 * DAY, 'rsaEncryption 1024')]]]) },
+    fires: { certificates: new Map([['n1', [certificate('pve-ssl.pem', 'web', NOW + 999 * DAY, 'rsaEncryption', 1024)]]]) },
     on: ['n1'],
     near: [
       {
         certificates: new Map([
-          ['n1', [certificate('a', 'web', NOW + 999 * DAY), certificate('b', 'web', NOW + 999 * DAY, 'id-ecPublicKey 256')]],
+          ['n1', [certificate('a', 'web', NOW + 999 * DAY), certificate('b', 'web', NOW + 999 * DAY, 'id-ecPublicKey', 256)]],
         ]),
       },
     ],

@@ -6,7 +6,7 @@ const matcher = (name: string, targets: readonly string[], enabled = true) => ({
   name,
   enabled,
   targets,
-  conditions: [] as string[],
+  conditions: [],
   mode: 'all',
   inverted: false,
   comment: undefined,
@@ -15,7 +15,10 @@ const notifications = (targets: ReturnType<typeof target>[], ...matchers: Return
   notifications: { targets, matchers },
 });
 
-const only = (...conditions: string[]) => notifications([target('a')], { ...matcher('m', ['a']), conditions });
+const only = (...lines: string[]) => {
+  const conditions = lines.map((line) => line.split(' ')).map(([kind, ...value]) => ({ kind, value: value.join(' ') }));
+  return notifications([target('a')], { ...matcher('m', ['a']), conditions });
+};
 const replicated = { replication: { jobs: [replication('100-0')], clockOffset: 0 } };
 
 export const cases: Cases = {

@@ -55,8 +55,8 @@ describe.each(healthChecks.map((check) => [check.id, check] as const))('%s', (id
 
   test('gives a reason that is short enough for a table cell', () => {
     expect(check.what.length).toBeLessThanOrEqual(60);
-    expect(check.why.length).toBeLessThanOrEqual(140);
-    expect(check.command ?? '').not.toMatch(/\/nodes\/<node>.*<storage>.*<vmid>/);
+    expect(String(check.why).length).toBeLessThanOrEqual(140);
+    expect(String(check.command)).not.toMatch(/\/nodes\/<node>.*<storage>.*<vmid>/);
     for (const threshold of check.thresholds) expect(Object.keys(HEALTH_THRESHOLDS)).toContain(threshold);
   });
 });

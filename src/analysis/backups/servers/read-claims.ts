@@ -1,8 +1,10 @@
 /** Tells which cluster's guest a backup group belongs to, and whether that guest still exists. */
+
 import type { CallContext } from '../../../api/call.ts';
 import { toApiError } from '../../../api/errors.ts';
 import { mergeGaps, type Reading, truncationGaps, withGaps } from '../../../api/reading.ts';
 import { TIMED_OUT, withTimeout } from '../../../api/with-timeout.ts';
+import { asClause, type Words } from '../../../api/words.ts';
 import { placeText } from '../../../pbs/datastores/place.ts';
 import { type Identity, serversMatching } from '../../../pbs/host/read-identity.ts';
 import { groupName } from '../../../pbs/snapshots/read-groups.ts';
@@ -21,7 +23,7 @@ export const readClaims: ReadClaims = async (context: CallContext, servers) => {
 };
 
 async function readOrExplain(call: Call, servers: readonly Identity[]): Promise<Reading<ClaimsOn>> {
-  const unread = (why: string): Reading<ClaimsOn> =>
+  const unread = (why: Words): Reading<ClaimsOn> =>
     withGaps(() => [], truncationGaps(true, `backups are not matched to the guests of cluster ${call.session.name} (${why})`));
   try {
     const read = await withTimeout(WAIT_MS, readCluster(call, servers));
@@ -29,7 +31,7 @@ async function readOrExplain(call: Call, servers: readonly Identity[]): Promise<
   } catch (thrown) {
     const error = toApiError(thrown);
     if (error.kind === 'cancelled') throw error;
-    return unread(error.message.replace(/\.$/, ''));
+    return unread(asClause(error.words));
   }
 }
 

@@ -1,5 +1,6 @@
 import { counted, formatDuration, shortList } from '../../../answer/units.ts';
 import { groupBy } from '../../../api/group-by.ts';
+import { see } from '../../../api/words.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import { targetOf } from '../../../pve/backups/read-jobs.ts';
 import { allowedAge } from '../../../tool/schedule.ts';
@@ -33,7 +34,7 @@ export const backupChecks: readonly Check[] = [
     what: 'Last backup too old',
     why: 'its backup job should have made a newer one',
     command: 'ssh <node> pvenode task list --typefilter vzdump --errors 1',
-    remark: 'check_backup_coverage shows the last backup of each guest',
+    remark: see('check_backup_coverage', 'shows the last backup of each guest'),
     ...FOR_JUDGE,
     also: ['backupDetails'],
     judge: (facts, by) =>

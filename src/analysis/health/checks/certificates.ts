@@ -70,10 +70,9 @@ export const certificateChecks: readonly Check[] = [
     needs: ['certificates'],
     judge: ({ certificates }) =>
       [...certificates].flatMap(([node, list]) =>
-        list.flatMap((c) => {
-          const bits = /rsa\D*(\d+)/i.exec(c.key ?? '')?.[1];
-          return bits !== undefined && Number(bits) < STRONG_BITS ? [{ on: onNode(node), evidence: `${c.file}: ${c.key}` }] : [];
-        }),
+        list
+          .filter(({ rsaBits = STRONG_BITS }) => rsaBits < STRONG_BITS)
+          .map(({ file, key }) => ({ on: onNode(node), evidence: `${file}: ${key}` })),
       ),
   }),
 ];

@@ -1,6 +1,7 @@
 /** Checks that ask the placement model what would happen if a node failed. */
 
 import { shortList } from '../../../answer/units.ts';
+import { see } from '../../../api/words.ts';
 import { isActive, isManaged } from '../../../pve/inventory/guest-state.ts';
 import { describeShortage, describeStray, type HaReview, ownFate, shortagesOf, straysOf } from '../../placement/ha-review.ts';
 import { missingVlansOf } from '../../placement/missing-vlans.ts';
@@ -18,7 +19,7 @@ export const failoverChecks: readonly Check[] = [
     severity: 'warning',
     what: "HA can't recover the guest",
     why: 'if its node fails, it stays down or runs without its network',
-    command: 'get_guest vmid=<vmid> sections=migration',
+    command: see('get_guest', 'vmid=<vmid> sections=migration'),
     needs: ['placement'],
     judge: ({ placement }) =>
       findings(placement, ({ obstacles }) => obstacles.filter(({ recovery }) => recovery === 'no')).map((finding) => ({
@@ -33,7 +34,7 @@ export const failoverChecks: readonly Check[] = [
     stake: 'data',
     what: 'HA would start the guest from a stale replica',
     why: 'if its node fails, everything written since then is lost',
-    command: 'get_guest vmid=<vmid> sections=replication',
+    command: see('get_guest', 'vmid=<vmid> sections=replication'),
     needs: ['placement'],
     judge: ({ placement }) =>
       findings(placement, risks('replica')).map((finding) => ({
@@ -47,7 +48,7 @@ export const failoverChecks: readonly Check[] = [
     severity: 'warning',
     what: "HA may pick a node where the guest can't run",
     why: "HA doesn't look at disks, devices or networks when it picks a node",
-    command: 'get_guest vmid=<vmid> sections=migration',
+    command: see('get_guest', 'vmid=<vmid> sections=migration'),
     remark: 'restrict the guest to the nodes that can run it, with a strict rule or a restricted group',
     needs: ['placement'],
     judge: ({ placement }) => findings(placement, risks('HA choice', 'bridge')),
@@ -59,7 +60,7 @@ export const failoverChecks: readonly Check[] = [
     severity: 'warning',
     what: "Too little memory to take over a node's HA guests",
     why: 'HA starts them anyway, and the other node may then kill guests',
-    command: 'check_capacity node=<node>',
+    command: see('check_capacity', 'node=<node>'),
     needs: ['placement'],
     judge: ({ placement }) =>
       shortagesOf(placement).map((shortage) => ({ on: onNode(shortage.node), evidence: describeShortage(shortage) })),
@@ -70,7 +71,7 @@ export const failoverChecks: readonly Check[] = [
     severity: 'warning',
     what: 'HA guest off its preferred node',
     why: 'guests that were meant to run on different nodes may now fail together',
-    command: 'get_guest vmid=<vmid> sections=migration',
+    command: see('get_guest', 'vmid=<vmid> sections=migration'),
     needs: ['placement'],
     judge: ({ placement }) => straysOf(placement).map((stray) => ({ on: onGuest(stray.guest), evidence: describeStray(stray) })),
   }),
@@ -108,7 +109,7 @@ export const failoverChecks: readonly Check[] = [
     severity: 'warning',
     what: "Guest's VLAN missing on another node",
     why: 'Proxmox VE migrates the guest there without a warning, and it loses its network',
-    command: 'get_guest vmid=<vmid> sections=migration',
+    command: see('get_guest', 'vmid=<vmid> sections=migration'),
     needs: ['placement', 'details'],
     judge: ({ placement, details }) => {
       const running = [...details.values()].filter(({ guest }) => isActive(guest) && !isManaged(guest.haState));

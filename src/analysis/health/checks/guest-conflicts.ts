@@ -1,5 +1,6 @@
 import { shortList } from '../../../answer/units.ts';
 import { groupBy } from '../../../api/group-by.ts';
+import { see } from '../../../api/words.ts';
 import type { GuestNic } from '../../../pve/guests/guest-nics.ts';
 import { hasCloudInit } from '../../../pve/guests/read-cloud-init.ts';
 import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
@@ -45,7 +46,7 @@ export const guestConflictChecks: readonly Check[] = [
     severity: 'critical',
     what: 'Duplicate IP address in guest configurations',
     why: 'connections reach the wrong guest or break off',
-    command: 'search_inventory query=<name>',
+    command: see('search_inventory', 'query=<name>'),
     needs: ['details', 'fullScan'],
     also: ['everyNode'],
     uses: ['networks'],

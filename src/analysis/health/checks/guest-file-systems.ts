@@ -1,4 +1,5 @@
 import { formatBytes } from '../../../answer/units.ts';
+import { see } from '../../../api/words.ts';
 import { fullness } from '../../../pve/guests/read-agent.ts';
 import { type Check, limitCheck, onGuest } from '../check.ts';
 
@@ -9,7 +10,7 @@ export const guestFileSystemChecks: readonly Check[] = [
     severity: 'critical',
     what: 'File system inside a VM filling up',
     why: 'services in the guest fail when it is full',
-    command: 'get_guest vmid=<vmid>',
+    command: see('get_guest', 'vmid=<vmid>'),
     needs: ['fileSystems'],
     limits: ['guest-disk-warning', 'guest-disk-critical'],
     measure: ({ fileSystems: guests }) =>

@@ -1,6 +1,7 @@
 import { DAY } from '../../../answer/durations.ts';
 import { formatDuration, shortList } from '../../../answer/units.ts';
 import { propertiesOf } from '../../../api/lenient.ts';
+import { see } from '../../../api/words.ts';
 import { type GuestConfig, summarizeConfig } from '../../../pve/guests/read-guest-config.ts';
 import { hasExpiredSecureBootKeys } from '../../../pve/guests/secure-boot.ts';
 import { isActive, isManaged } from '../../../pve/inventory/guest-state.ts';
@@ -94,7 +95,7 @@ export const guestStartChecks: readonly Check[] = [
     severity: 'critical',
     what: "VM can't start",
     why: 'it lacks an ISO image, a device, memory or CPUs; while it is stopped, its backups can fail too',
-    command: 'get_guest vmid=<vmid>',
+    command: see('get_guest', 'vmid=<vmid>'),
     needs: ['details', 'nodes'],
     also: ['missingImages', 'takenDevices', 'figures'],
     judge: ({ details, nodes, missingImages, takenDevices }) =>
@@ -178,7 +179,7 @@ export const guestStartChecks: readonly Check[] = [
     severity: 'critical',
     what: 'Guest is down, though it was told to start',
     why: 'it is set to start at boot, and no task has stopped it since its last start',
-    command: 'get_guest vmid=<vmid>',
+    command: see('get_guest', 'vmid=<vmid>'),
     needs: ['lastStarts', 'details'],
     judge: ({ lastStarts }, { now }) =>
       lastStarts.map(({ guest, task: { start = now }, why }): Finding => {

@@ -1,5 +1,6 @@
 import { counted, shortList } from '../../../answer/units.ts';
 import { groupBy } from '../../../api/group-by.ts';
+import { onlyWith, phrase, see } from '../../../api/words.ts';
 import { HALTED } from '../../../pve/inventory/guest-state.ts';
 import { hasLeftOverLock } from '../../../pve/tasks/left-over-lock.ts';
 import { bytesUsed, type Cause, type Check, defineCheck, type Finding, limitCheck, onGuest } from '../check.ts';
@@ -59,7 +60,7 @@ export const guestChecks: readonly Check[] = [
     severity: 'warning',
     what: 'Guest near its memory limit',
     why: "a container may have processes killed; in a VM it may just be file cache (the host can't tell without the balloon driver)",
-    command: 'get_guest_status vmid=<vmid>',
+    command: see('get_guest_status', 'vmid=<vmid>'),
     needs: ['guestStates'],
     limits: ['guest-memory'],
     measure: ({ guestStates }) =>
@@ -73,8 +74,8 @@ export const guestChecks: readonly Check[] = [
     area: 'guests',
     severity: 'info',
     what: 'Guest at its CPU limit',
-    why: 'it may need more cores; get_metrics shows whether the load persists',
-    command: 'get_metrics vmid=<vmid>',
+    why: phrase`it may need more cores${onlyWith('get_metrics', '; get_metrics shows whether the load persists')}`,
+    command: see('get_metrics', 'vmid=<vmid>'),
     needs: ['guestStates'],
     limits: ['guest-cpu'],
     measure: ({ guestStates }) => guestStates.map((g) => ({ on: onGuest(g), share: g.cpu, of: counted(g.maxCpu ?? 0, 'CPU') })),

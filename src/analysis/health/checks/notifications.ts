@@ -2,7 +2,7 @@ import { shellWord } from '../../../answer/shell-word.ts';
 import { counted, shortList } from '../../../answer/units.ts';
 import { groupBy } from '../../../api/group-by.ts';
 import { isUnheard, mailsDirectly, workingMatchers } from '../../../pve/tasks/failure-recipients.ts';
-import type { Notifications } from '../../../pve/tasks/read-notifications.ts';
+import { conditionText, type Notifications, plainValue } from '../../../pve/tasks/read-notifications.ts';
 import { shortenError } from '../../../tool/error-line.ts';
 import { type Check, CLUSTER, defineCheck, type Finding, onObject, type Target } from '../check.ts';
 
@@ -71,7 +71,9 @@ export const notificationChecks: readonly Check[] = [
                 on: onMatcher(m),
                 evidence:
                   m.comment ??
-                  (m.conditions.length === 0 ? `everything, to ${shortList(m.targets, 2)}` : shortList(m.conditions, 2)),
+                  (m.conditions.length === 0
+                    ? `everything, to ${shortList(m.targets, 2)}`
+                    : shortList(m.conditions.map(conditionText), 2)),
               },
             ],
       ),
@@ -163,7 +165,7 @@ export const notificationChecks: readonly Check[] = [
 function describeMatchers(notifications: Notifications): string {
   const narrow = workingMatchers(notifications).map(({ name, conditions, mode, inverted }) => {
     const words = conditions
-      .map((condition) => condition.replace(/^field (?:exact:)?/, ''))
+      .map((condition) => (condition.kind === 'field' ? plainValue(condition) : conditionText(condition)))
       .join(mode === 'any' ? ' or ' : ' and ');
     return `${name} takes ${inverted ? 'all but' : 'only'} ${words}`;
   });

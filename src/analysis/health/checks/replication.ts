@@ -1,4 +1,5 @@
 import { counted, formatDuration } from '../../../answer/units.ts';
+import { see } from '../../../api/words.ts';
 import type { Replication, ReplicationReading } from '../../../pve/ha/read-replication.ts';
 import { isFailing, type ReplicationStatus, replicationStatus } from '../../../pve/ha/replication-status.ts';
 import { isOnline } from '../../../pve/inventory/read-inventory.ts';
@@ -16,7 +17,7 @@ export const replicationChecks: readonly Check[] = [
     severity: 'critical',
     what: 'Replication failing',
     why: 'the replica on the target node is missing or falling behind',
-    command: 'list_replication job=<name>',
+    command: see('list_replication', 'job=<name>'),
     needs: ['replication'],
     uses: ['replicationLogs'],
     judge: ({ replication, replicationLogs }, by) =>

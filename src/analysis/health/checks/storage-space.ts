@@ -3,6 +3,7 @@
 import { DAY } from '../../../answer/durations.ts';
 import { formatBytes, formatDuration, shareOf, shortList } from '../../../answer/units.ts';
 import { groupBy } from '../../../api/group-by.ts';
+import { see } from '../../../api/words.ts';
 import { parseDisks } from '../../../pve/guests/guest-disks.ts';
 import { isOnline, type Node } from '../../../pve/inventory/read-inventory.ts';
 import { reliablyFullIn, type StorageForecast } from '../../../pve/metrics/forecast.ts';
@@ -63,7 +64,7 @@ export const storageSpaceChecks: readonly Check[] = [
     severity: 'critical',
     what: 'Storage will soon be full',
     why: "at the last month's rate it runs out of space; guests on it then stop, and backups fail",
-    command: 'check_capacity storage=<storage>',
+    command: see('check_capacity', 'storage=<storage>'),
     needs: ['fillings', 'nodes'],
     thresholds: ['forecast-warning', 'forecast-critical'],
     judge: ({ fillings, nodes }, by) => {
@@ -158,7 +159,7 @@ export const storageSpaceChecks: readonly Check[] = [
     severity: 'warning',
     what: 'Disks that no guest uses',
     why: 'they take up space, and a leftover copy makes a migration to its node fail',
-    command: 'list_storage_content storage=<storage>',
+    command: see('list_storage_content', 'storage=<storage>'),
     remark: 'before deleting one, make sure that no snapshot and no other cluster uses it',
     stake: 'other',
     needs: ['volumes', 'details', 'fullScan', 'allGuests', 'definitions', 'storages'],

@@ -1,6 +1,7 @@
 import { HOUR } from '../../../answer/durations.ts';
 import { counted, formatDuration } from '../../../answer/units.ts';
 import { groupBy } from '../../../api/group-by.ts';
+import { see } from '../../../api/words.ts';
 import { isConsole, newestTaskFirst, type Task, type TaskState, taskVmid } from '../../../pve/tasks/read-tasks.ts';
 import { type Streak, taskStreaks } from '../../../pve/tasks/streaks.ts';
 import { shortenError } from '../../../tool/error-line.ts';
@@ -17,7 +18,7 @@ export const taskChecks: readonly Check[] = [
     severity: 'warning',
     what: 'Tasks failed in the last 24 h',
     why: 'a backup, start or migration may not have happened',
-    command: 'list_recent_tasks node=<node> state=failed since=24h',
+    command: see('list_recent_tasks', 'node=<node> state=failed since=24h'),
     needs: ['ended'],
     uses: ['latestTasks', 'taskCauses'],
     judge: ({ ended, latestTasks = [], taskCauses }, by) =>
@@ -38,7 +39,7 @@ export const taskChecks: readonly Check[] = [
     severity: 'info',
     what: 'Tasks ended with warnings in the last 24 h',
     why: 'they finished, but reported problems',
-    command: 'list_recent_tasks node=<node> state=warning since=24h',
+    command: see('list_recent_tasks', 'node=<node> state=warning since=24h'),
     needs: ['ended'],
     judge: ({ ended }, by) =>
       byTarget(streaksOf(ended, [], 'warning'), 'PVE-T02', by).map(([on, streaks]) => ({ on, evidence: describe(streaks) })),
@@ -68,7 +69,7 @@ export const taskChecks: readonly Check[] = [
     severity: 'warning',
     what: 'Backup, migration or other copy died in the last 24 h',
     why: 'it did not finish, sent no notification, and may have left its guest locked',
-    command: 'list_recent_tasks node=<node> state=unknown since=24h',
+    command: see('list_recent_tasks', 'node=<node> state=unknown since=24h'),
     needs: ['ended'],
     uses: ['latestTasks', 'taskCauses'],
     judge: ({ ended, latestTasks = [], taskCauses }, by) => {

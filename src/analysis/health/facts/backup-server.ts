@@ -1,6 +1,8 @@
 /** What the backup servers know by themselves. One read serves all four facts; each reports only what its own part lacks. */
+
 import type { Gaps } from '../../../api/reading.ts';
 import { requirementText } from '../../../api/requirement.ts';
+import { asClause } from '../../../api/words.ts';
 import { backupServersOf, hurried } from '../../../pbs/api/call.ts';
 import { type Part, type Reports, readReports, type ServerReport } from '../../../pbs/survey/read-reports.ts';
 import { ABSENT, type FactEntry, type Omission, type ReadContext, seen } from '../define-fact.ts';
@@ -31,7 +33,7 @@ function partFact(what: string, part: Part): FactEntry<readonly ServerReport[]> 
 export function serverOmissions({ problems, hidden, why = [] }: Gaps): readonly Omission[] {
   return [
     ...problems.map(({ where: { server, datastore }, kind, message }) => ({
-      why: `backup server ${server}${datastore === undefined ? '' : `, datastore ${datastore}`}: ${message.replace(/\.$/, '')}`,
+      why: `backup server ${server}${datastore === undefined ? '' : `, datastore ${datastore}`}: ${asClause(message)}`,
       kind,
     })),
     ...hidden.map(({ what, ...needs }) => ({ why: `reading ${what} needs ${requirementText(needs)} there` })),

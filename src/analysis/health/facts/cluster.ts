@@ -29,7 +29,7 @@ export const clusterFacts = {
     async (context) => {
       const { data, omissions } = await context.once(membership.read);
       if (data === undefined)
-        return { data: undefined, ...NO_GAPS, coverage: 'partial', why: omissions.slice(0, 1).map(({ why }) => why) };
+        return { data: undefined, ...NO_GAPS, coverage: 'partial', why: omissions.slice(0, 1).map(({ why }) => String(why)) };
       // A standalone node has no votes to count, so return a complete but empty result.
       if (!data.clustered) return complete<Quorum>({ nodes: [], qdevice: undefined, votes: undefined });
       return readQuorum(context.call, data);
