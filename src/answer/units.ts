@@ -34,6 +34,16 @@ export function formatPercent(fraction: number): string {
   return `${short(fraction * 100 || 0)}%`;
 }
 
+/** Formats a fraction as a whole percentage, e.g. `92%`. */
+export function wholePercent(fraction = 0): string {
+  return `${Math.round(fraction * 100)}%`;
+}
+
+/** Adds up the values that are known. */
+export function sum(values: readonly (number | undefined)[]): number {
+  return values.reduce<number>((total, value) => total + (value ?? 0), 0);
+}
+
 /** Returns `part / whole`, or undefined if either is unknown or `whole` isn't positive. */
 export function shareOf(part: number | undefined, whole: number | undefined): number | undefined {
   return part === undefined || whole === undefined || whole <= 0 ? undefined : part / whole;

@@ -61,6 +61,9 @@ export interface Reading<T> extends Gaps {
 
 export const NO_GAPS: Gaps = { problems: [], coverage: 'complete', hidden: [] };
 
+/** Stands in for a read that the call didn't ask for. */
+export const NOT_ASKED: Reading<undefined> = { data: undefined, ...NO_GAPS };
+
 /** Wraps data in a `Reading` that is marked as complete. */
 export function complete<T>(data: T): Reading<T> {
   return { data, ...NO_GAPS };

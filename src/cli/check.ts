@@ -12,6 +12,7 @@ import { renderServerReport } from './check/server-report.ts';
 import { clusterVerdictOf, exitOf, type Reports, serverVerdictOf } from './check/verdict.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { openSettings } from './open-settings.ts';
+import { linePrinter } from './print-line.ts';
 
 export interface CheckFlags {
   readonly checkWriteDenied?: boolean | undefined;
@@ -26,9 +27,7 @@ export interface CheckFlags {
   readonly fault?: string | undefined;
 }
 
-function printLine(line: string): void {
-  process.stderr.write(`mcp-proxmox check: ${line}\n`);
-}
+const printLine = linePrinter('check');
 
 /** `mcp-proxmox check`: prints the report to standard output and progress to standard error. */
 export async function runCheck(flags: CheckFlags): Promise<ExitCode> {

@@ -8,6 +8,7 @@ import { ownLaunch } from './clients/host.ts';
 import { approachFor, QUESTIONS, type Question, type ToolCall } from './demo-questions.ts';
 import { answerForTerminal, callText, tokensOf } from './demo-text.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
+import { linePrinter } from './print-line.ts';
 import { type Demo, startDemo } from './start-demo.ts';
 import { clip, type Paint, paintFor, widthOf } from './terminal.ts';
 
@@ -22,9 +23,7 @@ export interface DemoFlags {
 const MAX_LINES = 24;
 const INDENT = '  ';
 
-function printLine(line: string): void {
-  process.stderr.write(`mcp-proxmox demo: ${line}\n`);
-}
+const printLine = linePrinter('demo');
 
 /**
  * `mcp-proxmox demo`: runs the demo cluster in this process and the real server as a child process, then asks the server a few

@@ -7,6 +7,7 @@ import { callForView } from '../server/serve-view.ts';
 import { makeReport, reportQuestions } from '../view/report.ts';
 import { parseSavedFindings, type SavedFindings } from '../view/saved-findings.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
+import { linePrinter } from './print-line.ts';
 import { exitCodeFor } from './shell/call.ts';
 import { type ClusterFlags, openOneCluster } from './view.ts';
 
@@ -22,9 +23,7 @@ const MAX_REPORT_MIB = 32;
 /** Time limit for a deep report, in milliseconds. A page has no cursor, so one call must read every guest. */
 const DEEP_BUDGET_MS = 30 * 60_000;
 
-function printLine(line: string): void {
-  process.stderr.write(`mcp-proxmox report: ${line}\n`);
-}
+const printLine = linePrinter('report');
 
 /**
  * `mcp-proxmox report`: renders the cluster's state as a single page. With `--out`, the page is written to that file and a short

@@ -6,6 +6,7 @@ import type { HttpFlags } from '../server/http/options.ts';
 import { serveOverStdio } from '../server/stdio.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { type OpenedSettings, openSettings } from './open-settings.ts';
+import { linePrinter } from './print-line.ts';
 
 /** The flags of serve-command.ts. A flag whose value is optional is `true` without one. */
 export interface ServeFlags extends ConfigFlags, Omit<HttpFlags, 'http' | 'metrics' | 'noAuth'> {
@@ -17,10 +18,7 @@ export interface ServeFlags extends ConfigFlags, Omit<HttpFlags, 'http' | 'metri
   readonly fault?: string;
 }
 
-/** Standard output is reserved for the protocol, so messages for the user go to standard error. */
-function printLine(line: string): void {
-  process.stderr.write(`mcp-proxmox: ${line}\n`);
-}
+const printLine = linePrinter();
 
 /** Serves until the client disconnects or, over HTTP, until the process is stopped. Doesn't start if the settings are invalid. */
 export async function serve(flags: ServeFlags): Promise<ExitCode> {

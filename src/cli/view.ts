@@ -5,6 +5,7 @@ import { createRuntime } from '../server/runtime.ts';
 import { serveView } from '../server/serve-view.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { type OpenedSettings, openSettings } from './open-settings.ts';
+import { linePrinter } from './print-line.ts';
 
 export interface ClusterFlags {
   readonly demo?: boolean | undefined;
@@ -43,9 +44,7 @@ export interface ViewFlags extends ClusterFlags {
   readonly open: boolean;
 }
 
-function printLine(line: string): void {
-  process.stderr.write(`mcp-proxmox view: ${line}\n`);
-}
+const printLine = linePrinter('view');
 
 /** `mcp-proxmox view`: shows the cluster in a browser. Runs until interrupted. */
 export async function runView(flags: ViewFlags): Promise<ExitCode> {

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { bool, bytes, duration, entries, int, list, percent, prose, record, table, text, time } from '../../answer/spec.ts';
 import { formatDuration, isoTime, shareOf } from '../../answer/units.ts';
-import { attempt, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { attempt, type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { guestCounts } from '../../pve/inventory/guest-state.ts';
 import { guestCoverage, type Inventory, type Node, readInventory } from '../../pve/inventory/read-inventory.ts';
@@ -168,7 +168,7 @@ export const getNodeStatus = defineTool({
       );
     const wanted = new Set<Section>(wantedSections(args.sections));
     const read = <T>(section: Section, reader: (c: Call, n: string) => Promise<T>) =>
-      wanted.has(section) ? attempt({ node: args.node }, () => reader(call, args.node)) : NOTHING;
+      wanted.has(section) ? attempt({ node: args.node }, () => reader(call, args.node)) : NOT_ASKED;
     const [status, services, clock, versions, subscription, dns, pressure, config, hosts, netstat, backup, guests, reboot] =
       await Promise.all([
         read('status', readNodeStatus),
@@ -180,12 +180,12 @@ export const getNodeStatus = defineTool({
         read('pressure', readPressure),
         wanted.has('config') || wanted.has('notes')
           ? attempt({ node: args.node }, () => readNodeConfig(call, args.node))
-          : NOTHING,
+          : NOT_ASKED,
         read('hosts', readHosts),
         read('netstat', readNetstat),
         read('backup_defaults', readBackupDefaults),
         wanted.has('status') ? guestCoverage(call) : NO_GAPS,
-        args.sections?.includes('reboot') === true ? readReboot(call, inventory, args.node) : NOTHING,
+        args.sections?.includes('reboot') === true ? readReboot(call, inventory, args.node) : NOT_ASKED,
       ]);
     const cache = await readCacheIfShort(call, args.node, status.data);
     const gaps = mergeGaps(
@@ -247,8 +247,6 @@ export const getNodeStatus = defineTool({
     };
   },
 });
-
-const NOTHING = { data: undefined, ...NO_GAPS };
 
 /** `all` leaves out `reboot`, which reads every guest of the node. */
 function wantedSections(asked: readonly (Section | 'all' | 'reboot')[] | undefined): readonly Section[] {

@@ -1,4 +1,4 @@
-import { formatBytes, shareOf } from '../../answer/units.ts';
+import { formatBytes, shareOf, wholePercent } from '../../answer/units.ts';
 import type { Words } from '../../api/words.ts';
 import { type ThresholdName, thresholdOf } from '../../config/health-thresholds.ts';
 import type { HealthSettings } from '../../config/settings.ts';
@@ -286,12 +286,7 @@ export function limitCheck<const N extends FactName, const U extends FactName = 
         const isCritical = critical !== undefined && isOver(critical);
         if (share === undefined || !(isCritical || isOver(warning))) return [];
         const grade = critical === undefined ? severity : isCritical ? ('critical' as const) : ('warning' as const);
-        return [{ ...finding, severity: grade, evidence: `${percentText(share)}${of === undefined ? '' : ` of ${of}`}` }];
+        return [{ ...finding, severity: grade, evidence: `${wholePercent(share)}${of === undefined ? '' : ` of ${of}`}` }];
       }),
   });
-}
-
-/** Formats a fraction as a percentage, e.g. `92%`. */
-function percentText(share: number): string {
-  return `${Math.round(share * 100)}%`;
 }

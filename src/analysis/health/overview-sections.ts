@@ -1,6 +1,6 @@
 /** The parts of the overview that describe the cluster, its nodes and its guests. */
 
-import { formatDuration, shareOf } from '../../answer/units.ts';
+import { formatDuration, shareOf, sum } from '../../answer/units.ts';
 import { labelled, labelOf } from '../../pve/inventory/guest-names.ts';
 import { guestCounts, isActive } from '../../pve/inventory/guest-state.ts';
 import type { ClusterStatus, QDevice, Quorum } from '../../pve/inventory/read-cluster-status.ts';
@@ -91,10 +91,6 @@ function space(storages: readonly Storage[]) {
   const total = sum(all.map((s) => s.total));
   if (total === 0) return {};
   return { storage: total, storage_used: sum(all.map((s) => s.used)) / total };
-}
-
-function sum(values: readonly (number | undefined)[]): number {
-  return values.reduce<number>((total, v) => total + (v ?? 0), 0);
 }
 
 /** Builds the node rows: offline nodes first, then by descending memory utilisation. */

@@ -1,5 +1,5 @@
 import { DAY } from '../../answer/durations.ts';
-import { counted, formatDuration, shareOf, shortList } from '../../answer/units.ts';
+import { counted, formatDuration, shareOf, shortList, wholePercent } from '../../answer/units.ts';
 import { type Forecast, type StorageForecast, soonest } from '../../pve/metrics/forecast.ts';
 import type { ThinPoolUse } from '../../pve/metrics/read-thin-pool-use.ts';
 import { sizeChangeText } from '../../pve/metrics/size-change.ts';
@@ -77,7 +77,7 @@ export function tightPools(pools: readonly ThinPoolUse[], warnAtPercent: number)
     const share = shareOf(p.metadataUsed, p.metadataSize);
     return share === undefined || share * 100 < warnAtPercent
       ? []
-      : [`metadata of thin pool ${p.name} on ${p.node} is ${Math.round(share * 100)}% full`];
+      : [`metadata of thin pool ${p.name} on ${p.node} is ${wholePercent(share)} full`];
   });
 }
 
@@ -87,7 +87,7 @@ export function storageHeadline(forecasts: readonly StorageForecast[]): string {
     const when =
       f?.fullIn === undefined ? `no forecast (${f?.trend ?? 'history not read'})` : describeTimeToFull(f.fullIn, f.confidence);
     const used = shareOf(s.used, s.total);
-    return `${placeName(s)}: ${used === undefined ? 'usage unknown' : `${Math.round(used * 100)}% used`}, ${when}`;
+    return `${placeName(s)}: ${used === undefined ? 'usage unknown' : `${wholePercent(used)} used`}, ${when}`;
   });
   return words.join('; ');
 }

@@ -1,3 +1,4 @@
+import { sum } from '../../answer/units.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { CephStall } from './ceph-loss.ts';
@@ -91,8 +92,4 @@ export function failoverOf(model: Model, node: string, moves: readonly Move[] = 
   const byUse = [...spread(model, node, (guest) => guest.mem ?? assignedMemory(guest)).values()];
   if (byUse.some(({ onlyFree }) => onlyFree !== undefined)) return result('does-not-fit', leftOut);
   return allGuests ? result('fits-by-use', leftOut) : result('unknown');
-}
-
-function sum(values: readonly (number | undefined)[]): number {
-  return values.reduce<number>((total, value) => total + (value ?? 0), 0);
 }

@@ -2,7 +2,7 @@ import { isIP } from 'node:net';
 import { groupBy } from '../../api/group-by.ts';
 import { holdsVlan } from '../../pve/guests/guest-nics.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
-import type { LiveInterfaces } from '../../pve/guests/read-guest-network.ts';
+import { isLocal, type LiveInterfaces } from '../../pve/guests/read-guest-network.ts';
 import { type IpRange, parseIpRange, relationOf } from '../../pve/inventory/ip-ranges.ts';
 import type { AddressSources, VlanOfVnet } from '../../pve/sdn/read-address-sources.ts';
 
@@ -13,7 +13,7 @@ export type AddressQuery =
   | { readonly kind: 'mac'; readonly hex: string }
   | { readonly kind: 'vlan'; readonly vlan: number };
 
-const MAC = /^[0-9a-f]{2}(?:[:-][0-9a-f]{2}){2,5}$/i;
+export const MAC = /^[0-9a-f]{2}(?:[:-][0-9a-f]{2}){2,5}$/i;
 const VLAN = /^(?:vlan|tag)[\s:=-]*(\d{1,4})$/i;
 /** Matches a partial IPv4 address, such as `10.20.0` or `10.20.`. */
 const ADDRESS_PREFIX = /^(\d{1,3}\.\d{1,3})(?:\.|(\.\d{1,3})\.?)$/;
@@ -36,7 +36,7 @@ export function parseAddressQuery(text: string): AddressQuery | undefined {
   return subnet === undefined ? undefined : { kind: 'ip', range: subnet };
 }
 
-function hexOf(text: string): string {
+export function hexOf(text: string): string {
   return text.toLowerCase().replace(/[^0-9a-f]/g, '');
 }
 
@@ -274,10 +274,4 @@ export function hasUnknownAddresses(config: GuestConfig): boolean {
 /** Strips the prefix length and converts to lower case. */
 function bare(ip: string): string {
   return (ip.split('/')[0] ?? '').toLowerCase();
-}
-
-/** Matches loopback and link-local addresses, which every machine has. */
-function isLocal(ip: string): boolean {
-  const address = ip.toLowerCase();
-  return /^127\.|^169\.254\./.test(address) || address === '::1' || /^fe[89ab][0-9a-f]:/.test(address);
 }

@@ -5,6 +5,7 @@ import { statusOf } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
+import { hexOf, MAC } from './address-book.ts';
 
 /** A search result, with the same shape whatever its source (inventory, configurations or addresses). */
 export interface Finding {
@@ -38,7 +39,6 @@ type Candidate = Omit<Finding, 'match' | 'rank'>;
 type Fields = readonly (readonly [what: string, value: string | undefined])[];
 
 const NO_GUEST_FIELDS = { name: undefined, pool: undefined, tags: [] };
-const MAC = /^[0-9a-f]{2}(?:[:-][0-9a-f]{2}){2,5}$/;
 const VOLUME = /^[a-z][\w.-]*:\S|(?:vm|base|subvol)-\d+-/;
 
 export function parseSearch(query: string): Search {
@@ -46,10 +46,6 @@ export function parseSearch(query: string): Search {
   const ip = isIP(text) !== 0;
   const mac = MAC.test(text) ? hexOf(text) : undefined;
   return { text, ip, mac, inConfigs: ip || mac !== undefined || VOLUME.test(text) || /^\d+\.\d+\.\d*/.test(text) };
-}
-
-function hexOf(text: string): string {
-  return text.toLowerCase().replace(/[^0-9a-f]/g, '');
 }
 
 /** Builds a guest's row, regardless of how the guest was found. */

@@ -1,4 +1,4 @@
-import { formatBytes, formatDuration, shortList } from '../../answer/units.ts';
+import { formatBytes, formatDuration, shortList, wholePercent } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { type HaStatus, silentFor } from '../../pve/ha/read-ha.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
@@ -292,5 +292,5 @@ function mean(values: readonly (number | undefined)[]): number | undefined {
 }
 
 function formatValue(value: number, { jump }: Watched): string {
-  return jump === undefined ? `${formatBytes(value)}/s` : `${Math.round(value * 100)}%`;
+  return jump === undefined ? `${formatBytes(value)}/s` : wholePercent(value);
 }

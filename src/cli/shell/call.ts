@@ -11,15 +11,14 @@ import type { ToolOutcome } from '../../tool/run-tool.ts';
 import { columnsOf } from '../demo-text.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { openSettings } from '../open-settings.ts';
+import { linePrinter } from '../print-line.ts';
 import { widthOf } from '../terminal.ts';
 import { exportTable } from './export-table.ts';
 import { progressLine } from './progress.ts';
 import { toolHelp } from './tool-help.ts';
 import { type CallWords, parseCallArgs, UsageError } from './tool-words.ts';
 
-function printLine(line: string): void {
-  process.stderr.write(`mcp-proxmox call: ${line}\n`);
-}
+const printLine = linePrinter('call');
 
 /**
  * `mcp-proxmox call <tool> [--param value ... | --json '{...}']`: calls one tool. The answer, as an MCP client would receive it,

@@ -123,9 +123,9 @@ function copiesOf({ group, copies: { synced, tapes, origin } }: GroupVerdict, no
     if (state === 'behind')
       return [`${where} (${formatDuration(now - (newest ?? now))} old${isFiltered ? `, now skipped by ${job.id}` : ''})`];
     if (state === 'unseen') return [`${where} (unseen, ${result(job.last?.status, job.last !== undefined)})`];
-    return isScheduled(job)
-      ? [`${where} (${state === 'filtered' ? `skipped by the filter of ${job.id}` : state === 'waiting' ? 'not yet' : state})`]
-      : [];
+    if (!isScheduled(job)) return [];
+    if (state === 'filtered') return [`${where} (skipped by the filter of ${job.id})`];
+    return [`${where} (${state === 'waiting' ? 'not yet' : state})`];
   };
   return [
     ...(origin === undefined ? [] : [`copy of ${endText(origin.place, group.server)}`]),

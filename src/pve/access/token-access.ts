@@ -1,6 +1,6 @@
 import { byText } from '../../api/lenient.ts';
 import type { Release } from '../../api/release.ts';
-import type { HeldPrivileges } from '../api/rights.ts';
+import { type HeldPrivileges, isBelow } from '../api/rights.ts';
 import {
   type Area,
   type AreaAccess,
@@ -115,6 +115,5 @@ function topmost(
   permissions: ReadonlyMap<string, HeldPrivileges>,
 ): readonly string[] {
   const propagates = (path: string): boolean => permissions.get(path)?.get(privilege) === true;
-  const isBelow = (path: string, above: string): boolean => path !== above && (above === '/' || path.startsWith(`${above}/`));
   return paths.filter((path) => !paths.some((above) => isBelow(path, above) && propagates(above))).sort(byText);
 }

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { shellQuoted } from '../../answer/shell-word.ts';
-import type { AclRow, HeldPrivileges } from '../api/rights.ts';
+import { type AclRow, type HeldPrivileges, isBelow } from '../api/rights.ts';
 import { aclArguments } from './dangling-entries.ts';
 import { effectiveRoles, type Principal } from './effective-roles.ts';
 import { type AreaAccess, isAudit, type ReadAccess, type TokenFacts } from './token-areas.ts';
@@ -154,10 +154,6 @@ function overrideNotes({ on, any: [privilege] }: ReadAccess['read'], { permissio
   if (own.length === 0) return [];
   const paths = own.length > MAX_PATHS ? `paths below ${on}` : own.sort().join(', ');
   return [`Any permissions set directly on ${paths} override those inherited from ${on}, so grant the role there too.`];
-}
-
-function isBelow(path: string, above: string): boolean {
-  return path !== above && (above === '/' || path.startsWith(`${above}/`));
 }
 
 interface PathPrivileges {

@@ -1,5 +1,4 @@
 import type { PathParams } from '../../api/allow-list.ts';
-import { awaitAll } from '../../api/await-all.ts';
 import { derive } from '../../api/derive.ts';
 import { toApiError } from '../../api/errors.ts';
 import { boolOf, commaList, listOf, rawOf, textOf } from '../../api/lenient.ts';
@@ -90,7 +89,7 @@ export function createRights(ask: Get, identity: string): Rights {
 
   async function canSeeAll(question: CoverageQuery): Promise<Gaps> {
     // Fetch roles and ACL in parallel with the privileges, because nearly every answer needs all three.
-    const lists = awaitAll([get('/access/roles', {}), get('/access/acl', {})]);
+    const lists = Promise.all([get('/access/roles', {}), get('/access/acl', {})]);
     // Ignore errors for now, because these lists may not be needed.
     const ended = lists.catch(() => undefined);
     try {
@@ -221,7 +220,7 @@ export function parseRoles(data: unknown): ReadonlyMap<string, ReadonlySet<strin
 }
 
 /** True for an ACL path strictly below another. */
-function isBelow(path: string, above: string): boolean {
+export function isBelow(path: string, above: string): boolean {
   return path !== above && path.startsWith(above === '/' ? '/' : `${above}/`);
 }
 

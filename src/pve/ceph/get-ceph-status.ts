@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { nonEmpty } from '../../answer/non-empty.ts';
 import { bool, bytes, int, list, percent, prose, rate, record, table, text } from '../../answer/spec.ts';
 import { counted, formatPercent } from '../../answer/units.ts';
-import { attempt, errorOf, mergeGaps, NO_GAPS, optional, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attempt, errorOf, mergeGaps, NOT_ASKED, optional, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, onlineNodes, readInventory } from '../inventory/read-inventory.ts';
 import { defineTool } from '../tool/define-tool.ts';
@@ -92,7 +92,7 @@ export const getCephStatus = defineTool({
     const [status, flags, versions] = await Promise.all([
       attempt({}, () => readCephStatus(call, onlineNodes(inventory))),
       optional(() => readCephFlags(call)),
-      wants('versions') ? optional(() => readCephVersions(call)) : NOTHING,
+      wants('versions') ? optional(() => readCephVersions(call)) : NOT_ASKED,
     ]);
     if (status.data?.state === 'absent') return absentAnswer(status.data, inventory);
     const data = status.data?.data;
@@ -102,7 +102,7 @@ export const getCephStatus = defineTool({
       throw errorOf(problem, 'Ceph status');
     const nodes = likelyNodes(data?.monitors ?? [], inventory);
     const read = <T>(section: Section, reader: (c: Call, n: readonly string[]) => Promise<CephReading<T>>) =>
-      wants(section) ? present(section, () => reader(call, nodes)) : NOTHING;
+      wants(section) ? present(section, () => reader(call, nodes)) : NOT_ASKED;
     const [pools, daemons, fileSystems, rules, config, crush] = await Promise.all([
       read('pools', readCephPools),
       read('daemons', readCephDaemons),
@@ -145,8 +145,6 @@ export const getCephStatus = defineTool({
     };
   },
 });
-
-const NOTHING = { data: undefined, ...NO_GAPS };
 
 /**
  * Reads one section of the answer. Ceph is known to be in use, so if no node returns the data, it is reported as missing rather

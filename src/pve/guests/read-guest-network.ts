@@ -193,7 +193,7 @@ function plain(ip: string): string {
 }
 
 /** True for loopback and link-local addresses, which every guest has and which are no use for reaching it. */
-function isLocal(ip: string): boolean {
+export function isLocal(ip: string): boolean {
   const address = plain(ip);
   return /^127\.|^169\.254\./.test(address) || address === '::1' || /^fe[89ab][0-9a-f]:/.test(address);
 }

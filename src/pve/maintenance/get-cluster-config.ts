@@ -2,7 +2,16 @@ import { z } from 'zod';
 import { bool, entries, int, list, prose, record, table, text, time } from '../../answer/spec.ts';
 import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { attempt, attemptReading, deniedAsHidden, type Gaps, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
+import {
+  attempt,
+  attemptReading,
+  deniedAsHidden,
+  type Gaps,
+  mergeGaps,
+  NO_GAPS,
+  NOT_ASKED,
+  type Reading,
+} from '../../api/reading.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
 import type { Call } from '../api/call.ts';
 import { isConnected, parseCorosyncNodes, parseQDevice } from '../inventory/read-cluster-status.ts';
@@ -90,9 +99,9 @@ export const getClusterConfig = defineTool({
   async run(args, call) {
     const named = new Set<Section>(args.sections ?? []);
     const wanted = new Set<Section>(named.size === 0 ? DEFAULT_SECTIONS : named);
-    const read = <T>(section: Section, reader: () => Promise<Reading<T>>) => (wanted.has(section) ? reader() : NOTHING);
+    const read = <T>(section: Section, reader: () => Promise<Reading<T>>) => (wanted.has(section) ? reader() : NOT_ASKED);
     const [options, corosync, notifications, metrics, realms, syncs, mappings, acme, models] = await Promise.all([
-      wanted.has('options') || wanted.has('notes') ? readOptions(call) : NOTHING,
+      wanted.has('options') || wanted.has('notes') ? readOptions(call) : NOT_ASKED,
       read('corosync', () => readCorosync(call)),
       read('notifications', () => ifSupported(() => readNotifications(call, named.has('notifications')))),
       read('metrics', () => readMetrics(call, named.has('metrics'))),
@@ -151,8 +160,6 @@ export const getClusterConfig = defineTool({
     };
   },
 });
-
-const NOTHING = { data: undefined, ...NO_GAPS };
 
 /** Without Sys.Audit on /, the API silently returns only the options that the web interface needs. */
 async function readOptions(call: Call) {
@@ -257,7 +264,7 @@ interface Acme {
 async function readAcme(call: Call, detailed: boolean): Promise<Reading<Acme>> {
   const [accounts, directories, may] = await Promise.all([
     attempt({}, () => readAcmeAccounts(call)),
-    detailed ? attempt({}, () => readAcmeDirectories(call)) : NOTHING,
+    detailed ? attempt({}, () => readAcmeDirectories(call)) : NOT_ASKED,
     attempt({}, () => call.rights.has('Sys.Modify', '/')),
   ]);
   if (may.data !== true) {
@@ -290,7 +297,7 @@ async function readModels(call: Call) {
 async function ifSupported<T>(read: () => Promise<Reading<T | undefined>>): Promise<Reading<T | undefined>> {
   const reading = await read();
   const unknown = reading.problems.length > 0 && reading.problems.every((p) => p.kind === 'unsupported-by-this-release');
-  return unknown ? NOTHING : reading;
+  return unknown ? NOT_ASKED : reading;
 }
 
 function matcherText(m: NotificationMatcher): string {

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { DAY } from '../../answer/durations.ts';
 import { compareSortKeys } from '../../answer/sort-key.ts';
 import { duration, int, type SortKey, table, text, time } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
@@ -29,7 +30,7 @@ import { joinable, joinByCause, taskStreaks } from './streaks.ts';
 /** Set high enough to get all of a node's tasks. A lower limit wouldn't be faster, because the node scans its whole list anyway. */
 const MAX_TASKS_PER_NODE = 5_000;
 /** How far back to look for consecutive failures, in seconds. */
-const ROW_SPAN = 30 * 86_400;
+const ROW_SPAN = 30 * DAY;
 /** Maximum number of logs that are read for one answer. */
 const MAX_CAUSES = 10;
 const STATES = ['running', 'ok', 'warning', 'failed', 'unknown', 'problem'] as const;

@@ -1,7 +1,7 @@
 /** Whether storages and thin pools have room, and what wastes it. */
 
 import { DAY } from '../../../answer/durations.ts';
-import { formatBytes, formatDuration, shareOf, shortList } from '../../../answer/units.ts';
+import { formatBytes, formatDuration, shareOf, shortList, wholePercent } from '../../../answer/units.ts';
 import { groupBy } from '../../../api/group-by.ts';
 import { see } from '../../../api/words.ts';
 import { parseDisks } from '../../../pve/guests/guest-disks.ts';
@@ -45,7 +45,7 @@ export const storageSpaceChecks: readonly Check[] = [
         // The root file system has its own check.
         if (severity === undefined || isOnRoot(s, nodes)) return [];
         const pool = zfsPoolOf(s);
-        const usage = `${percent(shareOf(s.used, s.total))} of ${formatBytes(s.total ?? 0)}`;
+        const usage = `${wholePercent(shareOf(s.used, s.total))} of ${formatBytes(s.total ?? 0)}`;
         if (isThick(s))
           return [{ on: targetOf(s, nodes), severity, evidence: `${usage} allocated; that stops new disks, but no guest` }];
         return [
@@ -146,7 +146,7 @@ export const storageSpaceChecks: readonly Check[] = [
           const used = shareOf(pool.used, pool.size) ?? 0;
           const isTight = used * 100 >= by.threshold('storage-warning');
           if (share * 100 < by.threshold('thin-overcommit') && !(isTight && share > 1)) return [];
-          const sizes = `${formatBytes(provisioned)} of disks in a pool of ${formatBytes(pool.size ?? 0)} (${percent(share)})`;
+          const sizes = `${formatBytes(provisioned)} of disks in a pool of ${formatBytes(pool.size ?? 0)} (${wholePercent(share)})`;
           const evidence = listed.length > 0 ? sizes : `at least ${sizes}`;
           // Overcommitting is what thin pools are for, so one that is half empty is no work for this week.
           return [{ on: onPart(node, pool.name), evidence, severity: used < 0.5 ? 'info' : undefined }];
@@ -220,8 +220,4 @@ function targetOf(s: Storage, nodes: readonly Node[]): Target {
 function disksOf({ guest, config, changes = [] }: GuestDetail) {
   const pending = new Map(changes.flatMap(({ key, after }) => (after === undefined ? [] : [[key, after] as const])));
   return [...(config?.disks ?? []), ...parseDisks(pending, guest.type)];
-}
-
-function percent(share = 0): string {
-  return `${Math.round(share * 100)}%`;
 }
