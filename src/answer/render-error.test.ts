@@ -12,23 +12,29 @@ describe('renderError', () => {
       needs: { privilege: 'VM.Audit', path: '/vms/100' },
       hint: 'Grant PVEAuditor on /vms.',
     });
-    expect(render(error)).toBe(
-      'Error (forbidden): the token may not read the configuration of guest 100\nNeeds: VM.Audit on /vms/100\nNext: Grant PVEAuditor on /vms.',
-    );
+    expect(render(error)).toMatchInlineSnapshot(`
+      "Error (forbidden): the token may not read the configuration of guest 100
+      Needs: VM.Audit on /vms/100
+      Next: Grant PVEAuditor on /vms."
+    `);
   });
 
   it('adds a next step if the error has none', () => {
-    expect(render(new ApiError('not-found', 'no guest 999'))).toBe(
-      'Error (not-found): no guest 999\nNext: Use search_inventory to find what exists.',
+    expect(render(new ApiError('not-found', 'no guest 999'))).toMatchInlineSnapshot(`
+      "Error (not-found): no guest 999
+      Next: Use search_inventory to find what exists."
+    `);
+    expect(render(new ApiError('cancelled', 'the call was cancelled'))).toMatchInlineSnapshot(
+      `"Error (cancelled): the call was cancelled"`,
     );
-    expect(render(new ApiError('cancelled', 'the call was cancelled'))).toBe('Error (cancelled): the call was cancelled');
   });
 
   it('reports an internal error without revealing its message', () => {
     vi.spyOn(process.stderr, 'write').mockReturnValue(true);
-    expect(render(new TypeError("Cannot find module '/srv/app/dist/chunk-a1.mjs'"))).toBe(
-      "Error (internal): Internal error in mcp-proxmox. Please report it.\nNext: Other tools may still work; the details are in this server's log.",
-    );
+    expect(render(new TypeError("Cannot find module '/srv/app/dist/chunk-a1.mjs'"))).toMatchInlineSnapshot(`
+      "Error (internal): Internal error in mcp-proxmox. Please report it.
+      Next: Other tools may still work; the details are in this server's log."
+    `);
   });
 
   it.each([['a text'], [undefined], [null], [{ strange: true }]])('accepts any thrown value: %j', (thrown) => {

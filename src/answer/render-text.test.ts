@@ -212,9 +212,13 @@ describe('several sections', () => {
   it('count an empty list as "0 visible" if the coverage is unknown', () => {
     const gaps: Gaps = { problems: [], hidden: [], coverage: 'unknown' };
     const answer = render(output, { headline: 'x', gaps, sections: { snapshots: [], status: {} } });
-    expect(answer).toBe(
-      'x\n## status\n(empty)\n## snapshots (0 visible)\nCoverage: unknown - some data may be hidden from this token',
-    );
+    expect(answer).toMatchInlineSnapshot(`
+      "x
+      ## status
+      (empty)
+      ## snapshots (0 visible)
+      Coverage: unknown - some data may be hidden from this token"
+    `);
   });
 
   it('each get a share of the space and report any truncation', () => {

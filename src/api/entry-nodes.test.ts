@@ -158,11 +158,15 @@ test.each<[string, Behaviour, string, string, string[]]>([
 
 test('if no entry node is usable, the error lists each node and why it failed', async () => {
   const both = async (a: Phase, b: Phase) => (await ask(OWN, { own: a }, { own: b })).summary;
-  expect(await both('connect', 'connect')).toBe(
-    'None of the configured nodes can be reached (a:8006: connect; b:8006: connect).',
+  expect(await both('connect', 'connect')).toMatchInlineSnapshot(
+    `"None of the configured nodes can be reached (a:8006: connect; b:8006: connect)."`,
   );
-  expect(await both('tls', 'connect')).toBe('None of the configured nodes can be reached (a:8006: tls; b:8006: connect).');
-  expect(await both('tls', 'tls')).toBe('None of the configured nodes can be trusted (a:8006: tls; b:8006: tls).');
+  expect(await both('tls', 'connect')).toMatchInlineSnapshot(
+    `"None of the configured nodes can be reached (a:8006: tls; b:8006: connect)."`,
+  );
+  expect(await both('tls', 'tls')).toMatchInlineSnapshot(
+    `"None of the configured nodes can be trusted (a:8006: tls; b:8006: tls)."`,
+  );
   expect(await both('connect', 'timeout')).toContain('The cluster was reached, but did not respond (');
   expect((await ask(OWN, { own: 'connect' }, { own: 401 })).summary).toBe('401 from b');
 });

@@ -131,7 +131,9 @@ describe('check_backup_coverage', () => {
     expect(text).toContain('Problem: pve3/local (node-unreachable)');
     expect(text).toContain('pbs-offsite (unreachable)');
     expect(rows.find((r) => r['vmid'] === '131')?.['backups']).toBe('');
-    expect(rows.find((r) => r['vmid'] === '130')?.['issues']).toBe('no job can back it up while pve3 is offline');
+    expect(rows.find((r) => r['vmid'] === '130')?.['issues']).toMatchInlineSnapshot(
+      `"no job can back it up while pve3 is offline"`,
+    );
   });
 
   test("a guest is unreachable, not stale, if its job's target storage does not respond", async () => {

@@ -168,10 +168,12 @@ describe('details', () => {
         backup(D, { ...bad, storage: 'pbs' }),
       ],
     });
-    expect(c.issues).toEqual([
-      'newest backup is unusable: only 161 bytes (dir, 2033-05-18T02:33Z)',
-      '2 older backups are unusable: failed verification (pbs, 2033-05-18T01:33Z)',
-    ]);
+    expect(c.issues).toMatchInlineSnapshot(`
+      [
+        "newest backup is unusable: only 161 bytes (dir, 2033-05-18T02:33Z)",
+        "2 older backups are unusable: failed verification (pbs, 2033-05-18T01:33Z)",
+      ]
+    `);
     expect(c).toMatchObject({ state: 'covered', copies: { length: 4 }, good: [{ time: NOW - 5 * H }] });
   });
 
@@ -185,12 +187,14 @@ describe('details', () => {
 
   test('missing, disabled and hidden job targets are reported once each, and so is an offline node', () => {
     const jobs = ['off', 'gone', 'gone', 'far'].map((storage, i) => job({ id: String(i), storage }));
-    expect(judge({ jobs, nodes: [] }).issues).toEqual([
-      'backup storage off is disabled',
-      'backup storage gone does not exist',
-      'backups on far not visible: needs Datastore.Audit on /storage/far',
-      'no job can back it up while pve1 is offline',
-    ]);
+    expect(judge({ jobs, nodes: [] }).issues).toMatchInlineSnapshot(`
+      [
+        "backup storage off is disabled",
+        "backup storage gone does not exist",
+        "backups on far not visible: needs Datastore.Audit on /storage/far",
+        "no job can back it up while pve1 is offline",
+      ]
+    `);
   });
 
   test.each([

@@ -107,7 +107,9 @@ describe('get_cluster_overview', () => {
     expect(text).toMatch(
       /^No quorum, so nothing can be changed or started; pve2 and pve3 are offline, so the state of their 10 guests is unknown/,
     );
-    expect(recordOf(text, 'cluster')['quorum']).toBe('NO: the configuration is read-only, 1 of 3 votes present, 2 needed');
+    expect(recordOf(text, 'cluster')['quorum']).toMatchInlineSnapshot(
+      `"NO: the configuration is read-only, 1 of 3 votes present, 2 needed"`,
+    );
     expect(lost.demo.requests.filter(({ path }) => /\/(?:snapshot|agent)\b/.test(path))).toEqual([]);
     await lost.close();
   });

@@ -17,7 +17,7 @@ test('the verdict reports an outage or the top priority, and warns if quorum is 
     `"pve3 is offline. If one more node fails, the cluster loses quorum."`,
   );
   expect(verdictOf(DISK)).toBe('Trouble D01: pve1 $& /dev/sdb.');
-  expect(verdictOf(found('S03', ['a', 'b', 'c', 'd', 'e']))).toBe('Nearly full: a, b, c and 2 more.');
+  expect(verdictOf(found('S03', ['a', 'b', 'c', 'd', 'e']))).toMatchInlineSnapshot(`"Nearly full: a, b, c and 2 more."`);
   expect(verdictOf(LAST_VOTE)).toMatchInlineSnapshot(`"If one more node fails, the cluster loses quorum."`);
 });
 

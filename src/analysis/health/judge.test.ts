@@ -130,7 +130,11 @@ describe('evidence', () => {
     const membership = { clustered: true, name: 'c', quorate: true, members };
     const late = (name: string) => new Map([[name, { timezone: 'UTC', time: NOW, ahead: 0, aheadOfEntry: -DAY }]]);
     expect(evidence('PVE-N11', { clocks: late('n2'), membership })).toEqual(['1 d behind n1']);
-    expect(evidence('PVE-N11', { clocks: late('n1'), membership })).toEqual(['1 d behind the node this server is connected to']);
+    expect(evidence('PVE-N11', { clocks: late('n1'), membership })).toMatchInlineSnapshot(`
+      [
+        "1 d behind the node this server is connected to",
+      ]
+    `);
   });
 
   test('does not mention node-level rules if the node has none', () => {
@@ -138,14 +142,23 @@ describe('evidence', () => {
       nodeFirewalls: new Map([['n1', { options: { enable: 0 }, rules: [] }]]),
       clusterFirewall: { options: { enable: 1 }, rules: [] },
     };
-    expect(evidence('PVE-F02', facts)).toEqual(["not applied: the datacenter's rules and policy"]);
+    expect(evidence('PVE-F02', facts)).toMatchInlineSnapshot(`
+      [
+        "not applied: the datacenter's rules and policy",
+      ]
+    `);
     expect(check('PVE-F02').what).toMatchInlineSnapshot(`"Node firewall off, but rules are defined"`);
   });
 
   test('a full VM is less severe than a full container, and the evidence says why', () => {
     const full = { mem: 2 ** 30, maxMem: 2 ** 30 };
     const guestStates = [guest(100, full), guest(200, { ...full, type: 'lxc' })];
-    expect(evidence('PVE-G04', { guestStates })).toEqual(['100% of 1 GiB', '100% of 1 GiB, may include cache']);
+    expect(evidence('PVE-G04', { guestStates })).toMatchInlineSnapshot(`
+      [
+        "100% of 1 GiB",
+        "100% of 1 GiB, may include cache",
+      ]
+    `);
   });
 });
 

@@ -50,7 +50,7 @@ describe('get_ha_status', () => {
     expect(rules[0]).toMatchObject({ rule: 'web-again', problem: expect.stringContaining('already used') });
     expect(rules.at(-1)).toMatchObject({ rule: 'old-move', enabled: 'no' });
     expect(rules.find((r) => r['rule'] === 'replica-pinned')).toMatchObject({ strict: 'yes', nodes: 'pve3' });
-    expect(recordOf(text, 'ha')['placement']).toBe('rules (groups were migrated to rules)');
+    expect(recordOf(text, 'ha')['placement']).toMatchInlineSnapshot(`"rules (groups were migrated to rules)"`);
     expect(text).not.toMatch(/^Problem.*migrated/m);
     // Rules that HA ignores don't appear in the `placement` column.
     expect(tableOf(text, 'resources').find((r) => r['sid'] === 'vm:100')?.['placement']).toBe('three-apart, web-on-pve1');

@@ -111,13 +111,21 @@ describe('a storage', () => {
   });
 
   test("notes which nodes can't reach the storage, and whether it is node-local", () => {
-    expect(impactNotes(nas)).toEqual([
-      "Storage nas can't be reached from n2 now: guests there that use it are already affected.",
-    ]);
-    expect(impactNext(nas).map(String)).toEqual(['list_storage_content storage=nas content=backup lists the backups on it']);
-    expect(impactNotes(facts('storage:lvm'))).toEqual([
-      'Each node has its own "lvm" storage; a failure on one node affects only the guests there.',
-    ]);
+    expect(impactNotes(nas)).toMatchInlineSnapshot(`
+      [
+        "Storage nas can't be reached from n2 now: guests there that use it are already affected.",
+      ]
+    `);
+    expect(impactNext(nas).map(String)).toMatchInlineSnapshot(`
+      [
+        "list_storage_content storage=nas content=backup lists the backups on it",
+      ]
+    `);
+    expect(impactNotes(facts('storage:lvm'))).toMatchInlineSnapshot(`
+      [
+        "Each node has its own "lvm" storage; a failure on one node affects only the guests there.",
+      ]
+    `);
   });
 });
 
@@ -160,32 +168,38 @@ describe('a node', () => {
         'zone',
       ),
     });
-    expect(all.map((d) => `${d.kind} ${d.id}: ${d.effect}`)).toEqual([
-      'HA rule off: no effect: the rule is disabled',
-      'HA rule pinned: its resources would have no node to run on',
-      'HA rule prefers: would lose one of its nodes, leaving n2',
-      'backup job j: the job would not run',
-      'mapping gpu: guests that use it would be unable to start on any node',
-      'replication 105-0: replication would stop, and the replica would be unavailable',
-      'replication 106-0: no effect: the job is disabled',
-      'replication 108-0: no effect: the job has never succeeded',
-      'storage only: its contents would be unavailable',
-      'zone z: its VNets exist only here',
-    ]);
+    expect(all.map((d) => `${d.kind} ${d.id}: ${d.effect}`)).toMatchInlineSnapshot(`
+      [
+        "HA rule off: no effect: the rule is disabled",
+        "HA rule pinned: its resources would have no node to run on",
+        "HA rule prefers: would lose one of its nodes, leaving n2",
+        "backup job j: the job would not run",
+        "mapping gpu: guests that use it would be unable to start on any node",
+        "replication 105-0: replication would stop, and the replica would be unavailable",
+        "replication 106-0: no effect: the job is disabled",
+        "replication 108-0: no effect: the job has never succeeded",
+        "storage only: its contents would be unavailable",
+        "zone z: its VNets exist only here",
+      ]
+    `);
   });
 
   const notes = (nodes: NonNullable<SmallCluster['nodes']>) => impactNotes({ ...n1, loss: lossOf(modelFrom({ nodes }), 'n1') });
   test('reports whether the cluster stays quorate, and who is fenced if not', () => {
-    expect(notes({ n1: {}, n2: {}, n3: {} })).toEqual([
-      'Without n1 the cluster would have 2 of 3 votes (2 needed): it would keep quorum.',
-    ]);
+    expect(notes({ n1: {}, n2: {}, n3: {} })).toMatchInlineSnapshot(`
+      [
+        "Without n1 the cluster would have 2 of 3 votes (2 needed): it would keep quorum.",
+      ]
+    `);
     expect(notes({ n1: {}, n2: { lrm: 'active' }, n3: { offline: true } })).toEqual([
       expect.stringMatching(/^Without n1 the cluster would have 1 of 3 votes \(2 needed\): it would lose quorum/),
       'HA would then also fence n2, stopping all guests there.',
     ]);
-    expect(notes({ n1: { offline: true }, n2: {}, n3: {} })).toEqual([
-      'n1 is currently offline, so its guests are already affected.',
-    ]);
+    expect(notes({ n1: { offline: true }, n2: {}, n3: {} })).toMatchInlineSnapshot(`
+      [
+        "n1 is currently offline, so its guests are already affected.",
+      ]
+    `);
   });
 });
 
@@ -266,7 +280,7 @@ describe('networks', () => {
   });
   test("a stopped guest can't start without its bridge", () => {
     const config = vm({ net0: 'virtio=A,bridge=vmbr0,tag=20' });
-    expect(why('bridge:vmbr0', config, { status: 'stopped' })?.at(-1)).toBe('would fail to start');
+    expect(why('bridge:vmbr0', config, { status: 'stopped' })?.at(-1)).toMatchInlineSnapshot(`"would fail to start"`);
     expect(why('vlan:20', config, { status: 'stopped' })?.at(-1)).toBe('no immediate effect');
   });
   test('lists affected node addresses, zones and VNets', () => {
@@ -274,14 +288,18 @@ describe('networks', () => {
       dependentObjects(facts(on, { ...rest, memberIps: new Map([['n1', '10.0.0.1']]) })).map(
         (d) => `${d.kind} ${d.id}: ${d.why.join()}: ${d.effect}`,
       );
-    expect(objects('bridge:vmbr0')).toEqual([
-      'node n1: vmbr0: 10.0.0.1/24,vmbr0.20: 10.2.0.1/24: would lose its cluster address',
-      'zone campus: uses this bridge: would cut off VNet "office"',
-    ]);
-    expect(objects('vlan:20')).toEqual([
-      'node n1: vmbr0.20: 10.2.0.1/24: would lose this address',
-      'vnet office: uses this VLAN in zone campus: would stop carrying traffic',
-    ]);
+    expect(objects('bridge:vmbr0')).toMatchInlineSnapshot(`
+      [
+        "node n1: vmbr0: 10.0.0.1/24,vmbr0.20: 10.2.0.1/24: would lose its cluster address",
+        "zone campus: uses this bridge: would cut off VNet "office"",
+      ]
+    `);
+    expect(objects('vlan:20')).toMatchInlineSnapshot(`
+      [
+        "node n1: vmbr0.20: 10.2.0.1/24: would lose this address",
+        "vnet office: uses this VLAN in zone campus: would stop carrying traffic",
+      ]
+    `);
     expect(objects('bridge:vmbr9')).toEqual([]);
   });
   test('lists the nodes that have the bridge', () => {
@@ -310,7 +328,11 @@ describe('a mapping', () => {
     expect(effect(gpu, guest, config)).toBe(expected);
   });
   test('lists the nodes on which the mapping is defined', () => {
-    expect(impactNotes(gpu)).toEqual(['Mapping gpu is defined on n1 and n2.']);
+    expect(impactNotes(gpu)).toMatchInlineSnapshot(`
+      [
+        "Mapping gpu is defined on n1 and n2.",
+      ]
+    `);
     expect(impactNotes(facts('mapping:gpu'))).toEqual([]);
     expect(dependentGuest(gpu, guestOf(), undefined)).toBeUndefined();
   });

@@ -133,7 +133,11 @@ const sources: AddressSources = {
 
 test('finds addresses of nodes, VNets and the IPAM', () => {
   const entries = entriesOfSources(sources);
-  expect(found(entries, '10.0.0.11')).toEqual(['10.0.0.11/24: cluster membership, node network vmbr0']);
+  expect(found(entries, '10.0.0.11')).toMatchInlineSnapshot(`
+    [
+      "10.0.0.11/24: cluster membership, node network vmbr0",
+    ]
+  `);
   expect(found(entries, '10.30.0.100')).toEqual(['10.30.0.100: SDN IPAM lab']);
   expect(found(entries, '10.30.0.1')).toEqual(['10.30.0.1: SDN IPAM lab, gateway']);
   expect(found(entries, 'vlan 50')).toEqual(['VLAN 50: node network eno1.50']);
@@ -151,9 +155,11 @@ describe('duplicates', () => {
       'BC:24:11:00:00:02',
       'BC:24:11:00:00:03',
     ]);
-    expect(describeDuplicates(duplicates.slice(0, 1))).toEqual([
-      'Duplicate addresses: 192.0.2.10 used by guest 100 (cloud-init net0) and guest 101 (cloud-init net0). A virtual IP that moves between guests looks the same.',
-    ]);
+    expect(describeDuplicates(duplicates.slice(0, 1))).toMatchInlineSnapshot(`
+      [
+        "Duplicate addresses: 192.0.2.10 used by guest 100 (cloud-init net0) and guest 101 (cloud-init net0). A virtual IP that moves between guests looks the same.",
+      ]
+    `);
   });
   test('treats different notations of an address as equal', () => {
     const entry = (vmid: number, value: string): AddressEntry => ({

@@ -81,11 +81,13 @@ describe('search_inventory for addresses', () => {
 
   test('finds node addresses (even for offline nodes) and SDN addresses', async () => {
     const { rows, requests } = await ask('10.20.0.11-10.20.0.13');
-    expect(rows).toEqual([
-      'node pve1: 10.20.0.11/24: cluster membership, cluster link 0, node network vmbr0',
-      'node pve2: 10.20.0.12/24: cluster membership, cluster link 0, node network vmbr0',
-      'node pve3: 10.20.0.13: cluster membership, cluster link 0',
-    ]);
+    expect(rows).toMatchInlineSnapshot(`
+      [
+        "node pve1: 10.20.0.11/24: cluster membership, cluster link 0, node network vmbr0",
+        "node pve2: 10.20.0.12/24: cluster membership, cluster link 0, node network vmbr0",
+        "node pve3: 10.20.0.13: cluster membership, cluster link 0",
+      ]
+    `);
     expect(requests.filter((r) => r.path.startsWith('/nodes/pve3/'))).toEqual([]);
     const lab = await ask('10.30.0');
     expect(lab.rows).toContain('guest 100: 10.30.0.100: SDN IPAM labnet');

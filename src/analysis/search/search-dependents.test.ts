@@ -28,7 +28,7 @@ describe('search_inventory depends_on', () => {
     const states = rows.map((r) => r['status']);
     expect(states).toEqual([...states].sort((a, b) => Number(b === 'running') - Number(a === 'running')));
     expect(lostOf(rows, '101')).toMatchInlineSnapshot(`"would stop working: no boot disk"`);
-    expect(lostOf(rows, '205')).toBe('would fail to start');
+    expect(lostOf(rows, '205')).toMatchInlineSnapshot(`"would fail to start"`);
     expect(text).toMatch(/^storage tank: 6 guests \(3 running\) depend on it \(23 guest configurations checked\)/);
     // Auditors can't read guest 200, so the answer reports the missing privilege.
     expect(text).toContain('needs VM.Config.Options on /vms/200');
@@ -84,7 +84,7 @@ describe('search_inventory depends_on', () => {
     // The deletion of net1 is still pending, so the guest still has this interface.
     expect(rows.find((r) => r['id'] === '100')).toMatchObject({ why: 'net1 (link down)', effect: 'no effect: link down' });
     expect(lostOf(rows, '112')).toMatchInlineSnapshot(`"would lose net1 but keep net0, net2, net3"`);
-    expect(lostOf(rows, '115')).toBe('would lose network access');
+    expect(lostOf(rows, '115')).toMatchInlineSnapshot(`"would lose network access"`);
     expect(text).toContain('vmbr1 is a bridge on pve1');
     const main = await ask('bridge:vmbr0');
     expect(lostOf(main.rows, 'pve1')).toMatchInlineSnapshot(`"would lose its cluster address"`);

@@ -110,7 +110,11 @@ test('replication: only failing jobs that are enabled become events', () => {
     ],
     SPAN,
   );
-  expect(events.map((e) => e.what)).toEqual(['replication 100-0 to n2 failed (3 failures since it last succeeded): no space']);
+  expect(events.map((e) => e.what)).toMatchInlineSnapshot(`
+    [
+      "replication 100-0 to n2 failed (3 failures since it last succeeded): no space",
+    ]
+  `);
 });
 
 describe('metricEvents', () => {
@@ -159,7 +163,11 @@ describe('metricEvents', () => {
 
   test('reports when metrics have a gap or stop altogether', () => {
     const points = series('cpu', [...flat(0.1, 10), undefined, undefined, undefined, undefined, ...flat(0.1, 10)]);
-    expect(metricEvents(points, { node: 'n1' }, SPAN).map((e) => e.what)).toEqual(['no metrics from n1 for 4 min']);
+    expect(metricEvents(points, { node: 'n1' }, SPAN).map((e) => e.what)).toMatchInlineSnapshot(`
+      [
+        "no metrics from n1 for 4 min",
+      ]
+    `);
     const dead = series('cpu', [...flat(0.1, 10), ...Array.from({ length: 10 }, () => undefined)]);
     expect(metricEvents(dead, { node: 'n1' }, SPAN).map((e) => [e.grade, e.what])).toEqual([
       ['error', 'no metrics from n1 after this point'],

@@ -274,7 +274,7 @@ describe('who can do what', () => {
 
   test('names the pool if the permission is inherited from a path above it', () => {
     const [holder] = holdersOf({ ...f, acl: [entry('/pool', 'd@pve', 'Operator')] }, '/vms/100');
-    expect(holder?.through).toBe('permission on /pool, via pool prod');
+    expect(holder?.through).toMatchInlineSnapshot(`"permission on /pool, via pool prod"`);
   });
 
   test('rights that have no effect at a path are left out', () => {

@@ -90,5 +90,5 @@ test('guests in a hidden pool are not reported as having no pool', async () => {
     path === '/cluster/resources' ? rows : path === '/access/permissions' ? { '/vms/100': { 'VM.Audit': 1 } } : [],
   );
   const { headline } = await listPools.prepare({}).run(call, FIRST_PAGE);
-  expect(headline).toBe('0 visible pools; 1 visible guest not in any visible pool');
+  expect(headline).toMatchInlineSnapshot(`"0 visible pools; 1 visible guest not in any visible pool"`);
 });

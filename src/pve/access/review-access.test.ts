@@ -59,8 +59,8 @@ describe('review_access', () => {
   test('summarises the full set of guest privileges as "fully manage guests"', async () => {
     const { text } = await h.call('review_access', { on: '/pool/prod' });
     expect(tableOf(text).find((r) => r['who'] === 'carla@pve')?.['can']).toBe('fully manage guests');
-    expect(tableOf(text).find((r) => r['who'] === 'mcp@pve!logs')?.['can']).toBe(
-      'view, allocate storage space, back up and restore',
+    expect(tableOf(text).find((r) => r['who'] === 'mcp@pve!logs')?.['can']).toMatchInlineSnapshot(
+      `"view, allocate storage space, back up and restore"`,
     );
   });
 

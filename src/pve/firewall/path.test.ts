@@ -111,7 +111,7 @@ describe('verdict', () => {
 
 test('does not claim that the policy applies if an earlier rule might match', () => {
   const last = (rules: FirewallRule[]) => trace(to(rules)).levels.at(-1)?.steps.at(-1)?.why;
-  expect(last([rule({ macro: 'Frobnicate' })])).toBe('applies if no rule matches');
+  expect(last([rule({ macro: 'Frobnicate' })])).toMatchInlineSnapshot(`"applies if no rule matches"`);
   expect(last([rule({ macro: 'HTTPS' })])).toBe('no rule matched');
 });
 

@@ -40,9 +40,11 @@ describe('addresses', () => {
   test('a stopped guest has only configured addresses, and its DHCP address is unknown', () => {
     const network = assembleNetwork(nics, undefined);
     expect(new Set(network.addresses.map((a) => a.source))).toEqual(new Set(['config']));
-    expect(networkNotes(network, guestOf({ status: 'stopped' }))).toEqual([
-      'No DHCP address is known for net1 while the guest is not running.',
-    ]);
+    expect(networkNotes(network, guestOf({ status: 'stopped' }))).toMatchInlineSnapshot(`
+      [
+        "No DHCP address is known for net1 while the guest is not running.",
+      ]
+    `);
   });
 
   test('if the configuration is unknown, no interface is reported as unmatched', () => {

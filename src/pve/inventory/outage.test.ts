@@ -14,12 +14,14 @@ const inventory = parseInventory([
 const said = (...of: Parameters<typeof outageOf>): string[] => outageOf(...of).map(({ what }) => what);
 
 test('lists outages and the affected guests, starting with outages the cluster has not detected', () => {
-  expect(said(inventory, false, [NO_QUORUM, silentNode('a'), daemonDown('a')])).toEqual([
-    'No quorum, so nothing can be changed or started',
-    "a is not responding, so its 1 guest can't be checked",
-    'pvedaemon on a is not responding',
-    'b and c are offline, so the state of their 2 guests is unknown',
-  ]);
+  expect(said(inventory, false, [NO_QUORUM, silentNode('a'), daemonDown('a')])).toMatchInlineSnapshot(`
+    [
+      "No quorum, so nothing can be changed or started",
+      "a is not responding, so its 1 guest can't be checked",
+      "pvedaemon on a is not responding",
+      "b and c are offline, so the state of their 2 guests is unknown",
+    ]
+  `);
 });
 
 test('reports nothing if nothing is wrong', () => {

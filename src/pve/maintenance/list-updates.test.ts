@@ -65,7 +65,7 @@ describe('list_updates', () => {
 
   test('without privileges, updates are unknown, not "none"', async () => {
     const { text } = await callAs(h.demo, 'noacl', 'list_updates');
-    expect(text.split('\n')[0]).toBe('Updates and versions on 2 nodes could not be read');
+    expect(text.split('\n')[0]).toMatchInlineSnapshot(`"Updates and versions on 2 nodes could not be read"`);
     expect(text).not.toContain('## updates');
     expect(text).toContain('Hidden: package versions: needs Sys.Audit on /nodes/pve1, /nodes/pve2');
   });
@@ -75,7 +75,7 @@ describe('list_updates', () => {
     const others = JSON.stringify({ data: [{ Package: 'lvm2', Version: '2.03', CurrentState: 'Installed' }] });
     odd.demo.faults.add({ kind: 'changed', match: /\/apt\/versions$/, change: () => ({ body: others }) });
     const { text } = await odd.call('list_updates');
-    expect(text.split('\n')[0]).toBe('Updates and versions on 2 nodes could not be read');
+    expect(text.split('\n')[0]).toMatchInlineSnapshot(`"Updates and versions on 2 nodes could not be read"`);
     await odd.close();
   });
 

@@ -63,7 +63,9 @@ test('a failed dry run is not reported as failed pruning', async () => {
     throw new ApiError('upstream', reason, { reason });
   });
   const { problems } = await readStorageBackups(call, { ...place, plugin: 'nfs' });
-  expect(problems.map(({ message }) => message)).toEqual([
-    "The node couldn't list the backups; see its system log for the reason.",
-  ]);
+  expect(problems.map(({ message }) => message)).toMatchInlineSnapshot(`
+    [
+      "The node couldn't list the backups; see its system log for the reason.",
+    ]
+  `);
 });

@@ -186,8 +186,8 @@ describe('a backup', () => {
 
   test('says that only part of a long log was read', () => {
     const lines = log(...guest(100, 'ERROR: Backup of VM 100 failed - full'));
-    expect(causeIn({ lines, total: 90_000, gone: false }, failed('job errors'), [])).toBe(
-      '100: full; its log is long, and only part of it was read',
+    expect(causeIn({ lines, total: 90_000, gone: false }, failed('job errors'), [])).toMatchInlineSnapshot(
+      `"100: full; its log is long, and only part of it was read"`,
     );
   });
 });
