@@ -1,4 +1,5 @@
 import type { PathParams } from '../../api/allow-list.ts';
+import { awaitAll } from '../../api/await-all.ts';
 import { derive } from '../../api/derive.ts';
 import { toApiError } from '../../api/errors.ts';
 import { boolOf, commaList, listOf, rawOf, textOf } from '../../api/lenient.ts';
@@ -89,7 +90,7 @@ export function createRights(ask: Get, identity: string): Rights {
 
   async function canSeeAll(question: CoverageQuery): Promise<Gaps> {
     // Fetch roles and ACL in parallel with the privileges, because nearly every answer needs all three.
-    const lists = Promise.all([get('/access/roles', {}), get('/access/acl', {})]);
+    const lists = awaitAll([get('/access/roles', {}), get('/access/acl', {})]);
     // Ignore errors for now, because these lists may not be needed.
     const ended = lists.catch(() => undefined);
     try {

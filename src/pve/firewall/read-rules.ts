@@ -1,3 +1,4 @@
+import { awaitAll } from '../../api/await-all.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { boolOf, byText, intOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, truncationGaps } from '../../api/reading.ts';
@@ -85,7 +86,7 @@ export interface LevelRules {
 
 /** Reads a level's options and rules. Throws if either can't be read. */
 export async function readLevelRules(call: Call, level: FirewallLevel): Promise<LevelRules> {
-  const [options, rules] = await Promise.all([readFirewallOptions(call, level), readFirewallRules(call, level)]);
+  const [options, rules] = await awaitAll([readFirewallOptions(call, level), readFirewallRules(call, level)]);
   return { options, rules };
 }
 

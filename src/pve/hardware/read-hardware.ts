@@ -1,3 +1,4 @@
+import { awaitAll } from '../../api/await-all.ts';
 import { boolOf, byText, intOf, listOf, numberOf } from '../../api/lenient.ts';
 import { cleaned, namedRows, oneLineOf } from '../../api/shown-text.ts';
 import type { Call } from '../api/call.ts';
@@ -169,7 +170,7 @@ export interface EmulatedHardware {
 
 /** Source: GET /nodes/{node}/capabilities/qemu/cpu and /machines (any user; custom models are filtered). */
 export async function readEmulatedHardware(call: Call, node: string): Promise<EmulatedHardware> {
-  const [cpus, machines] = await Promise.all([
+  const [cpus, machines] = await awaitAll([
     call.get('/nodes/{node}/capabilities/qemu/cpu', { node }),
     call.get('/nodes/{node}/capabilities/qemu/machines', { node }),
   ]);

@@ -1,3 +1,4 @@
+import { awaitAll } from '../../api/await-all.ts';
 import { boolOf, byText, intOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, deniedAsHidden, mergeGaps, type Reading } from '../../api/reading.ts';
 import { cleaned } from '../../api/shown-text.ts';
@@ -30,7 +31,7 @@ export interface ClusterStatus {
  * endpoint still reports quorum, and only the second shows that it has been lost.
  */
 export async function readClusterStatus(call: Call): Promise<ClusterStatus> {
-  const [status, ha] = await Promise.all([
+  const [status, ha] = await awaitAll([
     call.get('/cluster/status', {}),
     attempt({}, () => call.get('/cluster/ha/status/current', {})),
   ]);

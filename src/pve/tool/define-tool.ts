@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { mergeGuests, pageOfGuests } from '../../answer/merge-guests.ts';
 import type { OutputSpec } from '../../answer/spec.ts';
+import { awaitAll } from '../../api/await-all.ts';
 import { attempt } from '../../api/reading.ts';
 import { defineToolFor, type PageRequest as Page, type Tool, type ToolDefinition } from '../../tool/define-tool.ts';
 import { type Call, clusterCallIn } from '../api/call.ts';
@@ -36,7 +37,7 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
           isMultiGuest: guests.length > 1,
         });
       const readAll = (wanted: readonly number[]) =>
-        Promise.all(wanted.map(async (vmid) => ({ vmid, ...(await attempt({ vmid }, () => runFor(vmid))) })));
+        awaitAll(wanted.map(async (vmid) => ({ vmid, ...(await attempt({ vmid }, () => runFor(vmid))) })));
       const before = Number(page.after?.[0] ?? 0);
       return followingMigration(call, async () => {
         if (guests.length <= 1) return runFor(guests[0]);
