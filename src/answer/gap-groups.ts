@@ -60,8 +60,7 @@ export function groupProblems(problems: readonly Problem[]): ProblemGroup[] {
     .map(([, members]) => {
       const [first] = members.sort((a, b) => compareSortKeys(placeKey(a.where), placeKey(b.where)));
       const differing = PLACES.filter((part) => members.some(({ where }) => where[part] !== first.where[part]));
-      const isAlike = new Set(members.map((problem) => JSON.stringify(worded(problem, [])))).size === 1;
-      return { kind: first.kind, ...worded(first, isAlike ? [] : differing), places: members.map(({ where }) => where) };
+      return { kind: first.kind, ...worded(first, differing), places: members.map(({ where }) => where) };
     });
 }
 

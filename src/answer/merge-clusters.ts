@@ -134,7 +134,6 @@ function mergeSection(
   }
 }
 
-/** Whether a value is a row. Its cells aren't validated, because they were type-checked where the answer was created. */
 export function rowsOf(data: unknown): readonly Row[] {
   if (isPaged(data)) return inOrder(data.rows, (row) => data.key(row));
   return Array.isArray(data) ? data.filter(isRow) : [];

@@ -60,6 +60,7 @@ export function cellOf(row: Row, [name, { from }]: NamedColumn): unknown {
   return row[from ?? name];
 }
 
+/** Whether a value is a row. Its cells aren't validated, because they were type-checked where the answer was created. */
 export function isRow(value: unknown): value is Row {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
