@@ -18,6 +18,8 @@ export interface FindingTarget {
   readonly storage?: string | undefined;
   /** The backup server that the object is on. */
   readonly server?: string | undefined;
+  /** Other names that entries and reports of earlier releases may have for it, e.g. `vzdump on pve1`. */
+  readonly formerNames?: readonly string[] | undefined;
 }
 
 /** The guests that a finding concerns. */
@@ -88,6 +90,11 @@ export interface Advice {
 /** Each field of its advice replaces the check's field of that name. */
 export interface Finding extends Advice {
   readonly on: FindingTarget;
+  /**
+   * Which fault it is, if the check can find several on one object, e.g. `scsi1`, `pveproxy` or `qmigrate 100`. A finding is known by
+   * its check, its object's name and this, so it holds no figures, times or log text.
+   */
+  readonly fault?: string | undefined;
   /** Brief evidence for the finding, e.g. `92% of 64 GiB`. */
   readonly evidence: string;
   /** What went wrong, if the findings of one check can differ in that. A shortened list keeps one finding for each reason. */
