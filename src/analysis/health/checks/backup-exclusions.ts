@@ -11,7 +11,7 @@ import type { Storage } from '../../../pve/storage/read-storage.ts';
 import { type ExcludingGuest, whyExcluded } from '../../backups/exclusion-reasons.ts';
 import { leftOutOf, lossOf, volumesText } from '../../backups/left-out.ts';
 import { defineCheck } from './define-check.ts';
-import { isInUse } from './judged-backups.ts';
+import { usageOf } from './guest-intent.ts';
 
 export const excludedVolumesCheck = defineCheck({
   id: 'PVE-B13',
@@ -41,7 +41,8 @@ export const excludedVolumesCheck = defineCheck({
       }
       const isPending = forgotten.some((disk) => changes.some(({ key }) => key === disk.key));
       const finding = { on, evidence: volumesText(data), change: isPending ? undefined : inclusion(guest, config, forgotten) };
-      if (!isInUse(guest, details)) return [{ ...finding, evidence: `${finding.evidence}: switched off`, severity: 'info' }];
+      if (usageOf(guest, config) === 'off')
+        return [{ ...finding, evidence: `${finding.evidence}: switched off`, severity: 'info' }];
       return [{ ...finding, severity: lossOf(config, forgotten) === 'some' ? 'warning' : 'critical' }];
     }),
 });

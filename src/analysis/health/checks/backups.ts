@@ -18,7 +18,8 @@ import { excludedVolumesCheck } from './backup-exclusions.ts';
 import { backupJobChecks, causedByJob } from './backup-jobs.ts';
 import { withoutJobChecks } from './backup-without-job.ts';
 import { type Check, defineCheck } from './define-check.ts';
-import { coverageByVmid, FOR_JUDGE, isInUse, judged, onJob } from './judged-backups.ts';
+import { type GuestUsage, usageOf } from './guest-intent.ts';
+import { coverageByVmid, FOR_JUDGE, judged, onJob } from './judged-backups.ts';
 import { hangingBackup } from './tasks.ts';
 
 /** A guest that is in use shouldn't wait longer for its first backup, however rarely its job runs. */
@@ -62,7 +63,7 @@ export const backupChecks: readonly Check[] = [
     judge: (facts, by) =>
       judged(facts, by)
         .filter(({ state }) => state === 'no-usable-backup-found')
-        .map((c) => withoutBackup(c, isInUse(c.guest, facts.details), by.now)),
+        .map((c) => withoutBackup(c, usageOf(c.guest, facts.details?.get(c.guest.vmid)?.config), by.now)),
   }),
   defineCheck({
     id: 'PVE-B11',
@@ -157,12 +158,14 @@ export const backupChecks: readonly Check[] = [
         const home = config?.disks.find(({ backup }) => backup === true)?.storage;
         const [target] = targets;
         return target !== undefined && targets.every((each) => sharesDisk(each, home, definitions))
-          ? [{ guest, target, home }]
+          ? [{ guest, config, target, home }]
           : [];
       });
       return [...groupBy(exposed, ({ target }) => target)].map(([target, group]) => {
         const vmids = group.map(({ guest }) => guest.vmid);
-        const isAtRisk = group.some(({ guest, home }) => isInUse(guest, details) && !hasRecentElsewhere(guest.vmid, home));
+        const isAtRisk = group.some(
+          ({ guest, config, home }) => usageOf(guest, config) !== 'off' && !hasRecentElsewhere(guest.vmid, home),
+        );
         return {
           on: { ...onStorage(target), vmids },
           evidence: `the only target for ${shortList(vmids)}, whose disks are on ${group[0].home}`,
@@ -174,7 +177,7 @@ export const backupChecks: readonly Check[] = [
   ...backupCopyChecks,
 ];
 
-function withoutBackup(coverage: GuestCoverage, inUse: boolean, now: number): Finding {
+function withoutBackup(coverage: GuestCoverage, usage: GuestUsage, now: number): Finding {
   const { guest, targets = [], best, newFor, isNodeOnline } = coverage;
   const finding = {
     on: onGuest(guest),
@@ -195,7 +198,7 @@ function withoutBackup(coverage: GuestCoverage, inUse: boolean, now: number): Fi
   }
   if (newFor === undefined) return finding;
   const evidence = `created ${formatDuration(newFor)} ago, and its job hasn't backed it up yet`;
-  return { ...finding, evidence, severity: inUse && newFor > MAX_WAIT_FOR_FIRST ? 'warning' : 'info' };
+  return { ...finding, evidence, severity: usage !== 'off' && newFor > MAX_WAIT_FOR_FIRST ? 'warning' : 'info' };
 }
 
 /** A backup that broke off or came out empty is over once a later one on the same storage is whole. Damage isn't. */

@@ -16,7 +16,7 @@ import type { FactData } from '../facts/catalog.ts';
 import type { GuestDetail } from '../read/guest-detail.ts';
 import { type Check, defineCheck } from './define-check.ts';
 import { disksOf, each, eachConfig } from './each-guest.ts';
-import { isInUse, startsByItself } from './guest-intent.ts';
+import { startsByItself, usageOf } from './guest-intent.ts';
 
 /** A guest that started less than this long ago may not have started its agent yet. */
 const BOOTING = 5 * MINUTE;
@@ -174,7 +174,7 @@ export const guestConfigChecks: readonly Check[] = [
         const words = tagged.map(
           (n) => `${n.key} on ${n.bridge} ${n.vlan === undefined ? `trunks ${n.trunks}` : `tag ${n.vlan}`}`,
         );
-        const fails = config !== undefined && isInUse(config, guest) && tagged.some((n) => n.trunks !== undefined);
+        const fails = usageOf(guest, config) !== 'off' && tagged.some((n) => n.trunks !== undefined);
         const severity = fails ? 'warning' : 'info';
         return [{ on: onGuest(guest), severity, evidence: shortList(words, 2) }];
       }),
@@ -195,7 +195,7 @@ export const guestConfigChecks: readonly Check[] = [
           return vlan === undefined || carries(bridge, vlan) ? [] : [`${key} has tag ${vlan}; ${name} allows ${bridge?.vids}`];
         });
         if (lost.length === 0) return undefined;
-        return { evidence: shortList(lost, 2), severity: isInUse(config, guest) ? 'warning' : 'info' };
+        return { evidence: shortList(lost, 2), severity: usageOf(guest, config) === 'off' ? 'info' : 'warning' };
       }),
   }),
   defineCheck({

@@ -12,7 +12,7 @@ import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { ownerOf } from '../../../pve/storage/read-guest-volumes.ts';
 import type { FactData } from '../facts/catalog.ts';
 import { type Check, defineCheck } from './define-check.ts';
-import { isInUse } from './guest-intent.ts';
+import { usageOf } from './guest-intent.ts';
 
 interface User {
   readonly guest: Guest;
@@ -100,7 +100,7 @@ export const guestConflictChecks: readonly Check[] = [
         if (owner === undefined) return [];
         const evidence = `${nic.key} has ${address}, like ${nic.bridge} on ${owner}`;
         if (isActive(guest)) return [{ on: onGuest(guest), evidence }];
-        return [{ on: onGuest(guest), evidence, severity: isInUse(config, guest) ? 'warning' : 'info' }];
+        return [{ on: onGuest(guest), evidence, severity: usageOf(guest, config) === 'off' ? 'info' : 'warning' }];
       }),
   }),
   defineCheck({
@@ -189,7 +189,7 @@ function clashOn(users: readonly NicUser[], wiring: Wiring): Severity {
 }
 
 function areTwoInUse(users: readonly User[]): boolean {
-  return guestsOf(users.filter(({ config, guest }) => isInUse(config, guest))).length > 1;
+  return guestsOf(users.filter(({ config, guest }) => usageOf(guest, config) !== 'off')).length > 1;
 }
 
 function areTwoActive(users: readonly User[]): boolean {

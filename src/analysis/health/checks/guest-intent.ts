@@ -6,14 +6,24 @@ import { type GuestConfig, summarizeConfig } from '../../../pve/guests/read-gues
 import { isActive, isManaged } from '../../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 
-/** Whether the guest is meant to be running. HA decides for its guests, whatever `onboot` says. */
-export function startsByItself(config: GuestConfig, { haState }: Guest): boolean {
+/** Whether the guest is known to be meant to run. HA decides for its guests, whatever `onboot` says. */
+export function startsByItself(config: GuestConfig | undefined, { haState }: Guest): boolean {
   if (isManaged(haState)) return haState !== 'stopped' && haState !== 'disabled';
-  return summarizeConfig(config).onBoot;
+  return config !== undefined && summarizeConfig(config).onBoot;
 }
 
-export function isInUse(config: GuestConfig, guest: Guest): boolean {
-  return isActive(guest) || startsByItself(config, guest);
+/**
+ * - `in use`: it runs, or is meant to
+ * - `off`: it is known to be stopped, and nothing is known to start it. Only this may lower a grade.
+ * - `unknown`: its node doesn't say whether it runs
+ */
+export type GuestUsage = 'in use' | 'off' | 'unknown';
+
+/** @param config undefined if it wasn't read */
+export function usageOf(guest: Guest, config: GuestConfig | undefined): GuestUsage {
+  if (guest.template) return 'off';
+  if (isActive(guest) || startsByItself(config, guest)) return 'in use';
+  return guest.status === 'stopped' ? 'off' : 'unknown';
 }
 
 /** Undefined if the jobs weren't read. */

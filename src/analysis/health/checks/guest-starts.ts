@@ -17,7 +17,7 @@ import { isNeeded } from '../../placement/guest-dependencies.ts';
 import { type StartObstacle, startObstacles } from '../../placement/start-obstacles.ts';
 import { type Check, defineCheck } from './define-check.ts';
 import { eachConfig } from './each-guest.ts';
-import { isInBackupJob, isInUse, startsByItself } from './guest-intent.ts';
+import { isInBackupJob, startsByItself, usageOf } from './guest-intent.ts';
 
 /** A guest that has been running this long is a service, not an experiment. */
 const PERMANENT = 30 * DAY;
@@ -48,7 +48,7 @@ export const guestStartChecks: readonly Check[] = [
         if (lost.length === 0) return undefined;
         const evidence = shortList(lost.map((n) => `${n.key} on ${n.bridge}`));
         if (hasHookScript(config)) return { evidence: `${evidence}, unless its hook script creates it`, severity: 'info' };
-        if (isInUse(config, guest)) return evidence;
+        if (usageOf(guest, config) !== 'off') return evidence;
         return { evidence, severity: guest.type === 'qemu' ? whileOff(guest, jobs) : 'info' };
       });
     },
@@ -110,7 +110,7 @@ export const guestStartChecks: readonly Check[] = [
         if (storage === undefined) return undefined;
         return {
           evidence: textOf(ofKind(startObstacles({ guest, config, lost }), 'volume')),
-          severity: isInUse(config, guest) ? 'critical' : 'warning',
+          severity: usageOf(guest, config) === 'off' ? 'warning' : 'critical',
           command: `${overSsh(guest.node, 'pvesm', 'list', storage)}; ssh <node> <qm> config <vmid>`,
           causedBy: [{ check: 'PVE-S09', storage, node: guest.node }],
         };
@@ -189,7 +189,7 @@ export const guestStartChecks: readonly Check[] = [
     needs: ['details', 'networks'],
     judge: ({ details, networks }) =>
       eachConfig(details, (config, guest) => {
-        if (!isInUse(config, guest)) return undefined;
+        if (usageOf(guest, config) === 'off') return undefined;
         // Open vSwitch can start its bridges in a way that the API doesn't show.
         const manual = (networks.get(guest.node)?.interfaces ?? []).filter((i) => i.type === 'bridge' && !i.autostart);
         const nics = config.nics.filter((nic) => manual.some(({ name }) => name === nic.bridge));
@@ -223,8 +223,9 @@ export const guestStartChecks: readonly Check[] = [
 
 /** How much it matters that a guest's next start will fail. */
 function gradeStart(config: GuestConfig, guest: Guest, jobs: readonly BackupJob[] | undefined): Severity {
-  if (isActive(guest)) return 'warning';
-  return startsByItself(config, guest) ? 'critical' : whileOff(guest, jobs);
+  const usage = usageOf(guest, config);
+  if (usage === 'off') return whileOff(guest, jobs);
+  return usage === 'unknown' || isActive(guest) ? 'warning' : 'critical';
 }
 
 /** A guest that is off on purpose still has to start, or show its disks, for a backup. */

@@ -2,10 +2,10 @@ import type { CheckContext } from '../../../findings/check.ts';
 import type { FindingTarget } from '../../../findings/finding.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
-import { summarizeConfig } from '../../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { backupJudge, type GuestCoverage } from '../../backups/coverage.ts';
 import type { FactData } from '../facts/catalog.ts';
+import { usageOf } from './guest-intent.ts';
 
 /** The facts that the judge of backups needs. */
 export const FOR_JUDGE = { needs: ['jobs', 'guests', 'nodes', 'backups', 'definitions'], uses: ['allStorages'] } as const;
@@ -44,9 +44,8 @@ export function coverageByVmid(
 }
 
 /** False only for a guest that is known to be off, and that nothing is known to start. */
-export function isInUse({ vmid, status, haState }: Guest, details: FactData['details'] | undefined): boolean {
-  const config = details?.get(vmid)?.config;
-  return status !== 'stopped' || haState === 'started' || (config !== undefined && summarizeConfig(config).onBoot);
+export function isInUse(guest: Guest, details: FactData['details'] | undefined): boolean {
+  return usageOf(guest, details?.get(guest.vmid)?.config) !== 'off';
 }
 
 /** Whether there are such guests, and each is known to have a recent backup. */
@@ -55,10 +54,15 @@ export function haveRecentBackups(vmids: readonly number[] = [], coverage: Reado
   return guests.length > 0 && guests.every((c) => c?.isRecent === true);
 }
 
+/** A job from `vzdump.cron` is called by the digest of that file and its own position in it. */
+const CRON_DIGEST = /^([\da-f]{20})[\da-f]{20}(?=:\d+$)/;
+
 /** The target for a finding about a backup job: the job itself and the guests it selects. */
 export function onJob(job: BackupJob, guests: readonly Guest[] = []): FindingTarget {
   return {
-    name: job.id.length > 24 ? `${job.id.slice(0, 20)}...` : job.id,
+    name: job.id.replace(CRON_DIGEST, '$1...'),
+    // Earlier releases cut every long id short, so that several jobs could share a name.
+    formerNames: job.id.length > 24 ? [`${job.id.slice(0, 20)}...`] : undefined,
     object: job.id,
     node: job.node,
     vmids: guests.filter((g) => jobSelects(job, g)).map((g) => g.vmid),

@@ -17,7 +17,7 @@ import { type ServedStorage, servedStorages } from '../../../pve/storage-map/sto
 import { isNeeded } from '../../placement/guest-dependencies.ts';
 import type { FactData } from '../facts/catalog.ts';
 import { type Check, defineCheck } from './define-check.ts';
-import { isInUse } from './guest-intent.ts';
+import { usageOf } from './guest-intent.ts';
 import { outlookOf, whenFull } from './storage-space.ts';
 import { type StorageUsers, usersOf } from './storage-users.ts';
 
@@ -192,7 +192,7 @@ function gradeOutage(
   { storages, jobs, workingJobs }: OutageFacts,
 ): { readonly severity: Severity; readonly excuse?: string } {
   const { storage, plugin, mountPoint, shared, content } = inactive;
-  const inUse = known.filter(({ config, guest }) => isInUse(config, guest));
+  const inUse = known.filter(({ config, guest }) => usageOf(guest, config) !== 'off');
   if (inUse.some(({ disks }) => disks.some((disk) => isNeeded(disk) || disk.kind === 'bind'))) return { severity: 'critical' };
   if (holdsDisks(inactive) && !isWhole) return { severity: 'critical' };
   if (inUse.length > 0 || jobs === undefined) return { severity: 'warning' };
