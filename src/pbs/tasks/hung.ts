@@ -13,6 +13,13 @@ const MAX_LINE_CHARS = 120;
 type Clock = Pick<ServerCall, 'now' | 'session'>;
 type Run = Pick<Task, 'status' | 'start' | 'type'>;
 
+/** Why a task seems to hang. Its times are in seconds. */
+export interface Hang {
+  readonly runningFor: number;
+  /** Undefined if its log wasn't read, so that only its duration speaks against it. */
+  readonly silence: { readonly duration: number; readonly lastLine: string } | undefined;
+}
+
 function isLongAgo(call: Clock, time: number): boolean {
   return call.now() / 1000 - time > thresholdOf(call.session.health.thresholds, 'task-hours') * HOUR;
 }
@@ -23,14 +30,22 @@ export function runsLong(call: Clock, { status, start, type }: Run): boolean {
 }
 
 /**
- * Says why a task seems to hang. Undefined if it doesn't: a verification or a sync can take days, but then its log grows.
+ * Undefined unless a task seems to hang: a verification or a sync can take days, but then its log grows.
  *
  * @param log undefined if it wasn't read
  */
-export function hangText(call: Clock, task: Run, log: TaskLog | undefined): string | undefined {
+export function hangOf(call: Clock, task: Run, log: TaskLog | undefined): Hang | undefined {
   if (!runsLong(call, task)) return undefined;
-  if (log?.lastWritten === undefined) return 'may be stuck: it runs unusually long';
-  if (!isLongAgo(call, log.lastWritten)) return undefined;
-  const silence = formatDuration(call.now() / 1000 - log.lastWritten);
-  return `may be stuck: nothing logged for ${silence}, after: ${shortenError(log.lines.at(-1)?.text ?? '', MAX_LINE_CHARS)}`;
+  const now = call.now() / 1000;
+  const runningFor = now - task.start;
+  if (log === undefined) return { runningFor, silence: undefined };
+  const { lastWritten = task.start, lines } = log;
+  if (!isLongAgo(call, lastWritten)) return undefined;
+  return { runningFor, silence: { duration: now - lastWritten, lastLine: lines.at(-1)?.text ?? '' } };
+}
+
+export function hangText({ silence }: Hang): string {
+  if (silence === undefined) return 'may be stuck: it runs unusually long';
+  const after = silence.lastLine === '' ? '' : `, after: ${shortenError(silence.lastLine, MAX_LINE_CHARS)}`;
+  return `may be stuck: nothing logged for ${formatDuration(silence.duration)}${after}`;
 }

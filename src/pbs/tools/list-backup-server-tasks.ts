@@ -14,7 +14,7 @@ import { backupServersOf, onServer, type ServerCall } from '../api/call.ts';
 import { pbs } from '../api/product.ts';
 import { parseUpid } from '../api/upid.ts';
 import { readDatastoreNames } from '../datastores/read-datastores.ts';
-import { hangText, runsLong } from '../tasks/hung.ts';
+import { hangOf, hangText, runsLong } from '../tasks/hung.ts';
 import { readLog, readLogs, reasonsOf, type TaskLog } from '../tasks/read-task-log.ts';
 import { groupOf, outcomeOf, readTasksOn, type Task, type TaskFilter } from '../tasks/read-tasks.ts';
 import { needsLog, reasonText, taskExcerpt } from '../tasks/reasons.ts';
@@ -142,6 +142,7 @@ function rowOf(task: Task, call: ServerCall, log: TaskLog | undefined) {
   const { start, type, id, user, status, end, upid } = task;
   const state = outcomeOf(status);
   const until = state === 'running' ? call.now() / 1000 : end;
+  const hang = hangOf(call, task, log);
   return {
     server: call.session.name,
     start,
@@ -150,7 +151,7 @@ function rowOf(task: Task, call: ServerCall, log: TaskLog | undefined) {
     user,
     state,
     duration: until && until - start,
-    reason: hangText(call, task, log) ?? reasonText(status, log && reasonsOf(log)),
+    reason: hang === undefined ? reasonText(status, log && reasonsOf(log)) : hangText(hang),
     upid,
   };
 }
@@ -194,7 +195,7 @@ async function readRows(call: ServerCall, { filter, isWanted, failures, quotes }
   const wanted = [...(quotes && troubled ? [troubled] : []), ...long, ...latest.filter(({ status }) => needsLog(status))];
   const logs = await readLogs(call, [...new Set(wanted.map(({ upid }) => upid))].slice(0, MAX_LOGS));
   const row = (task: Task): TaskRow => rowOf(task, call, logs.data.get(task.upid));
-  const hung = long.filter((task) => hangText(call, task, logs.data.get(task.upid)) !== undefined);
+  const hung = long.filter((task) => hangOf(call, task, logs.data.get(task.upid)) !== undefined);
   const [newest] = quotes ? [...hung, ...(troubled ? [troubled] : [])].sort((a, b) => b.start - a.start) : [];
   const quote = newest && { ...newest, excerpt: quoted(taskExcerpt(logs.data.get(newest.upid)?.lines ?? [])) };
   if (!failures) return withGaps({ rows: listed.map(row), everyRun: listed.map(row), quote }, all, logs);
