@@ -8,8 +8,9 @@ import { decodeText } from '../../config/decode-text.ts';
 import { withPlainIndents } from '../../config/json-file.ts';
 import { codeOf, MAX_FILE_BYTES } from '../../config/read-file.ts';
 import type { HealthIgnore } from '../../config/settings.ts';
-import { backupAndWrite, readIfExists, UnusableFile } from '../clients/backup-and-write.ts';
+import { readIfExists } from '../clients/backup-and-write.ts';
 import { appendJsonc, removeJsonc } from '../clients/jsonc-edit.ts';
+import { replaceFile, UnusableFile } from '../replace-file.ts';
 
 const LIST = ['accepted'];
 const NEW_FILE = `// Findings that you have accepted. \`mcp-proxmox accept\` edits this file, and keeps your comments.
@@ -38,7 +39,7 @@ export async function editEntries(path: string, { add, removes }: Edit): Promise
     text = appendJsonc(text, LIST, ...add);
     if (Buffer.byteLength(text) > MAX_FILE_BYTES) throw new UnusableFile(path, 'would get too large; it was left as it is');
     entriesIn(text, path);
-    await backupAndWrite(path, text, { keepsBackup: false });
+    await replaceFile(path, text);
   });
 }
 

@@ -3,17 +3,7 @@ import { lstatSync } from 'node:fs';
 import { chmod, constants, copyFile, mkdir, readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { codeOf, whyUnreadable } from '../../config/read-file.ts';
-
-export class UnusableFile extends Error {
-  override readonly name = 'UnusableFile';
-  /** The error message without the leading path, such as `is a directory`. */
-  readonly why: string;
-
-  constructor(path: string, why: string) {
-    super(`${path} ${why}`);
-    this.why = why;
-  }
-}
+import { UnusableFile } from '../replace-file.ts';
 
 /** Reads a file, or returns undefined if it doesn't exist. @throws UnusableFile */
 export async function readIfExists(path: string): Promise<Buffer | undefined> {
@@ -36,8 +26,6 @@ export interface WriteOptions {
    * into place.
    */
   readonly protect?: (path: string) => Promise<void>;
-  /** False to keep no copy of the old file. */
-  readonly keepsBackup?: boolean;
   /** The timestamp for the backup's file name. */
   readonly now?: Date;
 }
@@ -59,14 +47,14 @@ export async function backupAndWrite(path: string, text: string, options: WriteO
 }
 
 async function replace(path: string, text: string, options: WriteOptions): Promise<string | undefined> {
-  const { mode, protect, keepsBackup = true, now = new Date() } = options;
+  const { mode, protect, now = new Date() } = options;
   await mkdir(dirname(path), { recursive: true });
   const target = await realpath(path).catch((thrown: unknown) => {
     if (codeOf(thrown) === 'ENOENT') return path;
     throw thrown;
   });
   const old = await stat(target).catch(() => undefined);
-  const backup = old === undefined || !keepsBackup ? undefined : await copyBeside(target, stampOf(now));
+  const backup = old === undefined ? undefined : await copyBeside(target, stampOf(now));
   if (backup !== undefined) {
     // Restrict access to the backup too. It was copied with the old file's permissions, which could expose a secret to other users.
     if (mode !== undefined) await chmod(backup, mode);

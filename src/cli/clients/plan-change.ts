@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { encodingOf } from '../../config/decode-text.ts';
-import { backupAndWrite, readIfExists, UnusableFile } from './backup-and-write.ts';
+import { UnusableFile } from '../replace-file.ts';
+import { backupAndWrite, readIfExists } from './backup-and-write.ts';
 import type { ClientDefinition } from './clients.ts';
 import type { ClientSnippet } from './entry.ts';
 import { mergeClientFile } from './merge.ts';

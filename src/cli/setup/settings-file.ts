@@ -4,7 +4,8 @@ import { parseEnvironmentFile } from '../../config/environment-file.ts';
 import type { ProductSettings } from '../../config/products.ts';
 import { resolvePath } from '../../config/read-file.ts';
 import { BACKUP_SERVER_VARIABLES, CONNECTION_VARIABLES, type Environment, isSet } from '../../config/variables.ts';
-import { readIfExists, UnusableFile } from '../clients/backup-and-write.ts';
+import { readIfExists } from '../clients/backup-and-write.ts';
+import { UnusableFile } from '../replace-file.ts';
 
 export interface SettingsFile {
   readonly path: string;

@@ -1,8 +1,8 @@
 import { shellWord } from '../../answer/shell-word.ts';
 import { resolvePath } from '../../config/read-file.ts';
-import { UnusableFile } from '../clients/backup-and-write.ts';
 import { DEFAULT_ENV_FILE } from '../clients/entry.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
+import { UnusableFile } from '../replace-file.ts';
 import { configureClients } from './configure-clients.ts';
 import { connect } from './connect.ts';
 import { Cancelled, type Dialog, terminalDialog } from './dialog.ts';

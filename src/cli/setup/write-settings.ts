@@ -1,8 +1,9 @@
 import type { ProductSettings } from '../../config/products.ts';
 import type { Environment } from '../../config/variables.ts';
-import { backupAndWrite, UnusableFile } from '../clients/backup-and-write.ts';
+import { backupAndWrite } from '../clients/backup-and-write.ts';
 import { DEFAULT_ENV_FILE } from '../clients/entry.ts';
 import { absolute } from '../configure-client.ts';
+import { UnusableFile } from '../replace-file.ts';
 import type { Dialog } from './dialog.ts';
 import { setVariables } from './env-file-text.ts';
 import { ownerOnly } from './protect-file.ts';

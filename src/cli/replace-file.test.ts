@@ -1,0 +1,43 @@
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { replaceFile } from './replace-file.ts';
+
+let folder: string;
+let path: string;
+beforeEach(() => {
+  folder = fs.mkdtempSync(join(tmpdir(), 'replace-'));
+  path = join(folder, 'file');
+  fs.writeFileSync(path, 'old');
+});
+afterEach(() => fs.rmSync(folder, { recursive: true }));
+
+test.skipIf(process.platform === 'win32')('the mode stays, whatever the umask', async () => {
+  fs.chmodSync(path, 0o666);
+  await replaceFile(path, 'new');
+  expect([fs.readFileSync(path, 'utf8'), fs.statSync(path).mode & 0o777, fs.readdirSync(folder)]).toEqual([
+    'new',
+    0o666,
+    ['file'],
+  ]);
+});
+
+test.runIf(process.getuid?.() === 0)("root doesn't take over another user's file", async () => {
+  fs.chownSync(path, 1234, 4321);
+  await replaceFile(path, 'new');
+  expect(fs.statSync(path)).toMatchObject({ uid: 1234, gid: 4321 });
+});
+
+test('a read-only file is refused', async () => {
+  fs.chmodSync(path, 0o444);
+  await expect(replaceFile(path, 'new')).rejects.toMatchObject({ name: 'UnusableFile' });
+  expect([fs.readFileSync(path, 'utf8'), fs.readdirSync(folder)]).toEqual(['old', ['file']]);
+});
+
+test.skipIf(process.platform === 'win32').each(['file', 'missing'])('a link to "%s" stays a link', async (target) => {
+  const link = join(folder, 'link');
+  fs.symlinkSync(target, link);
+  await replaceFile(link, 'new');
+  expect([fs.readlinkSync(link), fs.readFileSync(join(folder, target), 'utf8')]).toEqual([target, 'new']);
+});

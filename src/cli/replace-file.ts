@@ -1,0 +1,97 @@
+/** Replaces a file so that a write which fails leaves the old one whole. */
+
+import { randomBytes } from 'node:crypto';
+import type { Stats } from 'node:fs';
+import { access, constants, type FileHandle, open, readlink, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
+import { codeOf } from '../config/read-file.ts';
+
+export class UnusableFile extends Error {
+  override readonly name = 'UnusableFile';
+  /** The error message without the leading path, such as `is a directory`. */
+  readonly why: string;
+
+  constructor(path: string, why: string) {
+    super(`${path} ${why}`);
+    this.why = why;
+  }
+}
+
+export interface ReplaceOptions {
+  /** The mode of a file that doesn't exist yet, before the umask. */
+  readonly newMode?: number;
+}
+
+const ANY_WRITE_BIT = 0o222;
+/** These can lead to a file that the shell has opened, and may be appending to. */
+const DESCRIPTOR = /^\/(?:dev\/(?:stdout|stderr|fd\/)|proc\/)/;
+
+/**
+ * Writes beside the file, and renames. A link's target is replaced, the owner and the mode stay, and a read-only file is refused,
+ * also to root. A device or a pipe is simply written to. The folder must exist.
+ *
+ * @throws UnusableFile
+ */
+export async function replaceFile(path: string, text: string, { newMode = 0o666 }: ReplaceOptions = {}): Promise<void> {
+  try {
+    const old = await unlessMissing(stat(path));
+    if (old?.isFile() === false || DESCRIPTOR.test(path)) return await writeFile(path, text);
+    if (old !== undefined) await requireWritable(path, old);
+    await writeAndRename(await targetOf(path), text, old, newMode);
+  } catch (thrown) {
+    const code = codeOf(thrown);
+    throw code === undefined ? thrown : new UnusableFile(path, `can't be written (${code})`);
+  }
+}
+
+/** Renaming needs only the folder's permission, so it would get round the file's. */
+async function requireWritable(path: string, { mode }: Stats): Promise<void> {
+  if ((mode & ANY_WRITE_BIT) === 0) throw new UnusableFile(path, 'is read-only; it was left as it is');
+  await access(path, constants.W_OK);
+}
+
+/** Follows links, also to a file that doesn't exist yet. */
+export async function targetOf(path: string): Promise<string> {
+  const existing = await unlessMissing(realpath(path));
+  if (existing !== undefined) return existing;
+  const link = await unlessMissing(readlink(path));
+  return link === undefined ? path : targetOf(resolve(await realpath(dirname(path)), link));
+}
+
+async function writeAndRename(target: string, text: string, old: Stats | undefined, newMode: number): Promise<void> {
+  const draft = `${target}.${randomBytes(6).toString('hex')}.tmp`;
+  const file = await open(draft, 'wx', old === undefined ? newMode : 0o600);
+  try {
+    try {
+      await file.writeFile(text);
+      if (old !== undefined) await copyOwnerAndMode(old, file, target);
+      await file.sync();
+    } finally {
+      await file.close();
+    }
+    await rename(draft, target);
+  } catch (thrown) {
+    await rm(draft, { force: true });
+    throw thrown;
+  }
+}
+
+async function copyOwnerAndMode({ uid, gid, mode }: Stats, file: FileHandle, target: string): Promise<void> {
+  const own = await file.stat();
+  try {
+    if (own.uid !== uid || own.gid !== gid) await file.chown(uid, gid);
+  } catch (thrown) {
+    if (codeOf(thrown) !== 'EPERM') throw thrown;
+    throw new UnusableFile(target, `would lose its owner (${uid}:${gid}), so it was left as it is; run this as that user`);
+  }
+  if (own.mode !== mode) await file.chmod(mode);
+}
+
+async function unlessMissing<T>(result: Promise<T>): Promise<T | undefined> {
+  try {
+    return await result;
+  } catch (thrown) {
+    if (codeOf(thrown) === 'ENOENT') return undefined;
+    throw thrown;
+  }
+}
