@@ -54,12 +54,12 @@ export type ConnectionEntry = z.infer<typeof clusterSchema>;
 
 const label = z.string().trim().min(1).max(200);
 
+const checkId = z.string().regex(/^(?:PVE|PBS)-[A-Z]{1,3}[0-9]{2,3}$/);
+const fault = z.string().max(1000);
+
 /** A rule that ignores the findings of one check, for one object or everywhere. */
 export const ignoreSchema = z.strictObject({
-  id: z
-    .string()
-    .regex(/^(?:PVE|PBS)-[A-Z]{1,3}[0-9]{2,3}$/)
-    .describe('The check, for example PVE-Q01.'),
+  id: checkId.describe('The check, for example PVE-Q01.'),
   on: z
     .union([label, z.int().min(1).transform(String)])
     .optional()
@@ -68,6 +68,9 @@ export const ignoreSchema = z.strictObject({
     .boolean()
     .optional()
     .describe('True if "on" is the whole name of one finding, and not also a node or guest with several.'),
+  fault: fault
+    .optional()
+    .describe('Only this fault of the object, such as scsi1, or "" if the finding names none; if omitted, also all later ones.'),
   tag: label.optional().describe('Only for guests with this tag.'),
   cluster: label.optional().describe('Only in this cluster: its configured name, or the host in one of its URLs.'),
   server: label.optional().describe('Only on the backup server with this configured name.'),
@@ -80,6 +83,11 @@ export const ignoreSchema = z.strictObject({
     .strictObject({ type: z.enum(['qemu', 'lxc']), name: z.string().max(255).optional(), created: z.int().optional() })
     .optional()
     .describe('The guest that was meant; a later one with the same VMID is not accepted.'),
+  cause: z
+    .strictObject({ id: checkId, on: label, fault, tag: label.optional() })
+    .optional()
+    .describe('The entry applies only while this other finding is there and accepted.'),
+  allWarnings: z.boolean().optional().describe('True if "accept --all-warnings" wrote the entry.'),
   reason: z.string().trim().min(1).max(500).describe('Why the finding is accepted; shown in answers.'),
 });
 

@@ -33,6 +33,9 @@ const ACCEPTS: Readonly<Record<string, string>> = {
   accepted: 'a list of objects with "id", "reason" and optionally "on"',
   on: 'the name of a node, guest or storage, or a VMID',
   exact: 'true or false, without quotes',
+  fault: 'the fault as text, such as "scsi1"',
+  cause: 'an object with "id", "on" and "fault"',
+  allWarnings: 'true or false, without quotes',
   tag: 'a tag of guests',
   cluster: "a cluster's name",
   server: "a backup server's name",
@@ -50,6 +53,7 @@ const ACCEPTS: Readonly<Record<string, string>> = {
 function settingsAt(path: readonly PropertyKey[], topLevel: object): readonly string[] {
   if (path.length === 0) return Object.keys(topLevel);
   if (path.at(-1) === 'identity') return Object.keys(ignoreSchema.shape.identity.unwrap().shape);
+  if (path.at(-1) === 'cause') return Object.keys(ignoreSchema.shape.cause.unwrap().shape);
   if (path[0] === 'clusters') return Object.keys(clusterSchema.shape);
   if (path[0] === 'backupServers') return Object.keys(backupServerSchema.shape);
   return Object.keys(path.length === 1 ? healthSchema.shape : ignoreSchema.shape);

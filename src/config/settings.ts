@@ -62,22 +62,47 @@ export interface GuestIdentity {
   readonly created?: number | undefined;
 }
 
+/** The accepted finding that another follows from. */
+export interface AcceptedCause {
+  readonly id: string;
+  readonly on: string;
+  readonly fault: string;
+  /** Set if it was accepted by this tag. */
+  readonly tag?: string | undefined;
+}
+
 /** An entry that accepts findings of one check. config-schema.ts describes its fields. */
 export interface HealthIgnore {
   readonly id: string;
   readonly on?: string | undefined;
   readonly exact?: boolean | undefined;
+  readonly fault?: string | undefined;
   readonly tag?: string | undefined;
   readonly cluster?: string | undefined;
   readonly server?: string | undefined;
   readonly severity?: 'critical' | 'warning' | 'info' | undefined;
   readonly until?: string | undefined;
   readonly identity?: GuestIdentity | undefined;
+  readonly cause?: AcceptedCause | undefined;
+  readonly allWarnings?: boolean | undefined;
   readonly reason: string;
+}
+
+/** An entry in the file of accepted findings that can't be used. The others apply. */
+export interface SkippedEntry {
+  /** Its place in the file, from 1. */
+  readonly position: number;
+  /** These are set as far as they can be read. */
+  readonly id?: string | undefined;
+  readonly on?: string | undefined;
+  readonly cluster?: string | undefined;
+  /** What is wrong with it, and what to write instead. */
+  readonly problem: string;
 }
 
 export interface AcceptedEntries {
   readonly entries: readonly HealthIgnore[];
+  readonly skipped?: readonly SkippedEntry[] | undefined;
   /** What is wrong with their file. The entries are then the last good ones. */
   readonly fault?: string | undefined;
 }

@@ -3,31 +3,59 @@
 import { shellWord } from '../answer/shell-word.ts';
 import { shortList } from '../answer/units.ts';
 import { groupBy } from '../api/group-by.ts';
-import { ENVIRONMENT_CLUSTER, type HealthIgnore } from '../config/settings.ts';
+import { ENVIRONMENT_CLUSTER, type HealthIgnore, type SkippedEntry } from '../config/settings.ts';
 import type { Lapse, LapsedEntry } from './accepting.ts';
 import { shortId } from './check.ts';
-import type { FindingTarget } from './finding.ts';
+
+interface NamedFault {
+  /** The object's name. */
+  readonly name: string;
+  readonly fault?: string | undefined;
+}
+
+/** How a person names one fault of an object: `502:scsi1`. */
+export function faultName({ name, fault = '' }: NamedFault): string {
+  return fault === '' ? name : `${name}:${fault}`;
+}
 
 /**
  * The command with which a person accepts findings. It asks on a terminal; the flag that skips the question must never stand here,
  * or text from a cluster could talk an assistant into silencing alarms.
  */
-export function acceptLine(id: string, targets: readonly FindingTarget[], cluster: string | undefined): string {
-  const names = [...new Set(targets.map(({ name }) => shellWord(name)))];
-  const isImplied = cluster === undefined || cluster === ENVIRONMENT_CLUSTER;
-  const flags = [...(isImplied ? [] : ['--cluster', cluster]), '--reason "known"'];
+export function acceptLine(id: string, targets: readonly NamedFault[], cluster: string | undefined): string {
+  const names = [...new Set(targets.map((target) => shellWord(faultName(target))))];
+  const flags = [...clusterFlag(cluster), '--reason "known"'];
   const words = names.some((name) => /^'?-/.test(name)) ? [...flags, '--', ...names] : [...names, ...flags];
   return ['mcp-proxmox accept', shortId({ id }), ...words].join(' ');
 }
 
-export function entryText({ id, on, tag }: Pick<HealthIgnore, 'id' | 'on' | 'tag'>): string {
-  return [shortId({ id }), on, tag && `tag ${tag}`].filter(Boolean).join(' ');
+function clusterFlag(cluster: string | undefined): readonly string[] {
+  return cluster === undefined || cluster === ENVIRONMENT_CLUSTER ? [] : ['--cluster', cluster];
+}
+
+export function entryText({ id, on, fault, tag }: Pick<HealthIgnore, 'id' | 'on' | 'fault' | 'tag'>): string {
+  const subject = on === undefined ? fault : faultName({ name: on, fault });
+  return [shortId({ id }), subject, tag && `tag ${tag}`].filter(Boolean).join(' ');
+}
+
+/** Says what is wrong with broad entries, and how to narrow them all. @param cluster its configured name */
+export function narrowingAdvice(cluster: string | undefined): { readonly text: string; readonly command: string } {
+  return {
+    text: 'These entries also silence later faults that nobody has seen. This command limits them to the faults of today, after showing those',
+    command: ['mcp-proxmox accept --narrow', ...clusterFlag(cluster)].join(' '),
+  };
+}
+
+export function skippedText({ position, id, on, problem }: SkippedEntry): string {
+  const subject = id === undefined ? '' : ` (${entryText({ id, on })})`;
+  return `entry ${position}${subject} is skipped: ${problem}`;
 }
 
 export const LAPSE_TEXT: Readonly<Record<Lapse, string>> = {
   worse: 'is more severe now',
   expired: 'has expired',
   'other-guest': 'was for another guest with that VMID',
+  'cause-gone': 'its accepted cause is gone',
   unmatched: 'matches no finding in what could be checked',
 };
 

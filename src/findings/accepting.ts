@@ -1,7 +1,7 @@
 /** Decides which findings the administrator has accepted, and what has become of each entry. */
 
 import { groupBy } from '../api/group-by.ts';
-import type { AcceptedEntries, GuestIdentity, HealthIgnore, HealthSettings } from '../config/settings.ts';
+import type { AcceptedCause, AcceptedEntries, GuestIdentity, HealthIgnore, HealthSettings } from '../config/settings.ts';
 import type { Found } from './check.ts';
 import { type FindingTarget, vmidsOf } from './finding.ts';
 import { rankOf } from './severity.ts';
@@ -20,11 +20,13 @@ export interface Surroundings {
 export const NO_SURROUNDINGS: Surroundings = { guests: new Map(), places: new Set() };
 
 export interface Accepted extends Found {
+  /** The first entry that accepts it. */
+  readonly entry: HealthIgnore;
   readonly reason: string;
 }
 
 /** Why an entry accepts nothing. */
-export type Lapse = 'expired' | 'other-guest' | 'worse' | 'unmatched';
+export type Lapse = 'expired' | 'other-guest' | 'worse' | 'cause-gone' | 'unmatched';
 
 export interface LapsedEntry {
   readonly entry: HealthIgnore;
@@ -35,39 +37,70 @@ export interface Sorted {
   readonly open: readonly Found[];
   readonly accepted: readonly Accepted[];
   readonly lapsed: readonly LapsedEntry[];
+  /** The findings that each entry accepts. */
+  readonly covered: ReadonlyMap<HealthIgnore, readonly Found[]>;
 }
 
 /** Returns the entries that apply right now to a cluster, or to backup servers alone. */
 export async function entriesFor({ ignore, accepted }: HealthSettings, cluster: string | undefined): Promise<AcceptedEntries> {
   const file = await accepted?.();
   const all = [...ignore, ...(file?.entries ?? [])];
-  return { entries: all.filter((entry) => entry.cluster === undefined || entry.cluster === cluster), fault: file?.fault };
+  return { ...file, entries: all.filter((entry) => entry.cluster === undefined || entry.cluster === cluster) };
+}
+
+/** A finding's fault as entries write it: an entry that leaves it out accepts every fault. */
+export function faultOf({ finding }: Pick<Found, 'finding'>): string {
+  return finding.fault ?? '';
 }
 
 /** @param now in seconds since the epoch */
 export function sortOut(findings: readonly Found[], entries: readonly HealthIgnore[], around: Surroundings, now: number): Sorted {
-  const byCheck = groupBy(findings, ({ check }) => check.id);
-  const byName = groupBy(findings, ({ check, finding }) => `${check.id} ${finding.on.name}`);
-  const today = new Date(now * 1000).toISOString().slice(0, 10);
-  const reasons = new Map<Found, string>();
+  const meantBy = matcherAmong(findings, around);
+  const acceptedBy = new Map<Found, HealthIgnore>();
+  const covered = new Map<HealthIgnore, readonly Found[]>();
   const lapsed: LapsedEntry[] = [];
-  for (const entry of entries) {
-    const isExact = entry.exact === true && entry.on !== undefined;
-    const named = isExact ? (byName.get(`${entry.id} ${entry.on}`) ?? []) : namedBy(entry, byCheck.get(entry.id) ?? [], around);
-    const meant = named.filter(({ finding }) => isWithin(entry, finding.on, around));
-    const accepted = meant.filter((found) => lapseOf(entry, found, around, today) === undefined);
-    for (const found of accepted) reasons.set(found, reasons.get(found) ?? entry.reason);
-    if (accepted.length > 0) continue;
-    lapsed.push({ entry, lapse: (meant[0] && lapseOf(entry, meant[0], around, today)) ?? 'unmatched' });
+  const stands = (cause: AcceptedCause): boolean =>
+    meantBy({ ...cause, exact: true }).some((found) => acceptedBy.has(found) && acceptedBy.get(found)?.cause === undefined);
+  const lapseFor = (entry: HealthIgnore, found: Found): Lapse | undefined =>
+    entry.cause === undefined || stands(entry.cause) ? lapseOf(entry, found, around, now) : 'cause-gone';
+  const causesFirst = entries.toSorted((a, b) => Number(a.cause !== undefined) - Number(b.cause !== undefined));
+  for (const entry of causesFirst) {
+    const meant = meantBy(entry);
+    const accepted = meant.filter((found) => lapseFor(entry, found) === undefined);
+    covered.set(entry, accepted);
+    for (const found of accepted) acceptedBy.set(found, acceptedBy.get(found) ?? entry);
+    if (accepted.length === 0) lapsed.push({ entry, lapse: (meant[0] && lapseFor(entry, meant[0])) ?? 'unmatched' });
   }
   return {
-    open: findings.filter((found) => !reasons.has(found)),
+    open: findings.filter((found) => !acceptedBy.has(found)),
     accepted: findings.flatMap((found) => {
-      const reason = reasons.get(found);
-      return reason === undefined ? [] : [{ ...found, reason }];
+      const entry = acceptedBy.get(found);
+      return entry === undefined ? [] : [{ ...found, entry, reason: entry.reason }];
     }),
     lapsed,
+    covered,
   };
+}
+
+type Subject = Pick<HealthIgnore, 'id' | 'on' | 'exact' | 'fault' | 'tag' | 'server'>;
+
+/** Returns a function that gives the findings which an entry is about, whether or not it still accepts them. */
+function matcherAmong(findings: readonly Found[], around: Surroundings): (entry: Subject) => readonly Found[] {
+  const byCheck = groupBy(findings, ({ check }) => check.id);
+  const names = findings.flatMap((found) => wholeNamesOf(found.finding.on).map((name) => ({ name, found })));
+  const byName = groupBy(names, ({ name, found }) => `${found.check.id} ${name}`);
+  const named = (entry: Subject): readonly Found[] =>
+    entry.exact === true && entry.on !== undefined
+      ? (byName.get(`${entry.id} ${entry.on}`)?.map(({ found }) => found) ?? [])
+      : namedBy(entry, byCheck.get(entry.id) ?? [], around);
+  return (entry) =>
+    named(entry)
+      .filter((found) => entry.fault === undefined || entry.fault === faultOf(found))
+      .filter(({ finding }) => isWithin(entry, finding.on, around));
+}
+
+function wholeNamesOf({ name, formerNames = [] }: FindingTarget): readonly string[] {
+  return [...new Set([name, ...formerNames])];
 }
 
 /** The findings that a name stands for. A guest's name counts only if nothing else is called that. */
@@ -86,8 +119,8 @@ export function namedBy<F extends Found>(
 }
 
 /** An entry for one node doesn't match a finding that covers several nodes. */
-function isOn({ name, object, node, storage, vmid }: FindingTarget, wanted: string): boolean {
-  return [name, object, node, storage, vmid?.toString()].includes(wanted);
+function isOn(on: FindingTarget, wanted: string): boolean {
+  return [...wholeNamesOf(on), on.object, on.node, on.storage, on.vmid?.toString()].includes(wanted);
 }
 
 export function isWithin(
@@ -107,8 +140,13 @@ export function guestOf({ vmid }: FindingTarget, { guests }: Surroundings): Know
   return vmid === undefined ? undefined : guests.get(vmid);
 }
 
-function lapseOf(entry: HealthIgnore, { finding, severity }: Found, around: Surroundings, today: string): Lapse | undefined {
-  if (entry.until !== undefined && entry.until < today) return 'expired';
+/** @param now in seconds since the epoch */
+export function hasExpired({ until }: HealthIgnore, now: number): boolean {
+  return until !== undefined && until < new Date(now * 1000).toISOString().slice(0, 10);
+}
+
+function lapseOf(entry: HealthIgnore, { finding, severity }: Found, around: Surroundings, now: number): Lapse | undefined {
+  if (hasExpired(entry, now)) return 'expired';
   if (isOtherGuest(entry.identity, guestOf(finding.on, around))) return 'other-guest';
   if (entry.severity !== undefined && rankOf(severity) < rankOf(entry.severity)) return 'worse';
   return undefined;

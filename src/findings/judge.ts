@@ -1,7 +1,8 @@
 /** Runs checks, sets aside the findings that the administrator has accepted, and relates the others to each other. */
 
 import { type ApiError, toApiError } from '../api/errors.ts';
-import type { HealthIgnore } from '../config/settings.ts';
+import type { HealthIgnore, SkippedEntry } from '../config/settings.ts';
+import { type EntryStates, statesOf } from './accepted-entries.ts';
 import { type Accepted, type LapsedEntry, NO_SURROUNDINGS, type Surroundings, sortOut } from './accepting.ts';
 import { causesAmong } from './causes.ts';
 import type { CheckContext, CheckOn, Found, Judged } from './check.ts';
@@ -13,6 +14,7 @@ export interface Judgement<C> {
   readonly accepted: readonly Accepted[];
   /** The entries of the checks that were run which accept nothing. */
   readonly lapsed: readonly LapsedEntry[];
+  readonly entries: EntryStates;
   /** The checks that were run, at least in part. */
   readonly run: readonly C[];
   /** The checks that tripped over unexpected data. */
@@ -22,6 +24,7 @@ export interface Judgement<C> {
 export interface Circumstances {
   readonly by: CheckContext;
   readonly ignore: readonly HealthIgnore[];
+  readonly skipped?: readonly SkippedEntry[] | undefined;
   /** Limits the findings to some objects. The others can still be causes. */
   readonly isInFocus?: (on: FindingTarget) => boolean;
   readonly around?: Surroundings;
@@ -32,7 +35,7 @@ export interface Circumstances {
 export function runChecks<Facts, C extends CheckOn<Facts>>(
   checks: readonly C[],
   facts: Facts,
-  { by, ignore, isInFocus = () => true, around = NO_SURROUNDINGS, idle = new Set() }: Circumstances,
+  { by, ignore, skipped = [], isInFocus = () => true, around = NO_SURROUNDINGS, idle = new Set() }: Circumstances,
 ): Judgement<C> {
   const results = checks.map((check) => resultOf(check, facts, by));
   const all = results.flatMap(({ check, findings = [] }) =>
@@ -53,6 +56,7 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
     }),
     accepted: sorted.accepted.filter(({ finding }) => isInFocus(finding.on)),
     lapsed: sorted.lapsed,
+    entries: { ...statesOf(ignore, sorted, by.now), skipped },
     run,
     failed: results.flatMap(({ check, error }) => (error === undefined ? [] : [{ check, error }])),
   };

@@ -2,6 +2,7 @@
 
 import { brokenIn, type Outage } from '../../api/outage.ts';
 import { attempt, type Gaps, mergeGaps } from '../../api/reading.ts';
+import { NO_ENTRIES } from '../../findings/accepted-entries.ts';
 import { entriesFor } from '../../findings/accepting.ts';
 import { checkContext } from '../../findings/check.ts';
 import { bySeverity } from '../../findings/priority.ts';
@@ -61,11 +62,11 @@ export async function examine(call: Call, base: HealthBase, request: Request): P
     advice: compareAdvice(checks, node),
   });
   const { health, name } = call.session;
-  const { entries: ignore, fault: acceptedFault } = await entriesFor(health, name);
+  const { entries: ignore, skipped, fault: acceptedFault } = await entriesFor(health, name);
   const by = checkContext(call.now(), health.thresholds, ignore);
-  const judged = judgeHealth(checks, facts, { by, focus: { node, vmid }, guests: base.inventory.guests, ignore });
+  const judged = judgeHealth(checks, facts, { by, focus: { node, vmid }, guests: base.inventory.guests, ignore, skipped });
   // An entry can name what a caller's own token isn't allowed to see.
-  const verdict = call.session.isSupplied ? { ...judged, lapsed: [] } : judged;
+  const verdict = call.session.isSupplied ? { ...judged, lapsed: [], entries: NO_ENTRIES } : judged;
   const inventory = withLiveAges(call, base, facts);
   const gaps = mergeGaps(base.guests, base.storages, reportGaps(inventory));
   const observed = brokenIn([...Object.values(facts).flatMap(({ omissions }) => omissions), ...gaps.problems]);

@@ -3,7 +3,8 @@
 import type { HealthVerdict } from '../../analysis/health/judge.ts';
 import { groupBy } from '../../api/group-by.ts';
 import type { HealthIgnore } from '../../config/settings.ts';
-import { guestOf, isWithin, namedBy, type Surroundings } from '../../findings/accepting.ts';
+import { entryKey } from '../../findings/accepted-entries.ts';
+import { faultOf, guestOf, isWithin, namedBy, type Surroundings } from '../../findings/accepting.ts';
 import { troublesIn } from '../../findings/causes.ts';
 import type { Found } from '../../findings/check.ts';
 import { rankOf } from '../../findings/severity.ts';
@@ -46,10 +47,10 @@ export interface Terms extends Pick<HealthIgnore, 'reason' | 'until'> {
   readonly cluster: string | undefined;
 }
 
-/** One entry for each object, which holds only while it is the same object and the finding gets no worse. */
+/** One entry for each fault, which holds only while it is the same object and the finding gets no worse. */
 export function entriesAccepting(findings: readonly Found[], around: Surroundings, terms: Terms): readonly HealthIgnore[] {
-  const byObject = groupBy(findings, ({ check, finding }) => `${check.id} ${finding.on.name}`);
-  return [...byObject.values()].map((same) => {
+  const byFault = groupBy(findings, (found) => JSON.stringify([found.check.id, found.finding.on.name, faultOf(found)]));
+  return [...byFault.values()].map((same) => {
     const [{ check, finding }] = same;
     const { name, server } = finding.on;
     const guest = guestOf(finding.on, around);
@@ -57,6 +58,7 @@ export function entriesAccepting(findings: readonly Found[], around: Surrounding
       id: check.id,
       on: name,
       exact: true,
+      fault: faultOf(same[0]),
       // A backup server can serve several clusters, or none.
       ...(server === undefined ? { cluster: terms.cluster } : { server }),
       severity: worstOf(same),
@@ -81,6 +83,6 @@ function worstOf(findings: readonly Found[]): Found['severity'] | undefined {
 }
 
 /** Equal for two entries if the newer replaces the older. */
-export function keyOf({ id, on, exact, tag, cluster, server }: HealthIgnore): string {
-  return JSON.stringify([id, on, exact, tag, cluster, server]);
+export function keyOf(entry: HealthIgnore): string {
+  return `${entry.cluster} ${entryKey(entry)}`;
 }
