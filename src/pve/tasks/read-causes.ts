@@ -6,7 +6,7 @@ import type { Guest } from '../inventory/read-inventory.ts';
 import { taskExcerpt } from './failure-reason.ts';
 import { readTaskLogForSearch } from './read-task-log.ts';
 import { FAILURES, type Task } from './read-tasks.ts';
-import { causeIn, isVague } from './task-failure.ts';
+import { backupOutcomes, causeIn, type GuestOutcome, isVague } from './task-failure.ts';
 
 /** Whether a task failed, died or warned. */
 export function isTroubled({ state }: Pick<Task, 'state'>): boolean {
@@ -21,6 +21,8 @@ export function isUnexplained(task: Pick<Task, 'state' | 'status'>): boolean {
 export interface Evidence {
   /** What the logs add to the tasks' status, by UPID. */
   readonly causes: ReadonlyMap<string, string>;
+  /** How each guest fared in the backup tasks whose logs were read, by UPID. */
+  readonly outcomes: ReadonlyMap<string, readonly GuestOutcome[]>;
   /** The lines that matter, of the one task that was to be quoted. */
   readonly excerpt: string | undefined;
 }
@@ -52,7 +54,8 @@ export async function readEvidence(call: Call, guests: readonly Guest[], query: 
     return cause === undefined ? [] : [[item.upid, cause] as const];
   });
   const log = out.results.find(({ item }) => item.upid === quote?.upid)?.data;
-  return withGaps({ causes: new Map(causes), excerpt: log && quoted(taskExcerpt(log.lines)) }, out.gaps);
+  const outcomes = new Map(out.results.map(({ item, data }) => [item.upid, backupOutcomes(data.lines)]));
+  return withGaps({ causes: new Map(causes), outcomes, excerpt: log && quoted(taskExcerpt(log.lines)) }, out.gaps);
 }
 
 /** Reads the logs of the first `max` unexplained tasks and returns what they add to the status, keyed by UPID. */

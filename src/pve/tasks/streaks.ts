@@ -40,7 +40,7 @@ function streaksOfSubject(runs: readonly Task[], states: readonly TaskState[]): 
   const streaks: { readonly failures: [Task, ...Task[]]; recovery?: Task }[] = [];
   let open: typeof streaks = [];
   for (const task of runs.toReversed()) {
-    const ofSameJob = open.filter(({ failures }) => failures.some((failure) => isSameJob(task, failure)));
+    const ofSameJob = open.filter(({ failures }) => isNextRun(task, failures));
     if (states.includes(task.state)) {
       const candidates = [...ofSameJob, ...open.filter(({ failures: [last] }) => failedAlike(task, last))];
       const streak = candidates.find(({ failures: [last] }) => last.node === task.node);
@@ -94,9 +94,19 @@ export function streakOf(runs: readonly [Task, ...Task[]]): Streak {
   return { last: runs[0], count: runs.length, since: runs.at(-1)?.start };
 }
 
-/** A node can have several backup jobs, and their tasks don't name the job. Only the time of day tells them apart. */
-function isSameJob(a: Task, b: Task): boolean {
-  return a.type !== 'vzdump' || a.id !== undefined || isSameTimeOfDay(a, b);
+/**
+ * A node can have several backup jobs, and their tasks don't name the job. Only the time of day tells them apart.
+ *
+ * @param runs newest first
+ */
+function isNextRun(task: Task, runs: readonly [Task, ...Task[]]): boolean {
+  if (task.type !== 'vzdump' || task.id !== undefined) return true;
+  return !startedTogether(task, runs[0]) && runs.some((run) => isSameTimeOfDay(task, run));
+}
+
+/** Two backup jobs with the same schedule start together. */
+export function startedTogether({ start: a = 0 }: Task, { start: b = 0 }: Task): boolean {
+  return Math.abs(a - b) <= MAX_START_DELAY_S;
 }
 
 function failedAlike(a: Task, b: Task): boolean {

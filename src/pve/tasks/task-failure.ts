@@ -2,6 +2,7 @@ import { shortList } from '../../answer/units.ts';
 import { groupBy } from '../../api/group-by.ts';
 import type { Words } from '../../api/words.ts';
 import { messageOf, shortenError } from '../../tool/error-line.ts';
+import { shapeOf } from '../../tool/log-excerpt.ts';
 import { labelled } from '../inventory/guest-names.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { explanationOf } from './explanations.ts';
@@ -69,6 +70,12 @@ export function backupOutcomes(lines: readonly LogLine[]): readonly GuestOutcome
     first = at + 1;
   }
   return [...outcomes.values()].sort((a, b) => a.vmid - b.vmid);
+}
+
+/** Whether a run failed on each of several guests in the same way. That is one fault, such as a full storage, and not one each. */
+export function failedAsOne(outcomes: readonly GuestOutcome[]): boolean {
+  const reasons = new Set(outcomes.map(({ why = '' }) => shapeOf(why)));
+  return outcomes.length > 1 && reasons.size === 1 && outcomes.every(({ result }) => result === 'failed');
 }
 
 /** The lines of a backup log that are about one guest. All of them, if the run ended before it came to that guest. */

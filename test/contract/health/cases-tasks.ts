@@ -1,19 +1,23 @@
 import { DAY, HOUR, NOW, task } from '../../support/health-facts.ts';
 import type { Cases } from './case.ts';
 
+const failures = {
+  ended: [
+    task('qmstart', { state: 'failed', status: 'no', id: '100' }),
+    task('vzdump', { state: 'failed', node: 'n2' }),
+    task('qmstart', { state: 'failed', id: '103', node: 'n3' }),
+    task('vzdump', { state: 'failed', id: '104', node: 'n4' }),
+  ],
+  // A later backup may have gone to another storage.
+  latestTasks: [task('qmstart', { id: '103', start: NOW }), task('vzdump', { id: '104', start: NOW, node: 'n4' })],
+};
+const hung = task('vzdump', { start: NOW - 2 * DAY, end: undefined, state: 'running', id: '100' });
+const died = task('vzdump', { state: 'unknown', status: 'unexpected status' });
+
 export const cases: Cases = {
   'PVE-T01': {
-    fires: {
-      ended: [
-        task('qmstart', { state: 'failed', status: 'no', id: '100' }),
-        task('qmstart', { state: 'failed', id: '101' }),
-        task('vzdump', { state: 'failed', node: 'n2' }),
-        task('qmstart', { state: 'failed', id: '103', node: 'n3' }),
-        task('vzdump', { state: 'failed', id: '104', node: 'n4' }),
-      ],
-      // A later backup may have gone to another storage.
-      latestTasks: [task('qmstart', { id: '103', start: NOW }), task('vzdump', { id: '104', start: NOW, node: 'n4' })],
-    },
+    fires: failures,
+    second: { ...failures, ended: [...failures.ended, task('qmstart', { state: 'failed', status: 'no', id: '101' })] },
     on: ['n1', 'n2', 'n3:info', 'n4'],
     near: [
       {
@@ -32,7 +36,8 @@ export const cases: Cases = {
     near: [{ ended: [task('vzdump'), task('vzdump', { state: 'failed' })] }],
   },
   'PVE-T03': {
-    fires: { running: [task('vzdump', { start: NOW - 2 * DAY, end: undefined, state: 'running', id: '100' })] },
+    fires: { running: [hung] },
+    second: { running: [hung, { ...hung, upid: 'second', start: NOW - 1.5 * DAY }] },
     on: ['vzdump 100'],
     near: [
       {
@@ -44,7 +49,8 @@ export const cases: Cases = {
     ],
   },
   'PVE-T04': {
-    fires: { ended: [task('vzdump', { state: 'unknown', status: 'unexpected status' })] },
+    fires: { ended: [died] },
+    second: { ended: [died, { ...died, type: 'qmigrate', id: '100' }] },
     on: ['n1'],
     near: [
       { ended: [task('stopall', { state: 'unknown' }), task('vzdump', { state: 'failed' })] },

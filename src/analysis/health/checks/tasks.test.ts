@@ -5,6 +5,8 @@ import { DAY, type GivenFacts, guest, job, NOW, node, replication, task } from '
 const failed = (type: string, id = '100', status = 'timeout') =>
   task(type, { id, status, state: 'failed', upid: `${type} ${id}` });
 const later = (type: string) => task(type, { id: '100', start: NOW });
+const interrupted = failed('qmrestore', '100', 'received interrupt');
+const stopAll = (after: number) => task('stopall', { start: (interrupted.end ?? 0) + after, end: NOW + after });
 const backup = failed('vzdump');
 const failing = { job: job('a'), last: backup, count: 1, since: NOW, guests: [], isWhole: true };
 
@@ -16,6 +18,8 @@ test.each<[string, GivenFacts, string]>([
   ['a start that HA was asked for again', { ended: [failed('qmstart')], latestTasks: [later('hastart')] }, 'warning'],
   ['a guest that was removed', { ended: [failed('qmstart')], latestTasks: [later('qmdestroy')], allGuests: [] }, 'info'],
   ['a clone that its user stopped', { ended: [failed('qmclone', '100', 'interrupted by signal')] }, 'info'],
+  ['a restore that a shutdown cut off', { ended: [interrupted], latestTasks: [stopAll(0)] }, 'warning'],
+  ['a restore that was stopped hours before a shutdown', { ended: [interrupted], latestTasks: [stopAll(9_000)] }, 'info'],
   ['a download', { ended: [failed('download', 'debian.iso')] }, 'info'],
   ['a backup that was repeated', { ended: [backup], latestTasks: [later('vzdump')], failedRuns: [] }, 'info'],
   ["a job's backup, beside another job's", { ended: [backup], latestTasks: [later('vzdump')], failedRuns: [failing] }, 'warning'],
@@ -33,12 +37,64 @@ test('what succeeded later is no part of the alarm', () => {
 
 test('a failed start shares the row of what keeps its guest from starting', () => {
   expect(findingsOf('T01', { ended: [failed('qmstart')] })[0]?.causedBy).toContainEqual({ check: 'PVE-G30', vmid: 100 });
-  expect(findingsOf('T01', { ended: [failed('qmshutdown')] })[0]?.causedBy).toBeUndefined();
+  expect(findingsOf('T01', { ended: [failed('qmshutdown')] })[0]?.causedBy).toEqual([]);
 });
 
-test('many failures keep the reason that they share', () => {
-  const ended = ['100', '101', '102', '103', '104', '105'].map((id) => failed('qmstart', id, 'no quorum'));
-  expect(findingsOf('T01', { ended })).toMatchObject([{ evidence: expect.stringContaining('no quorum') }]);
+test.each([
+  ['T01', 'failed'],
+  ['T02', 'warning'],
+  ['T04', 'unknown'],
+] as const)('%s has one finding for each type of task and guest', (id, state) => {
+  const ended = [failed('qmigrate'), failed('qmigrate', '101'), failed('qmrestore'), { ...failed('qmigrate'), upid: 'again' }];
+  const found = findingsOf(id, { ended: ended.map((each) => ({ ...each, state })) });
+  expect(found.map(({ on, fault }) => [on.name, fault, on.formerNames]).sort()).toEqual([
+    ['n1', 'qmigrate 100', ['qmigrate on n1']],
+    ['n1', 'qmigrate 101', ['qmigrate on n1']],
+    ['n1', 'qmrestore 100', ['qmrestore on n1']],
+  ]);
+});
+
+test('a task that failed, succeeded and failed again is one finding, and an alarm', () => {
+  const ended = [failed('qmigrate'), { ...failed('qmigrate'), upid: 'again', start: NOW + 1 }];
+  expect(findingsOf('T01', { ended, latestTasks: [later('qmigrate')] })).toMatchObject([{ severity: 'warning' }]);
+});
+
+const ofSeveral = (upid: string, start: number) => task('vzdump', { state: 'failed', status: 'job errors', upid, start });
+const faultsOf = (id: string, given: GivenFacts) => findingsOf(id, given).map(({ fault }) => fault);
+
+test("each backup job's failure is a fault of its own, and follows from that job's finding", () => {
+  const ended = [ofSeveral('a', NOW - 3_600), ofSeveral('b', NOW - 7_200)];
+  const failedRuns = ended.map((last) => ({ ...failing, job: job(last.upid), last }));
+  expect(findingsOf('T01', { ended, failedRuns })).toMatchObject([
+    { fault: 'vzdump a', causedBy: [{ check: 'PVE-B14', name: 'a', node: 'n1' }] },
+    { fault: 'vzdump b', causedBy: [{ check: 'PVE-B14', name: 'b', node: 'n1' }] },
+  ]);
+});
+
+test.each([
+  ['for different reasons', ['locked', 'no such volume'], ['vzdump 100', 'vzdump 101']],
+  ['while another was saved', ['locked', 'locked', undefined], ['vzdump 100', 'vzdump 101']],
+  ['all in the same way', ['write 17 failed', 'write 18 failed'], ['vzdump']],
+])("a script's backup that missed guests %s", (_, reasons, faults) => {
+  const outcomes = reasons.map((why, at) => ({ vmid: 100 + at, result: why ? ('failed' as const) : ('ok' as const), why }));
+  expect(faultsOf('T01', { ended: [ofSeveral('a', NOW)], guestOutcomes: new Map([['a', outcomes]]) })).toEqual(faults);
+});
+
+test.each([
+  ['that started with it', 1, 'warning'],
+  ['of the next night', DAY, 'info'],
+])('a failed backup of several guests, and a successful one %s', (_, after, severity) => {
+  const latestTasks = [task('vzdump', { start: NOW - DAY + after })];
+  expect(gradesOf('T01', { ended: [ofSeveral('a', NOW - DAY)], latestTasks, failedRuns: [] })).toEqual([severity]);
+});
+
+test('each hung task is a fault of its own, and the oldest keeps its name', () => {
+  const hung = (at: string, days: number) => task('vzdump', { node: at, start: NOW - days * DAY, state: 'running' });
+  expect(findingsOf('T03', { running: [hung('n1', 2), hung('n1', 4), hung('n2', 3)] })).toMatchObject([
+    { fault: 'n1', evidence: 'on n1 for 4 d' },
+    { fault: 'n1/2' },
+    { fault: 'n2' },
+  ]);
 });
 
 const copying = (state: Parameters<typeof replication>[2]) => ({

@@ -1,39 +1,33 @@
 import { HOUR } from '../../../answer/durations.ts';
-import { counted, formatDuration, shortList } from '../../../answer/units.ts';
+import { formatDuration } from '../../../answer/units.ts';
 import { groupBy } from '../../../api/group-by.ts';
 import { see } from '../../../api/words.ts';
 import { overSsh } from '../../../findings/advice.ts';
-import type { CheckContext } from '../../../findings/check.ts';
-import { type Cause, type Finding, type FindingTarget, onObject } from '../../../findings/finding.ts';
-import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import { type Cause, type Finding, onNode, onObject } from '../../../findings/finding.ts';
 import { isConsole, newestTaskFirst, type Task, type TaskState, taskVmid } from '../../../pve/tasks/read-tasks.ts';
 import { type Streak, taskStreaks } from '../../../pve/tasks/streaks.ts';
+import { failedAsOne } from '../../../pve/tasks/task-failure.ts';
 import { shortenError } from '../../../tool/error-line.ts';
 import type { FactData } from '../facts/catalog.ts';
 import { type Check, defineCheck } from './define-check.ts';
 import { START_OBSTACLES } from './guest-starts.ts';
+import { onJob } from './judged-backups.ts';
+import { outcomeOf } from './task-aftermath.ts';
 
 /** Tasks that leave a lock or half a disk behind if they die. Others, such as stopping all guests, die with every shutdown. */
 const MOVES_DATA = /^vzdump$|(?:migrate|restore|clone|move|move_volume|snapshot|rollback)$/;
 
-/** Tasks that bring a guest into a state, with that state. */
-const AIMS: readonly (readonly [RegExp, string])[] = [
-  [/^(?:qm|vz|ha)(?:start|resume)$/, 'running'],
-  [/^(?:qm|vz|ha)(?:shutdown|stop)$/, 'stopped'],
-];
+const REASON_CHARS = 120;
 
-/** Transfers that someone waits for, and that leave nothing broken if they fail. */
-const TRANSFERS: ReadonlySet<string> = new Set(['download', 'imgcopy', 'ociregistrypull', 'push_file', 'pull_file']);
-
-/** The status of a task that its user stopped. */
-const CANCELLED = /interrupted by signal|received interrupt/;
-
-/** What has happened since a task failed. */
-interface Aftermath {
-  readonly allGuests: FactData['allGuests'] | undefined;
-  readonly guests: FactData['guests'] | undefined;
-  readonly latestTasks: FactData['latestTasks'] | undefined;
-  readonly failedRuns: FactData['failedRuns'] | undefined;
+/** What went wrong in a streak of tasks. */
+interface TaskFault {
+  readonly streak: Streak;
+  /** The task's type and what it was about, e.g. `qmigrate 100`. */
+  readonly fault: string;
+  readonly reason: string | undefined;
+  /** Why it needs no action any more. */
+  readonly outcome?: string | undefined;
+  readonly causedBy?: readonly Cause[] | undefined;
 }
 
 export const taskChecks: readonly Check[] = [
@@ -46,17 +40,13 @@ export const taskChecks: readonly Check[] = [
     why: 'a backup, start or migration may not have happened',
     next: see('list_recent_tasks', 'node=<node> state=failed since=24h'),
     needs: ['ended'],
-    uses: ['latestTasks', 'taskCauses', 'guests', 'allGuests', 'failedRuns'],
-    judge: ({ ended, taskCauses, ...since }, by) =>
-      byTarget(streaksOf(ended, since.latestTasks ?? [], 'failed'), 'PVE-T01', by).flatMap(([on, streaks]) => {
-        const open = streaks.filter((streak) => outcomeOf(streak, since) === undefined);
-        const over = streaks.filter((streak) => !open.includes(streak));
-        const findings: Finding[] = [];
-        if (open.length > 0)
-          findings.push({ on, evidence: describe(open, taskCauses), causedBy: commonCause(open, taskCauses, since) });
-        if (over.length > 0) findings.push({ on, evidence: describe(over, taskCauses, since), severity: 'info' });
-        return findings;
-      }),
+    uses: ['latestTasks', 'taskCauses', 'guestOutcomes', 'guests', 'allGuests', 'failedRuns'],
+    judge: ({ ended, taskCauses, guestOutcomes, ...since }) =>
+      findingsOf(
+        streaksOf(ended, since.latestTasks ?? [], 'failed')
+          .flatMap((streak) => failuresIn(faultOf(streak, taskCauses), since.failedRuns, guestOutcomes))
+          .map((failure) => ({ ...failure, outcome: outcomeOf(failure.streak, since) })),
+      ),
   }),
   defineCheck({
     id: 'PVE-T02',
@@ -67,8 +57,7 @@ export const taskChecks: readonly Check[] = [
     why: 'they finished, but reported problems',
     next: see('list_recent_tasks', 'node=<node> state=warning since=24h'),
     needs: ['ended'],
-    judge: ({ ended }, by) =>
-      byTarget(streaksOf(ended, [], 'warning'), 'PVE-T02', by).map(([on, streaks]) => ({ on, evidence: describe(streaks) })),
+    judge: ({ ended }) => findingsOf(streaksOf(ended, [], 'warning').map((streak) => faultOf(streak))),
   }),
   defineCheck({
     id: 'PVE-T03',
@@ -78,15 +67,19 @@ export const taskChecks: readonly Check[] = [
     why: 'it may be stuck, and its guest stays locked until it ends',
     needs: ['running'],
     thresholds: ['task-hours'],
-    judge: ({ running }, by) =>
-      running.flatMap((t) => {
-        const age = t.start === undefined ? undefined : by.now - t.start;
-        if (age === undefined || age < by.threshold('task-hours') * HOUR || isConsole(t)) return [];
-        const on = onObject(nameOf(t), { node: t.node, vmid: taskVmid(t) });
-        return [
-          { on, evidence: `on ${t.node} for ${formatDuration(age)}`, command: overSsh(t.node, 'pvenode', 'task', 'log', t.upid) },
-        ];
-      }),
+    judge: ({ running }, by) => {
+      const ageOf = ({ start = by.now }: Task): number => by.now - start;
+      const long = running.filter((task) => ageOf(task) >= by.threshold('task-hours') * HOUR && !isConsole(task));
+      const namesakes = groupBy(long.sort(newestTaskFirst).reverse(), (task) => `${nameOf(task)} ${task.node}`);
+      return [...namesakes.values()].flatMap((tasks) =>
+        tasks.map((task, earlier) => ({
+          on: onObject(nameOf(task), { node: task.node, vmid: taskVmid(task) }),
+          fault: earlier === 0 ? task.node : `${task.node}/${earlier + 1}`,
+          evidence: `on ${task.node} for ${formatDuration(ageOf(task))}`,
+          command: overSsh(task.node, 'pvenode', 'task', 'log', task.upid),
+        })),
+      );
+    },
   }),
   defineCheck({
     id: 'PVE-T04',
@@ -97,107 +90,79 @@ export const taskChecks: readonly Check[] = [
     why: 'it did not finish, sent no notification, and may have left its guest locked',
     next: see('list_recent_tasks', 'node=<node> state=unknown since=24h'),
     needs: ['ended'],
-    uses: ['latestTasks', 'taskCauses'],
-    judge: ({ ended, latestTasks = [], taskCauses }, by) => {
+    uses: ['latestTasks', 'taskCauses', 'guestOutcomes'],
+    judge: ({ ended, latestTasks = [], taskCauses, guestOutcomes }) => {
       const died = streaksOf(ended, latestTasks, 'unknown').filter(
         // A later backup of a guest may have gone to another storage.
         ({ last, recovery }) => MOVES_DATA.test(last.type) && (recovery === undefined || last.type === 'vzdump'),
       );
-      return byTarget(died, 'PVE-T04', by).map(([on, streaks]) => ({ on, evidence: describe(streaks, taskCauses) }));
+      return findingsOf(died.flatMap((streak) => byGuest(faultOf(streak, taskCauses), guestOutcomes)));
     },
   }),
 ];
-
-function streaksOf(ended: readonly Task[], latest: readonly Task[], state: TaskState): readonly Streak[] {
-  return taskStreaks([...ended, ...latest.filter((task) => task.state === 'ok')].sort(newestTaskFirst), [state]);
-}
-
-/** A finding covers a node, except for the types of task that the configuration accepts on their own, as `vzdump on pve1`. */
-function byTarget(streaks: readonly Streak[], check: string, by: CheckContext): [FindingTarget, readonly Streak[]][] {
-  const groups = groupBy(streaks, ({ last: { type, node } }) =>
-    by.isAccepted(check, `${type} on ${node}`) ? `${type} on ${node}` : node,
-  );
-  return [...groups].map(([name, alike]) => [onObject(name, { node: alike[0].last.node }), alike]);
-}
-
-/** Says why a failure needs no action any more; undefined if it may. */
-function outcomeOf(
-  { last, recovery }: Streak,
-  { guests, allGuests, latestTasks = [], failedRuns }: Aftermath,
-): string | undefined {
-  if (last.type === 'vzdump') {
-    // The later backup may be another job's, on another storage.
-    const isJobWell = failedRuns?.every((run) => run.last.upid !== last.upid) === true;
-    return recovery !== undefined && isJobWell ? 'succeeded later' : undefined;
-  }
-  if (recovery !== undefined) return 'succeeded later';
-  if (CANCELLED.test(last.status ?? '')) return 'cancelled';
-  if (TRANSFERS.has(last.type)) return 'only a file transfer';
-  const vmid = taskVmid(last);
-  if (vmid === undefined) return undefined;
-  const isThis = (guest: Guest): boolean => guest.vmid === vmid;
-  const later = latestTasks.filter((task) => taskVmid(task) === vmid && task.state === 'ok' && newestTaskFirst(task, last) < 0);
-  if (allGuests?.some(isThis) === false && later.some(({ type }) => type.endsWith('destroy'))) return 'removed since';
-  const [alike, aim] = AIMS.find(([types]) => types.test(last.type)) ?? [];
-  if (alike === undefined) return undefined;
-  if (guests?.find(isThis)?.status === aim) return `${aim} now`;
-  // HA's own task only leaves a request, so its success proves nothing.
-  return later.some(({ type }) => alike.test(type) && !type.startsWith('ha')) ? 'succeeded later' : undefined;
-}
 
 /** A node runs one backup at a time, so one that hangs holds up all others. */
 export function hangingBackup(node: string): Cause {
   return { check: 'PVE-T03', name: 'vzdump', node };
 }
 
-/** The finding that says more about a node's failed tasks, if it accounts for all of them. */
-function commonCause(
-  streaks: readonly Streak[],
-  causes: ReadonlyMap<string, string> | undefined,
-  { failedRuns = [] }: Aftermath,
-): readonly Cause[] | undefined {
-  const [only, ...others] = streaks;
-  if (only === undefined) return undefined;
-  const { type, id, node, upid, status } = only.last;
-  const isOfJob = ({ last }: Streak): boolean => failedRuns.some((run) => run.last.upid === last.upid);
-  if (others.length > 0) return streaks.every(isOfJob) ? [{ check: 'PVE-B14', node }] : undefined;
-  if (type === 'vzdump' && (id === undefined || isOfJob(only)))
-    return [{ check: 'PVE-B14', node }, ...(status?.includes('vzdump.lock') ? [hangingBackup(node)] : [])];
-  const vmid = taskVmid(only.last);
-  if (vmid !== undefined && /\bis locked\b/.test(status ?? '')) return [{ check: 'PVE-G01', vmid }];
+function streaksOf(ended: readonly Task[], latest: readonly Task[], state: TaskState): readonly Streak[] {
+  return taskStreaks([...ended, ...latest.filter((task) => task.state === 'ok')].sort(newestTaskFirst), [state]);
+}
+
+function faultOf(streak: Streak, causes?: FactData['taskCauses']): TaskFault {
+  const { last } = streak;
+  return { streak, fault: nameOf(last), reason: causes?.get(last.upid) ?? last.status };
+}
+
+/** A backup task of several guests names none. Its job tells it from the others, and PVE-B14 reports that job's guests. */
+function failuresIn(
+  failure: TaskFault,
+  failedRuns: FactData['failedRuns'] | undefined,
+  outcomes: FactData['guestOutcomes'] | undefined,
+): readonly TaskFault[] {
+  const { upid, id, node } = failure.streak.last;
+  const job = failedRuns?.find((run) => run.last.upid === upid)?.job;
+  if (job === undefined) return byGuest(failure, outcomes).map((each) => ({ ...each, causedBy: causesOf(each) }));
+  const causedBy = [{ check: 'PVE-B14', name: onJob(job).name, node } as const, ...causesOf(failure)];
+  return [{ ...failure, fault: `vzdump ${id ?? job.id}`, causedBy }];
+}
+
+/** One fault for each guest that a backup task of several guests missed. */
+function byGuest(whole: TaskFault, outcomes: FactData['guestOutcomes'] | undefined): readonly TaskFault[] {
+  const { upid, id } = whole.streak.last;
+  const all = outcomes?.get(upid) ?? [];
+  const missed = all.filter(({ result }) => result !== 'ok');
+  if (id !== undefined || missed.length === 0 || failedAsOne(all)) return [whole];
+  return missed.map(({ vmid, why }) => ({ ...whole, fault: `vzdump ${vmid}`, reason: why ?? whole.reason }));
+}
+
+/** The findings that say more about a failed task. */
+function causesOf({ streak: { last }, reason = '' }: TaskFault): readonly Cause[] {
+  const { type, node, status = '' } = last;
+  const vmid = taskVmid(last);
+  if (type === 'vzdump' && status.includes('vzdump.lock')) return [hangingBackup(node)];
+  if (vmid !== undefined && /\bis locked\b/.test(status)) return [{ check: 'PVE-G01', vmid }];
   if (/^(?:qm|vz)start$/.test(type)) return (['PVE-G37', ...START_OBSTACLES] as const).map((check) => ({ check, vmid }));
   if (type === 'acmerenew') return [{ check: 'PVE-C01', node }];
-  const isRefused = type === 'aptupdate' && /enterprise\.proxmox\.com.* 401 /.test(causes?.get(upid) ?? '');
-  return isRefused ? [{ check: 'PVE-U07', node }] : undefined;
+  return type === 'aptupdate' && /enterprise\.proxmox\.com.* 401 /.test(reason) ? [{ check: 'PVE-U07', node }] : [];
 }
 
-/** A finding gives this many different reasons, the newest. The other tasks are only named. */
-const MAX_REASONS = 3;
-const MAX_NAMED = 4;
-/** The characters that the reasons of one finding share. */
-const REASON_CHARS = 150;
-
-/** The tasks and why they failed. Tasks that failed for the same reason stand together. */
-function describe(streaks: readonly Streak[], causes?: ReadonlyMap<string, string>, since?: Aftermath): string {
-  const alike = [...groupBy(streaks, ({ last }) => causes?.get(last.upid) ?? last.status)];
-  const explained = alike.slice(0, MAX_REASONS);
-  const descriptions = explained.map(([reason, same]) => {
-    const [{ count }] = same;
-    const details = [
-      same.length === 1 && count > 1 && `${count} times`,
-      ...new Set(same.map((streak) => since && outcomeOf(streak, since))),
-      reason !== undefined && shortenError(reason, REASON_CHARS / explained.length),
-    ].filter(Boolean);
-    return details.length === 0 ? namesOf(same) : `${namesOf(same)} (${details.join('; ')})`;
+/** One finding for each fault on a node. If it has several streaks, the newest that still needs action speaks for them. */
+function findingsOf(faults: readonly TaskFault[]): readonly Finding[] {
+  return [...groupBy(faults, ({ streak, fault }) => `${streak.last.node} ${fault}`).values()].map((alike) => {
+    const { streak, fault, reason, outcome, causedBy } = alike.find((each) => each.outcome === undefined) ?? alike[0];
+    const { type, node } = streak.last;
+    const count = alike.reduce((sum, each) => sum + each.streak.count, 0);
+    const details = [count > 1 && `${count} times`, outcome, reason && shortenError(reason, REASON_CHARS)].filter(Boolean);
+    return {
+      on: { ...onNode(node), formerNames: [`${type} on ${node}`] },
+      fault,
+      evidence: details.length === 0 ? fault : `${fault} (${details.join('; ')})`,
+      reason,
+      ...(outcome === undefined ? { causedBy } : { severity: 'info' }),
+    };
   });
-  const rest = alike.slice(MAX_REASONS).flatMap(([, same]) => same);
-  const named = [...descriptions, ...(rest.length === 0 ? [] : [namesOf(rest)])].join(', ');
-  const total = streaks.reduce((sum, { count }) => sum + count, 0);
-  return streaks.length === 1 ? named : `${counted(total, 'task')}: ${named}`;
-}
-
-function namesOf(streaks: readonly Streak[]): string {
-  return shortList([...new Set(streaks.map(({ last }) => nameOf(last)))], MAX_NAMED);
 }
 
 function nameOf({ type, id }: Task): string {

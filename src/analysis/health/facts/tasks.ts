@@ -2,7 +2,7 @@
 
 import { complete, truncationGaps, withGaps } from '../../../api/reading.ts';
 import { readMetricServers } from '../../../pve/maintenance/read-cluster-config.ts';
-import { readCauses } from '../../../pve/tasks/read-causes.ts';
+import { readEvidence } from '../../../pve/tasks/read-causes.ts';
 import { readCrashes } from '../../../pve/tasks/read-crashes.ts';
 import { readLastDayTasks } from '../../../pve/tasks/read-last-day-tasks.ts';
 import { readNotifications } from '../../../pve/tasks/read-notifications.ts';
@@ -18,20 +18,23 @@ export const tasks = onlineOnly(
   audited('recent tasks', 1, ({ call, base, node }) => readLastDayTasks(call, base.inventory, node), { node: 1 }),
 );
 
+const failureLogs = audited(
+  'logs of failed tasks',
+  MAX_CAUSES,
+  async ({ call, base, once }) => {
+    const explain = taskStreaks((await once(tasks.read)).data?.trouble ?? [], FAILURES).map(({ last }) => last);
+    return readEvidence(call, base.inventory.guests, { explain, max: MAX_CAUSES });
+  },
+  { from: [tasks] },
+);
+
 export const taskFacts = {
   running: derivedFact(tasks, (day) => day.running),
   /** Tasks from the last day that didn't finish cleanly. */
   ended: derivedFact(tasks, (day) => day.trouble),
   latestTasks: derivedFact(tasks, (day) => day.latest),
-  taskCauses: audited(
-    'logs of failed tasks',
-    MAX_CAUSES,
-    async ({ call, base, once }) => {
-      const failed = taskStreaks((await once(tasks.read)).data?.trouble ?? [], FAILURES).map(({ last }) => last);
-      return readCauses(call, failed, base.inventory.guests, MAX_CAUSES);
-    },
-    { from: [tasks] },
-  ),
+  taskCauses: derivedFact(failureLogs, ({ causes }) => causes),
+  guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes),
   undelivered: audited(
     'logs of the latest backups',
     0,

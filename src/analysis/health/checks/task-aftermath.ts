@@ -1,0 +1,60 @@
+/** Whether what has happened since a task failed shows that it needs no action. */
+
+import { MINUTE } from '../../../answer/durations.ts';
+import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import { newestTaskFirst, type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
+import type { Streak } from '../../../pve/tasks/streaks.ts';
+import type { FactData } from '../facts/catalog.ts';
+
+/** Tasks that bring a guest into a state, with that state. */
+const AIMS: readonly (readonly [RegExp, string])[] = [
+  [/^(?:qm|vz|ha)(?:start|resume)$/, 'running'],
+  [/^(?:qm|vz|ha)(?:shutdown|stop)$/, 'stopped'],
+];
+
+/** Transfers that someone waits for, and that leave nothing broken if they fail. */
+const TRANSFERS: ReadonlySet<string> = new Set(['download', 'imgcopy', 'ociregistrypull', 'push_file', 'pull_file']);
+
+/** The status of a task that was stopped from outside. */
+const INTERRUPTED = /interrupted by signal|received interrupt/;
+
+/** A node that shuts down ends its tasks within this time of stopping its guests. */
+const SHUTDOWN_S = 5 * MINUTE;
+
+export interface Aftermath {
+  readonly allGuests: FactData['allGuests'] | undefined;
+  readonly guests: FactData['guests'] | undefined;
+  readonly latestTasks: FactData['latestTasks'] | undefined;
+  readonly failedRuns: FactData['failedRuns'] | undefined;
+}
+
+/** Says why a failure needs no action any more; undefined if it may. */
+export function outcomeOf(
+  { last, recovery }: Streak,
+  { guests, allGuests, latestTasks = [], failedRuns }: Aftermath,
+): string | undefined {
+  if (last.type === 'vzdump') {
+    // The later backup may be another job's, on another storage.
+    const isJobWell = failedRuns?.every((run) => run.last.upid !== last.upid) === true;
+    return recovery !== undefined && isJobWell ? 'succeeded later' : undefined;
+  }
+  if (recovery !== undefined) return 'succeeded later';
+  if (INTERRUPTED.test(last.status ?? '') && !endedInShutdown(last, latestTasks)) return 'cancelled';
+  if (TRANSFERS.has(last.type)) return 'only a file transfer';
+  const vmid = taskVmid(last);
+  if (vmid === undefined) return undefined;
+  const isThis = (guest: Guest): boolean => guest.vmid === vmid;
+  const later = latestTasks.filter((task) => taskVmid(task) === vmid && task.state === 'ok' && newestTaskFirst(task, last) < 0);
+  if (allGuests?.some(isThis) === false && later.some(({ type }) => type.endsWith('destroy'))) return 'removed since';
+  const [alike, aim] = AIMS.find(([types]) => types.test(last.type)) ?? [];
+  if (alike === undefined) return undefined;
+  if (guests?.find(isThis)?.status === aim) return `${aim} now`;
+  // HA's own task only leaves a request, so its success proves nothing.
+  return later.some(({ type }) => alike.test(type) && !type.startsWith('ha')) ? 'succeeded later' : undefined;
+}
+
+/** A task that its node's shutdown cut off has the same status as one that its user stopped. */
+function endedInShutdown({ upid, node, end = 0 }: Task, latest: readonly Task[]): boolean {
+  const shutdowns = latest.filter((task) => task.type === 'stopall' && task.node === node && task.upid !== upid);
+  return shutdowns.some(({ start = 0, end: done = start }) => end >= start - SHUTDOWN_S && end <= done + SHUTDOWN_S);
+}
