@@ -2,7 +2,7 @@
 
 import { groupBy } from '../api/group-by.ts';
 import type { Found, Judged } from './check.ts';
-import { type Cause, type FindingTarget, vmidsOf } from './finding.ts';
+import { type Cause, type Finding, vmidsOf } from './finding.ts';
 import { rankOf } from './severity.ts';
 
 /** Returns a function that finds the causes of a finding among `all`, the likeliest first. */
@@ -13,13 +13,12 @@ export function causesAmong(all: readonly Found[]): (found: Found) => readonly F
   const candidates = ({ check, vmid }: Cause): readonly Found[] =>
     (vmid === undefined ? byCheck.get(check) : byGuest.get(`${check} ${vmid}`)?.map(({ found }) => found)) ?? [];
   return ({ finding: own }) =>
-    (own.causedBy ?? []).flatMap((cause) =>
-      candidates(cause).filter(({ finding }) => finding !== own && fits(finding.on, cause)),
-    );
+    (own.causedBy ?? []).flatMap((cause) => candidates(cause).filter(({ finding }) => finding !== own && fits(finding, cause)));
 }
 
-function fits(on: FindingTarget, { name, object, node, storage }: Cause): boolean {
+function fits({ on, fault: own }: Finding, { name, object, node, storage, fault }: Cause): boolean {
   return (
+    (fault === undefined || own === fault) &&
     (name === undefined || on.name === name) &&
     (object === undefined || on.object === object) &&
     (node === undefined || on.node === node || on.nodes?.includes(node) === true) &&

@@ -18,6 +18,8 @@ export interface FindingTarget {
   readonly storage?: string | undefined;
   /** The backup server that the object is on. */
   readonly server?: string | undefined;
+  /** The namespace of a backup server that holds the object, e.g. `pbs main/office`. If that shows no backups, its mount may be gone. */
+  readonly within?: string | undefined;
   /** Other names that entries and reports of earlier releases may have for it, e.g. `vzdump on pve1`. */
   readonly formerNames?: readonly string[] | undefined;
 }
@@ -62,6 +64,7 @@ export function nodeInName(name: string, nodes: readonly string[]): string | und
 /** Points to the findings of another check: those whose target has all the given fields. It is ignored if there are none. */
 export interface Cause extends Partial<Pick<FindingTarget, 'name' | 'object' | 'node' | 'vmid' | 'storage'>> {
   readonly check: CheckId;
+  readonly fault?: string | undefined;
 }
 
 /** Commands that change something. They are never shown without their risk. */

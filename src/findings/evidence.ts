@@ -1,0 +1,43 @@
+/** Words the faults of one object together, so that a row doesn't grow with their number. */
+
+import { groupBy } from '../api/group-by.ts';
+import type { Finding, FindingTarget } from './finding.ts';
+
+/** Further faults of an object are only counted. */
+const MAX_FAULTS = 5;
+
+export interface ObjectEvidence {
+  readonly on: FindingTarget;
+  readonly evidence: string;
+}
+
+/** One entry for each object that these findings of one check are on, in their order. */
+export function evidenceByObject(findings: readonly Finding[]): readonly ObjectEvidence[] {
+  return [...groupBy(findings, ({ on }) => on.name).values()].map((same) => ({
+    on: same[0].on,
+    evidence: joined([...new Set(same.map(({ evidence }) => evidence))]),
+  }));
+}
+
+function joined(texts: readonly string[]): string {
+  const ending = sharedEnding(texts);
+  const rests = texts.map((text) => text.slice(0, text.length - ending.length));
+  const beginning = sharedBeginning(rests);
+  const parts = rests.map((text) => text.slice(beginning.length));
+  const separator = parts.some((part) => part.includes(', ')) ? '; ' : ', ';
+  const more = parts.length > MAX_FAULTS ? ` and ${parts.length - MAX_FAULTS} more` : '';
+  return beginning + parts.slice(0, MAX_FAULTS).join(separator) + more + ending;
+}
+
+/** The words before a colon that all texts begin with, such as `DEGRADED: `. */
+function sharedBeginning([first = '', ...others]: readonly string[]): string {
+  const beginning = /^[^(]*?: /.exec(first)?.[0] ?? '';
+  return others.every((other) => other.startsWith(beginning)) ? beginning : '';
+}
+
+/** The clauses that all texts end with, such as `; holds storage tank`. A semicolon in brackets begins no clause. */
+function sharedEnding([first = '', ...others]: readonly string[]): string {
+  const starts = [...first.matchAll(/\([^()]*\)|; /g)].filter(([match]) => match === '; ');
+  const endings = starts.map(({ index }) => first.slice(index));
+  return endings.find((ending) => others.every((other) => other.endsWith(ending))) ?? '';
+}
