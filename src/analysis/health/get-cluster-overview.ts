@@ -22,9 +22,10 @@ import { CELL_LIMITS, dataRows, findingColumns, type RowContext, rowContext, tex
 import { ageNote, countsOf, isComplete, notLookedAt, sparedNotes } from './show/headline.ts';
 import { EARLIER, earlierSections, guestTotals, readNextVmid } from './show/overview-earlier-keys.ts';
 import { clusterSummary, guestSummary, MAX_NODES, nodeRows } from './show/overview-sections.ts';
+import { unansweredFirst } from './show/unanswered.ts';
 import { verdictColumns, verdictRecord } from './show/verdict-record.ts';
 import { viewSections, viewTables } from './show/view-tables.ts';
-import { gapsOf, isReportedElsewhere, uncheckedRows } from './unchecked.ts';
+import { explainedBy, gapsOf, isReportedElsewhere, uncheckedRows } from './unchecked.ts';
 
 /** Maximum length of the text. The least urgent findings are left out to keep it. */
 const MAX_CHARS = 3_500;
@@ -103,7 +104,7 @@ export const getClusterOverview = defineTool({
     const findings = dataRows(groupsOf(verdict.findings, 'warning'), context);
     const frame: Overview = {
       broken: outages,
-      headline: headline(examination, troubles),
+      headline: unansweredFirst(examination, headline(examination, troubles)),
       sections: {
         verdict: verdictRecord(examination, troubles, { severity: 'warning' }),
         counts: countsRecord(verdict, 'warning'),
@@ -169,8 +170,7 @@ function gapsFor({ gaps, verdict }: Examination): Gaps {
   const isWorthNaming = ({ needs }: Unchecked): boolean => needs === undefined || needs.privilege === 'Sys.Audit';
   const named = mergeGaps(gaps, gapsOf(verdict.unchecked.filter(isWorthNaming), label));
   const { coverage } = mergeGaps(named, gapsOf(verdict.unchecked, label));
-  const isExplained = coverage === 'complete' || named.problems.length + named.hidden.length > 0 || named.why !== undefined;
-  return { ...named, coverage, why: isExplained ? named.why : ['check_health says why some data was not looked at'] };
+  return explainedBy('check_health says why some data was not looked at', { ...named, coverage });
 }
 
 function describeNodes({ inventory, facts }: Examination): string {

@@ -28,6 +28,8 @@ export interface Omission {
   readonly broken?: Outage | undefined;
   /** True if the cause is a node that is down. */
   readonly isDown?: boolean | undefined;
+  /** True if time ran out before the nodes were asked. */
+  readonly isLate?: boolean | undefined;
   /**
    * Set if the data wasn't asked for:
    * - `budget`: the request budget didn't reach it

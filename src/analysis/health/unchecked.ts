@@ -66,6 +66,12 @@ export function gapsOf(unchecked: readonly Unchecked[], label: (hidden: readonly
   return { ...NO_GAPS, problems, hidden, coverage: isPartial ? 'partial' : 'complete' };
 }
 
+/** Gives incomplete coverage a reason, if no problem or missing privilege does. */
+export function explainedBy(clause: string, gaps: Gaps): Gaps {
+  const isExplained = gaps.coverage === 'complete' || gaps.problems.length + gaps.hidden.length > 0 || gaps.why !== undefined;
+  return isExplained ? gaps : { ...gaps, why: [clause] };
+}
+
 /** Whether the answer's outages, problems or missing privileges already give the reason. */
 export function isReportedElsewhere({ needs, kind, isDown }: Unchecked): boolean {
   return isDown === true || needs !== undefined || kind !== undefined;

@@ -201,7 +201,7 @@ export async function askNodes<T>(
     omissions: [
       ...offlineOmissions(context),
       ...out.gaps.problems.map(omissionOf),
-      ...(out.left.length === 0 ? [] : [{ why: 'not read in time', nodes: out.left }]),
+      ...(out.left.length === 0 ? [] : [{ why: 'not read in time', nodes: out.left, isLate: true }]),
     ],
   });
 }

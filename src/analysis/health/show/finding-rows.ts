@@ -10,6 +10,7 @@ import { acceptLine } from '../../../findings/accept-text.ts';
 import { adviceFor, changeText } from '../../../findings/advice.ts';
 import type { Trouble } from '../../../findings/causes.ts';
 import { type Judged, shortId } from '../../../findings/check.ts';
+import { evidenceByObject } from '../../../findings/evidence.ts';
 import type { FindingTarget } from '../../../findings/finding.ts';
 import type { FindingGroup } from '../../../findings/groups.ts';
 import { SEVERITIES } from '../../../findings/severity.ts';
@@ -21,6 +22,7 @@ export const findingColumns = {
   id: text(),
   what: text(),
   names: extra(list('affected objects')),
+  faults: extra(list('the parts at fault, where an object can have several')),
   objects: extra(int('number of affected objects')),
   count: deprecated(int('number of affected objects, if there are several')),
   on: long(list('affected objects, with their evidence where it differs')),
@@ -78,12 +80,7 @@ export function textRows(
     const consequences = group.members.flatMap(({ consequences }) => consequences);
     return {
       ...rowOf(group, context, cellChars),
-      caused_by: nonEmpty(
-        firstThatFit(
-          causes.map((cause) => causeText(cause, context)),
-          cellChars,
-        ),
-      ),
+      caused_by: nonEmpty(firstThatFit(causeTexts(causes, context), cellChars)),
       leads_to: nonEmpty(consequenceTexts(group.members, consequences, cellChars)),
     };
   });
@@ -126,13 +123,18 @@ function rowOf({ check, severity, priority, members }: FindingGroup, context: Ro
   const { command, next = '', remark = '' } = advice[0] ?? {};
   const others = unique(advice.map((each) => `${each.command} ${each.next}`)).length - 1;
   const remarks = [textFor(missing, remark), others > 0 && `${others} more like it`];
-  const labelled = findings.map(({ on, evidence }) => ({ name: on.name, label: labelOf(on, context), evidence }));
+  const labelled = evidenceByObject(findings).map(({ on, evidence }) => ({
+    name: on.name,
+    label: labelOf(on, context),
+    evidence,
+  }));
   return {
     severity,
     priority,
     id: check.id,
     what: check.what,
     names,
+    faults: nonEmpty(unique(findings.flatMap(({ fault }) => fault ?? []))),
     objects: names.length,
     count: names.length > 1 ? names.length : undefined,
     ...cellsOf(labelled, cellChars),
@@ -148,17 +150,24 @@ function cellsOf(
   all: readonly { readonly name: string; readonly label: string; readonly evidence: string }[],
   cellChars: number,
 ) {
-  const on = firstThatFit(unique(all.map(({ label }) => label)), cellChars);
+  const on = firstThatFit(
+    all.map(({ label }) => label),
+    cellChars,
+  );
   const byEvidence = [...groupBy(all, ({ evidence }) => evidence)];
   if (byEvidence.length === 1) return { on, evidence: all[0]?.evidence };
-  const detailed = unique(all.map(({ label, evidence }) => `${label} (${evidence})`));
+  const detailed = all.map(({ label, evidence }) => `${label} (${evidence})`);
   if (detailed.join(', ').length <= Math.min(cellChars, MAX_CELL_CHARS)) return { on: detailed, evidence: undefined };
   const evidence = byEvidence.map(([evidence, same]) => `${same.map(({ name }) => name).join(', ')}: ${evidence}`);
   return { on, evidence: firstThatFit(evidence, cellChars).join('; ') };
 }
 
-function causeText({ check, finding }: Judged, context: RowContext): string {
-  return `${shortId(check)} ${check.what}: ${labelOf(finding.on, context)} (${finding.evidence})`;
+function causeTexts(causes: readonly Judged[], context: RowContext): readonly string[] {
+  return [...groupBy(causes, ({ check }) => check)].flatMap(([check, same]) =>
+    evidenceByObject(same.map(({ finding }) => finding)).map(
+      ({ on, evidence }) => `${shortId(check)} ${check.what}: ${labelOf(on, context)} (${evidence})`,
+    ),
+  );
 }
 
 /** Evidence up to this length stands beside a consequence. */
@@ -169,13 +178,14 @@ function consequenceTexts(heads: readonly Judged[], consequences: readonly Judge
   const objectOf = ({ finding: { on } }: Judged): string => on.vmid?.toString() ?? on.name;
   const own = new Set(heads.map(objectOf));
   const described = [...groupBy(consequences, ({ check }) => check)].map(([check, same]) => {
-    const [{ finding }, another] = same;
+    const [only, another] = evidenceByObject(same.map(({ finding }) => finding));
+    const isBrief = only !== undefined && another === undefined && only.evidence.length <= BRIEF_EVIDENCE;
     const others = unique(same.map(objectOf)).filter((name) => !own.has(name));
     return {
       id: `${shortId(check)} `,
       title: check.what,
       where: others.length === 0 ? '' : `: ${shortList(others, 3)}`,
-      evidence: another === undefined && finding.evidence.length <= BRIEF_EVIDENCE ? ` (${finding.evidence})` : '',
+      evidence: isBrief ? ` (${only.evidence})` : '',
     };
   });
   const forms = [

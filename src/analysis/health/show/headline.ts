@@ -4,6 +4,7 @@ import { counted, formatDuration, inSentence, shortList } from '../../../answer/
 import { groupBy } from '../../../api/group-by.ts';
 import { findingsOf, type Trouble } from '../../../findings/causes.ts';
 import type { Area } from '../../../findings/check.ts';
+import { evidenceByObject } from '../../../findings/evidence.ts';
 import type { FindingGroup } from '../../../findings/groups.ts';
 import { bySeverity } from '../../../findings/priority.ts';
 import { SEVERITIES, type Severity } from '../../../findings/severity.ts';
@@ -112,9 +113,10 @@ export function verdictOf(groups: readonly FindingGroup<Trouble>[], broken: read
 }
 
 /** Like `verdictOf`, but for an answer about a single guest, so the verdict can leave out the guest's name. */
-export function guestVerdictOf([first]: readonly FindingGroup[]): string {
-  if (first === undefined || first.severity === 'info') return NO_PROBLEMS;
-  return sentences([`${first.check.what}: ${first.members.map(({ finding }) => finding.evidence).join('; ')}`]);
+export function guestVerdictOf([first]: readonly FindingGroup[], broken: readonly string[] = []): string {
+  if (first === undefined || first.severity === 'info') return broken.length > 0 ? sentences(broken.slice(0, 2)) : NO_PROBLEMS;
+  const objects = evidenceByObject(first.members.map(({ finding }) => finding));
+  return sentences([`${first.check.what}: ${objects.map(({ evidence }) => evidence).join('; ')}`]);
 }
 
 function sentences(messages: readonly string[]): string {

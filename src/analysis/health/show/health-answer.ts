@@ -15,7 +15,7 @@ import { rankOf, type Severity } from '../../../findings/severity.ts';
 import type { HealthVerdict } from '../judge.ts';
 import type { Unchecked } from '../missing-data.ts';
 import { type CheckSelection, namesChecks } from '../select-checks.ts';
-import { gapsOf, hidesTrouble, isReportedElsewhere, uncheckedRows } from '../unchecked.ts';
+import { explainedBy, gapsOf, hidesTrouble, isReportedElsewhere, uncheckedRows } from '../unchecked.ts';
 import { countsColumns, countsRecord } from './counts-record.ts';
 import {
   CELL_LIMITS,
@@ -30,6 +30,7 @@ import {
 import { countsOf, isComplete, notLookedAt } from './headline.ts';
 import { idRanges } from './id-ranges.ts';
 import { datastoreTables } from './server-tables.ts';
+import { unansweredFirst } from './unanswered.ts';
 import { type Outcome, verdictColumns, verdictRecord } from './verdict-record.ts';
 import { viewSections, viewTables } from './view-tables.ts';
 
@@ -104,7 +105,7 @@ export function healthAnswer(result: HealthResult, showing: Showing): HealthAnsw
   const answer: HealthAnswer = {
     output: isDetailed ? detailed : undefined,
     broken: result.outages,
-    headline: headlineOf(verdict, folds ? troubles : groups, minimum, isPart),
+    headline: unansweredFirst(result, headlineOf(verdict, folds ? troubles : groups, minimum, isPart)),
     sections: {
       verdict: verdictRecord(result, troubles, showing),
       counts: countsRecord(verdict, minimum),
@@ -119,7 +120,7 @@ export function healthAnswer(result: HealthResult, showing: Showing): HealthAnsw
       incomplete_checks: uncheckedRows(incomplete.filter(({ needs }) => needs === undefined)),
     },
     inView: { ...viewSections(troubles, verdict.accepted, context), ...showing.inView },
-    gaps: mergeGaps(result.gaps, gapsOf(verdict.unchecked, dataForChecks)),
+    gaps: explainedBy('incomplete_checks says why', mergeGaps(result.gaps, gapsOf(verdict.unchecked, dataForChecks))),
     notes: [...showing.notes, ...acceptedNotes(isPart ? [] : verdict.lapsed, result.acceptedFault)],
     next: [...(isDetailed ? [] : explaining(troubles)), ...showing.next],
   };
@@ -130,7 +131,8 @@ export function healthAnswer(result: HealthResult, showing: Showing): HealthAnsw
 }
 
 function paged(rows: readonly FindingRow[], { keyPrefix = [], unfinished }: Showing): Paged<FindingRow> {
-  return { rows, key: (row) => [...keyPrefix, rankOf(row.severity), row.priority, row.id, row.names[0] ?? ''], unfinished };
+  const firstOf = ({ names, faults = [] }: FindingRow): string => [names[0], ...faults.slice(0, 1)].join(' ');
+  return { rows, key: (row) => [...keyPrefix, rankOf(row.severity), row.priority, row.id, firstOf(row)], unfinished };
 }
 
 function explaining([worst]: readonly FindingGroup<Trouble>[]): readonly Words[] {

@@ -1,0 +1,54 @@
+import { afterEach, expect, test } from 'vitest';
+import { finds, verdictOn } from '../../../../test/support/findings.ts';
+import { type Harness, openHarness } from '../../../../test/support/harness.ts';
+import { onNode } from '../../../findings/finding.ts';
+import { NO_QUORUM } from '../../../pve/api/outages.ts';
+import type { Unchecked } from '../missing-data.ts';
+import { unansweredFirst } from './unanswered.ts';
+
+const CLEAR = '0 critical';
+const check = finds('D01', 'disks', 'critical', { on: onNode('n1'), evidence: 'x' });
+const lacking = (part: Partial<Unchecked>, checks: (typeof check)[] = []) => ({
+  ...verdictOn(checks),
+  unchecked: [{ check, why: '', whole: false, what: 'disks', isUnread: false, ...part }],
+});
+
+test.each<[Partial<Unchecked>, string]>([
+  [{ kind: 'timeout', nodes: ['n2'] }, "Couldn't read disks on n2"],
+  [{ kind: 'upstream', nodes: ['n1', 'n2', 'n3'] }, "Couldn't read disks on 3 nodes"],
+  [{ isLate: true, nodes: ['n2'] }, "Couldn't read disks on n2"],
+  [{ kind: 'unreachable' }, "Couldn't read all disks"],
+  [{ isDown: true, nodes: ['n2'] }, 'No answer from n2'],
+])('%j comes before an all-clear', (part, first) => {
+  expect(unansweredFirst({ verdict: lacking(part), outages: [] }, CLEAR)).toBe(`${first}. ${CLEAR}`);
+});
+
+test.each<Partial<Unchecked>>([
+  { needs: { privilege: 'Sys.Audit', path: '/' } },
+  { skipped: 'budget' },
+  { skipped: 'unable', kind: 'upstream' },
+  { kind: 'not-found' },
+])('%j is no failure to answer', (part) => {
+  expect(unansweredFirst({ verdict: lacking(part), outages: [] }, CLEAR)).toBe(CLEAR);
+});
+
+test('an outage or a critical finding keeps the first place', () => {
+  expect(unansweredFirst({ verdict: lacking({ kind: 'timeout' }), outages: [NO_QUORUM] }, 'x')).toBe('x');
+  expect(unansweredFirst({ verdict: lacking({ kind: 'timeout' }, [check]), outages: [] }, 'x')).toBe('x');
+});
+
+let harness: Harness | undefined;
+afterEach(() => harness?.close());
+
+test("check_health names a node that failed to answer first, in its headline and in the page's verdict", async () => {
+  harness = await openHarness();
+  harness.demo.faults.add({ kind: 'status-500', match: '/nodes/pve2/dns' });
+  const { structured, whole } = await harness.call(
+    'check_health',
+    { check: ['N13'], node: 'pve2' },
+    { form: 'structured', whole: true },
+  );
+  const first = expect.stringMatching(/^Couldn't read [^.]* on pve2\./);
+  expect(structured).toMatchObject({ summary: first });
+  expect(whole).toMatchObject({ verdict: { says: first } });
+});

@@ -1,0 +1,54 @@
+/** Keeps a headline from beginning with an all-clear when something that normally answers didn't. */
+
+import { counted, inSentence } from '../../../answer/units.ts';
+import type { ErrorKind } from '../../../api/errors.ts';
+import type { Outage } from '../../../api/outage.ts';
+import { bySeverity } from '../../../findings/priority.ts';
+import type { HealthVerdict } from '../judge.ts';
+import type { Unchecked } from '../missing-data.ts';
+
+/** These errors are answers: the thing isn't there, or isn't this token's to see. */
+const ANSWERS: ReadonlySet<ErrorKind> = new Set([
+  'forbidden',
+  'not-found',
+  'wrong-node',
+  'not-configured',
+  'unsupported-by-this-release',
+]);
+const MAX_NAMED = 2;
+
+interface Outcome {
+  readonly verdict: HealthVerdict;
+  readonly outages: readonly Outage[];
+}
+
+/** An outage begins the headline anyway, and a critical finding is worth hearing first. */
+export function unansweredFirst({ verdict, outages }: Outcome, headline: string): string {
+  if (outages.length > 0 || verdict.findings.some(({ severity }) => severity === 'critical')) return headline;
+  const clauses = [...downNodes(verdict.unchecked), ...failedReads(verdict.unchecked)];
+  return [...clauses, headline].join('. ');
+}
+
+function downNodes(unchecked: readonly Unchecked[]): readonly string[] {
+  const down = unchecked.filter(({ isDown }) => isDown === true);
+  return down.length === 0 ? [] : [`No answer from ${nodesOf(down)}`];
+}
+
+function failedReads(unchecked: readonly Unchecked[]): readonly string[] {
+  const failed = unchecked.filter(hasFailed).sort((a, b) => bySeverity(a.check, b.check));
+  if (failed.length === 0) return [];
+  const names = [...new Set(failed.flatMap(({ what }) => what ?? []))];
+  const data = inSentence(names, 'and', MAX_NAMED) || 'data';
+  const isOnNodes = failed.every(({ nodes }) => nodes !== undefined);
+  return [isOnNodes ? `Couldn't read ${data} on ${nodesOf(failed)}` : `Couldn't read all ${data}`];
+}
+
+function hasFailed({ kind, isLate, skipped }: Unchecked): boolean {
+  if (skipped !== undefined) return false;
+  return isLate === true || (kind !== undefined && !ANSWERS.has(kind));
+}
+
+function nodesOf(unchecked: readonly Unchecked[]): string {
+  const nodes = [...new Set(unchecked.flatMap(({ nodes = [] }) => nodes))].sort();
+  return nodes.length > MAX_NAMED ? counted(nodes.length, 'node') : inSentence(nodes);
+}
