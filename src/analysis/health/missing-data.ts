@@ -9,6 +9,7 @@
 
 import type { ErrorKind } from '../../api/errors.ts';
 import type { Outage } from '../../api/outage.ts';
+import type { Where } from '../../api/reading.ts';
 import type { Requirement } from '../../api/requirement.ts';
 import type { Words } from '../../api/words.ts';
 import type { CheckInfo } from '../../findings/check.ts';
@@ -21,6 +22,8 @@ export interface Omission {
   readonly what?: string | undefined;
   /** The nodes whose data is missing; undefined means all nodes. */
   readonly nodes?: readonly string[] | undefined;
+  /** The storages, guests, servers or datastores that it concerns. Runs are compared by these, since `why` is only words. */
+  readonly places?: readonly Where[] | undefined;
   /** The missing privilege, if any. */
   readonly needs?: Requirement | undefined;
   /** The kind of error, if the read failed for a reason other than a missing privilege. */

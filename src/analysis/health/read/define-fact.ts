@@ -238,5 +238,6 @@ function omissionOf(problem: Problem): Omission {
   // A feature that the release lacks or the cluster doesn't use counts as skipped, not as missing data.
   if (isNotApplicable(problem)) return { why: 'not available in this release or cluster', nodes, skipped: 'asked' };
   const words = asClause(problem.message);
-  return { why: storage === undefined ? words : phrase`${storage}: ${words}`, nodes, kind: problem.kind, broken: problem.broken };
+  const why = storage === undefined ? words : phrase`${storage}: ${words}`;
+  return { why, nodes, places: [problem.where], kind: problem.kind, broken: problem.broken };
 }
