@@ -1,7 +1,7 @@
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { permissionWarning, readFileFromDisk, readNamedFile } from './read-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'config-'));
@@ -70,4 +70,15 @@ describe('files on disk', () => {
   ])('a secret passed as the path is not echoed (%#)', (text) => {
     expect(read(text).fault?.what).toBe('the file does not exist');
   });
+});
+
+test.each([
+  ['/run/credentials/x.service/token', 0o440, false],
+  ['/run/user/1000/credentials/token', 0o440, false],
+  ['/run/credentials/x.service/token', 0o444, true],
+  ['/etc/token', 0o440, true],
+])('%s with mode %i gets a warning: %s', (path, mode, warns) => {
+  vi.stubEnv('CREDENTIALS_DIRECTORY', '/run/user/1000/credentials/');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(permissionWarning('X', { path, shown: path, text: '', mode }) !== undefined).toBe(warns);
 });

@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { isAbsolute, join, resolve } from 'node:path';
+import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { decodeText } from './decode-text.ts';
 import type { Parsed } from './parsed.ts';
 import type { RawSetting } from './variables.ts';
@@ -95,9 +95,16 @@ export function readNamedFile(readFile: ReadFile, given: RawSetting, accepts: st
 
 /** Returns a warning if other users can read a file that holds a secret. */
 export function permissionWarning(variable: string, file: NamedFile): string | undefined {
-  if (file.mode === undefined || (file.mode & 0o044) === 0) return undefined;
+  // systemd gives a service its credentials through an ACL, whose mask shows as the group's bits.
+  const readers = isCredential(file.path) ? 0o004 : 0o044;
+  if (file.mode === undefined || (file.mode & readers) === 0) return undefined;
   const bits = (file.mode & 0o777).toString(8).padStart(3, '0');
   return `${variable}: ${file.shown} contains a secret and can be read by other users (mode ${bits}); chmod 600 it`;
+}
+
+function isCredential(path: string): boolean {
+  const directory = process.env['CREDENTIALS_DIRECTORY'];
+  return path.startsWith('/run/credentials/') || (directory !== undefined && dirname(path) === resolve(directory));
 }
 
 /** True for text that looks like a path and contains nothing like a token or part of its secret. */
