@@ -11,8 +11,8 @@ export class UnusableFile extends Error {
   /** The error message without the leading path, such as `is a directory`. */
   readonly why: string;
 
-  constructor(path: string, why: string) {
-    super(`${path} ${why}`);
+  constructor(path: string, why: string, options?: ErrorOptions) {
+    super(`${path} ${why}`, options);
     this.why = why;
   }
 }
@@ -40,7 +40,7 @@ export async function replaceFile(path: string, text: string, { newMode = 0o666 
     await writeAndRename(await targetOf(path), text, old, newMode);
   } catch (thrown) {
     const code = codeOf(thrown);
-    throw code === undefined ? thrown : new UnusableFile(path, `can't be written (${code})`);
+    throw code === undefined ? thrown : new UnusableFile(path, `can't be written (${code})`, { cause: thrown });
   }
 }
 

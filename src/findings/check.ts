@@ -43,6 +43,8 @@ export interface CheckInfo extends Advice {
    */
   readonly about: 'cluster' | 'node' | 'guest';
   readonly thresholds: readonly ThresholdName[];
+  /** True if no evidence of its findings quotes a log, a task's status or a server's error, so that the mail can have it. */
+  readonly quotesNothing?: boolean | undefined;
 }
 
 /** Returns the id as `check=` accepts it: `Q01` for `PVE-Q01`. The ids of other products keep their prefix. */
@@ -77,18 +79,15 @@ export interface CheckContext {
   readonly now: number;
   /** Returns the configured value of a threshold, in that threshold's unit. */
   threshold(name: ThresholdName): number;
-  /** Whether the administrator has accepted this check's finding on the object with exactly this name. */
-  isAccepted(check: string, name: string): boolean;
 }
 
 export function checkContext(
   nowMs: number,
   thresholds: HealthSettings['thresholds'],
-  ignore: HealthSettings['ignore'] = [],
+  _ignore?: HealthSettings['ignore'],
 ): CheckContext {
   return {
     now: nowMs / 1000,
     threshold: (name) => thresholdOf(thresholds, name),
-    isAccepted: (check, name) => ignore.some(({ id, on }) => id === check && on === name),
   };
 }

@@ -63,7 +63,7 @@ export async function examine(call: Call, base: HealthBase, request: Request): P
   });
   const { health, name } = call.session;
   const { entries: ignore, skipped, fault: acceptedFault } = await entriesFor(health, name);
-  const by = checkContext(call.now(), health.thresholds, ignore);
+  const by = checkContext(call.now(), health.thresholds);
   const judged = judgeHealth(checks, facts, { by, focus: { node, vmid }, guests: base.inventory.guests, ignore, skipped });
   // An entry can name what a caller's own token isn't allowed to see.
   const verdict = call.session.isSupplied ? { ...judged, lapsed: [], entries: NO_ENTRIES } : judged;

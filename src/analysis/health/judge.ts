@@ -3,10 +3,10 @@
 import type { KnownGuest, Surroundings } from '../../findings/accepting.ts';
 import { type FindingTarget, vmidsOf } from '../../findings/finding.ts';
 import { type Circumstances, type Judgement, runChecks } from '../../findings/judge.ts';
-import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { creationTimeOf } from '../backups/read-creation-times.ts';
 import type { Check } from './checks/define-check.ts';
+import { usageOf } from './checks/guest-intent.ts';
 import type { FactName, HealthFacts } from './facts/catalog.ts';
 import type { Unchecked } from './missing-data.ts';
 import { uncheckedOf } from './unchecked.ts';
@@ -40,7 +40,8 @@ export function judgeHealth(
   { focus, guests, ...circumstances }: ClusterCircumstances,
 ): HealthVerdict {
   const checks = asked.filter(({ needs }) => !needs.some((name) => facts[name].omissions.some((o) => o.skipped === 'absent')));
-  const idle = new Set(guests.filter((guest) => guest.status !== 'unknown' && !isActive(guest)).map(({ vmid }) => vmid));
+  const isOff = (guest: Guest): boolean => usageOf(guest, facts.details.data?.get(guest.vmid)?.config) === 'off';
+  const idle = new Set(guests.filter(isOff).map(({ vmid }) => vmid));
   const around = surroundingsIn(facts, guests);
   const { failed, lapsed, ...judgement } = runChecks(checks, facts, {
     ...circumstances,
