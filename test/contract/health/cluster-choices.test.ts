@@ -279,10 +279,16 @@ describe('one trouble', () => {
     expect(troubles[0]?.consequences.map(({ check }) => check.id)).toContain(`PVE-${effect}`);
   });
 
-  test("OSDs that are down explain Ceph's health better than a flag does", () => {
+  test("each of Ceph's own checks has its own cause, and the gravest flag stands for the flags", () => {
     const checks = ['OSDMAP_FLAGS', 'OSD_DOWN'].flatMap((check) => cephWarns(check).checks);
-    const all = findingsOf('E01 E02 E03', { ceph: ceph({ health: 'HEALTH_WARN', checks, osdsUp: 5 }, ['noscrub']) });
-    expect(all.flatMap(causesAmong(all)).map(({ check }) => check.id)).toEqual(['PVE-E02', 'PVE-E03']);
+    const all = findingsOf('E01 E02 E03', { ceph: ceph({ health: 'HEALTH_WARN', checks, osdsUp: 5 }, ['noscrub', 'noout']) });
+    const causes = all.flatMap((found) =>
+      causesAmong(all)(found).map(({ check, finding }) => [found.finding.fault, check.id, finding.fault]),
+    );
+    expect(causes).toEqual([
+      ['OSDMAP_FLAGS', 'PVE-E03', 'noout'],
+      ['OSD_DOWN', 'PVE-E02', '1 down'],
+    ]);
   });
 
   test('a stopped time service is not explained by the failure of another service', () => {

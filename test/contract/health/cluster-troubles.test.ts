@@ -106,7 +106,8 @@ test('Ceph is critical while placement groups are inactive, though it only warns
   const facts = factsOf({ ceph: { status, flags: [], versions: [] } });
   expect(status.checks.map(({ check }) => check)).toEqual(['PG_AVAILABILITY', 'MON_DISK_LOW']);
   expect(cephChecks.find(({ id }) => id === 'PVE-E01')?.judge(facts, checkContext(0, {}))).toMatchObject([
-    { severity: 'critical' },
+    { fault: 'PG_AVAILABILITY', severity: 'critical' },
+    { fault: 'MON_DISK_LOW', severity: 'warning' },
   ]);
 });
 

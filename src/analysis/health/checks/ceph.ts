@@ -1,18 +1,17 @@
-import { shellWord } from '../../../answer/shell-word.ts';
 import { counted, shareOf, shortList } from '../../../answer/units.ts';
-import { groupBy } from '../../../api/group-by.ts';
 import type { CheckId } from '../../../findings/check-ids.ts';
-import { type Cause, type Change, type Finding, type FindingTarget, onObject } from '../../../findings/finding.ts';
+import { type Cause, type Finding, type FindingTarget, onObject } from '../../../findings/finding.ts';
 import type { Severity } from '../../../findings/severity.ts';
 import { hasTooFewMonitors, poolRisks } from '../../../pve/ceph/ceph-risks.ts';
 import { type CephCheck, isGrave } from '../../../pve/ceph/read-ceph.ts';
 import type { CephFacts } from '../facts/ceph.ts';
+import { cephNodeOf, onCephNode, unsetting } from './ceph-advice.ts';
 import { type Check, defineCheck, limitCheck } from './define-check.ts';
 
 const CEPH = onObject('Ceph');
 /** Ceph's own check for OSDs that are down. */
 const OSD_DOWN = 'OSD_DOWN';
-/** Ceph's own checks that only restate a finding of ours, or follow from it. The gravest come first. */
+/** Ceph's own checks that only restate a finding of ours, or follow from it. */
 const EXPLAINED_BY: Readonly<Record<string, CheckId>> = {
   [OSD_DOWN]: 'PVE-E02',
   OSD_HOST_DOWN: 'PVE-E02',
@@ -29,6 +28,8 @@ const FULLNESS = /^(?:OSD|POOL)_(?:NEAR_?|BACKFILL)?FULL$/;
 const HALTING_FLAGS: ReadonlySet<string> = new Set(['pause', 'pauserd', 'pausewr', 'full']);
 /** Flags that affect the data or its redundancy; the others only pause background work such as scrubbing. */
 const DATA_FLAGS: ReadonlySet<string> = new Set(['noup', 'nodown', 'noin', 'noout', 'norecover', 'nobackfill', 'norebalance']);
+const USAGE = 'ceph df; ceph osd df';
+const POOLS = 'ceph osd pool ls detail';
 
 export const cephChecks: readonly Check[] = [
   cephCheck(
@@ -37,17 +38,19 @@ export const cephChecks: readonly Check[] = [
     'Ceph not healthy',
     "Ceph's own health check reports problems",
     'ceph health detail',
-    ({ status, flags = [] }) => {
-      if (status.health === 'HEALTH_OK') return [];
-      const checks = status.checks.filter((c) => !c.muted);
-      // The cause may be any of them, so all are named. Those that only follow from a finding of ours come last.
-      const own = checks.filter((c) => EXPLAINED_BY[c.check] === undefined || isGrave(c));
-      const summaries = [...new Set([...own, ...checks])].filter((c) => c.check !== OSD_DOWN).map((c) => c.summary);
-      const evidence = `${status.health}${summaries.length === 0 ? '' : `: ${summaries.join(', ')}`}`;
-      const causes = checks.map(({ check }) => EXPLAINED_BY[check]);
-      const likeliestFirst = [...new Set(Object.values(EXPLAINED_BY))].filter((id) => causes.includes(id));
-      const causedBy = causes.includes(undefined) ? undefined : likeliestFirst.map((check) => ({ check }));
-      return [{ on: CEPH, severity: healthSeverity(status.health, checks, flags), evidence, causedBy }];
+    ({ status: { health, checks }, flags = [] }) => {
+      if (health === 'HEALTH_OK') return [];
+      const open = checks.filter(({ muted }) => !muted);
+      if (open.length === 0) return [{ on: CEPH, severity: health === 'HEALTH_ERR' ? 'critical' : 'warning', evidence: health }];
+      return open.flatMap((check) =>
+        faultsOf(check).map((fault) => ({
+          on: CEPH,
+          fault,
+          severity: checkSeverity(check, flags),
+          evidence: `${health}: ${check.summary}`,
+          causedBy: causesOf(check, flags),
+        })),
+      );
     },
   ),
   cephCheck(
@@ -59,14 +62,19 @@ export const cephChecks: readonly Check[] = [
     ({ status }) => {
       const { osds, osdsUp } = status;
       if (osds === undefined || osdsUp === undefined || osdsUp >= osds) return [];
+      const share = `${osds - osdsUp} of ${osds}`;
       const down = downOsds(status.checks);
-      // Grouped by host, so that no host is hidden behind the many OSDs of another.
-      const byHost = [...groupBy(down, ({ host }) => host)].map(([host, same]) => {
-        const osds = shortList(same.map(({ osd }) => osd));
-        return host === undefined ? osds : `${osds} on ${host}`;
-      });
-      const named = down.length === 0 ? '' : `: ${byHost.join('; ')}`;
-      return [{ on: CEPH, evidence: `${osds - osdsUp} of ${osds}${named}`, causedBy: ifOffline(down.map(({ host }) => host)) }];
+      // Without their names, only their number tells one OSD that is down from two.
+      if (down.length === 0) return [{ on: CEPH, fault: `${osds - osdsUp} down`, evidence: share }];
+      // A row names only some of the OSDs, so no host must be hidden behind the many of another.
+      const hosts = [...new Set(down.flatMap(({ host }) => host ?? []))];
+      const allHosts = hosts.length > 1 && down.length > hosts.length ? `; on ${hosts.join(', ')} in all` : '';
+      return down.map(({ osd, host }) => ({
+        on: CEPH,
+        fault: osd,
+        evidence: `${share}: ${host === undefined ? osd : `${osd} on ${host}`}${allHosts}`,
+        causedBy: ifOffline(host),
+      }));
     },
   ),
   cephCheck(
@@ -75,14 +83,14 @@ export const cephChecks: readonly Check[] = [
     'Ceph flags set',
     'they disable scrubbing, recovery or rebalancing; pause stops all I/O',
     'ceph status',
-    ({ status, flags = [] }) => {
-      if (flags.length === 0) return [];
-      const finding = { on: CEPH, severity: flagSeverity(flags), evidence: flags.join(', ') };
-      // The flags may be all that keeps Ceph from copying the data of the missing OSDs until the others are full.
-      const areAllUp = status.osds !== undefined && status.osdsUp === status.osds;
-      if (!areAllUp) return [{ ...finding, remark: 'bring all OSDs up before you unset a flag that holds back recovery' }];
-      return [{ ...finding, change: unsetting(flags) }];
-    },
+    ({ status, flags = [] }) =>
+      flags.map((flag) => ({
+        on: CEPH,
+        fault: flag,
+        severity: flagSeverity([flag]),
+        evidence: flag,
+        ...unsetting(flag, flags, status),
+      })),
   ),
   cephCheck(
     'PVE-E04',
@@ -115,7 +123,7 @@ export const cephChecks: readonly Check[] = [
       const left = status.monitors.length - out.length;
       const severity = (left - 1) * 2 <= status.monitors.length ? 'critical' : 'warning';
       // Monitors are usually named after their hosts.
-      return [{ on: CEPH, severity, evidence: shortList(out), causedBy: ifOffline(out) }];
+      return out.map((monitor) => ({ on: CEPH, fault: monitor, severity, evidence: monitor, causedBy: ifOffline(monitor) }));
     },
   ),
   cephCheck(
@@ -137,18 +145,20 @@ export const cephChecks: readonly Check[] = [
     severity: 'critical',
     what: 'Ceph filling up',
     why: 'all writes stop once one OSD is 95% full, and recovering from a node failure needs free space',
-    command: 'ceph df; ceph osd df',
+    command: USAGE,
     needs: ['ceph'],
-    uses: ['cephPools'],
+    uses: ['cephPools', 'nodes'],
     limits: ['ceph-warning', 'ceph-critical'],
-    measure: ({ ceph, cephPools = [] }) => {
+    measure: ({ ceph, cephPools = [], nodes }) => {
       if (ceph === 'absent') return [];
-      const isReported = ceph.status.checks.some(({ check, muted }) => !muted && FULLNESS.test(check));
-      const causedBy: readonly Cause[] = isReported ? [{ check: 'PVE-E01' }] : [{ check: 'PVE-E07', name: CEPH.name }];
+      const reported = ceph.status.checks.filter(({ check, muted }) => !muted && FULLNESS.test(check)).flatMap(faultsOf);
+      const causedBy: readonly Cause[] =
+        reported.length > 0 ? reported.map((fault) => ({ check: 'PVE-E01', fault })) : [{ check: 'PVE-E07', name: CEPH.name }];
+      const advice = onCephNode({ command: USAGE }, cephNodeOf(ceph, nodes));
       return [
-        { on: CEPH, share: shareOf(ceph.status.used, ceph.status.total), causedBy },
+        { on: CEPH, share: shareOf(ceph.status.used, ceph.status.total), causedBy, ...advice },
         // A pool is full when its fullest OSD is, which can be long before the whole cluster.
-        ...cephPools.map(({ name, usedShare }) => ({ on: onPool(name), share: usedShare, causedBy })),
+        ...cephPools.map(({ name, usedShare }) => ({ on: onPool(name), share: usedShare, causedBy, ...advice })),
       ];
     },
   }),
@@ -165,13 +175,15 @@ export const cephChecks: readonly Check[] = [
     stake: 'redundancy',
     what: 'Ceph pool with too few copies',
     why: 'one failure loses data or stops the pool; size 3 with min_size 2 avoids both',
-    command: 'ceph osd pool ls detail',
+    command: POOLS,
     needs: ['cephPools'],
-    judge: ({ cephPools }) =>
+    uses: ['ceph', 'nodes'],
+    judge: ({ cephPools, ceph, nodes }) =>
       poolRisks(cephPools).map((risk) => ({
         on: onPool(risk.pool),
         severity: risk.isGrave ? 'critical' : 'warning',
         evidence: risk.text,
+        ...onCephNode({ command: POOLS }, cephNodeOf(ceph, nodes)),
       })),
   }),
   defineCheck({
@@ -194,29 +206,43 @@ export const cephChecks: readonly Check[] = [
     'Ceph health checks muted',
     "the problems remain, but don't count towards Ceph's health",
     'ceph health detail',
-    ({ status }) => {
-      const muted = status.checks.filter((c) => c.muted);
-      const evidence = muted.map((c) => `${c.check}: ${c.summary}`).join(', ');
-      return muted.length === 0 ? [] : [{ on: CEPH, severity: muted.some(isGrave) ? 'warning' : 'info', evidence }];
-    },
+    ({ status }) =>
+      status.checks
+        .filter(({ muted }) => muted)
+        .flatMap((check) =>
+          faultsOf(check).map((fault) => ({
+            on: CEPH,
+            fault,
+            severity: isGrave(check) ? 'warning' : 'info',
+            evidence: `${check.check}: ${check.summary}`,
+          })),
+        ),
   ),
 ];
 
-function healthSeverity(health: string, checks: readonly CephCheck[], flags: readonly string[]): Severity {
-  if (health === 'HEALTH_ERR' || checks.some(isGrave)) return 'critical';
-  const isOnlyFlags = flags.length > 0 && checks.length === 1 && checks[0]?.check === 'OSDMAP_FLAGS';
-  return isOnlyFlags && flagSeverity(flags) === 'info' ? 'info' : 'warning';
+function checkSeverity(check: CephCheck, flags: readonly string[]): Severity {
+  if (isGrave(check)) return 'critical';
+  const isHarmless = check.check === 'OSDMAP_FLAGS' && flags.length > 0 && flagSeverity(flags) === 'info';
+  return isHarmless ? 'info' : 'warning';
+}
+
+function causesOf({ check }: CephCheck, flags: readonly string[]): readonly Cause[] | undefined {
+  const cause = EXPLAINED_BY[check];
+  if (cause !== 'PVE-E03') return cause && [{ check: cause }];
+  const gravest = flags.filter((flag) => flagSeverity([flag]) === flagSeverity(flags));
+  return gravest.map((fault) => ({ check: cause, fault }));
+}
+
+/** One of Ceph's checks stands for all the daemons or pools that have its fault. Its details begin with their names. */
+function faultsOf({ check, details }: CephCheck): readonly string[] {
+  if (EXPLAINED_BY[check] !== undefined) return [check];
+  const names = new Set(details.flatMap((line) => /^\s*((?:osd|mon|mgr|mds)\.[\w-]+|pool '[^']+')/.exec(line)?.[1] ?? []));
+  return names.size === 0 ? [check] : [...names].map((name) => `${check} ${name.replaceAll("'", '')}`);
 }
 
 function flagSeverity(flags: readonly string[]): Severity {
   if (flags.some((flag) => HALTING_FLAGS.has(flag))) return 'critical';
   return flags.some((flag) => DATA_FLAGS.has(flag)) ? 'warning' : 'info';
-}
-
-function unsetting(flags: readonly string[]): Change | undefined {
-  const [first, ...others] = flags.filter((flag) => flag !== 'full').map((flag) => `ceph osd unset ${shellWord(flag)}`);
-  const risk = 'First make sure that the work they were set for is done. Ceph may then move much data, which slows guests';
-  return first === undefined ? undefined : { steps: [first, ...others], risk };
 }
 
 function onPool(pool: string): FindingTarget {
@@ -231,9 +257,8 @@ function downOsds(checks: readonly CephCheck[]): readonly { readonly osd: string
   });
 }
 
-/** An offline node explains the finding only if all the daemons are on that node. */
-function ifOffline([node, ...others]: readonly (string | undefined)[]): readonly Cause[] | undefined {
-  return node !== undefined && others.every((other) => other === node) ? [{ check: 'PVE-Q02', node }] : undefined;
+function ifOffline(node: string | undefined): readonly Cause[] | undefined {
+  return node === undefined ? undefined : [{ check: 'PVE-Q02', node }];
 }
 
 function cephCheck(
@@ -252,6 +277,11 @@ function cephCheck(
     why,
     command,
     needs: ['ceph'],
-    judge: ({ ceph }) => (ceph === 'absent' ? [] : judge(ceph)),
+    uses: ['nodes'],
+    judge: ({ ceph, nodes }) => {
+      if (ceph === 'absent') return [];
+      const node = cephNodeOf(ceph, nodes);
+      return judge(ceph).map((finding) => ({ ...finding, ...onCephNode({ command, ...finding }, node) }));
+    },
   });
 }
