@@ -15,7 +15,7 @@ import { hasErrors, judgeDisk } from '../nodes/disk-health.ts';
 import { type Disk, diskNamed, readDisks } from '../nodes/read-disks.ts';
 import type { ThinPool, VolumeGroup } from '../nodes/read-lvm.ts';
 import { DISK_SECTIONS, type DiskSection, type NodeDisks, readNodeDisks } from '../nodes/read-node-disks.ts';
-import { devicePath, readSmart } from '../nodes/read-smart.ts';
+import { BEHIND_CONTROLLER, devicePath, isBlank, readSmart } from '../nodes/read-smart.ts';
 import type { ZfsPool } from '../nodes/read-zfs.ts';
 import { judgePool } from '../nodes/zfs-health.ts';
 import { readStorageMap } from '../storage-map/read-storage-map.ts';
@@ -117,7 +117,12 @@ export const listNodeDisks = defineTool({
         throw new ApiError('bad-argument', `Which node has ${path}? Give node=.`, { hint: `${nodes.join(', ')}.` });
       if (args.sections === undefined) {
         const disk = await readOneDisk(call, only, path);
-        return { headline: smartHeadline(only, disk, isOver), sections: smartSections(disk), gaps: NO_GAPS };
+        return {
+          headline: smartHeadline(only, disk, isOver),
+          sections: smartSections(disk),
+          gaps: NO_GAPS,
+          notes: smartNotes(disk),
+        };
       }
     }
     const health = args.health === true;
@@ -148,7 +153,7 @@ export const listNodeDisks = defineTool({
       ...out.results.map(({ data }) => data),
     );
     const disks = rows((part) => part.disks?.map((disk) => diskRow(disk, part.node, map.data)));
-    const notes: string[] = [];
+    const notes = [...smartNotes(smart.data)];
     if (listed.length > 0 && !health)
       notes.push(
         'SMART health and wear were not checked, because that can wake sleeping disks. Use health=true to include them.',
@@ -171,6 +176,10 @@ export const listNodeDisks = defineTool({
     };
   },
 });
+
+function smartNotes(disk: Disk | undefined): readonly string[] {
+  return disk?.smart !== undefined && isBlank(disk.smart) ? [BEHIND_CONTROLLER] : [];
+}
 
 function hasFault({ disks = [], zfs = [] }: NodeDisks): boolean {
   return disks.some((disk) => hasErrors(judgeDisk(disk))) || zfs.some((pool) => judgePool(pool).faults.length > 0);

@@ -5,6 +5,8 @@ import type { Smart, SmartAttribute } from './read-smart.ts';
 
 /** A sign of trouble in a disk's SMART data. */
 interface DiskSign {
+  /** What is wrong, without figures: `reallocated sectors`. */
+  readonly what: string;
   /** For example, `37 reallocated sectors`. */
   readonly text: string;
   readonly severity: 'critical' | 'warning' | 'info';
@@ -20,6 +22,8 @@ export interface DiskVerdict {
   /** Empty if there are none, or if the disk's SMART values weren't read. */
   readonly signs: readonly DiskSign[];
 }
+
+const CABLE_ERRORS = 'CRC errors on its cable';
 
 /** Error counters that rise before a disk fails, by their names in SMART tables and text output. Lower counts are only info. */
 const COUNTERS: readonly {
@@ -44,7 +48,7 @@ const COUNTERS: readonly {
   { named: /^Media and Data Integrity Errors$/i, what: 'media errors', warning: 1, critical: 1_000 },
   { named: /^Elements in grown defect list$/i, what: 'grown defects', warning: 5, critical: 1_000 },
   // This counter is never reset, so it may tell of a cable that was replaced years ago.
-  { named: /^(?:UDMA_|SATA_)?CRC_Error_Count$/i, what: 'CRC errors on its cable', warning: Infinity, critical: Infinity },
+  { named: /^(?:UDMA_|SATA_)?CRC_Error_Count$/i, what: CABLE_ERRORS, warning: Infinity, critical: Infinity },
 ];
 
 /** The bits of an NVMe disk's "Critical Warning". Any of them makes smartctl say FAILED. */
@@ -70,11 +74,13 @@ export function judgeDisk(disk: Disk): DiskVerdict {
     lifeLeft: lifeLeftOf(disk),
     signs: [
       ...counterSigns(values, disk),
-      ...[...NVME_WARNINGS].flatMap(([bit, text]): DiskSign[] => ((warning & bit) === 0 ? [] : [{ text, severity: 'critical' }])),
+      ...[...NVME_WARNINGS].flatMap(([bit, text]): DiskSign[] =>
+        (warning & bit) === 0 ? [] : [{ what: text, text, severity: 'critical' }],
+      ),
       ...spareSigns(values),
       ...failed
         .filter((attribute) => !isTemperature(attribute) && !COUNTERS.some(({ named }) => named.test(attribute.name)))
-        .map(({ name }): DiskSign => ({ text: `${name} failed`, severity: 'warning' })),
+        .map(({ name }): DiskSign => ({ what: name, text: `${name} failed`, severity: 'warning' })),
     ],
   };
 }
@@ -82,6 +88,11 @@ export function judgeDisk(disk: Disk): DiskVerdict {
 /** Whether a disk that doesn't report failure has signs that call for action. */
 export function hasErrors({ failing, signs }: DiskVerdict): boolean {
   return !failing && signs.some(({ severity }) => severity !== 'info');
+}
+
+/** Whether the signs point to the cable, backplane or controller, and none to the disk itself. */
+export function blamesCable({ signs }: DiskVerdict): boolean {
+  return signs.length > 0 && signs.every(({ what }) => what === CABLE_ERRORS);
 }
 
 /** The attributes that are failing now. `Past` marks one that has recovered, typically the temperature after a hot day. */
@@ -110,7 +121,7 @@ function counterSigns(values: ReadonlyMap<string, string>, { model = '' }: Disk)
     const count = Math.max(0, ...counts);
     // The firmware of a healthy Crucial MX500 reports one pending sector every now and then.
     if (count === 0 || (count === 1 && what === 'pending sectors' && model.includes('MX500'))) return [];
-    return [{ text: `${count} ${what}`, severity: count >= critical ? 'critical' : count >= warning ? 'warning' : 'info' }];
+    return [{ what, text: `${count} ${what}`, severity: count >= critical ? 'critical' : count >= warning ? 'warning' : 'info' }];
   });
 }
 
@@ -118,7 +129,7 @@ function spareSigns(values: ReadonlyMap<string, string>): readonly DiskSign[] {
   const spare = Number.parseInt(values.get('Available Spare') ?? '', 10);
   const limit = Number.parseInt(values.get('Available Spare Threshold') ?? '10', 10);
   // Virtual disks and some USB bridges report 0 for both.
-  return limit > 0 && spare <= limit ? [{ text: `${spare}% spare left`, severity: 'critical' }] : [];
+  return limit > 0 && spare <= limit ? [{ what: 'spare', text: `${spare}% spare left`, severity: 'critical' }] : [];
 }
 
 /** SATA SSDs of Western Digital and SanDisk. */

@@ -7,6 +7,9 @@ import type { Call } from '../api/call.ts';
 /** Maximum number of disks per node whose SMART values are read, one request each. */
 export const MAX_SMART = 24;
 
+export const BEHIND_CONTROLLER =
+  "Behind a RAID controller or USB enclosure, run smartctl on the node with a device type (smartctl --scan), or use the controller's own tool.";
+
 /** A SMART attribute, as the disk reports it. */
 export interface SmartAttribute {
   readonly id: string;
@@ -45,7 +48,7 @@ export async function readSmart(call: Call, node: string, path: string): Promise
     const error = toApiError(thrown);
     if (!isUnreadable(error)) throw error;
     throw new ApiError('upstream', phrase`smartctl can't read ${path} on ${variable('node', node)}: ${error.words}`, {
-      hint: "Behind a RAID controller or USB enclosure, run smartctl on the node with a device type (smartctl --scan), or use the controller's own tool.",
+      hint: BEHIND_CONTROLLER,
       reason: error.reason,
       cause: error,
     });
@@ -55,6 +58,11 @@ export async function readSmart(call: Call, node: string, path: string): Promise
 /** smartctl exits with an error if it can't talk to the device, and it does so every time. */
 export function isUnreadable({ reason = '' }: ApiError): boolean {
   return /S\.M\.A\.R\.T\. data: Exit code/.test(reason);
+}
+
+/** Since pve-storage 9.0.16, such a device gives an empty answer instead of the error. */
+export function isBlank({ health, attributes }: Smart): boolean {
+  return health === undefined && attributes.length === 0;
 }
 
 export function parseSmart(data: unknown): Smart {

@@ -1,6 +1,6 @@
 /** Judges a ZFS pool. ZFS calls a pool ONLINE as long as it has all its data disks, whatever else is wrong. */
 
-import { counted, inSentence } from '../../answer/units.ts';
+import { inSentence } from '../../answer/units.ts';
 import { type Disk, diskNamed } from './read-disks.ts';
 import type { ZfsDevice, ZfsPool } from './read-zfs.ts';
 
@@ -83,10 +83,4 @@ export function faultText(device: ZfsDevice): string {
 export function deviceName({ name }: ZfsDevice, disks: readonly Disk[]): string {
   if (/^\/dev\/\w+$/.test(name)) return name;
   return diskNamed(name, disks)?.path ?? name.replace(/^.*\//, '');
-}
-
-/** Describes the first two faults of a pool. */
-export function faultsText(faults: readonly ZfsDevice[], disks: readonly Disk[]): string {
-  const shown = faults.slice(0, 2).map((device) => `${deviceName(device, disks)} ${faultText(device)}`);
-  return [...shown, ...(faults.length > 2 ? [counted(faults.length - 2, 'more device')] : [])].join('; ');
 }

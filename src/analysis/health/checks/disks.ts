@@ -1,7 +1,7 @@
 import { counted, shortList } from '../../../answer/units.ts';
 import { overSsh } from '../../../findings/advice.ts';
 import { type Finding, type FindingTarget, onNode, onPart } from '../../../findings/finding.ts';
-import { type DiskVerdict, hasErrors, judgeDisk } from '../../../pve/nodes/disk-health.ts';
+import { blamesCable, type DiskVerdict, judgeDisk } from '../../../pve/nodes/disk-health.ts';
 import { type Disk, diskNamed } from '../../../pve/nodes/read-disks.ts';
 import { missingDevices } from '../../../pve/nodes/read-lvm.ts';
 import { faultText, judgePool } from '../../../pve/nodes/zfs-health.ts';
@@ -57,20 +57,29 @@ export const diskChecks: readonly Check[] = [
     area: 'disks',
     severity: 'critical',
     what: 'Disk has errors, although it passes its SMART check',
-    why: 'most disks still say PASSED shortly before they fail; rising counts mean that it should be replaced',
+    why: 'most disks still say PASSED shortly before they fail',
     command: 'ssh <node> smartctl -a <name>',
     needs: ['smart'],
     uses: ['zfsPools', 'storageMap'],
     judge: ({ smart, zfsPools, storageMap }) =>
       judged(smart)
         .filter(({ failing, signs }) => !failing && signs.length > 0)
-        .map((one): Finding => {
+        .flatMap((one): readonly Finding[] => {
+          const { on, signs } = one;
           const inPools = poolFaults(one, zfsPools);
-          const found = { on: one.on, evidence: [...one.signs.map(({ text }) => text), ...inPools].join(', ') };
+          const remark = blamesCable(one)
+            ? 'the counter is never reset; if it rises, check the cable, the backplane and the controller'
+            : 'if the counts rise, replace the disk';
           // Even a low count matters if ZFS has trouble with the same disk.
-          if (!hasErrors(one) && inPools.length === 0) return { ...found, severity: 'info' };
-          const severity = one.signs.some((sign) => sign.severity === 'critical') ? 'critical' : 'warning';
-          return withLoad({ ...found, severity }, storageMap && loadOnDisk(storageMap, one.node, one.disk));
+          const grave = signs.filter(({ severity }) => severity !== 'info');
+          const faults = grave.length === 0 && inPools.length > 0 ? signs : grave;
+          const mild = signs.filter((sign) => !faults.includes(sign)).map(({ text }) => text);
+          if (faults.length === 0) return [{ on, evidence: mild.join(', '), severity: 'info', remark }];
+          const severity = signs.some((sign) => sign.severity === 'critical') ? 'critical' : 'warning';
+          const load = storageMap && loadOnDisk(storageMap, one.node, one.disk);
+          return faults.map(({ what, text }) =>
+            withLoad({ on, fault: what, evidence: [text, ...mild, ...inPools].join('; '), severity, remark }, load),
+          );
         }),
   }),
   defineCheck({
@@ -118,10 +127,12 @@ export const diskChecks: readonly Check[] = [
       [...volumeGroups].flatMap(([node, groups]) =>
         groups
           .filter((group) => missingDevices(group) > 0)
-          .map((group) => {
+          .flatMap((group) => {
             const evidence = `${missingDevices(group)} of ${counted(group.devices.length, 'device')} missing`;
             const load = storageMap && loadOnPool(storageMap, node, { kind: 'volume group', name: group.name });
-            return withLoad({ on: onPart(node, group.name), evidence }, load);
+            // LVM no longer knows the names of the missing devices.
+            const faults = Array.from({ length: missingDevices(group) }, (_, index) => `device ${index + 1}`);
+            return faults.map((fault) => withLoad({ on: onPart(node, group.name), fault, evidence }, load));
           }),
       ),
   }),

@@ -1,9 +1,9 @@
 import { DAY } from '../../../answer/durations.ts';
-import { formatDuration, shortList } from '../../../answer/units.ts';
-import { type Cause, type Finding, onPart } from '../../../findings/finding.ts';
+import { formatDuration } from '../../../answer/units.ts';
+import { type Finding, onPart } from '../../../findings/finding.ts';
 import { type Disk, diskNamed } from '../../../pve/nodes/read-disks.ts';
 import type { ZfsDevice, ZfsPool } from '../../../pve/nodes/read-zfs.ts';
-import { deviceName, faultsText, judgePool, lastScan, type ZfsVerdict } from '../../../pve/nodes/zfs-health.ts';
+import { deviceName, faultText, judgePool, lastScan, type ZfsVerdict } from '../../../pve/nodes/zfs-health.ts';
 import { loadOnPool } from '../../../pve/storage-map/storage-map.ts';
 import type { FactData } from '../facts/catalog.ts';
 import { bytesUsed, type Check, defineCheck, limitCheck } from './define-check.ts';
@@ -21,12 +21,12 @@ export const zfsChecks: readonly Check[] = [
     uses: ['disks', 'storageMap'],
     judge: (facts) =>
       eachPool(facts, ({ node, badState, resilvering, faults, disks }) => {
-        if (badState === undefined) return undefined;
+        if (badState === undefined) return [];
         const state = resilvering ? `${badState}, resilvering` : badState;
-        return {
-          evidence: faults.length === 0 ? state : `${state}: ${faultsText(faults, disks)}`,
-          causedBy: dyingDisk(node, faults, disks),
-        };
+        const devices = faults.map((device) => deviceFault(node, device, disks, `${state}: `));
+        if (devices.length === 0) return [{ fault: badState, evidence: state }];
+        // A pool that has stopped is a new fault, also if the same devices are to blame.
+        return badState === 'DEGRADED' ? devices : devices.map((found) => ({ ...found, fault: `${badState} ${found.fault}` }));
       }),
   }),
   limitCheck({
@@ -63,11 +63,12 @@ export const zfsChecks: readonly Check[] = [
     needs: ['zfsPools'],
     uses: ['disks', 'storageMap'],
     judge: (facts) =>
-      eachPool(facts, ({ dataErrors, faults, disks }) =>
-        dataErrors === undefined
-          ? undefined
-          : { evidence: faults.length === 0 ? dataErrors : `${dataErrors}; ${faultsText(faults, disks)}` },
-      ),
+      eachPool(facts, ({ node, dataErrors, faults, disks }) => {
+        if (dataErrors === undefined) return [];
+        // A new disk doesn't bring the data back, so no finding about a disk explains these.
+        const devices = faults.map((device) => ({ ...deviceFault(node, device, disks), causedBy: undefined }));
+        return [{ fault: 'data', evidence: dataErrors }, ...devices];
+      }),
   }),
   defineCheck({
     id: 'PVE-D10',
@@ -80,9 +81,7 @@ export const zfsChecks: readonly Check[] = [
     uses: ['disks', 'storageMap'],
     judge: (facts) =>
       eachPool(facts, ({ node, badState, dataErrors, faults, disks }) =>
-        badState !== undefined || dataErrors !== undefined || faults.length === 0
-          ? undefined
-          : { evidence: faultsText(faults, disks), causedBy: dyingDisk(node, faults, disks) },
+        badState !== undefined || dataErrors !== undefined ? [] : faults.map((device) => deviceFault(node, device, disks)),
       ),
   }),
   defineCheck({
@@ -101,10 +100,10 @@ export const zfsChecks: readonly Check[] = [
     judge: (facts, by) =>
       eachPool(facts, ({ pool, badState }) => {
         const last = lastScan(pool);
-        if (badState !== undefined || last === undefined) return undefined;
-        if (last === 'never') return { evidence: 'no scrub is recorded, which is normal for a new pool' };
+        if (badState !== undefined || last === undefined) return [];
+        if (last === 'never') return [{ evidence: 'no scrub is recorded, which is normal for a new pool' }];
         const age = by.now - last;
-        return age < by.threshold('scrub-days') * DAY ? undefined : { evidence: `no scrub for ${formatDuration(age)}` };
+        return age < by.threshold('scrub-days') * DAY ? [] : [{ evidence: `no scrub for ${formatDuration(age)}` }];
       }),
   }),
   defineCheck({
@@ -119,9 +118,7 @@ export const zfsChecks: readonly Check[] = [
     uses: ['disks', 'storageMap'],
     judge: (facts) =>
       eachPool(facts, ({ unprotected, disks }) =>
-        unprotected.length === 0
-          ? undefined
-          : { evidence: `no mirror for ${shortList(unprotected.map((d) => deviceName(d, disks)))}` },
+        unprotected.map((device) => ({ fault: nameInPool(device), evidence: `no mirror for ${deviceName(device, disks)}` })),
       ),
   }),
 ];
@@ -139,25 +136,33 @@ interface PoolFacts {
   readonly storageMap?: FactData['storageMap'] | undefined;
 }
 
-/** Creates a finding for each pool that the callback describes. */
+type PoolFinding = Omit<Finding, 'on'>;
+
+/** Creates the findings that the callback describes for each pool. */
 function eachPool(
   { zfsPools, disks, storageMap }: PoolFacts,
-  describe: (pool: JudgedPool) => Omit<Finding, 'on'> | undefined,
+  describe: (pool: JudgedPool) => readonly PoolFinding[],
 ): readonly Finding[] {
   return [...zfsPools].flatMap(([node, pools]) =>
     pools.flatMap((pool) => {
       const found = describe({ node, pool, disks: disks?.get(node) ?? [], ...judgePool(pool) });
-      if (found === undefined) return [];
+      if (found.length === 0) return [];
       const load = storageMap && loadOnPool(storageMap, node, { kind: 'ZFS pool', name: pool.name });
-      return [withLoad({ on: onPart(node, pool.name), ...found }, load)];
+      return found.map((each) => withLoad({ on: onPart(node, pool.name), ...each }, load));
     }),
   );
 }
 
-/** A finding about a disk explains a pool's faults only if that disk is the only one with faults. */
-function dyingDisk(node: string, [only, ...others]: readonly ZfsDevice[], disks: readonly Disk[]): readonly Cause[] {
-  const disk = only === undefined || others.length > 0 ? undefined : diskNamed(only.name, disks);
-  return disk === undefined
-    ? []
-    : (['PVE-D01', 'PVE-D06'] as const).map((check) => ({ check, name: onPart(node, disk.path).name }));
+function deviceFault(node: string, device: ZfsDevice, disks: readonly Disk[], beginning = ''): PoolFinding {
+  const disk = diskNamed(device.name, disks);
+  return {
+    fault: nameInPool(device),
+    evidence: `${beginning}${deviceName(device, disks)} ${faultText(device)}`,
+    causedBy: disk && (['PVE-D01', 'PVE-D06'] as const).map((check) => ({ check, name: onPart(node, disk.path).name })),
+  };
+}
+
+/** Unlike the disk's name, this is the same whether or not the node's disks were read. */
+function nameInPool(device: ZfsDevice): string {
+  return deviceName(device, []);
 }
