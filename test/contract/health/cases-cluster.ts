@@ -51,6 +51,7 @@ export const cases: Cases = {
   'PVE-Q01': {
     fires: { membership: membership(false) },
     on: ['cluster'],
+    second: 'a cluster has one quorum',
     near: [
       { membership: membership(true) },
       { membership: { clustered: false, name: undefined, quorate: undefined, members: [member('n1')] } },
@@ -59,12 +60,14 @@ export const cases: Cases = {
   'PVE-Q02': {
     fires: { nodes: [node('n1'), node('n2', { status: 'offline' })] },
     on: ['n2'],
+    second: { nodes: [node('n1'), node('n2', { status: 'offline' }), node('n3', { status: 'offline' })] },
     // n3 reports no usage data, but still has its vote.
     near: [{ nodes: [node('n1'), node('n3', { reports: false })] }],
   },
   'PVE-Q03': {
     fires: { membership: membership(true), quorum: quorum(three, votes(3, 2)) },
     on: ['cluster'],
+    second: 'a cluster has one quorum',
     near: [
       { membership: membership(true), quorum: quorum(three, votes(3, 3)) },
       { membership: membership(true), quorum: quorum(three, votes(5, 4)) },
@@ -74,11 +77,13 @@ export const cases: Cases = {
   'PVE-Q04': {
     fires: { quorum: quorum(two, votes(3, 2), arbiter('Connect failed')) },
     on: ['cluster'],
+    second: 'a cluster has one QDevice',
     near: [{ quorum: quorum(three, votes(3, 3), arbiter('Connected')) }, { quorum: quorum(three, votes(3, 3)) }],
   },
   'PVE-Q05': {
     fires: { quorum: quorum([corosync('n1'), corosync('n2')]) },
     on: ['cluster'],
+    second: 'a cluster has one quorum',
     near: [
       { quorum: quorum(three) },
       { quorum: quorum([corosync('n1'), corosync('n2')], votes(3, 3), arbiter('Connected')) },
@@ -94,6 +99,7 @@ export const cases: Cases = {
   'PVE-Q07': {
     fires: { quorum: quorum([corosync('n1'), corosync('n2', { links: links(0) })]) },
     on: ['n2'],
+    second: { quorum: quorum([corosync('n1', { links: links(0, 1, 2) }), corosync('n2', { links: links(0) })]) },
     near: [{ quorum: quorum(three) }, { quorum: quorum(three.map((n) => ({ ...n, links: links(0) }))) }],
   },
   'PVE-Q08': {
@@ -104,6 +110,7 @@ export const cases: Cases = {
   'PVE-Q09': {
     fires: { membership: membership(true, ['n1', 'n2']), quorum: quorum(three) },
     on: ['cluster'],
+    second: { membership: membership(true, ['n1']), quorum: quorum(three) },
     near: [
       { membership: membership(true), quorum: quorum(three) },
       { membership: membership(true, ['n1']), quorum: quorum([]) },
@@ -112,6 +119,7 @@ export const cases: Cases = {
   'PVE-Q10': {
     fires: { quorum: { ...quorum(two), tooFewVotes: votes(2, 1) } },
     on: ['cluster'],
+    second: 'a cluster has one quorum',
     near: [{ quorum: quorum(two, votes(2, 1)) }, { quorum: { ...quorum(two), qdeviceUnread: true } }],
   },
   'PVE-Q11': {

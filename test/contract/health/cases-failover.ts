@@ -12,20 +12,25 @@ const unmanaged = (config: Record<string, unknown>, nodes: NonNullable<SmallClus
   ...given({ nodes, guests: { 100: {} } }),
   details: details(detail(guest(100), config)),
 });
+const unrecoverable = (config: Record<string, unknown>) =>
+  given({
+    nodes: { n1: {}, n2: narrow, n3: narrow },
+    guests: {
+      100: { ha: 'started', config },
+      101: { ha: 'started' },
+      102: { ha: 'started', config: voice },
+      103: { ha: 'started', config: onTank },
+    },
+    rules: [nodeRule('vm:101,vm:103', 'n1', { strict: 1 })],
+  });
+const pair = (part: SmallGuest, nodes?: SmallCluster['nodes']) =>
+  given({ guests: { 100: { ha: 'started', ...part }, 101: { ha: 'started', ...part } }, ...(nodes && { nodes }) });
 
 export const cases: Cases = {
   'PVE-H13': {
-    fires: given({
-      nodes: { n1: {}, n2: narrow, n3: narrow },
-      guests: {
-        100: { ha: 'started', config: onTank },
-        101: { ha: 'started' },
-        102: { ha: 'started', config: voice },
-        103: { ha: 'started', config: onTank },
-      },
-      rules: [nodeRule('vm:101,vm:103', 'n1', { strict: 1 })],
-    }),
-    on: ['100', '101', '102', '103:info'],
+    fires: unrecoverable(onTank),
+    on: ['100', '101', '102', '103:info', '103:info'],
+    second: unrecoverable({ ...onTank, hostpci0: '0000:01:00.0' }),
     near: [
       managed({}),
       managed({ ha: 'stopped', status: 'stopped', config: onTank }),
@@ -38,16 +43,22 @@ export const cases: Cases = {
   'PVE-H14': {
     fires: managed({ config: onTank, replicas: { n2: failing } }, { nodes: { n1: {}, n2: {} } }),
     on: ['100'],
+    second: pair({ config: onTank, replicas: { n2: failing } }, { n1: {}, n2: {} }),
     near: [managed({ config: onTank, replicas: { n2: {}, n3: {} } }), managed({ replicas: { n2: failing } })],
   },
   'PVE-H15': {
     fires: managed({ config: onTank, replicas: { n2: {} } }),
     on: ['100'],
+    second: pair({ config: onTank, replicas: { n2: {} } }),
     near: [managed({ config: onTank, replicas: { n2: {} } }, { rules: [nodeRule('vm:100', 'n1,n2', { strict: 1 })] })],
   },
   'PVE-H16': {
     fires: managed({ memory: 50 }, { nodes: { n1: {}, n2: { free: 43 } } }),
     on: ['n1'],
+    second: given({
+      guests: { 100: { ha: 'started', memory: 50 }, 101: { ha: 'started', memory: 50, node: 'n2' } },
+      nodes: { n1: { free: 43 }, n2: { free: 43 } },
+    }),
     near: [
       managed({ memory: 43 }, { nodes: { n1: {}, n2: { free: 43 } } }),
       given({ guests: { 100: { memory: 50 } }, nodes: { n1: {}, n2: { free: 43 } } }),
@@ -56,6 +67,10 @@ export const cases: Cases = {
   'PVE-H17': {
     fires: managed({ haRow: { group: 'g' } }, { groups: [{ group: 'g', nodes: 'n2:2,n1:1', nofailback: 1 }] }),
     on: ['100'],
+    second: given({
+      guests: { 100: { ha: 'started', haRow: { group: 'g' } }, 101: { ha: 'started', haRow: { group: 'g' } } },
+      groups: [{ group: 'g', nodes: 'n2:2,n1:1', nofailback: 1 }],
+    }),
     near: [
       managed({}, { rules: [nodeRule('vm:100', 'n2,n1')] }),
       managed({}, { rules: [nodeRule('vm:100', 'n2:2,n1:1')], nodes: { n1: {}, n2: { lrm: 'maintenance mode' }, n3: {} } }),
@@ -71,6 +86,13 @@ export const cases: Cases = {
       },
     }),
     on: ['100', '200', '201'],
+    second: given({
+      guests: {
+        100: { ha: 'started', config: { hostpci0: '0000:01:00.0' } },
+        200: { ha: 'started', type: 'lxc', config: { dev0: '/dev/ttyUSB0', mp0: '/srv/x,mp=/x' } },
+        201: { ha: 'started', type: 'lxc', config: { mp0: '/srv/x,mp=/x' } },
+      },
+    }),
     near: [
       given({ guests: { 100: { config: { hostpci0: '0000:01:00.0' } } } }),
       managed({ config: { hostpci0: 'mapping=gpu', usb0: 'spice,usb3=1' } }),
@@ -87,6 +109,9 @@ export const cases: Cases = {
       },
     }),
     on: ['100', '101', '102', '103'],
+    second: given({
+      guests: Object.fromEntries([100, 101, 102, 103, 104].map((vmid) => [vmid, { ha: 'started', config: onTank }])),
+    }),
     near: [
       managed({ config: { ide2: 'local:iso/a.iso,media=cdrom' } }),
       managed({ config: onTank, replicas: { n2: {} } }),
@@ -98,6 +123,10 @@ export const cases: Cases = {
   'PVE-W20': {
     fires: unmanaged(voice, { n1: {}, n2: narrow }),
     on: ['100'],
+    second: {
+      ...given({ nodes: { n1: {}, n2: narrow }, guests: { 100: {}, 101: {} } }),
+      details: details(detail(guest(100), voice), detail(guest(101), voice)),
+    },
     near: [
       unmanaged(voice, { n1: {}, n2: { vmbr0: { bridge_vids: '10 30-50' } } }),
       unmanaged(voice, { n1: narrow, n2: narrow }),

@@ -28,22 +28,46 @@ const master = (heartbeat: number) => ({ role: 'master' as const, node: 'n1', st
 const STARTED = { 'vm:100': 'started' };
 const stopped = [guest(100, { status: 'stopped' })];
 const online = [node('n1'), node('n2')];
+const stranded = (...more: ReturnType<typeof haRule>[]) => ({
+  ha: ha(
+    { 'vm:100': 'started', 'vm:101': 'started', 'vm:102': 'started' },
+    {
+      group: 'g',
+      groups: [{ group: 'g', nodes: ['n9'], restricted: true, noFailback: false, comment: undefined }],
+      rules: [
+        haRule('pinned', { nodes: ['n9:2'] }),
+        haRule('apart', {
+          type: 'resource-affinity',
+          affinity: 'apart',
+          nodes: [],
+          strict: undefined,
+          resources: ['vm:100', 'vm:101', 'vm:102'],
+        }),
+        ...more,
+      ],
+    },
+  ),
+  nodes: online,
+});
 
 export const cases: Cases = {
   'PVE-H01': {
     fires: { ha: ha({ 'vm:100': 'error' }) },
     on: ['vm:100'],
+    second: { ha: ha({ 'vm:100': 'error', 'vm:101': 'error' }) },
     near: [{ ha: ha({ 'vm:100': 'started', 'vm:101': 'stopped' }) }],
   },
   'PVE-H02': {
     fires: { ha: ha({ 'vm:100': 'fence', 'vm:101': 'recovery' }) },
     on: ['vm:100', 'vm:101'],
+    second: { ha: ha({ 'vm:100': 'fence', 'vm:101': 'recovery', 'vm:102': 'fence' }) },
     near: [{ ha: ha({ 'vm:100': 'migrate' }) }],
   },
   'PVE-H03': { fires: { ha: ha({ 'vm:100': 'not found' }) }, on: ['vm:100'], near: [{ ha: ha({ 'vm:100': 'queued' }) }] },
   'PVE-H04': {
     fires: { ha: ha(STARTED, { managers: [lrm('n1', NOW - 2 * HOUR)] }), nodes: online },
     on: ['n1'],
+    second: { ha: ha(STARTED, { managers: [lrm('n1', NOW - 2 * HOUR), lrm('n2', NOW - HOUR)] }), nodes: online },
     near: [
       { ha: ha({}, { managers: [lrm('n1', NOW - 2 * HOUR)] }), nodes: online },
       { ha: ha(STARTED, { managers: [lrm('n1', NOW - 60)] }), nodes: online },
@@ -53,11 +77,13 @@ export const cases: Cases = {
   'PVE-H05': {
     fires: { ha: ha({ 'vm:100': 'started' }, { managers: [master(NOW - HOUR)] }) },
     on: ['n1'],
+    second: 'a cluster has one master',
     near: [{ ha: ha({ 'vm:100': 'started' }, { managers: [master(NOW - 10)] }) }, { ha: ha({}, { managers: [] }) }],
   },
   'PVE-H06': {
     fires: { ha: ha({ 'vm:100': 'started' }, { armed: 'disarmed' }) },
     on: ['cluster'],
+    second: 'fencing is armed for the whole cluster',
     near: [
       { ha: ha({ 'vm:100': 'started' }, { armed: 'armed' }) },
       { ha: ha({}, { armed: 'standby' }) },
@@ -65,27 +91,9 @@ export const cases: Cases = {
     ],
   },
   'PVE-H07': {
-    fires: {
-      ha: ha(
-        { 'vm:100': 'started', 'vm:101': 'started', 'vm:102': 'started' },
-        {
-          group: 'g',
-          groups: [{ group: 'g', nodes: ['n9'], restricted: true, noFailback: false, comment: undefined }],
-          rules: [
-            haRule('pinned', { nodes: ['n9:2'] }),
-            haRule('apart', {
-              type: 'resource-affinity',
-              affinity: 'apart',
-              nodes: [],
-              strict: undefined,
-              resources: ['vm:100', 'vm:101', 'vm:102'],
-            }),
-          ],
-        },
-      ),
-      nodes: online,
-    },
+    fires: stranded(),
     on: ['group g', 'rule apart', 'rule pinned'],
+    second: stranded(haRule('also pinned', { nodes: ['n8'] })),
     near: [
       {
         ha: ha(
@@ -107,6 +115,7 @@ export const cases: Cases = {
   'PVE-H08': {
     fires: { ha: ha({}, { rules: [haRule('a', { errors: ['twice'] })] }) },
     on: ['rule a'],
+    second: { ha: ha({}, { rules: [haRule('a', { errors: ['twice'] }), haRule('b', { errors: ['twice'] })] }) },
     near: [{ ha: ha({}, { rules: [haRule('a')] }) }, { ha: ha({}) }],
   },
   'PVE-H09': {
@@ -117,6 +126,7 @@ export const cases: Cases = {
   'PVE-H10': {
     fires: { ha: ha({ 'vm:100': 'starting' }), guests: stopped },
     on: ['vm:100'],
+    second: { ha: ha({ 'vm:100': 'starting', 'vm:101': 'starting' }), guests: [...stopped, guest(101, { status: 'stopped' })] },
     near: [
       { ha: ha({ 'vm:100': 'stopped' }, { requested: 'stopped' }), guests: stopped },
       { ha: ha({ 'vm:100': 'starting' }), guests: [guest(100, { status: 'running' })] },
@@ -131,6 +141,7 @@ export const cases: Cases = {
   'PVE-H12': {
     fires: { ha: ha({ 'vm:100': 'started' }), quorum: quorum([corosync('n1'), corosync('n2')], votes(2, 2)) },
     on: ['cluster'],
+    second: 'a cluster has one quorum',
     near: [
       { ha: ha({ 'vm:100': 'started' }), quorum: quorum(three, votes(3, 3)) },
       { ha: ha({}), quorum: quorum([corosync('n1'), corosync('n2')], votes(2, 2)) },

@@ -51,6 +51,10 @@ const packageIn = (CurrentState: string) => ({
 });
 const dead = (name: string, unit = 'enabled') => service(name, 'dead', { active: 'inactive', unit });
 const pair = [node('n1'), node('n2')];
+/** The same status on a second node. */
+const twice = ({ nodeStatus }: ReturnType<typeof status>) => ({
+  nodeStatus: new Map([...nodeStatus.values()].flatMap((one) => [['n1', one] as const, ['n2', one] as const])),
+});
 const stoppedVm = [guest(100, { status: 'stopped' })];
 
 export const cases: Cases = {
@@ -62,6 +66,7 @@ export const cases: Cases = {
       guests: [guest(100, { node: 'n3', maxMem: 56 * GIB })],
     },
     on: ['n1:warning', 'n2', 'n3:warning', 'n4:info'],
+    second: { figures: ['n1', 'n2', 'n3', 'n5'].map((name) => node(name, { mem: 58 * GIB })), storages: [] },
     near: [
       { figures: [node('n1', { mem: 57 * GIB }), node('n2', { mem: undefined, maxMem: undefined })] },
       { figures: [node('n1', { mem: 63 * GIB })], zfsCaches: new Map([['n1', 30 * GIB]]) },
@@ -70,11 +75,19 @@ export const cases: Cases = {
   'PVE-N02': {
     fires: { figures: [node('n1', { disk: 86 * GIB }), node('n2', { disk: 96 * GIB })] },
     on: ['n1:warning', 'n2'],
+    second: { figures: ['n1', 'n2', 'n3'].map((name) => node(name, { disk: 86 * GIB })) },
     near: [{ figures: [node('n1', { disk: 84 * GIB }), node('n2', { maxDisk: 0, disk: 0 })] }],
   },
   'PVE-N03': {
     fires: { figures: [node('n1', { cpu: 0.95 }), node('n2', { cpu: 0.95 })], cpuUse: new Map([['n1', 0.93]]) },
     on: ['n1', 'n2:info'],
+    second: {
+      figures: pair,
+      cpuUse: new Map([
+        ['n1', 0.93],
+        ['n2', 0.93],
+      ]),
+    },
     near: [
       { figures: [node('n1', { cpu: 0.85 }), node('n2', { cpu: undefined })] },
       { figures: [node('n1', { cpu: 0.99 })], cpuUse: new Map([['n1', 0.05]]) },
@@ -91,6 +104,10 @@ export const cases: Cases = {
       ],
     },
     on: ['n1', 'n2:info', 'n3:info'],
+    second: {
+      figures: ['n1', 'n4'].map((name) => node(name, { mem: 55 * GIB })),
+      guests: [guest(100, { maxMem: 80 * GIB }), guest(400, { node: 'n4', maxMem: 80 * GIB })],
+    },
     near: [
       {
         figures: [node('n1')],
@@ -105,12 +122,24 @@ export const cases: Cases = {
   'PVE-N05': {
     fires: status({ swap: { used: 6, total: 10 }, memory: { used: 8, total: 10 } }),
     on: ['n1'],
+    second: twice(status({ swap: { used: 6, total: 10 }, memory: { used: 8, total: 10 } })),
     near: [status({ swap: { used: 4, total: 10 } }), status({ swap: { used: 0, total: 0 } })],
   },
-  'PVE-N06': { fires: status({ load: [1, 1, 13] }), on: ['n1'], near: [status({ load: [40, 20, 11] }), status({ load: [] })] },
+  'PVE-N06': {
+    fires: status({ load: [1, 1, 13] }),
+    on: ['n1'],
+    second: twice(status({ load: [1, 1, 13] })),
+    near: [status({ load: [40, 20, 11] }), status({ load: [] })],
+  },
   'PVE-N07': {
     fires: { ioWait: new Map([['n1', 0.3]]) },
     on: ['n1'],
+    second: {
+      ioWait: new Map([
+        ['n1', 0.3],
+        ['n2', 0.3],
+      ]),
+    },
     near: [
       {
         ioWait: new Map([
@@ -165,6 +194,13 @@ export const cases: Cases = {
       ]),
     },
     on: ['n1:warning', 'n2'],
+    second: {
+      clocks: new Map([
+        ['n1', clock(6)],
+        ['n2', clock(-40)],
+        ['n3', clock(6)],
+      ]),
+    },
     near: [
       {
         clocks: new Map([
@@ -196,6 +232,7 @@ export const cases: Cases = {
   'PVE-N13': {
     fires: { dns: new Map([['n1', { search: 'x', servers: [] }]]) },
     on: ['n1'],
+    second: { dns: new Map(['n1', 'n2'].map((name) => [name, { search: 'x', servers: [] }])) },
     near: [{ dns: new Map([['n1', { search: 'x', servers: ['10.0.0.1'] }]]) }],
   },
   'PVE-N14': {
@@ -299,8 +336,9 @@ export const cases: Cases = {
     ],
   },
   'PVE-N17': {
-    fires: { crashes: new Map([['n1', [NOW - DAY, NOW - 2 * DAY]]]) },
+    fires: { crashes: new Map([['n1', [NOW - 2 * DAY]]]) },
     on: ['n1'],
+    second: { crashes: new Map([['n1', [NOW - DAY, NOW - 2 * DAY]]]) },
     near: [{ crashes: new Map([['n1', []]]) }],
   },
   'PVE-C01': {
@@ -354,6 +392,7 @@ export const cases: Cases = {
   'PVE-N16': {
     fires: { ...cpu('fpu sse2'), guests: stoppedVm },
     on: ['n1'],
+    second: { ...twice(cpu('fpu sse2')), guests: [...stoppedVm, guest(101, { node: 'n2', status: 'stopped' })] },
     near: [
       { ...cpu('fpu sse2 vmx'), guests: stoppedVm },
       { ...cpu('fpu sse2 svm'), guests: stoppedVm },

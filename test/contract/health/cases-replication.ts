@@ -8,11 +8,16 @@ export const cases: Cases = {
   'PVE-R01': {
     fires: jobs(replication('100-0', {}, { failCount: 3, error: 'no space' })),
     on: ['100-0'],
+    second: jobs(
+      replication('100-0', {}, { failCount: 3, error: 'no space' }),
+      replication('100-1', {}, { failCount: 3, error: 'no space' }),
+    ),
     near: [jobs(replication('100-0'), replication('101-0', { disabled: true }, { failCount: 4 }))],
   },
   'PVE-R02': {
     fires: jobs(replication('100-0', {}, { lastSync: NOW - HOUR })),
     on: ['100-0'],
+    second: jobs(replication('100-0', {}, { lastSync: NOW - HOUR }), replication('100-1', {}, { lastSync: NOW - HOUR })),
     near: [
       jobs(
         replication('100-0', {}, { lastSync: NOW - 40 * 60 }),
@@ -24,6 +29,7 @@ export const cases: Cases = {
   'PVE-R03': {
     fires: jobs(replication('100-0', {}, { lastSync: undefined })),
     on: ['100-0'],
+    second: jobs(replication('100-0', {}, { lastSync: undefined }), replication('100-1', {}, { lastSync: undefined })),
     near: [
       jobs(
         replication('100-0'),
@@ -37,12 +43,17 @@ export const cases: Cases = {
       ...jobs(replication('100-0'), replication('101-0', { source: 'n9' })),
       nodes: [node('n1'), node('n2', { status: 'offline' })],
     },
-    on: ['100-0', '101-0'],
+    on: ['100-0', '101-0', '101-0'],
+    second: {
+      ...jobs(replication('100-0'), replication('101-0', { source: 'n9' })),
+      nodes: [node('n1', { status: 'offline' }), node('n2', { status: 'offline' })],
+    },
     near: [{ ...jobs(replication('100-0'), replication('101-0', { target: 'n9', disabled: true })), nodes: online }],
   },
   'PVE-R05': {
     fires: jobs(replication('100-0', {}, { duration: 3_000 })),
     on: ['100-0'],
+    second: jobs(replication('100-0', {}, { duration: 3_000 }), replication('100-1', {}, { duration: 3_000 })),
     near: [
       jobs(replication('100-0', {}, { duration: 61 }), { ...replication('101-0', {}, { duration: 9_999 }), interval: undefined }),
     ],

@@ -23,7 +23,6 @@ du -xsh ...
 findmnt --real
 free -h
 ha-manager groupconfig
-ha-manager rules config
 ha-manager status
 ip address show
 ip link show ...
@@ -53,6 +52,7 @@ pvesh get /cluster/backup
 pvesh get /cluster/backup/*
 pvesh get /cluster/firewall/*
 pvesh get /cluster/firewall/*/*
+pvesh get /cluster/ha/rules
 pvesh get /cluster/metrics/server
 pvesh get /cluster/notifications/*
 pvesh get /cluster/notifications/matchers/*
@@ -113,7 +113,8 @@ function changesOf(words: readonly string[]): readonly string[] {
   // ssh joins its words and hands them to a second shell.
   if (program === 'ssh' && isValue(host) && remote.length > 0) return changesIn(remote.join(' '));
   if (words.some((word) => PLACEHOLDER.test(word))) return [`${words.join(' ')}: has a placeholder`];
-  return LOOKING.some((pattern) => fits(pattern, words)) ? [] : [`${words.join(' ')}: is not known to only look`];
+  const look = program === 'pvesh' && words.slice(-2).join(' ') === '--output-format yaml' ? words.slice(0, -2) : words;
+  return LOOKING.some((pattern) => fits(pattern, look)) ? [] : [`${words.join(' ')}: is not known to only look`];
 }
 
 function fits(pattern: readonly string[], words: readonly string[]): boolean {

@@ -132,7 +132,7 @@ export const clusterChecks: readonly Check[] = [
       const all = [...new Set(nodes.flatMap((n) => [...n.links.keys()]))].sort((a, b) => a - b);
       return nodes.flatMap((n) => {
         const lacking = all.filter((link) => !n.links.has(link));
-        return lacking.length === 0 ? [] : [{ on: onNode(n.node), evidence: `no address for link ${lacking.join(', ')}` }];
+        return lacking.map((link) => ({ on: onNode(n.node), fault: `link${link}`, evidence: `no address for link ${link}` }));
       });
     },
   }),
@@ -164,7 +164,7 @@ export const clusterChecks: readonly Check[] = [
       const configured = new Set(nodes.map((n) => n.node));
       const members = new Set(membership.members.map((m) => m.node));
       const odd = [...[...configured].filter((n) => !members.has(n)), ...[...members].filter((n) => !configured.has(n))];
-      return odd.length === 0 ? [] : [{ on: CLUSTER, evidence: shortList(odd) }];
+      return odd.map((node) => ({ on: CLUSTER, fault: node, evidence: node }));
     },
   }),
   defineCheck({
@@ -198,8 +198,8 @@ function lostQuorum(status: ClusterStatus): Pick<Finding, 'evidence' | 'causedBy
   return {
     evidence: `corosync isn't running on ${node}; the other nodes may be fine`,
     causedBy: [
-      { check: 'PVE-N08', node },
-      { check: 'PVE-N09', node },
+      { check: 'PVE-N08', node, fault: 'corosync' },
+      { check: 'PVE-N09', node, fault: 'corosync' },
     ],
   };
 }

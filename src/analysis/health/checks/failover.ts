@@ -1,8 +1,10 @@
 /** Checks that ask the placement model what would happen if a node failed. */
 
+import { groupBy } from '../../../api/group-by.ts';
 import { see } from '../../../api/words.ts';
 import { type Finding, onGuest, onNode } from '../../../findings/finding.ts';
 import { isActive, isManaged } from '../../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import {
   describeShortage,
   describeStray,
@@ -116,10 +118,7 @@ export const failoverChecks: readonly Check[] = [
     needs: ['placement', 'details'],
     judge: ({ placement, details }) => {
       const running = [...details.values()].filter(({ guest }) => isActive(guest) && !isManaged(guest.haState));
-      return missingVlansOf(placement.model, running).map(({ guest, obstacles }) => ({
-        on: onGuest(guest),
-        evidence: detailsOf(obstacles),
-      }));
+      return missingVlansOf(placement.model, running).flatMap(({ guest, obstacles }) => eachFault(guest, obstacles));
     },
   }),
 ];
@@ -127,13 +126,21 @@ export const failoverChecks: readonly Check[] = [
 /** Reports each guest for which `pick` returns obstacles. */
 function findings({ model, recoveries }: HaReview, pick: (recovery: Recovery) => readonly Obstacle[]): readonly Finding[] {
   return recoveries.map(ownRecovery).flatMap((recovery): Finding[] => {
-    const obstacles = pick(recovery);
-    if (obstacles.length === 0) return [];
-    const finding = { on: onGuest(recovery.guest), evidence: detailsOf(obstacles) };
+    const found = eachFault(recovery.guest, pick(recovery));
+    if (found.length === 0) return [];
     // A guest that is tied to its node, and pinned there too, is under HA only to be restarted in place.
     const isTied = recovery.obstacles.some((obstacle) => obstacle.what !== 'HA rule' && obstacle.recovery === 'no');
-    return [isTied && isPinned(model, recovery.guest) ? { ...finding, severity: 'info' } : finding];
+    return isTied && isPinned(model, recovery.guest) ? found.map((finding) => ({ ...finding, severity: 'info' })) : found;
   });
+}
+
+/** Each kind of obstacle is a fault of its own: whoever knows of the local disk may not know of the missing VLAN. */
+function eachFault(guest: Guest, obstacles: readonly Obstacle[]): Finding[] {
+  return [...groupBy(obstacles, ({ what }) => what)].map(([fault, same]) => ({
+    on: onGuest(guest),
+    fault,
+    evidence: detailsOf(same),
+  }));
 }
 
 /** A risk matters only if the guest could start at all. */

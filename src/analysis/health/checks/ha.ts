@@ -21,6 +21,8 @@ import type { FactData } from '../facts/catalog.ts';
 import { type Check, defineCheck } from './define-check.ts';
 
 const NO_QUORUM: Cause = { check: 'PVE-Q01' };
+/** `ha-manager rules config` shows neither the nodes nor the conflicts. */
+const RULES = 'pvesh get /cluster/ha/rules --output-format yaml';
 const FORGET: Change = {
   steps: ['ha-manager remove <name>'],
   risk: "This deletes the resource's HA settings and takes it out of HA's rules; keep it if the guest is about to be restored",
@@ -113,7 +115,11 @@ export const haChecks: readonly Check[] = [
     needs: ['ha'],
     judge: ({ ha: { status } }) => {
       if (status.armed === undefined || status.armed === 'armed' || managedCount(status) === 0) return [];
-      const found = { on: CLUSTER, evidence: status.armedText ?? status.armed };
+      const found = {
+        on: CLUSTER,
+        fault: status.armed === 'standby' ? 'standby' : 'disarmed',
+        evidence: status.armedText ?? status.armed,
+      };
       // Fencing is on standby while no master works; only an administrator disarms it.
       return [status.armed === 'standby' ? { ...found, causedBy: [{ check: 'PVE-H05' }] } : { ...found, change: ARM }];
     },
@@ -125,7 +131,7 @@ export const haChecks: readonly Check[] = [
     severity: 'warning',
     what: "HA placement rule can't be satisfied",
     why: 'a guest stays down or violates the rule until the nodes it needs are online',
-    command: 'ha-manager rules config',
+    command: RULES,
     needs: ['ha', 'nodes'],
     judge: ({ ha: { rules, groups, status }, nodes }) => {
       // A guest that is meant to be off needs no node.
@@ -145,7 +151,7 @@ export const haChecks: readonly Check[] = [
     severity: 'warning',
     what: 'Conflicting HA rule',
     why: 'HA ignores it',
-    command: 'ha-manager rules config',
+    command: RULES,
     needs: ['ha'],
     judge: ({ ha: { rules } }) =>
       (rules ?? []).flatMap((rule) =>
@@ -159,7 +165,7 @@ export const haChecks: readonly Check[] = [
     severity: 'info',
     what: "HA rule for a guest that HA doesn't manage",
     why: 'it has no effect on that guest',
-    command: 'ha-manager rules config',
+    command: RULES,
     needs: ['ha'],
     judge: ({ ha: { rules, status } }) => {
       const known = new Set(status.resources.map((r) => r.sid));
@@ -267,11 +273,12 @@ function silent(
   const age = silentFor(manager, status, by.now * 1000);
   if (age === undefined) return [];
   const { node, role } = manager;
-  const own = services?.get(node)?.find(({ service }) => service === (role === 'lrm' ? 'pve-ha-lrm' : 'pve-ha-crm'));
+  const service = role === 'lrm' ? 'pve-ha-lrm' : 'pve-ha-crm';
+  const own = services?.get(node)?.find((each) => each.service === service);
   const verdict = own && serviceVerdict(own);
   const causedBy: Cause[] = [NO_QUORUM, ...ifOffline([node])];
-  if (verdict === 'failed') causedBy.push({ check: 'PVE-N08', node });
-  if (verdict === 'stopped') causedBy.push({ check: 'PVE-N09', node });
+  if (verdict === 'failed') causedBy.push({ check: 'PVE-N08', node, fault: service });
+  if (verdict === 'stopped') causedBy.push({ check: 'PVE-N09', node, fault: service });
   return [{ on: onNode(node), evidence: `no heartbeat for ${formatDuration(age)}`, causedBy }];
 }
 

@@ -19,6 +19,7 @@ export const nodeChecks: readonly Check[] = [
     what: 'Root file system nearly full',
     why: 'once it is full, logins, tasks and the cluster file system fail',
     command: 'ssh <node> du -xh --max-depth=2 /',
+    remark: "du waits at the mount point of a share that doesn't answer",
     needs: ['figures'],
     uses: ['storages'],
     limits: ['root-warning', 'root-critical'],
@@ -199,11 +200,14 @@ export const nodeChecks: readonly Check[] = [
     command: 'ssh <node> journalctl -b -1 -n 50',
     needs: ['crashes'],
     judge: ({ crashes }, { now }) =>
-      [...crashes].flatMap(([node, [last, ...earlier]]): Finding[] => {
-        if (last === undefined) return [];
-        const times = earlier.length === 0 ? '' : `; ${earlier.length + 1} times in ${formatDuration(CRASH_SPAN)}`;
-        const evidence = `booted ${formatDuration(Math.max(0, now - last))} ago with no shutdown task before${times}`;
-        return [{ on: onNode(node), evidence }];
+      [...crashes].flatMap(([node, boots]) => {
+        const times = boots.length > 1 ? `; ${boots.length} times in ${formatDuration(CRASH_SPAN)}` : '';
+        return boots.map((boot) => ({
+          on: onNode(node),
+          // The time of a boot is known only to some seconds, so its hour names it.
+          fault: new Date(boot * 1000).toISOString().slice(0, 13),
+          evidence: `booted with no shutdown task before: ${formatDuration(Math.max(0, now - boot))} ago${times}`,
+        }));
       }),
   }),
 ];

@@ -35,12 +35,13 @@ export const replicationChecks: readonly Check[] = [
         const good =
           lastSync === undefined ? 'never succeeded' : `last success ${formatDuration(ageOf(lastSync, replication, by))} ago`;
         const reason = replicationLogs?.get(r.job.id)?.reason ?? error;
-        const evidence = `${counted(failCount, 'failure')} in a row, ${good}${reason === undefined ? '' : `: ${shortenError(reason, REASON_CHARS)}`}`;
+        const figures = `${counted(failCount, 'failure')} in a row, ${good}`;
         const allowed = (r.interval ?? 0) * by.threshold('replication-intervals');
         const isCurrent = lastSync !== undefined && ageOf(lastSync, replication, by) <= allowed;
         return {
           on: onJob(r),
-          evidence,
+          evidence: reason === undefined ? figures : `${figures}: ${shortenError(reason, REASON_CHARS)}`,
+          figures,
           severity: isCurrent && failCount < CRITICAL_FAILURES ? 'warning' : 'critical',
           causedBy: offlineEnds(r),
           remark: advice && `Proxmox VE says: ${advice}`,
@@ -99,16 +100,16 @@ export const replicationChecks: readonly Check[] = [
     needs: ['replication', 'nodes'],
     judge: ({ replication, nodes }) =>
       active(replication.jobs).flatMap((r) => {
-        const down = [r.job.source, r.job.target].find((n) => n !== undefined && !isOnline(nodes, n));
-        return down === undefined
-          ? []
-          : [
-              {
-                on: { ...onJob(r), nodes: [down] },
-                evidence: `replicates from ${r.job.source ?? '?'} to ${r.job.target ?? '?'}, but ${down} is not online`,
-                causedBy: offlineEnds(r),
-              },
-            ];
+        const { source, target } = r.job;
+        const down = [source, target].flatMap((end) => (end === undefined || isOnline(nodes, end) ? [] : [end]));
+        return down.map(
+          (node): Finding => ({
+            on: { ...onJob(r), nodes: [node] },
+            fault: node,
+            evidence: `from ${source ?? '?'} to ${target ?? '?'}: ${node} is not online`,
+            causedBy: [{ check: 'PVE-Q02', node }],
+          }),
+        );
       }),
   }),
   defineCheck({

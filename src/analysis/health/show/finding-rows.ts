@@ -99,7 +99,7 @@ export function explainedRows(groups: readonly FindingGroup[], context: RowConte
   return groups.map((group) => {
     const { check, members } = group;
     const change = members[0] && adviceFor(check, members[0].finding).change;
-    const targets = members.slice(0, MAX_SPLIT).map(({ finding }) => finding.on);
+    const targets = members.slice(0, MAX_SPLIT).map(({ finding }) => ({ name: finding.on.name, fault: finding.fault }));
     return {
       ...dataRow(group, context),
       change: change && changeText(change),
