@@ -7,6 +7,7 @@ import type { FindingGroup } from '../../../findings/groups.ts';
 import type { Severity } from '../../../findings/severity.ts';
 import type { HealthVerdict } from '../judge.ts';
 import { dataNotLookedAt, guestVerdictOf, isComplete, verdictOf } from './headline.ts';
+import { unansweredFirst } from './unanswered.ts';
 
 export const verdictColumns = {
   says: extra(text()),
@@ -31,8 +32,9 @@ export function verdictRecord(
   { severity = 'info', vmid }: { readonly severity?: Severity | undefined; readonly vmid?: number | undefined },
 ): RowOf<typeof verdictColumns> {
   const broken = [...outages.map(({ what }) => what), ...(verdict.run.length === 0 ? ['Nothing could be checked'] : [])];
+  const says = vmid === undefined ? verdictOf(troubles, broken) : guestVerdictOf(troubles, broken);
   return {
-    says: vmid === undefined ? verdictOf(troubles, broken) : guestVerdictOf(troubles),
+    says: unansweredFirst({ verdict, outages }, says),
     min_severity: severity,
     checks: verdict.total,
     run: verdict.run.length,

@@ -20,6 +20,7 @@ export const viewTables = {
     why: extra(text()),
     severity: extra(text()),
     on: extra(text()),
+    fault: extra(text()),
     label: extra(text()),
     vmid: extra(int()),
     node: extra(text()),
@@ -37,6 +38,7 @@ export const viewTables = {
     what: extra(text()),
     severity: extra(text()),
     on: extra(text()),
+    fault: extra(text()),
     label: extra(text()),
     vmid: extra(int()),
     node: extra(text()),
@@ -67,7 +69,7 @@ export function viewSections(groups: readonly FindingGroup<Trouble>[], accepted:
 }
 
 function detailOf({ check, finding, severity }: Found, context: RowContext) {
-  const { on, evidence } = finding;
+  const { on, fault, evidence } = finding;
   const { command, change, next = '', remark = '' } = adviceFor(check, finding);
   return {
     check: check.id,
@@ -75,6 +77,7 @@ function detailOf({ check, finding, severity }: Found, context: RowContext) {
     why: textFor(context.missing, check.why),
     severity,
     on: on.name,
+    fault,
     label: labelOf(on, context),
     vmid: on.vmid,
     node: on.node,
@@ -85,6 +88,6 @@ function detailOf({ check, finding, severity }: Found, context: RowContext) {
     risk: change?.risk,
     next: stepFor(context.missing, next) || undefined,
     remark: textFor(context.missing, remark) || undefined,
-    accept: acceptLine(check.id, [on], context.cluster),
+    accept: acceptLine(check.id, [{ name: on.name, fault }], context.cluster),
   };
 }
