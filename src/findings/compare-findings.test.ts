@@ -1,17 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { compareFindings, hasChanged, hasWorsened } from './compare-findings.ts';
 import { nodeInName } from './finding.ts';
-import type { KnownFinding, Run } from './run-record.ts';
+import type { FreshFinding, Reason, Run } from './run-record.ts';
 
 const DAY = 86_400;
 const JUDGED = ['PVE-D01', 'PVE-G01', 'PVE-S01', 'PVE-S03', 'PVE-S08'];
 
-/** @param key the check without its prefix, and the object: `G01 100` */
-function finding(key: string, more: Partial<KnownFinding> = {}): KnownFinding {
-  const on = key.slice(4);
+/** @param key the check without its prefix, the object, and perhaps the fault: `G01 100#scsi1` */
+function finding(key: string, more: Partial<FreshFinding> = {}): FreshFinding {
+  const [on = '', fault] = key.slice(4).split('#');
   return {
     check: `PVE-${key.slice(0, 3)}`,
     on,
+    fault,
     label: on,
     what: '',
     severity: 'warning',
@@ -20,16 +21,30 @@ function finding(key: string, more: Partial<KnownFinding> = {}): KnownFinding {
   };
 }
 
-function run(findings: readonly (string | KnownFinding)[], more: Partial<Run> = {}): Run {
+function run(findings: readonly (string | FreshFinding)[], more: Partial<Run> = {}): Run {
   const all = findings.map((each) => (typeof each === 'string' ? finding(each) : each));
-  return { asOf: 0, release: '1', findings: all, carried: [], judged: JUDGED, incomplete: [], unseen: [], denied: [], ...more };
+  const inForce = entries(...all.flatMap(({ acceptedBy }) => acceptedBy ?? []));
+  return {
+    ...inForce,
+    asOf: 0,
+    release: '1',
+    findings: all,
+    carried: [],
+    judged: JUDGED,
+    incomplete: [],
+    unseen: [],
+    denied: [],
+    ...more,
+  };
 }
 
 function compare(before: Run, now: Run, hosts: Readonly<Record<string, string>> = {}) {
   const comparison = compareFindings(before, now, ({ on, node }) => hosts[on] ?? node);
   return {
     ...comparison,
-    listed: comparison.changes.map(({ kind, finding }) => `${kind} ${finding.check.slice(4)} ${finding.on}`),
+    listed: comparison.changes.map(
+      ({ kind, finding }) => `${kind} ${finding.check.slice(4)} ${[finding.on, finding.fault ?? []].flat().join('#')}`,
+    ),
     changed: hasChanged(comparison),
     worsened: hasWorsened(comparison),
   };
@@ -37,10 +52,15 @@ function compare(before: Run, now: Run, hosts: Readonly<Record<string, string>> 
 
 const critical = (key: string) => finding(key, { severity: 'critical' });
 const info = (key: string) => finding(key, { severity: 'info' });
-const accepted = (key: string) => finding(key, { accepted: true });
-const blindOn = (check: string, nodes: string[], reasons = ['offline']) => ({
-  incomplete: [{ check: `PVE-${check}`, nodes, reasons }],
+const accepted = (key: string) => finding(key, { accepted: true, acceptedBy: key });
+const entries = (...keys: string[]) => ({ entries: keys.map((key) => ({ key, text: key })) });
+const exact = (id: string, words = id): Reason => ({ id, isExact: true, words });
+const vague = (words: string): Reason => ({ id: 'groups', isExact: false, words });
+const blindOn = (check: string, nodes: string[], reasons: readonly (string | Reason)[] = ['offline']) => ({
+  incomplete: [{ check: `PVE-${check}`, nodes, reasons: reasons.map((each) => (typeof each === 'string' ? exact(each) : each)) }],
 });
+const holding = (...privileges: string[]) => ({ permissions: new Map([['/', new Map(privileges.map((name) => [name, true]))]]) });
+const VM_AUDIT = { privilege: 'VM.Audit', path: '/vms' };
 
 test.each([
   ['nothing', ['G01 100'], ['G01 100'], [], false, false],
@@ -49,6 +69,9 @@ test.each([
   ['a resolved alarm', ['G01 100'], [], ['resolved G01 100'], true, false],
   ['a worse one', ['G01 100'], [critical('G01 100')], ['worse G01 100'], true, true],
   ['a second, worse finding on one object', ['G01 100'], ['G01 100', critical('G01 100')], ['worse G01 100'], true, true],
+  ['a second fault of one object', ['G01 100#a'], ['G01 100#a', 'G01 100#b'], ['new G01 100#b'], true, true],
+  ['one fault after another', ['G01 100#a'], ['G01 100#b'], ['new G01 100#b', 'resolved G01 100#a'], true, true],
+  ['a fault beside a finding that names none', ['G01 100'], ['G01 100#a'], ['new G01 100#a', 'resolved G01 100'], true, true],
   ['an alarm that is only info now', ['G01 100'], [info('G01 100')], ['better G01 100'], true, false],
   ['info that comes and goes', [info('G01 100')], [info('G01 101')], ['new G01 101', 'resolved G01 100'], false, false],
   ['an acceptance', ['G01 100'], [accepted('G01 100')], ['accepted G01 100'], true, false],
@@ -104,7 +127,7 @@ describe('out of sight', () => {
 
   test.each([
     [{ unseen: ['node n2'] }, { lostSight: ['node n2'] }],
-    [{ denied: ['VM.Audit on /vms'] }, { lostPrivileges: ['VM.Audit on /vms'] }],
+    [{ denied: [VM_AUDIT] }, { lostPrivileges: ['VM.Audit on /vms'] }],
     [blindOn('G01', ['n2']), { lostChecks: ['PVE-G01'] }],
     [{ judged: JUDGED.slice(1) }, { lostChecks: ['PVE-D01'] }],
   ])('losing sight is a change, once: %j', (blind, lost) => {
@@ -113,7 +136,7 @@ describe('out of sight', () => {
   });
 
   test('nothing is resolved while the token lacks a privilege that it had, whatever its check says', () => {
-    const blind = run([], { denied: ['Datastore.Audit on /storage'] });
+    const blind = run([], { denied: [{ privilege: 'Datastore.Audit', path: '/storage' }] });
     const { listed, carried } = compare(run(['S03 n1/local']), blind);
     expect(listed).toEqual(['unchecked S03 n1/local']);
     expect(compare({ ...blind, carried }, blind).listed).toEqual(listed);
@@ -126,9 +149,11 @@ describe('out of sight', () => {
   });
 
   test('a check that was incomplete already sees less if there is one more reason', () => {
-    const before = run([], blindOn('G01', [], ['3 groups unread']));
-    expect(compare(before, run([], blindOn('G01', [], ['4 groups unread']))).changed).toBe(false);
-    expect(compare(before, run([], blindOn('G01', [], ['3 groups unread', 'no privilege']))).lostChecks).toEqual(['PVE-G01']);
+    const before = run([], blindOn('G01', [], [vague('3 groups unread')]));
+    expect(compare(before, run([], blindOn('G01', [], [vague('4 groups unread')]))).changed).toBe(false);
+    expect(compare(before, run([], blindOn('G01', [], [vague('3 groups unread'), 'no privilege']))).lostChecks).toEqual([
+      'PVE-G01',
+    ]);
   });
 
   test("a finding isn't better while its check sees less, nor worse when it sees all again", () => {
@@ -140,7 +165,7 @@ describe('out of sight', () => {
   });
 
   test("a privilege isn't lost because the node on which it is missing is back", () => {
-    const back = compare(run([], { unseen: ['node n2'] }), run([], { denied: ['Sys.Syslog on /nodes/n2'] }));
+    const back = compare(run([], { unseen: ['node n2'] }), run([], { denied: [{ privilege: 'Sys.Syslog', path: '/nodes/n2' }] }));
     expect(back).toMatchObject({ seenAgain: ['node n2'], changed: true, worsened: false });
   });
 
@@ -155,9 +180,9 @@ describe('out of sight', () => {
 });
 
 describe('against an earlier release', () => {
-  const earlier = { release: undefined, unseen: undefined, denied: undefined };
+  const earlier = { release: undefined, unseen: undefined, denied: undefined, entries: undefined };
 
-  test('another grade, name or set of checks makes nothing new or worse', () => {
+  test('another grade, name or set of checks makes nothing new, worse or lost', () => {
     const before = run(['G01 100', critical('G01 101'), finding('G01 vm:102', { vmid: 102 }), 'G01 103'], {
       ...earlier,
       judged: ['PVE-G01', 'PVE-X01'],
@@ -165,13 +190,130 @@ describe('against an earlier release', () => {
     const findings = [critical('G01 100'), info('G01 101'), finding('G01 102', { vmid: 102 }), accepted('G01 104'), 'D01 n1 sda'];
     expect(compare(before, run(findings, { unseen: ['node n2'] }))).toMatchObject({
       listed: ['regraded G01 100', 'first_seen D01 n1 sda', 'no_longer_reported G01 103'],
-      worsened: false,
+      lostSight: [],
     });
+  });
+
+  test.each([
+    ['a warning that is critical now', ['G01 100'], critical('G01 100'), true],
+    ['a critical finding of a new check', [], critical('X02 100'), true],
+    ['an info finding that is a warning now', [info('G01 100')], finding('G01 100'), false],
+    ['a warning of a new check', [], finding('X02 100'), false],
+  ])('%s is bad news only if it is critical', (_name, before, now, worsened) => {
+    expect(compare(run(before, { release: '0' }), run([now]))).toMatchObject({ changed: true, worsened });
   });
 
   test('a new finding and a check that fails are still told', () => {
     expect(compare(run([], earlier), run(['G01 100']))).toMatchObject({ listed: ['new G01 100'], worsened: true });
     const failed = run([], { judged: JUDGED.slice(1), ...blindOn('D01', []) });
     expect(compare(run([], earlier), failed)).toMatchObject({ lostChecks: ['PVE-D01'], worsened: true });
+  });
+});
+
+describe('against a release that named no faults', () => {
+  const listedAfter = (before: readonly (string | FreshFinding)[], now: readonly (string | FreshFinding)[]) =>
+    compare(run(before, { release: '0', entries: undefined }), run(now)).listed;
+  const named = (key: string) => finding(key, { figures: `${key.split('#')[1]} failed` });
+
+  test('a finding stands for the faults on its object, and for no other', () => {
+    expect(listedAfter(['G01 100'], ['G01 100#a', 'G01 100#b', 'G01 101#a'])).toEqual(['new G01 101#a']);
+    expect(listedAfter([finding('G01 job', { vmid: 100 })], [finding('G01 other', { vmid: 100 })])).toContain('new G01 other');
+  });
+
+  test('it stands for no fault that is worse, or no longer accepted', () => {
+    expect(listedAfter(['G01 100'], ['G01 100#a', critical('G01 100#b')])).toEqual(['regraded G01 100#b']);
+    expect(listedAfter([accepted('G01 100')], [accepted('G01 100#a'), 'G01 100#b'])).toEqual(['new G01 100#b']);
+  });
+
+  test('it is found under a former name', () => {
+    const vzdump = { ...accepted('G01 n1#vzdump'), formerNames: ['vzdump on n1'] };
+    expect(listedAfter(['G01 n1', accepted('G01 vzdump on n1')], [vzdump, 'G01 n1#qmstart 100'])).toEqual([]);
+  });
+
+  test("it doesn't stand for a fault that its evidence left out", () => {
+    const old = finding('G01 n1', { shown: '2 tasks: aptupdate (3 times), qmstart 1000' });
+    const now = [named('G01 n1#aptupdate'), named('G01 n1#qmstart 100'), finding('G01 n1#other', { figures: '92%' })];
+    expect(listedAfter([old], now)).toEqual(['first_seen G01 n1#qmstart 100']);
+  });
+});
+
+describe('acceptances', () => {
+  const inForce = entries('G01 100');
+
+  test('an accepted finding that comes and goes is no news', () => {
+    expect(compare(run([], inForce), run([accepted('G01 100')]))).toMatchObject({ listed: [], changed: false });
+    expect(compare(run([accepted('G01 100')]), run([], inForce))).toMatchObject({ listed: [], changed: false });
+  });
+
+  test('a finding that falls back to its accepted severity is better, not accepted', () => {
+    expect(compare(run([critical('G01 100')], inForce), run([accepted('G01 100')])).listed).toEqual(['better G01 100']);
+  });
+
+  test('a new entry is news before it has silenced anything', () => {
+    expect(compare(run([]), run([], inForce))).toMatchObject({ idleEntries: inForce.entries, changed: true, worsened: false });
+  });
+
+  test('without the earlier entries, only an open finding can have been accepted since', () => {
+    const before = run(['G01 100', critical('G01 101')], { release: '0', entries: undefined });
+    expect(compare(before, run(['G01 100', 'G01 101', 'G01 102'].map(accepted))).listed).toEqual(['accepted G01 100']);
+  });
+});
+
+describe('privileges', () => {
+  const needs = { privilege: 'Datastore.AllocateSpace', path: '/storage/local' };
+  const needing = { denied: [needs], ...blindOn('S01', [], [{ ...exact('needs'), needs }]) };
+
+  test.each([
+    ['this release', holding('VM.Audit')],
+    ['an earlier release', { release: '0' }],
+  ])('one that the token never had is neither lost nor back, also after a report of %s', (_name, before) => {
+    const now = run([], { ...holding('VM.Audit'), ...needing });
+    expect(compare(run([], before), now)).toMatchObject({ lostPrivileges: [], lostChecks: [], changed: false });
+    expect(compare(now, run([], holding('VM.Audit')))).toMatchObject({ seenAgain: [], changed: false });
+  });
+
+  test("one that the token never had doesn't keep other findings from being resolved", () => {
+    expect(compare(run(['G01 100'], holding()), run([], { ...holding(), ...needing })).listed).toEqual(['resolved G01 100']);
+  });
+
+  test('one that it inherited is lost, and comes back', () => {
+    const [able, unable] = [run([], holding(needs.privilege)), run([], { ...holding(), ...needing })];
+    const text = 'Datastore.AllocateSpace on /storage/local';
+    expect(compare(able, unable)).toMatchObject({ lostPrivileges: [text], lostChecks: ['PVE-S01'], worsened: true });
+    expect(compare(unable, able).seenAgain).toEqual([`what needs ${text}`]);
+  });
+
+  test('a guest that NoAccess hides is lost once', () => {
+    const hidden = run([], { ...holding('VM.Audit'), denied: [{ ...VM_AUDIT, path: '/vms/100' }] });
+    expect(compare(run([], holding('VM.Audit')), hidden).lostPrivileges).toHaveLength(1);
+    expect(compare(hidden, hidden).changed).toBe(false);
+  });
+});
+
+describe('reasons', () => {
+  test.each([
+    ['the same place with another error', exact('nas', 'timed out'), exact('nas', 'refused'), 'resolved', false],
+    ['another place with the same error', exact('nas', 'timed out'), exact('usb', 'timed out'), 'unchecked', true],
+    ['other words, and no place', vague('usb1 is unplugged'), vague('usb2 is unplugged'), 'unchecked', false],
+    ['the same words, and no place', vague('usb1 is unplugged'), vague('usb1 is unplugged'), 'resolved', false],
+  ])('%s', (_name, old, reason, kind, worsened) => {
+    const comparison = compare(run(['G01 100'], blindOn('G01', [], [old])), run([], blindOn('G01', [], [reason])));
+    expect(comparison).toMatchObject({ listed: [`${kind} G01 100`], worsened });
+  });
+});
+
+describe('backups that vanish with their mount', () => {
+  const group = finding('G01 pbs main/office vm/100', { within: 'pbs main/office' });
+  const full = { listed: ['pbs main'], holding: ['pbs main', 'pbs main/office'] };
+
+  test('an emptied namespace resolves nothing, and is lost once; one removed group is resolved', () => {
+    const empty = run([], { ...full, holding: ['pbs main'] });
+    expect(compare(run([group], full), empty)).toMatchObject({ changes: [{ kind: 'unchecked' }], lostSight: { length: 1 } });
+    expect(compare(empty, empty).changed).toBe(false);
+    expect(compare(run([group], full), run([], full))).toMatchObject({ changes: [{ kind: 'resolved' }], lostSight: [] });
+  });
+
+  test("an unplugged datastore isn't missed", () => {
+    expect(compare(run([], full), run([], { listed: ['pbs main2'], holding: [] })).changed).toBe(false);
   });
 });

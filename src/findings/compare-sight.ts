@@ -1,6 +1,8 @@
 /** Compares what two health checks could see. */
 
-import type { CarriedFinding, IncompleteCheck, KnownFinding, Run } from './run-record.ts';
+import { requirementText } from '../api/requirement.ts';
+import { deniedOnlyIn, had } from './compare-privileges.ts';
+import type { CarriedFinding, IncompleteCheck, KnownFinding, Reason, Run } from './run-record.ts';
 
 export interface SightChange {
   readonly lostSight: readonly string[];
@@ -16,10 +18,10 @@ export function compareSight(before: Run, now: Run, isSameRelease: boolean): Sig
   // What is wholly out of sight no longer says what is missing inside it, and says so again when it is back.
   const isBlinder = lostChecks.length > 0;
   const places = isBlinder ? [] : added(now.unseen, before.unseen);
-  const privileges = isBlinder ? [] : added(now.denied, before.denied);
+  const privileges = isBlinder ? [] : deniedOnlyIn(before, now);
   return {
-    lostSight: added(before.unseen, now.unseen),
-    lostPrivileges: places.length > 0 ? [] : added(before.denied, now.denied),
+    lostSight: [...added(before.unseen, now.unseen), ...emptied(before, now).map((place) => `the backups in ${place}`)],
+    lostPrivileges: deniedOnlyIn(now, before),
     lostChecks,
     seenAgain: [...places, ...privileges.map((privilege) => `what needs ${privilege}`)],
   };
@@ -29,46 +31,69 @@ export function hasLostSight({ lostSight, lostPrivileges, lostChecks }: SightCha
   return lostSight.length + lostPrivileges.length + lostChecks.length > 0;
 }
 
+/** A namespace whose own mount has gone looks empty, without any error. */
+function emptied(before: Run, { holding, listed = [] }: Run): readonly string[] {
+  const isListed = (place: string): boolean => listed.some((datastore) => `${place}/`.startsWith(`${datastore}/`));
+  return added(holding, before.holding).filter(isListed);
+}
+
 /** What one run could see. */
 export interface Sight {
   ran(check: string): boolean;
-  gapOf(of: { readonly check: string }): IncompleteCheck | undefined;
+  gapOf(check: string): IncompleteCheck | undefined;
   limitsOf(finding: KnownFinding): readonly string[];
+  /** False for a privilege that the token lacked in this run too, whether or not a read needed it. */
+  couldLose(reason: Reason): boolean;
   /** Whether the check certainly didn't look there. If in doubt, a finding is new rather than old. */
   missed(check: string, node: string | undefined): boolean;
   /** Whether the run would have the finding if it still applied. If in doubt, a finding is open rather than resolved. */
   wouldFind(finding: CarriedFinding, node: string | undefined): boolean;
 }
 
-export function sightOf({ judged, incomplete, denied = [] }: Run): Sight {
-  const ran = new Set(judged);
-  const gaps = new Map(incomplete.map((gap) => [gap.check, gap]));
+/** @param lacked privileges that the token lacked, besides those that the run missed */
+export function sightOf(run: Run, lacked: readonly string[] = []): Sight {
+  const ran = new Set(run.judged);
+  const holding = new Set(run.holding);
+  const gaps = new Map(run.incomplete.map((gap) => [gap.check, gap]));
+  const denied = [...new Set([...(run.denied ?? []).map(requirementText), ...lacked])];
+  const limits = new Map(
+    run.incomplete.map(({ check, reasons }) => [
+      check,
+      [...reasons.map(({ isExact, id, words }) => (isExact ? id : words)), ...denied],
+    ]),
+  );
   return {
     ran: (check) => ran.has(check),
-    gapOf: ({ check }) => gaps.get(check),
-    limitsOf: ({ check }) => [...(gaps.get(check)?.reasons ?? []), ...denied],
+    gapOf: (check) => gaps.get(check),
+    limitsOf: ({ check }) => limits.get(check) ?? denied,
+    couldLose: ({ needs }) => needs === undefined || had(run, needs),
     missed: (check, node) => !ran.has(check) || (node !== undefined && gaps.get(check)?.nodes.includes(node) === true),
     wouldFind(finding, node) {
       const gap = gaps.get(finding.check);
       if (!ran.has(finding.check)) return false;
+      if (finding.within !== undefined && !holding.has(finding.within)) return false;
       if (gap === undefined) return true;
       if (node !== undefined && gap.nodes.length > 0 && !gap.nodes.includes(node)) return true;
       // A guest can have moved to where the check has never looked.
       if (finding.node !== undefined && node !== finding.node) return false;
       // What didn't hide the finding then doesn't hide it now.
-      return gap.reasons.length > 0 && gap.reasons.every((reason) => finding.despite.includes(reason));
+      const wasThere = ({ id, words }: Reason): boolean => finding.despite.includes(id) || finding.despite.includes(words);
+      return gap.reasons.length > 0 && gap.reasons.every(wasThere);
     },
   };
 }
 
 /** Another release may have dropped a check, or may read more for it, without anything having changed. */
 function seesLess(check: string, then: Sight, today: Sight, isSameRelease: boolean): boolean {
-  const [old, gap] = [then.gapOf({ check }), today.gapOf({ check })];
-  if (!today.ran(check)) return isSameRelease || gap !== undefined;
-  if (gap === undefined || !isSameRelease) return false;
+  const [old, gap] = [then.gapOf(check), today.gapOf(check)];
+  if (gap === undefined) return isSameRelease && !today.ran(check);
+  const losses = gap.reasons.filter(then.couldLose);
+  if (gap.reasons.length > 0 && losses.length === 0) return false;
+  if (!today.ran(check)) return true;
+  if (!isSameRelease) return false;
   if (old === undefined) return true;
-  // Reasons can hold figures that change, so they are only counted.
-  if (old.reasons.length > 0 && gap.reasons.length > old.reasons.length) return true;
+  const oldIds = new Set(old.reasons.map(({ id }) => id));
+  if (oldIds.size > 0 && losses.length > 0) return losses.some(({ id }) => !oldIds.has(id));
   return old.nodes.length > 0 && (gap.nodes.length === 0 || gap.nodes.some((node) => !old.nodes.includes(node)));
 }
 

@@ -1,21 +1,40 @@
 /** What is kept of a health check, to compare the next one with. */
 
+import type { Permissions } from '../api/permissions.ts';
+import type { Requirement } from '../api/requirement.ts';
 import type { Severity } from './severity.ts';
 
-/** A finding is known by its check and its object, so it stays the same when its numbers change or its guest migrates. */
+/** A finding is known by its check, its object and its fault, so it stays the same when its numbers change or its guest migrates. */
 export interface KnownFinding {
   readonly check: string;
   /** The object's name, e.g. `pve2`, `110` or `pve2/local`. */
   readonly on: string;
+  readonly fault?: string | undefined;
   readonly severity: Severity;
   readonly what: string;
   /** The name for people, e.g. `110 web-01`. */
   readonly label: string;
   readonly node?: string | undefined;
   readonly vmid?: number | undefined;
+  /** The place on a backup server that its object would vanish with. */
+  readonly within?: string | undefined;
   /** The check that heads its trouble, if that is another. */
   readonly under?: string | undefined;
   readonly accepted?: boolean | undefined;
+  /** For an open critical finding: how long before its run it was last announced, in seconds. */
+  readonly untoldFor?: number | undefined;
+  /** For a finding of an earlier release that names no fault: the evidence on its page. */
+  readonly shown?: string | undefined;
+}
+
+/** A finding of today's run, with what needn't be saved. */
+export interface FreshFinding extends KnownFinding {
+  readonly formerNames?: readonly string[] | undefined;
+  /** The key of the entry that accepts it. */
+  readonly acceptedBy?: string | undefined;
+  readonly figures?: string | undefined;
+  /** A shell command that only looks. */
+  readonly command?: string | undefined;
 }
 
 /** A finding of an earlier run that later ones couldn't check. */
@@ -26,28 +45,61 @@ export interface CarriedFinding extends KnownFinding {
   readonly despite: readonly string[];
 }
 
+/** Something that a check couldn't see. */
+export interface Reason {
+  /** Which data and where, whatever the error was. Empty in reports of earlier releases. */
+  readonly id: string;
+  /** False if the reader didn't say where the data is missing. Only equal words then prove that the same is missing. */
+  readonly isExact: boolean;
+  readonly words: string;
+  readonly needs?: Requirement | undefined;
+}
+
 /** A check that didn't see everything. */
 export interface IncompleteCheck {
   readonly check: string;
   /** Nodes where the check could not be run; empty means that it could be anywhere. */
   readonly nodes: readonly string[];
-  /** The reasons, which are only compared. Empty if what is left out can change from one run to the next. */
-  readonly reasons: readonly string[];
+  /** Empty if what is left out can change from one run to the next. */
+  readonly reasons: readonly Reason[];
 }
 
-/** The result of one health check. */
+/** An entry that accepts findings. */
+export interface KnownEntry {
+  readonly key: string;
+  /** Its name for people, e.g. `B13 502:scsi1`. */
+  readonly text: string;
+}
+
+/** Something that is wrong with the entries: one is too `broad` or is `skipped`, or their file is `broken`. */
+export interface Notice extends KnownEntry {
+  readonly kind: 'broad' | 'skipped' | 'broken';
+}
+
+/** The result of one health check. What may be undefined wasn't recorded by earlier releases. */
 export interface Run {
   readonly asOf: number;
-  /** The version of the program. Earlier releases didn't record it. */
+  /** Equal for two runs only if they name and grade findings alike. */
   readonly release: string | undefined;
   /** Open and accepted. */
-  readonly findings: readonly KnownFinding[];
+  readonly findings: readonly FreshFinding[];
   readonly carried: readonly CarriedFinding[];
   /** Ids of the checks that ran, at least in part. */
   readonly judged: readonly string[];
   readonly incomplete: readonly IncompleteCheck[];
-  /** Names of the nodes, storages, guests and servers that were out of sight. Earlier releases didn't record them. */
+  /** Names of the nodes, storages, guests and servers that were out of sight. */
   readonly unseen: readonly string[] | undefined;
-  /** The privileges that the token lacked, e.g. `VM.Audit on /vms`. Earlier releases didn't record them. */
-  readonly denied: readonly string[] | undefined;
+  /** The privileges that a read needed and the token lacked. */
+  readonly denied: readonly Requirement[] | undefined;
+  readonly permissions?: Permissions | undefined;
+  /** The backup servers' datastores that could be listed, e.g. `pbs main`. */
+  readonly listed?: readonly string[] | undefined;
+  /** The datastores and namespaces that showed a backup, e.g. `pbs main/office`. */
+  readonly holding?: readonly string[] | undefined;
+  /** The entries in force, whether or not they accept a finding today. */
+  readonly entries?: readonly KnownEntry[] | undefined;
+  readonly notices?: readonly Notice[] | undefined;
 }
+
+/** The part of a run that the health check knows by itself. */
+export type Checked = Omit<Run, 'asOf' | 'release' | 'carried' | 'unseen' | 'permissions'>;

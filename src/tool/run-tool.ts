@@ -22,6 +22,8 @@ export interface ToolOutcome {
   readonly whole?: Readonly<Record<string, unknown>> | undefined;
   /** The answer's tables in full, for export. Set only if `RunOptions.tables` is true. */
   readonly tables?: Tables | undefined;
+  /** What `Answer.kept` returned. Set only if `RunOptions.keeps` is true. */
+  readonly kept?: unknown;
   readonly isError: boolean;
   readonly stats: CallStats;
   /** The error kind, for exit codes and the audit log. An answer that reports that no server responded has one too. */
@@ -35,6 +37,8 @@ export interface RunOptions extends CallOptions {
   readonly whole?: boolean | undefined;
   /** Also return the answer's tables in full, for export. */
   readonly tables?: boolean | undefined;
+  /** Also return what the answer keeps for the report. */
+  readonly keeps?: boolean | undefined;
 }
 
 const MAX_ERROR_CHARS = 1_000;
@@ -48,7 +52,7 @@ export interface ValidatedCall {
 }
 
 /** What `respond` needs besides the tool call itself. */
-export interface AnswerContext extends Pick<RunOptions, 'form' | 'maxChars' | 'whole' | 'tables' | 'missing'> {
+export interface AnswerContext extends Pick<RunOptions, 'form' | 'maxChars' | 'whole' | 'tables' | 'keeps' | 'missing'> {
   /** Counts requests and redactions while the call runs. */
   readonly stats: CallStats;
   /** Removes everything that must not appear in the answer. */
@@ -128,6 +132,7 @@ export async function respond(around: AnswerContext, ask: () => ValidatedCall): 
           : undefined,
       // The cast is safe: scrubbing replaces only strings, with strings.
       tables: around.tables === true ? (scrub.value(renderTables(declared, answer, options)).value as Tables) : undefined,
+      kept: around.keeps === true ? scrub.value(answer.kept?.()).value : undefined,
       isError: false,
       stats,
       errorKind: undefined,

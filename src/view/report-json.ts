@@ -4,6 +4,7 @@ import { CHANGE_KINDS, type Comparison, type FindingChange, hasChanged } from '.
 import type { Run } from '../findings/run-record.ts';
 import { SEVERITIES } from '../findings/severity.ts';
 import { answerOf, type Replies, record, text } from './answers.ts';
+import { deniedPrivileges } from './not-seen.ts';
 import { verdict } from './overview.ts';
 import { acceptedCount, labelsOf, troublesOf } from './troubles.ts';
 
@@ -18,7 +19,7 @@ export function jsonOf(cluster: string, replies: Replies, run: Run, comparison: 
     counts: { ...Object.fromEntries(counts), accepted: acceptedCount(health) },
     complete: record(health?.['verdict'])['complete'] === true,
     not_seen: run.unseen,
-    missing_privileges: run.denied,
+    missing_privileges: deniedPrivileges(replies),
     troubles: troubles.map(({ id, severity, what, own, others }) => ({
       id,
       severity,

@@ -1,6 +1,7 @@
 /** What a report stores in its page, so that the next report can show what has changed. */
 import { currentCheckId } from '../answer/earlier-releases.ts';
-import type { CarriedFinding, IncompleteCheck, KnownFinding, Run } from '../findings/run-record.ts';
+import type { Requirement } from '../api/requirement.ts';
+import type { CarriedFinding, IncompleteCheck, KnownFinding, Reason, Run } from '../findings/run-record.ts';
 import { answerOf, items, number, type Replies, type Row, record, rows, text, texts, time } from './answers.ts';
 import { deniedPrivileges, unseenNames } from './not-seen.ts';
 import { type Element, h } from './tree.ts';
@@ -36,7 +37,7 @@ export function runOf(replies: Replies, release: string): Run {
     judged: rows(health, 'judged').map((row) => word(row, 'check')),
     incomplete: rows(health, 'not_judged').map(incompleteIn),
     unseen: unseenNames(replies),
-    denied: deniedPrivileges(replies),
+    denied: deniedPrivileges(replies).map(requirementIn),
   };
 }
 
@@ -61,7 +62,7 @@ export function parseSavedFindings(html: string): SavedRun | undefined {
     judged: 'judged' in saved ? texts(saved, 'judged') : [...JUDGED_IN_FORMAT_1, ...findings.map(({ check }) => check)],
     incomplete: list('incomplete').map(incompleteIn),
     unseen: 'unseen' in saved ? texts(saved, 'unseen') : undefined,
-    denied: 'denied' in saved ? texts(saved, 'denied') : undefined,
+    denied: 'denied' in saved ? items(saved['denied']).map(requirementIn) : undefined,
   };
 }
 
@@ -87,6 +88,7 @@ function findingIn(row: Row): KnownFinding {
   return {
     check: currentCheckId(word(row, 'check')),
     on: word(row, 'on'),
+    fault: text(row, 'fault'),
     severity: severityOf(row),
     what: word(row, 'what'),
     label: text(row, 'label') ?? word(row, 'on'),
@@ -108,5 +110,15 @@ function carriedIn(row: Row): CarriedFinding {
 }
 
 function incompleteIn(row: Row): IncompleteCheck {
-  return { check: word(row, 'check'), nodes: texts(row, 'nodes'), reasons: texts(row, 'reasons') };
+  return { check: word(row, 'check'), nodes: texts(row, 'nodes'), reasons: items(row['reasons']).map(reasonIn) };
+}
+
+function reasonIn(saved: unknown): Reason {
+  return { id: '', isExact: false, words: typeof saved === 'string' ? saved : word(record(saved), 'words') };
+}
+
+function requirementIn(saved: unknown): Requirement {
+  if (typeof saved !== 'string') return { privilege: word(record(saved), 'privilege'), path: word(record(saved), 'path') };
+  const [privilege = '', path = ''] = saved.split(' on ');
+  return { privilege, path };
 }

@@ -1,0 +1,65 @@
+/** What the report keeps of a verdict. */
+
+import { groupBy } from '../../api/group-by.ts';
+import type { Gaps, Where } from '../../api/reading.ts';
+import { type Requirement, requirementText } from '../../api/requirement.ts';
+import type { FindingTarget } from '../../findings/finding.ts';
+import { knownEntriesOf, knownFindingsOf, noticesOf } from '../../findings/known-findings.ts';
+import type { Checked, IncompleteCheck, Reason } from '../../findings/run-record.ts';
+import type { HealthVerdict } from './judge.ts';
+import type { Unchecked } from './missing-data.ts';
+import { hidesTrouble } from './unchecked.ts';
+
+interface Result {
+  readonly verdict: HealthVerdict;
+  readonly gaps: Gaps;
+  readonly acceptedFault: string | undefined;
+}
+
+export function checkedOf({ verdict, gaps, acceptedFault }: Result, labelOf: (on: FindingTarget) => string): Checked {
+  const denied = [...gaps.hidden, ...verdict.unchecked.flatMap(({ needs }) => needs ?? [])].map(requirementIn);
+  return {
+    findings: knownFindingsOf(verdict, labelOf),
+    judged: verdict.run.map(({ id }) => id),
+    incomplete: incompleteChecksOf(verdict),
+    denied: uniqueBy(denied, requirementText),
+    entries: knownEntriesOf(verdict.entries),
+    notices: noticesOf(verdict.entries, acceptedFault),
+  };
+}
+
+export function incompleteChecksOf({ unchecked }: Pick<HealthVerdict, 'unchecked'>): readonly IncompleteCheck[] {
+  // A guest without an agent stays out of sight in every run, so it says nothing about the findings of the others.
+  const open = unchecked.filter((u) => u.whole || (hidesTrouble(u) && u.skipped !== 'unable'));
+  return [...groupBy(open, ({ check }) => check.id)].map(([check, same]) => {
+    const isAnywhere = same.some(({ whole, nodes }) => whole || nodes === undefined);
+    // A budget leaves out other guests tomorrow, for the same reason.
+    const isChanging = same.some(({ skipped }) => skipped === 'budget');
+    return {
+      check,
+      nodes: isAnywhere ? [] : [...new Set(same.flatMap(({ nodes = [] }) => nodes))],
+      reasons: isChanging ? [] : uniqueBy(same.flatMap(reasonsOf), ({ id, words }) => id + words),
+    };
+  });
+}
+
+function reasonsOf({ why, what = 'data', needs, nodes, places, skipped }: Unchecked): readonly Reason[] {
+  const words = String(why);
+  if (needs !== undefined) return [{ id: requirementText(needs), isExact: true, words, needs: requirementIn(needs) }];
+  const wheres = places ?? nodes?.map((node) => ({ node }));
+  if (wheres !== undefined) return wheres.map((where) => ({ id: `${what} @ ${placeKey(where)}`, isExact: true, words }));
+  return [{ id: skipped === undefined ? what : `${what} (${skipped})`, isExact: skipped !== undefined, words }];
+}
+
+function placeKey({ node, storage, vmid, server, datastore }: Where): string {
+  return [node, storage, vmid, server, datastore].join('/');
+}
+
+/** Leaves out the other fields of what extends a requirement. */
+function requirementIn({ privilege, path, or, and }: Requirement): Requirement {
+  return { privilege, path, or, and };
+}
+
+function uniqueBy<T>(items: readonly T[], keyOf: (item: T) => string): readonly T[] {
+  return [...new Map(items.map((item) => [keyOf(item), item])).values()];
+}

@@ -1,0 +1,86 @@
+/** Turns a judgement into what runs are compared by. */
+
+import type { HealthIgnore } from '../config/settings.ts';
+import { oneLine } from '../redact/plain-text.ts';
+import { entryText, skippedText } from './accept-text.ts';
+import { type EntryStates, entryKey } from './accepted-entries.ts';
+import { adviceFor } from './advice.ts';
+import { findingsOf } from './causes.ts';
+import type { Found } from './check.ts';
+import { figuresOf } from './figures.ts';
+import type { FindingTarget } from './finding.ts';
+import { troubleGroups } from './groups.ts';
+import type { Judgement } from './judge.ts';
+import type { FreshFinding, KnownEntry, Notice } from './run-record.ts';
+
+/** As in the view, from which earlier releases took the names that they saved. */
+const MAX_NAME = 1_000;
+const MAX_FIGURES = 200;
+
+type Labeller = (on: FindingTarget) => string;
+
+/** The open findings, most urgent first, and then the accepted ones. */
+export function knownFindingsOf(
+  { findings, accepted }: Pick<Judgement<unknown>, 'findings' | 'accepted'>,
+  labelOf: Labeller = ({ name }) => name,
+): readonly FreshFinding[] {
+  const open = troubleGroups(findings).flatMap(({ check, members }) =>
+    members.flatMap(findingsOf).map((found) => ({
+      ...knownFinding(found, labelOf),
+      under: found.check.id === check.id ? undefined : check.id,
+    })),
+  );
+  const closed = accepted.map((found) => ({ ...knownFinding(found, labelOf), accepted: true, acceptedBy: keyOf(found.entry) }));
+  return [...open, ...closed];
+}
+
+function knownFinding(found: Found, labelOf: Labeller): FreshFinding {
+  const { check, finding, severity } = found;
+  const { on, fault } = finding;
+  const figures = figuresOf(found);
+  const { command } = adviceFor(check, finding);
+  return {
+    check: check.id,
+    on: oneLine(on.name, MAX_NAME),
+    fault: fault && oneLine(fault, MAX_NAME),
+    severity,
+    what: check.what,
+    label: oneLine(labelOf(on), MAX_NAME),
+    node: on.node,
+    vmid: on.vmid,
+    within: on.within,
+    formerNames: on.formerNames,
+    figures: figures && oneLine(figures, MAX_FIGURES),
+    // Half of a command can do something else than all of it.
+    command: command && oneLine(command, Number.POSITIVE_INFINITY),
+  };
+}
+
+/** Accepting a finding again at a higher severity is a new acceptance. */
+function keyOf(entry: HealthIgnore): string {
+  return `${entryKey(entry)} ${entry.severity ?? ''}`;
+}
+
+function knownEntry(entry: HealthIgnore): KnownEntry {
+  return { key: keyOf(entry), text: oneLine(entryText(entry), MAX_NAME) };
+}
+
+export function knownEntriesOf({ inForce }: EntryStates): readonly KnownEntry[] {
+  return inForce.map(({ entry }) => knownEntry(entry));
+}
+
+/** @param fileFault what is wrong with the file of accepted findings */
+export function noticesOf({ broad, skipped }: EntryStates, fileFault: string | undefined): readonly Notice[] {
+  return [
+    ...broad.map(({ entry }): Notice => ({ kind: 'broad', ...knownEntry(entry) })),
+    ...skipped.map(
+      (entry): Notice => ({
+        kind: 'skipped',
+        // Its position changes whenever an entry above it is removed.
+        key: JSON.stringify([entry.id, entry.on, entry.problem]),
+        text: oneLine(skippedText(entry), MAX_NAME),
+      }),
+    ),
+    ...(fileFault === undefined ? [] : [{ kind: 'broken', key: 'file', text: oneLine(fileFault, MAX_NAME) } as const]),
+  ];
+}

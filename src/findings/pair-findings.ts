@@ -1,0 +1,101 @@
+/** Gives each finding its earlier self, if it has one. */
+
+import { groupBy } from '../api/group-by.ts';
+import type { CarriedFinding, FreshFinding, KnownFinding } from './run-record.ts';
+import { rankOf } from './severity.ts';
+
+export interface Pairing {
+  readonly kept: readonly (readonly [old: CarriedFinding, finding: FreshFinding])[];
+  readonly appeared: readonly FreshFinding[];
+  /** Faults that an earlier release's finding on their object didn't show. They may be new or old. */
+  readonly unshown: readonly FreshFinding[];
+  readonly gone: readonly CarriedFinding[];
+}
+
+/** What made the earlier run: this release, another one, or one so old that it named guests' findings differently. */
+export type Maker = 'same' | 'other' | 'unrecorded';
+
+/** A storage that fills up is reported by its forecast first, and then by its usage. */
+const SAME_TROUBLE: Readonly<Record<string, string>> = { 'PVE-S08': 'PVE-S03' };
+
+export function pairFindings(before: readonly CarriedFinding[], now: readonly FreshFinding[], maker: Maker): Pairing {
+  const [earlier, current] = [worstOfEach(before), worstOfEach(now)];
+  const unmatched = [...earlier.values()].filter((old) => !current.has(identityOf(old)));
+  const findRenamed = renamedAmong(unmatched, maker);
+  const kept: (readonly [CarriedFinding, FreshFinding])[] = [];
+  const appeared: FreshFinding[] = [];
+  const unshown: FreshFinding[] = [];
+  for (const [identity, finding] of current) {
+    const old = earlier.get(identity) ?? findRenamed(finding);
+    if (old === undefined) appeared.push(finding);
+    else if (leftOut(old, finding)) unshown.push(finding);
+    else kept.push([old, finding]);
+  }
+  const matched = new Set(kept.map(([old]) => old));
+  return { kept, appeared, unshown, gone: unmatched.filter((old) => !matched.has(old)) };
+}
+
+function identityOf({ check, on, fault }: KnownFinding): string {
+  return keyOf(check, on, fault);
+}
+
+function keyOf(check: string, name: string, fault = ''): string {
+  return `${SAME_TROUBLE[check] ?? check}\n${name}\n${fault}`;
+}
+
+/** Of findings with one identity the worst stands for all, and an open one before an accepted one. */
+function worstOfEach<F extends KnownFinding>(findings: readonly F[]): ReadonlyMap<string, F> {
+  const weight = ({ accepted, severity }: F): number => (accepted === true ? 10 : 0) + rankOf(severity);
+  const worst = new Map<string, F>();
+  for (const finding of findings) {
+    const identity = identityOf(finding);
+    const other = worst.get(identity);
+    if (other === undefined || weight(finding) < weight(other)) worst.set(identity, finding);
+  }
+  return worst;
+}
+
+/** A storage is named with its node only while no other node is affected. */
+function withoutNode({ on, node }: KnownFinding): string | undefined {
+  return node !== undefined && on.startsWith(`${node}/`) ? on.slice(node.length + 1) : undefined;
+}
+
+/** Returns a function that finds a finding's earlier self under another name, or as part of a finding that named no fault. */
+function renamedAmong(unmatched: readonly CarriedFinding[], maker: Maker): (finding: FreshFinding) => CarriedFinding | undefined {
+  const indexBy = (nameOf: (old: CarriedFinding) => string | undefined) =>
+    groupBy(unmatched, (old) => {
+      const name = nameOf(old);
+      return name === undefined ? undefined : keyOf(old.check, name, old.fault);
+    });
+  const byName = indexBy(({ on }) => on);
+  const byStorage = indexBy(withoutNode);
+  const byGuest = indexBy(({ vmid }) => (maker === 'unrecorded' ? vmid?.toString() : undefined));
+
+  return (finding) => {
+    const faults = maker === 'same' ? [finding.fault] : [finding.fault, undefined];
+    const lookUp = (index: typeof byName, name: string | undefined): readonly CarriedFinding[] =>
+      name === undefined ? [] : faults.flatMap((fault) => index.get(keyOf(finding.check, name, fault)) ?? []);
+    const formerNames = maker === 'same' ? [] : (finding.formerNames ?? []);
+    const candidates = [
+      ...[finding.on, ...formerNames, withoutNode(finding)].flatMap((name) => lookUp(byName, name)),
+      ...lookUp(byStorage, finding.on),
+      ...lookUp(byGuest, finding.vmid?.toString()),
+    ];
+    // An earlier release split a node's failed tasks into the accepted ones and the rest.
+    return candidates.find(({ accepted }) => accepted === finding.accepted) ?? candidates[0];
+  };
+}
+
+/**
+ * A finding that named no fault stands only for those that its evidence showed. That can be told if evidence names a fault by its
+ * key, as today's does.
+ */
+function leftOut({ shown }: KnownFinding, { fault, figures }: FreshFinding): boolean {
+  if (shown === undefined || fault === undefined || figures === undefined) return false;
+  return mentions(figures, fault) && !mentions(shown, fault);
+}
+
+function mentions(evidence: string, fault: string): boolean {
+  const wordsOf = (text: string): string => ` ${text.replace(/[^\p{L}\p{N}]+/gu, ' ').trim()} `;
+  return wordsOf(evidence).includes(wordsOf(fault));
+}
