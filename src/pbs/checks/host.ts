@@ -25,7 +25,7 @@ export const hostChecks: readonly ServerCheck[] = [
     stake: 'service',
     what: "Backup server's root file system is filling up",
     why: "once it is full, tasks can't write their logs and jobs don't start",
-    command: 'df -h; du -xsh /var/log /var/cache',
+    command: 'du -xsh /var/log /var/cache',
     remark: 'run the command on the backup server; look for logs, and for a datastore whose own file system is not mounted',
     parts: ['host'],
     thresholds: ['root-warning', 'root-critical'],

@@ -28,6 +28,8 @@ export interface Group extends Place, GroupName {
   readonly lastFinished: number | undefined;
   /** Before 4.0.17, an unfinished snapshot in the group can make `lastFinished` that of any older one, or undefined. */
   readonly mayHaveNewer?: boolean | undefined;
+  /** How many index files its newest snapshot has. Garbage collection counts the same files. */
+  readonly indexFiles?: number | undefined;
   /** The only user or token that can add backups. */
   readonly owner: string | undefined;
   readonly comment: string | undefined;
@@ -72,6 +74,7 @@ const readGroups = oncePerCall(async (call, { datastore, namespace }: Place): Pr
         count,
         mayHaveNewer: !isExact && count > 1,
         lastFinished: commaList(row['files']).includes(MANIFEST) ? timeOf(row['last-backup']) : undefined,
+        indexFiles: commaList(row['files']).filter((file) => file.endsWith('idx')).length,
         owner: textOf(row['owner']),
         comment: firstLine(row['comment']),
       },

@@ -1,6 +1,5 @@
 /** Reads the jobs, datastores and groups of all backup servers. They are read together, because one holds another's copies. */
 
-import { DAY } from '../../answer/durations.ts';
 import { inOrder } from '../../answer/page.ts';
 import type { SortKey } from '../../answer/spec.ts';
 import { attemptReading, type Gaps, mergeGaps, optional, type Reading, withGaps } from '../../api/reading.ts';
@@ -13,7 +12,7 @@ import { type CopyRoute, type RouteEnd, type ServerPlace, sourceOf, targetOf } f
 import type { PruneJob, VerifyJob } from '../jobs/job.ts';
 import { readPruneJobs, readVerifyJobs } from '../jobs/read-jobs.ts';
 import { type Group, groupText } from '../snapshots/read-groups.ts';
-import { readTasks, type Task } from '../tasks/read-tasks.ts';
+import { readTroubles, type TroubledTask } from '../tasks/read-troubles.ts';
 import { type ListedServer, readServerGroups, readServers, type ServerGroup, type ServerSetup } from './read-servers.ts';
 
 export interface Selection {
@@ -34,8 +33,8 @@ interface Activity {
   /** Undefined if they couldn't be read. */
   readonly verifyJobs: readonly VerifyJob[] | undefined;
   readonly pruneJobs: readonly PruneJob[] | undefined;
-  /** The last week's tasks that are running or weren't OK, newest first. */
-  readonly troubles: readonly Task[];
+  /** The running tasks, and those of the last week that weren't OK, newest first. */
+  readonly troubles: readonly TroubledTask[];
 }
 
 /** Its `stores` are the selected datastores, and those that they are synced with. */
@@ -56,9 +55,6 @@ export interface Survey {
   /** `servers` names those that couldn't be read at all. */
   readonly gaps: Readonly<Record<'servers' | 'jobs' | 'datastores' | 'groups', Gaps>>;
 }
-
-const TROUBLE_DAYS = 7;
-const MAX_TROUBLES = 1_000;
 
 export async function readSurvey(calls: readonly ServerCall[], selection: Selection = {}): Promise<Survey> {
   const { all, reached, routes, showsAllCopyJobs, gaps } = await readServers(calls);
@@ -113,11 +109,10 @@ export function isSelected(
 const NO_ACTIVITY: Activity = { node: undefined, utcOffset: 0, verifyJobs: undefined, pruneJobs: undefined, troubles: [] };
 
 async function readActivity({ call, syncJobs }: ServerSetup): Promise<Reading<Activity>> {
-  const since = Math.floor(call.now() / 1000) - TROUBLE_DAYS * DAY;
   const [verify, prune, troubles, offset] = await Promise.all([
     attemptReading(() => readVerifyJobs(call)),
     attemptReading(() => readPruneJobs(call)),
-    attemptReading(() => readTasks(call, { errors: true, since }, MAX_TROUBLES)),
+    attemptReading(() => readTroubles(call)),
     optional(() => readUtcOffset(call)),
   ]);
   const jobs = [...(verify.data ?? []), ...(prune.data ?? []), ...syncJobs];

@@ -165,10 +165,11 @@ function steadyHistory({ total, used, growthPerDay }: ServerDatastore): readonly
   return points.map((point) => (point < 0 ? null : point));
 }
 
-export function collectionFigures({ gc, used, growthPerDay }: ServerDatastore): Record<string, unknown> {
+export function collectionFigures({ gc, used, growthPerDay, collectedFiles = 0 }: ServerDatastore): Record<string, unknown> {
   const ran = gc.last === undefined ? 0 : 1;
   return {
     upid: gc.last?.upid ?? null,
+    'index-file-count': ran * collectedFiles,
     'index-data-bytes': ran * Math.round(used * 6.3),
     'disk-bytes': ran * Math.round(used * 0.98),
     'removed-bytes': ran * Math.abs(growthPerDay) * 2,
@@ -178,18 +179,23 @@ export function collectionFigures({ gc, used, growthPerDay }: ServerDatastore): 
 }
 
 function snapshotRow(group: ServerGroup, snapshot: ServerSnapshot): Record<string, unknown> {
-  return {
+  const files = filesOf(group, snapshot);
+  const row = {
     'backup-type': group.type,
     'backup-id': group.id,
     'backup-time': snapshot.time,
+    owner: group.owner,
+    protected: snapshot.protected === true,
+  };
+  if (snapshot.isDamaged === true) return { ...row, files: files.map(({ filename }) => ({ filename })) };
+  return {
+    ...row,
     comment: snapshot.size === undefined ? undefined : snapshot.comment,
     verification: snapshot.verification,
     // A snapshot that is only signed has a fingerprint too.
     fingerprint: snapshot.cryptMode === 'none' ? undefined : `${'3c:'.repeat(31)}3c`,
-    files: filesOf(group, snapshot),
+    files,
     size: snapshot.size,
-    owner: group.owner,
-    protected: snapshot.protected === true,
   };
 }
 

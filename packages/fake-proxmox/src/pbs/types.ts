@@ -22,6 +22,8 @@ export interface ServerSnapshot {
   cryptMode: 'none' | 'encrypt' | 'sign-only';
   comment?: string | undefined;
   protected?: boolean | undefined;
+  /** Its manifest is there, but can't be parsed. */
+  isDamaged?: boolean | undefined;
   verification?: { readonly state: 'ok' | 'failed'; readonly upid: string } | undefined;
 }
 
@@ -49,6 +51,8 @@ export interface ServerDatastore {
   /** `gone`: its directory is missing. `hangs`: its file system doesn't respond. */
   trouble?: 'unplugged' | 'gone' | 'hangs' | undefined;
   gc: Schedule;
+  /** How many index files its last garbage collection counted. Defaults to 0. */
+  collectedFiles?: number | undefined;
 }
 
 export interface ServerTask {
