@@ -18,6 +18,7 @@ import { formFor, type PagePosition, type PreparedCall, type Tool } from '../too
 import { type RunOptions, respond, runTool, type ToolOutcome } from '../tool/run-tool.ts';
 import { whichCluster } from './caller.ts';
 import { missingTools } from './missing-tools.ts';
+import { quotesLogs } from './quotes-logs.ts';
 import type { Runtime } from './runtime.ts';
 
 /** `cluster=all` queries every cluster, so no cluster can have this name. */
@@ -68,7 +69,7 @@ export function declarationOf(tool: Tool, clusters: readonly string[], hideNames
 /** Runs a tool on the cluster or clusters specified in its arguments. Never throws. */
 export async function dispatch(named: Tool, raw: unknown, runtime: Runtime, given: DispatchOptions): Promise<Dispatched> {
   const tool = formFor(named, runtime.settings);
-  const options = { ...given, missing: missingTools(runtime.settings), logExcerpts: runtime.settings.logExcerpts };
+  const options = { ...given, missing: missingTools(runtime.settings) };
   let sessions: readonly Session[] = [];
   const servers = runtime.backupServers();
   const run = async (): Promise<ToolOutcome> => {
@@ -84,13 +85,13 @@ export async function dispatch(named: Tool, raw: unknown, runtime: Runtime, give
     }
     if (tool.product === pbs) {
       sessions = clustersWithBackups(runtime);
-      return runTool(tool, raw, [...servers, ...sessions], options);
+      return runTool(tool, raw, [...servers, ...sessions], { ...options, logExcerpts: quotesLogs(runtime.settings, undefined) });
     }
     const { target, args } = targetOf(tool, givenArguments(raw), runtime, options.configured);
     if (target !== ALL) {
       const session = openSession(tool, runtime, target);
       sessions = [session];
-      return runTool(tool, args, [session, ...servers], options);
+      return runTool(tool, args, [session, ...servers], { ...options, logExcerpts: quotesLogs(runtime.settings, target) });
     }
     const targets = [...runtime.settings.clusters.keys()].map((cluster) => openOrError(tool, runtime, cluster));
     sessions = targets.flatMap(({ session }) => (session instanceof Error ? [] : [session]));
@@ -186,8 +187,9 @@ function askAll(
       const parts = await Promise.all(
         targets.map(async ({ cluster, session }): Promise<ClusterAnswer> => {
           if (session instanceof Error) return { cluster, answer: session };
+          const logExcerpts = quotesLogs(runtime.settings, cluster);
           // No progress is reported, because progress from several clusters can't be combined.
-          const call = createCallContext([session, ...servers], { ...options, progress: undefined });
+          const call = createCallContext([session, ...servers], { ...options, logExcerpts, progress: undefined });
           try {
             return { cluster, answer: await prepared.run(call, { after: resumeAt(after, cluster), asked }) };
           } catch (thrown) {

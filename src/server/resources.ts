@@ -12,6 +12,7 @@ import { createCall } from '../pve/api/call.ts';
 import { type Inventory, readInventory } from '../pve/inventory/read-inventory.ts';
 import type { Tool } from '../tool/define-tool.ts';
 import { runTool, type ToolOutcome } from '../tool/run-tool.ts';
+import { quotesLogs } from './quotes-logs.ts';
 import type { Runtime } from './runtime.ts';
 
 /** Maximum number of guests to list. The others can be read through the resource template. */
@@ -141,7 +142,8 @@ export async function readResource(
     if (match === null) continue;
     const args = family.variable === undefined ? {} : { [family.variable]: decode(match[1] ?? '') };
     const sessions = [session, ...runtime.backupServers()];
-    const { maxAnswerChars: maxChars, logExcerpts } = runtime.settings;
+    const maxChars = runtime.settings.maxAnswerChars;
+    const logExcerpts = quotesLogs(runtime.settings, session.name);
     const outcome = await runTool(tool, args, sessions, { form: 'text', maxChars, logExcerpts, signal });
     onOutcome?.(tool.name, args, outcome);
     if (

@@ -1,0 +1,71 @@
+import { afterAll, expect, test } from 'vitest';
+import type { Args } from '../../test/support/examples.ts';
+import { type Harness, type HarnessOptions, openHarness } from '../../test/support/harness.ts';
+import { sectionsOf } from '../../test/support/read-answer.ts';
+import { callTool } from './call-tool.ts';
+import { type Caller, scopeRuntime } from './caller.ts';
+import { readResource } from './resources.ts';
+
+const usual = await openHarness({ backupServer: {} });
+const opened = [usual];
+afterAll(() => Promise.all(opened.map((harness) => harness.close())));
+
+async function open(options: HarnessOptions): Promise<Harness> {
+  const harness = await openHarness({ demo: usual.demo, backupServer: {}, ...options });
+  opened.push(harness);
+  return harness;
+}
+
+const { signal } = new AbortController();
+const ADMIN: Caller = { name: 'admin' };
+const FAILED_START = { vmid: 107 };
+
+async function quotes({ runtime }: Harness, caller: Caller, tool: string, args: Args): Promise<boolean> {
+  const result = await callTool(runtime, tool, args, { caller, signal, progress: undefined });
+  const [part] = result?.content ?? [];
+  if (part?.type !== 'text' || result?.isError) throw new Error(`${tool} gave no answer`);
+  return sectionsOf(part.text).includes('log_excerpt');
+}
+
+async function resourceQuotes({ runtime }: Harness, caller: Caller): Promise<boolean> {
+  const scoped = scopeRuntime(runtime, caller);
+  const [content] = (await readResource(scoped, scoped.session(), 'proxmox://guests/107', signal))?.contents ?? [];
+  if (content === undefined || !('text' in content)) throw new Error('the resource has no text');
+  return sectionsOf(content.text).includes('log_excerpt');
+}
+
+test("the setting reaches a cluster's tools, a backup server's tools and resources", async () => {
+  const everywhere = (harness: Harness) =>
+    Promise.all([
+      quotes(harness, ADMIN, 'get_guest', FAILED_START),
+      quotes(harness, ADMIN, 'list_backup_server_tasks', { state: 'failed' }),
+      resourceQuotes(harness, ADMIN),
+    ]);
+  expect(await everywhere(usual)).toEqual([true, true, true]);
+  expect(await everywhere(await open({ settings: { logExcerpts: false } }))).toEqual([false, false, false]);
+});
+
+test("a caller who can't call get_task gets no excerpt from another tool", async () => {
+  const without: Caller = { name: 'desk', toolsets: new Set(['guests']) };
+  const withTasks: Caller = { name: 'desk', toolsets: new Set(['guests', 'tasks']) };
+  expect(await quotes(usual, without, 'get_guest', FAILED_START)).toBe(false);
+  expect(await resourceQuotes(usual, without)).toBe(false);
+  expect(await quotes(usual, withTasks, 'get_guest', FAILED_START)).toBe(true);
+});
+
+test("a backup server's toolset shows whole logs, so it keeps its excerpts", async () => {
+  const caller: Caller = { name: 'backups', toolsets: new Set(['pbs']) };
+  expect(await quotes(usual, caller, 'list_backup_server_tasks', { state: 'failed' })).toBe(true);
+});
+
+test('a cluster that allows no task tools gives no excerpt, though another cluster allows them', async () => {
+  const [cluster] = usual.runtime.settings.clusters.values();
+  if (cluster === undefined) throw new Error('the harness has no cluster');
+  const clusters = new Map([
+    ['lab', { ...cluster, name: 'lab' }],
+    ['prod', { ...cluster, name: 'prod', toolsets: ['guests' as const] }],
+  ]);
+  const both = await open({ settings: { clusters } });
+  expect(await quotes(both, ADMIN, 'get_guest', { ...FAILED_START, cluster: 'lab' })).toBe(true);
+  expect(await quotes(both, ADMIN, 'get_guest', { ...FAILED_START, cluster: 'prod' })).toBe(false);
+});
