@@ -182,3 +182,22 @@ test("a guest's timeline has the kill that its node's kernel logged", async () =
   ]);
   await h.close();
 });
+
+test("without excerpts, the kernel's and the cluster log's events stay, but none of their text", async () => {
+  const h = await openHarness({ role: 'logs', frozenClock: true });
+  const TEXT = 'wombat';
+  const time = Math.floor(h.demo.now() / 1000) - 60;
+  const journal = [`I/O error, dev ${TEXT}`, `ACPI Error: ${TEXT}`].map((message) => `Nov 30 12:00:00 pve1 kernel: ${message}`);
+  const log = [{ time, node: 'pve1', tag: 'pvedaemon', user: 'root@pam', pri: 3, msg: `${TEXT} failed` }];
+  h.demo.faults.add({ kind: 'changed', match: /pve1\/journal/, change: () => ({ body: JSON.stringify({ data: journal }) }) });
+  h.demo.faults.add({ kind: 'changed', match: /cluster\/log/, change: () => ({ body: JSON.stringify({ data: log }) }) });
+  const ask = async (logExcerpts: boolean) => (await h.call('get_incident_timeline', { node: 'pve1' }, { logExcerpts })).text;
+  const logged = (text: string) =>
+    tableOf(text).flatMap(({ source, severity }) => (source === 'kernel' || source === 'log' ? [`${source} ${severity}`] : []));
+  const quoted = await ask(true);
+  const unquoted = await ask(false);
+  expect(quoted).toContain(TEXT);
+  expect(unquoted).not.toContain(TEXT);
+  expect(logged(unquoted).sort()).toEqual(['kernel error', 'kernel info', 'log error']);
+  await h.close();
+});

@@ -11,7 +11,7 @@ import { defineTool } from '../../pve/tool/define-tool.ts';
 import { node, since, until, vmid } from '../../pve/tool/params.ts';
 import { shortenError } from '../../tool/error-line.ts';
 import { parseTimeParam } from '../../tool/time-param.ts';
-import { kernelEvents } from './kernel-events.ts';
+import { kernelEvents, withoutQuote } from './kernel-events.ts';
 import { readTimelineSources, type TimelineSources } from './read-sources.ts';
 import { missedBackupEvents, replicationEvents, taskEvents } from './task-events.ts';
 import {
@@ -68,7 +68,7 @@ export const getIncidentTimeline = defineTool({
     const guest = args.vmid === undefined ? undefined : (await resolveGuest(call, { vmid: args.vmid })).guest;
     const { data, ...unread } = await readTimelineSources(call, inventory, { from, to, node: args.node, guest });
     const gaps = mergeGaps(unread, offlineGaps(inventory, guest === undefined ? undefined : new Set([guest.node])));
-    const kernel = kernelEvents(data.kernel, guest?.vmid);
+    const kernel = kernelEvents(call.logExcerpts ? data.kernel : data.kernel.map(withoutQuote), guest?.vmid);
     const here = (e: TimelineEvent): boolean =>
       (args.node === undefined || e.node === args.node) &&
       (guest === undefined || e.vmid === guest.vmid || e.node === undefined || e.source === 'kernel');
@@ -79,7 +79,7 @@ export const getIncidentTimeline = defineTool({
       kernel.events,
       taskEvents(data.tasks ?? [], { from, to }, data.causes),
       missedBackupEvents(data.missedBackups, { from, to }),
-      logEvents(data.log ?? [], data.tasks ?? []),
+      logEvents(data.log ?? [], data.tasks ?? [], call.logExcerpts),
       bootEvents(nodes, guests, inventory.readAt),
       data.ha === undefined ? [] : haEvents(data.ha, inventory.nodes, call.now() / 1000),
       replicationEvents(data.replication ?? [], { from, to }),
@@ -87,6 +87,7 @@ export const getIncidentTimeline = defineTool({
     ).filter(here);
     const least: Grade = args.severity ?? 'info';
     const events = all.filter((e) => GRADES.indexOf(e.grade) <= GRADES.indexOf(least));
+    const isUnquoted = !call.logExcerpts && events.some(({ source }) => source === 'kernel' || source === 'log');
     const rows = events.map((e) => ({
       ...e,
       severity: e.grade,
@@ -100,6 +101,9 @@ export const getIncidentTimeline = defineTool({
       gaps,
       notes: [
         ...notesOf(data, guest?.vmid),
+        ...(isUnquoted
+          ? ["Log excerpts are off for this caller: get_node_log shows the kernel's and the cluster log's lines."]
+          : []),
         ...(kernel.leftOut === 0
           ? []
           : [`${counted(kernel.leftOut, 'minor kernel error')} left out: get_node_log grep=kernel shows them.`]),

@@ -17,21 +17,30 @@ const MAX_MINOR = 8;
  * @param vmid the guest that the timeline is about; of its node's other lines, only the serious ones can concern it
  */
 export function kernelEvents(errors: readonly KernelError[], vmid: number | undefined) {
-  const relevant = errors.filter((e) => vmid === undefined || e.vmid === vmid || (e.vmid === undefined && e.isSerious));
+  const relevant = errors.filter((e) => vmid === undefined || e.vmid === vmid || (e.vmid === undefined && isSerious(e)));
   // The number of a device matters.
   const kindOf = (e: KernelError): string =>
     [e.node, e.vmid, /\b(?:nvme|ata|dm-|zd|en\w+?|eth)\d\w*/.exec(e.message), shapeOf(e.message)].join(' ');
   const kinds = [...groupBy(relevant, kindOf).values()];
-  const minor = kinds.filter(([{ isSerious }]) => !isSerious);
+  const minor = kinds.filter(([first]) => !isSerious(first));
   const shown = [
-    ...kinds.filter(([{ isSerious }]) => isSerious),
+    ...kinds.filter(([first]) => isSerious(first)),
     ...[...groupBy(minor, ([{ node }]) => node).values()].flatMap((ofNode) => ofNode.slice(0, MAX_MINOR)),
   ];
   return { events: shown.map(eventOf), leftOut: kinds.length - shown.length };
 }
 
+/** Says what kind of line the kernel logged, in place of the line itself. */
+export function withoutQuote(error: KernelError): KernelError {
+  return { ...error, message: `the kernel logged ${error.trouble ?? 'a minor error'}` };
+}
+
+function isSerious({ trouble }: KernelError): boolean {
+  return trouble !== undefined;
+}
+
 function eventOf(alike: readonly [KernelError, ...KernelError[]]): TimelineEvent {
-  const [{ time, node, vmid, message, isSerious }] = alike;
+  const [{ time, node, vmid, message }] = alike;
   const times = alike.length === 1 ? '' : ` (${alike.length} times in ${formatDuration((alike.at(-1)?.time ?? time) - time)})`;
   // The kernel's report of a kill ends in figures that would push the victim out of the cell.
   const text = message.replace(/ total-vm:.*/, '');
@@ -39,7 +48,7 @@ function eventOf(alike: readonly [KernelError, ...KernelError[]]): TimelineEvent
   return {
     time,
     source: 'kernel',
-    grade: isSerious ? 'error' : 'info',
+    grade: isSerious(alike[0]) ? 'error' : 'info',
     node,
     vmid,
     what: shortenError(what, MAX_STATUS_CHARS - times.length) + times,

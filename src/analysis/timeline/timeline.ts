@@ -49,9 +49,20 @@ export function mergeEvents(span: Span, ...lists: readonly (readonly TimelineEve
 
 /** Identical messages that are at most this many seconds apart are merged into one event. */
 const REPEAT_S = 600;
+const SAME_ENTRY = ['node', 'tag', 'user', 'message'] as const;
 
-/** Converts cluster log entries to events. Task entries are skipped unless they report a failure that is missing from `tasks`. */
-export function logEvents(entries: readonly ClusterLogEntry[], tasks: readonly Task[]): readonly TimelineEvent[] {
+const UNQUOTED: Readonly<Record<Grade, string>> = {
+  error: 'logged an error',
+  warning: 'logged a warning',
+  info: 'logged a message',
+};
+
+/**
+ * Converts cluster log entries to events. Task entries are skipped unless they report a failure that is missing from `tasks`.
+ *
+ * @param quotes false gives only an entry's severity, in place of its text
+ */
+export function logEvents(entries: readonly ClusterLogEntry[], tasks: readonly Task[], quotes = true): readonly TimelineEvent[] {
   const known = new Set(tasks.map(({ upid }) => upid));
   const isNews = ({ message, priority }: ClusterLogEntry): boolean => {
     const upid = /\bUPID:\S+/.exec(message)?.[0];
@@ -59,13 +70,11 @@ export function logEvents(entries: readonly ClusterLogEntry[], tasks: readonly T
   };
   const relevant = entries
     .filter((e) => e.time !== undefined && isNews(e))
-    .map((e) => ({ ...e, time: e.time ?? 0 }))
+    .map((e) => ({ ...e, time: e.time ?? 0, message: quotes ? e.message : UNQUOTED[gradeOf(e.priority)] }))
     .sort((a, b) => a.time - b.time);
   const events: { time: number; last: number; count: number; entry: (typeof relevant)[number] }[] = [];
   for (const entry of relevant) {
-    const same = events.findLast(
-      (e) => e.entry.node === entry.node && e.entry.tag === entry.tag && e.entry.message === entry.message,
-    );
+    const same = events.findLast((e) => SAME_ENTRY.every((field) => e.entry[field] === entry[field]));
     if (same !== undefined && entry.time - same.last <= REPEAT_S) {
       same.count += 1;
       same.last = entry.time;

@@ -21,8 +21,8 @@ export interface KernelError {
   readonly message: string;
   /** The guest that the line is about, if the kernel names it. */
   readonly vmid: number | undefined;
-  /** False if it only sounds like an error, as many lines of every boot do. */
-  readonly isSerious: boolean;
+  /** The kind of trouble, in our own words. Undefined if it only sounds like an error, as many lines of every boot do. */
+  readonly trouble: string | undefined;
 }
 
 interface Period {
@@ -75,18 +75,21 @@ function hiddenOn([node, ...others]: readonly string[]): Gaps {
 
 const KERNEL_LINE = /^(\w{3} [ \d]\d \d\d:\d\d:\d\d) \S+ kernel(?:\[\d+\])?: (.*)/;
 
-const SERIOUS = new RegExp(
+const SERIOUS: readonly (readonly [trouble: string, pattern: RegExp])[] = [
+  ['a lack of memory', /out of memory|page allocation failure/i],
+  ['a storage error', /I\/O error|medium error|critical (?:target|space)|\bzio pool=|has been suspended|out-of-data-space/i],
+  ['a file system error', /-fs error|^(?:EXT4-fs|XFS|BTRFS) .*\b(?:error|failed)\b|remounting filesystem read-only|corrupt/i],
+  ['a disk error', /^ata\d.*(?:exception|failed command|hard resetting)|^nvme.*(?:timeout|controller is down|removing)/i],
+  ['a server or device not responding', /not responding|connection\d+:\d+: detected conn error/i],
+  ['a hang', /blocked for more than|(?:soft|hard) lockup|detected stall/i],
+  ['a crash', /\bBUG\b|\boops\b|\bpanic\b(?!=)|general protection|segfault/i],
   [
-    'out of memory|page allocation failure',
-    'I/O error|medium error|critical (?:target|space)|\\bzio pool=|has been suspended|out-of-data-space',
-    '-fs error|^(?:EXT4-fs|XFS|BTRFS) .*\\b(?:error|failed)\\b|remounting filesystem read-only|corrupt|^ata\\d.*(?:exception|failed command|hard resetting)',
-    '^nvme.*(?:timeout|controller is down|removing)|not responding|connection\\d+:\\d+: detected conn error',
-    'blocked for more than|(?:soft|hard) lockup|detected stall|\\bBUG\\b|\\boops\\b|\\bpanic\\b(?!=)|general protection|segfault',
-    'hardware error|machine check events|\\bEDAC .* [CU]E\\b|uncorrect|above threshold|critical temperature',
-    'unit hang|NETDEV WATCHDOG|link is down|table full|DMAR.*fault (?:addr|reason)|IO_PAGE_FAULT',
-  ].join('|'),
-  'i',
-);
+    'a hardware error',
+    /hardware error|machine check events|\bEDAC .* [CU]E\b|uncorrect|DMAR.*fault (?:addr|reason)|IO_PAGE_FAULT/i,
+  ],
+  ['overheating', /above threshold|critical temperature/i],
+  ['a network error', /unit hang|NETDEV WATCHDOG|link is down|table full/i],
+];
 
 /** Refusals by AppArmor come by the thousand on a healthy node, and the killer's own line says more than its preamble. */
 const NOISE = /^audit:|^kauditd|^oom-kill:|invoked oom-killer|^(?:Kernel c|C)ommand line:/;
@@ -112,10 +115,10 @@ export function kernelErrorsIn(
     if (clock === undefined || message === undefined) continue;
     // The line that reports a kill names only a process. The one before it names the victim's control group.
     if (message.startsWith('oom-kill:')) victim = vmidIn(/task_memcg=[^,]*/.exec(message)?.[0] ?? '');
-    const isSerious = SERIOUS.test(message);
-    if (NOISE.test(message) || !(isSerious || ['specific', 'vague'].includes(kindOf(message)))) continue;
+    const [trouble] = SERIOUS.find(([, pattern]) => pattern.test(message)) ?? [];
+    if (NOISE.test(message) || !(trouble !== undefined || ['specific', 'vague'].includes(kindOf(message)))) continue;
     const vmid = /Killed process/.test(message) ? victim : vmidIn(message);
-    errors.push({ node, time: timeOf(clock, period, zone), message: lineOf(message, MAX_LINE_CHARS), vmid, isSerious });
+    errors.push({ node, time: timeOf(clock, period, zone), message: lineOf(message, MAX_LINE_CHARS), vmid, trouble });
   }
   return errors;
 }
