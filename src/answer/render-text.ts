@@ -18,7 +18,7 @@ import {
   type Section,
   type TableSection,
 } from './sections.ts';
-import { cursorLine, LABELS } from './text-lines.ts';
+import { beginsLikeOurs, cursorLine, LABELS, setApart } from './text-lines.ts';
 import { formatCell, isAbsent } from './units.ts';
 
 /** Longer cells are truncated. */
@@ -103,12 +103,18 @@ function cellText(row: Row, column: NamedColumn, max: number, { now, row: rowMax
   return wholeWithin(formatCell(kind, cellOf(row, column), { now, max: 2 * rowMax }) ?? '', rowMax);
 }
 
+function lineOfCells(cells: readonly string[]): string {
+  // Empty cells are invisible, so the first one with text begins the line.
+  const first = cells.findIndex((cell) => cell !== '');
+  return cells.map((cell, at) => (at === first ? setApart(cell) : cell)).join('\t');
+}
+
 function tableBlock(section: TableSection, title: readonly string[], limits: Limits): Block {
   const { rows, page } = section;
   const columns = section.asked ? section.columns : section.columns.filter(([key]) => rows.some((row) => !isBlank(row[key])));
   const rowLine = (row: Row) =>
     firstFitting(columns.length === 1 ? LINE_CAPS : CELL_CAPS, limits.row, (max) =>
-      columns.map((column) => cellText(row, column, max, limits)).join('\t'),
+      lineOfCells(columns.map((column) => cellText(row, column, max, limits))),
     );
   const header = rows.length === 0 ? [] : [columns.map(([key]) => key).join('\t')];
   const lines = buildUpTo(limits.total, rows, rowLine, lineSize);
@@ -131,10 +137,16 @@ function recordBlock(section: RecordSection, title: readonly string[], limits: L
   );
 }
 
+/** The cluster chooses these keys, and the colon after one can make it a label. */
+function entryKey(key: string): string {
+  const shown = oneLine(key, 100);
+  return beginsLikeOurs(`${shown}:`) ? `"${shown}"` : shown;
+}
+
 function entriesBlock(section: EntriesSection, title: readonly string[], limits: Limits): Block {
   const options = { now: limits.now, max: Math.min(limits.row, 1000) };
   return pairBlock(
-    section.entries.map(([key, value]) => [oneLine(key, 100), formatCell(undefined, value, options)] as const),
+    section.entries.map(([key, value]) => [entryKey(key), formatCell(undefined, value, options)] as const),
     title,
   );
 }
@@ -143,7 +155,7 @@ function proseBlock(section: ProseSection, title: readonly string[], limits: Lim
   const cleaned = cleanText(section.text, { multiline: true }).trimEnd();
   if (cleaned.trim() === '') return block({ weight: 3, head: title, lines: ['(empty)'] });
   const all = cleaned.split('\n');
-  const lines = buildUpTo(limits.total, all, (line) => shorten(line, limits.row), lineSize);
+  const lines = buildUpTo(limits.total, all, (line) => shorten(setApart(line), limits.row), lineSize);
   return block({
     weight: 3,
     head: title,
@@ -201,7 +213,7 @@ function remarkBlock(label: string, remarks: readonly string[], limits: Limits):
 }
 
 function headlineText(headline: string, limits: Limits, progress: string | undefined, name: string | undefined): string {
-  const words = oneLine(headline, limits.headline);
+  const words = setApart(oneLine(headline, limits.headline));
   if (progress === undefined) return words;
   return `${words} (${name === undefined ? '' : `${name}: `}${progress})`;
 }

@@ -9,6 +9,22 @@ export const LABELS = {
   next: 'Next',
 } as const;
 
+/** How the lines begin that an answer or an error writes itself: a title, a label, a count of what was left out, or a delimiter. */
+const OWN_BEGINNING = new RegExp(
+  `^[\\s*_>-]{0,20}(?:##|(?:${Object.values(LABELS).join('|')}|Needs)[\\s*_]{0,8}[:：]|(?:${LABELS.problem}|Error) \\(|\\.\\.\\. \\d|\\(empty\\)|</?upstream-text)`,
+  'i',
+);
+
+/** Whether a line that begins with this text could be taken for one of the program's own. */
+export function beginsLikeOurs(text: string): boolean {
+  return OWN_BEGINNING.test(text.trimStart());
+}
+
+/** For text from the cluster that begins a line: puts it in quotes if it could pass for one of the program's own lines. */
+export function setApart(text: string): string {
+  return beginsLikeOurs(text) ? `"${text}"` : text;
+}
+
 const CURSOR = 'cursor="';
 
 /** @param rest what the next page holds: `12 more` */
