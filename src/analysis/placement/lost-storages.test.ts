@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { askSmall } from '../../../test/support/ask-small-cluster.ts';
 import { modelFrom, type SmallCluster, type SmallGuest } from '../../../test/support/small-cluster.ts';
+import { unseenServersNote } from './lost-storages.ts';
 import { lossOf } from './node-loss.ts';
 import { rebootOf, type ShutdownPolicy } from './reboot.ts';
 
@@ -60,4 +61,14 @@ test("the tools name the storage and the other nodes' guests on it", async () =>
     reboot: { safe: 'no', stalled_guests: ['100'] },
   });
   expect(JSON.stringify(await ask('search_inventory', { depends_on: 'storage:share' }))).toContain(`served by n1 (${NODE})`);
+});
+
+test.each([
+  [undefined, [], true],
+  [['192.0.2.99'], [], false],
+  [[GUEST], ['share'], false],
+])('a VM that reports the addresses %j takes down %j, and leaves a doubt: %s', (addresses, storages, isInDoubt) => {
+  const model = modelFrom(cluster(GUEST, { 101: {} }), { guestAddresses: addresses && new Map([[101, addresses]]) });
+  expect(lossOf(model, 'n1').lostStorages.map(({ storage }) => storage)).toEqual(storages);
+  expect(unseenServersNote(model, 'n1') !== undefined).toBe(isInDoubt);
 });

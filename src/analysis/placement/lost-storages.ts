@@ -1,10 +1,11 @@
 /** The storages that go down with a node, because it or one of its guests serves them, and the guests that use them. */
 
-import { isActive } from '../../pve/inventory/guest-state.ts';
+import { shortList } from '../../answer/units.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { mayHideAddress } from '../../pve/storage-map/read-guest-addresses.ts';
 import { type GuestUse, guestsOnStorages, isOnNode } from '../../pve/storage-map/storage-map.ts';
-import type { ServedStorage } from '../../pve/storage-map/storage-servers.ts';
-import { configuredGuests, type Model, otherHosts } from './model.ts';
+import { type ServedStorage, unplacedStorages } from '../../pve/storage-map/storage-servers.ts';
+import { configuredGuests, type Model, otherHosts, storageMapOf } from './model.ts';
 
 export function storagesServedFrom({ served }: Model, node: string): readonly ServedStorage[] {
   return served.filter((storage) => storage.node === node);
@@ -26,13 +27,13 @@ export function usersAmong(model: Model, guests: readonly Guest[], lost: readonl
   );
 }
 
-/** Names the storages that a VM of the node might serve unseen. Undefined if there are none. */
+/** Names the storages that a guest of the node might serve unseen. Undefined if there are none. */
 export function unseenServersNote(model: Model, node: string): string | undefined {
-  const vms = model.hosts.get(node)?.guests.filter((guest) => guest.type === 'qemu' && isActive(guest)) ?? [];
-  const unplaced = (model.facts.storages ?? []).filter(
-    ({ storage, server, enabled }) => enabled && server !== undefined && !model.served.some((one) => one.storage === storage),
-  );
-  if (vms.length === 0 || unplaced.length === 0) return undefined;
+  const unplaced = unplacedStorages(storageMapOf(model.facts));
+  const unasked = configuredGuests(model, model.hosts.get(node)?.guests ?? [])
+    .filter(({ guest, config }) => mayHideAddress(guest, config) && model.facts.guestAddresses?.has(guest.vmid) !== true)
+    .map(({ guest }) => guest.vmid);
+  if (unasked.length === 0 || unplaced.length === 0) return undefined;
   const names = unplaced.map(({ storage, server }) => `${storage} (${server})`).join(', ');
-  return `Taken to be served from outside ${node}: ${names}. Addresses that are set inside a VM weren't checked.`;
+  return `Assumed to stay up: ${names}. Addresses that are set inside ${shortList(unasked)} weren't checked.`;
 }

@@ -16,6 +16,7 @@ import type { NodeCpu } from '../../pve/nodes/read-node-cpu.ts';
 import type { NodeInterface } from '../../pve/nodes/read-node-network.ts';
 import type { SdnObject } from '../../pve/sdn/read-sdn.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import type { GuestAddresses, StorageMap } from '../../pve/storage-map/storage-map.ts';
 import { addressesByNode, type ServedStorage, servedStorages } from '../../pve/storage-map/storage-servers.ts';
 import type { CephFacts } from './ceph-loss.ts';
 import { compileHa, countsAsLoad, type HaModel } from './ha-rules.ts';
@@ -44,6 +45,7 @@ export interface PlacementFacts {
   readonly zfsCaches?: ZfsCaches | undefined;
   /** The running configurations, by vmid. */
   readonly configs?: ReadonlyMap<number, GuestConfig> | undefined;
+  readonly guestAddresses?: GuestAddresses | undefined;
   readonly snapshots?: ReadonlyMap<number, readonly SnapshotVolumes[]> | undefined;
   readonly replicas?: readonly Replica[] | undefined;
   readonly interfaces?: ReadonlyMap<string, readonly NodeInterface[]> | undefined;
@@ -113,12 +115,17 @@ export function modelOf(facts: PlacementFacts): Model {
     ha,
     storages: new Map([...listed, ...(facts.storages ?? [])].map((storage) => [storage.storage, storage])),
     replicas: groupBy(facts.replicas ?? [], ({ job }) => job.vmid),
-    served: servedStorages({
-      inventory,
-      definitions: facts.storages ?? [],
-      configs: configuredGuests({ facts }, inventory.guests),
-      addresses: addressesByNode(facts.membership?.status?.members, facts.interfaces),
-    }),
+    served: servedStorages(storageMapOf(facts)),
+  };
+}
+
+export function storageMapOf(facts: PlacementFacts): StorageMap {
+  return {
+    inventory: facts.inventory,
+    definitions: facts.storages ?? [],
+    configs: configuredGuests({ facts }, facts.inventory.guests),
+    addresses: addressesByNode(facts.membership?.status?.members, facts.interfaces),
+    guestAddresses: facts.guestAddresses,
   };
 }
 

@@ -28,9 +28,10 @@ import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { readSdn } from '../../pve/sdn/read-sdn.ts';
 import { readFreeOn } from '../../pve/storage/read-space.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
+import { readGuestAddresses } from '../../pve/storage-map/read-guest-addresses.ts';
 import { unreadGuestGaps } from '../../pve/tool/guest-by-guest.ts';
 import { possibleUsers, storagesServedFrom } from './lost-storages.ts';
-import { type Model, modelOf, type PlacementFacts, type SnapshotVolumes } from './model.ts';
+import { type Model, modelOf, type PlacementFacts, type SnapshotVolumes, storageMapOf } from './model.ts';
 import { dependsOnCpu } from './obstacles/cpu.ts';
 
 /** Maximum number of snapshot configurations to read in one call. */
@@ -78,7 +79,11 @@ export async function readPlacementOf(
   moving?: readonly Guest[],
 ): Promise<Reading<Model>> {
   const guests = inventory.guests.filter((guest) => guest.node === node);
-  const own = await readPlacement(call, inventory, { guests, moving });
+  const placed = await readPlacement(call, inventory, { guests, moving });
+  const map = storageMapOf(placed.data.facts);
+  // `unseenServersNote` names the guests whose addresses stay unknown, so they are no gap in the answer.
+  const { data: guestAddresses } = await readGuestAddresses(call, map, map.configs);
+  const own = withGaps(modelOf({ ...placed.data.facts, guestAddresses }), placed);
   const users = possibleUsers(own.data, node, storagesServedFrom(own.data, node));
   if (users.length === 0) return own;
   const scan = await scanGuestConfigs(call, users, { current: true });

@@ -14,7 +14,10 @@ import { isRootOf } from '../storage/file-systems.ts';
 import { type StorageDefinition, storageAt } from '../storage/read-storage.ts';
 import { zfsPoolOf } from '../storage/storage-health.ts';
 
-/** Whatever is absent wasn't read. The maps are by node. */
+/** The IP addresses that running guests report, by vmid. */
+export type GuestAddresses = ReadonlyMap<number, readonly string[]>;
+
+/** Whatever is absent wasn't read. Pools, groups and addresses are by node. */
 export interface StorageMap {
   readonly inventory: Pick<Inventory, 'nodes' | 'guests' | 'storages'>;
   readonly definitions: readonly StorageDefinition[];
@@ -22,6 +25,7 @@ export interface StorageMap {
   readonly zfsPools?: ReadonlyMap<string, readonly ZfsPool[]> | undefined;
   readonly volumeGroups?: ReadonlyMap<string, readonly VolumeGroup[]> | undefined;
   readonly addresses?: ReadonlyMap<string, readonly string[]> | undefined;
+  readonly guestAddresses?: GuestAddresses | undefined;
 }
 
 export interface DiskPool {

@@ -20,7 +20,7 @@ export interface ServedStorage {
 
 const LOOPBACK = /^(?:localhost|127\.[\d.]+|::1)$/;
 
-/** The enabled storages whose server is known to be inside the cluster. An address that is set inside a guest isn't seen. */
+/** The enabled storages whose server is known to be inside the cluster. */
 export function servedStorages(map: StorageMap): readonly ServedStorage[] {
   return map.definitions.flatMap((definition) => {
     const { storage, enabled, server: host } = definition;
@@ -28,6 +28,12 @@ export function servedStorages(map: StorageMap): readonly ServedStorage[] {
     const server = findServer(map, definition, host.toLowerCase());
     return server === undefined ? [] : [{ storage, host, ...server }];
   });
+}
+
+/** The enabled storages whose server isn't known to be inside the cluster. */
+export function unplacedStorages(map: StorageMap): readonly StorageDefinition[] {
+  const placed = new Set(servedStorages(map).map(({ storage }) => storage));
+  return map.definitions.filter(({ storage, server, enabled }) => enabled && server !== undefined && !placed.has(storage));
 }
 
 type Server = Pick<ServedStorage, 'node' | 'guest' | 'isCertain'>;
@@ -45,10 +51,14 @@ function findServer(map: StorageMap, definition: StorageDefinition, host: string
   const node = nodes.find((name) => (isAddress ? map.addresses?.get(name)?.some(isHost) : hasName(name)));
   if (node !== undefined) return { node, guest: undefined, isCertain: isAddress || node.toLowerCase() === host };
   const guests = isAddress
-    ? map.configs.filter(({ config }) => config.nics.some(({ ip, ip6 }) => isHost(ip) || isHost(ip6))).map(({ guest }) => guest)
+    ? map.configs.filter((one) => addressesOf(one, map).some(isHost)).map(({ guest }) => guest)
     : map.inventory.guests.filter(({ name }) => hasName(name));
   const guest = servingGuest(map, definition, guests);
   return guest && { node: guest.node, guest, isCertain: isAddress };
+}
+
+function addressesOf({ guest, config }: StorageMap['configs'][number], { guestAddresses }: StorageMap) {
+  return [...config.nics.flatMap(({ ip, ip6 }) => [ip, ip6]), ...(guestAddresses?.get(guest.vmid) ?? [])];
 }
 
 /** A storage that works isn't served by a guest that is off, such as a copy of its server. */

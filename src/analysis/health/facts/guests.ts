@@ -52,7 +52,7 @@ export const guestFacts = {
   fullScan: { from: [details], read: (context: ReadContext) => readFullScan(context, details) },
 } as const satisfies Facts;
 
-async function configsOf({ once }: ReadContext) {
+export async function configsOf({ once }: ReadContext) {
   const { data } = await once(details.read);
   return [...(data?.values() ?? [])].flatMap(({ guest, config }) => (config === undefined ? [] : [{ guest, config }]));
 }
