@@ -1,18 +1,21 @@
 /** Tells a volume that is left out of backups on purpose, or of necessity, from one that may have been forgotten. */
 
-import { propertiesOf } from '../../api/lenient.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { ownerOf } from '../../pve/storage/read-guest-volumes.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import type { GuestAddresses } from '../../pve/storage-map/storage-map.ts';
 import { servedStorages } from '../../pve/storage-map/storage-servers.ts';
-import { bootDiskOf } from './left-out.ts';
+import { bootDiskOf, hasBackupFlag } from './left-out.ts';
 
 export interface ExcludingGuest {
   readonly guest: Guest;
   readonly config: GuestConfig;
   readonly definitions: readonly StorageDefinition[];
+  readonly guestAddresses: GuestAddresses | undefined;
+  /** The guests of the cluster. */
+  readonly vmids: ReadonlySet<number>;
   /** The size in bytes of the largest storage that its jobs write to, if known. */
   readonly room: number | undefined;
 }
@@ -21,18 +24,20 @@ export interface ExcludingGuest {
 const LUN_PLUGINS: ReadonlySet<string | undefined> = new Set(['iscsi', 'iscsidirect']);
 
 /** Returns what shows that a volume's exclusion is meant, or undefined if nothing does. The first case that applies decides. */
-export function whyExcluded(disk: GuestDisk, { guest, config, definitions, room }: ExcludingGuest): string | undefined {
-  const { key, kind, storage, volume, size = 0 } = disk;
+export function whyExcluded(disk: GuestDisk, excluding: ExcludingGuest): string | undefined {
+  const { guest, config, definitions, guestAddresses, vmids, room } = excluding;
+  const { kind, storage, volume, size = 0 } = disk;
   const owner = ownerOf(volume) ?? guest.vmid;
   if (kind === 'bind') return 'no backup can include a bind mount';
   if (storage === undefined) return 'passed through from the node';
   if (disk.options.includes('ro=1')) return 'read-only';
   if (isSystemDisk(disk, config)) return undefined;
   if (LUN_PLUGINS.has(definitions.find((d) => d.storage === storage)?.plugin)) return 'a whole iSCSI disk';
-  if (owner !== guest.vmid) return `owned by VMID ${owner}`;
-  if (servesBackups(guest, config, definitions)) return 'the guest serves a backup storage';
-  // A mount point is left out by default, so only a flag that somebody wrote shows a choice.
-  if (kind === 'mount') return propertiesOf(config.values.get(key), 'volume').has('backup') ? 'set to backup=0' : undefined;
+  const isByDefault = kind === 'mount' && !hasBackupFlag(disk, config);
+  // A mount point that outlived its guest, or was made to, is as easily forgotten as any other.
+  if (owner !== guest.vmid && (vmids.has(owner) || !isByDefault)) return `owned by VMID ${owner}`;
+  if (servesBackups(guest, config, definitions, guestAddresses)) return 'the guest serves a backup storage';
+  if (kind === 'mount') return isByDefault ? undefined : 'set to backup=0';
   if (room !== undefined && size > room) return 'larger than the whole backup storage';
   return undefined;
 }
@@ -42,9 +47,15 @@ function isSystemDisk(disk: GuestDisk, config: GuestConfig): boolean {
   return disk === (disks.length === 1 ? disks[0] : bootDiskOf(config));
 }
 
-/** Backing up such a guest's data would copy the backups into a backup. */
-export function servesBackups(guest: Guest, config: GuestConfig, definitions: readonly StorageDefinition[]): boolean {
+/** Backing up such a guest's data would copy the backups into a backup. Its address must show it: a name proves nothing. */
+export function servesBackups(
+  guest: Guest,
+  config: GuestConfig,
+  definitions: readonly StorageDefinition[],
+  guestAddresses?: GuestAddresses,
+): boolean {
   const inventory = { nodes: [], guests: [guest], storages: [] };
   const forBackups = definitions.filter(({ content }) => content.includes('backup'));
-  return servedStorages({ inventory, definitions: forBackups, configs: [{ guest, config }] }).length > 0;
+  const served = servedStorages({ inventory, definitions: forBackups, configs: [{ guest, config }], guestAddresses });
+  return served.some(({ isCertain }) => isCertain);
 }

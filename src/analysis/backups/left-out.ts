@@ -6,6 +6,7 @@ import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { type StorageDefinition, storageAt } from '../../pve/storage/read-storage.ts';
+import { dataPathOn } from '../../pve/storage-map/data-paths.ts';
 
 /** A volume that isn't in a guest's backups. */
 export interface LeftOutVolume extends Partial<Pick<GuestDisk, 'kind' | 'volume' | 'size'>> {
@@ -48,7 +49,7 @@ export function leftOutOf(
   if (volumes.length === 0) return NOTHING_LEFT_OUT;
   const isEmpty = keptDisks(config).length === 0;
   const boot = bootDiskOf(config);
-  const data = volumes.filter((disk) => isEmpty || disk === boot || holdsData(disk, guest.maxMem ?? 0, definitions));
+  const data = volumes.filter((disk) => isEmpty || disk === boot || holdsData(disk, config, guest.maxMem ?? 0, definitions));
   return { volumes, data, loss: lossOf(config, data) };
 }
 
@@ -74,15 +75,17 @@ export function bootDiskOf({ values, disks }: GuestConfig): GuestDisk | undefine
   return order.flatMap((wanted) => writable.filter(({ key }) => key === wanted))[0];
 }
 
-function holdsData(disk: GuestDisk, memory: number, definitions: readonly StorageDefinition[]): boolean {
+/** A mount point is left out by default, so only a flag that somebody wrote can show a choice. */
+export function hasBackupFlag({ key }: GuestDisk, { values }: GuestConfig): boolean {
+  return propertiesOf(values.get(key), 'volume').has('backup');
+}
+
+function holdsData(disk: GuestDisk, config: GuestConfig, memory: number, definitions: readonly StorageDefinition[]): boolean {
   const { kind, volume, mount = '', options, size } = disk;
   if (options.includes('ro=1')) return false;
-  if (kind === 'disk') {
-    const names = [volume.replace(/^[^:]*:/, ''), ...options.filter((option) => option.startsWith('serial='))];
-    return (size === undefined || size > Math.max(SCRATCH_BYTES, memory)) && !names.some((name) => SCRATCH_NAME.test(name));
-  }
-  // Mount points are excluded by default, so even a small one is more likely forgotten than scratch space.
-  if (kind === 'mount') return !VOLATILE_PATH.test(mount);
+  if (dataPathOn(disk, config) !== undefined) return true;
+  if (kind === 'disk') return size === undefined || size > Math.max(SCRATCH_BYTES, memory);
+  if (kind === 'mount') return !(hasBackupFlag(disk, config) && VOLATILE_PATH.test(mount));
   const isOnServer = options.includes('shared=1') || storageAt(`${volume}/`, definitions)?.shared === true;
   return !isOnServer && !SYSTEM_PATH.test(volume) && !VOLATILE_PATH.test(volume) && !VOLATILE_PATH.test(mount);
 }
