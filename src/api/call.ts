@@ -35,6 +35,8 @@ export interface CallContext {
   readonly missing?: MissingTools | undefined;
   /** Whether the answer can quote a log that wasn't asked for. */
   readonly logExcerpts: boolean;
+  /** True if clusters are configured that the caller can't query. */
+  readonly lacksClusters: boolean;
   /** Stands for all that decides what the caller can see: its tokens, servers and tools. Equal for callers with equal rights. */
   readonly access: string;
   /** The call's part on each session with this product that the caller can use; always the same objects. */
@@ -66,6 +68,7 @@ export interface CallOptions {
   readonly progress?: ((done: number, total: number) => void) | undefined;
   readonly missing?: MissingTools | undefined;
   readonly logExcerpts?: boolean | undefined;
+  readonly lacksClusters?: boolean | undefined;
 }
 
 export function createCallContext(sessions: readonly Session[], options: CallOptions = {}): CallContext {
@@ -83,8 +86,14 @@ export function createCallContext(sessions: readonly Session[], options: CallOpt
     remaining: () => deadline - now(),
     progress: options.progress ?? (() => undefined),
     missing: options.missing,
-    access: JSON.stringify([sessions.map(({ key }) => key), [...(options.missing?.names ?? [])], options.logExcerpts]),
+    access: JSON.stringify([
+      sessions.map(({ key }) => key),
+      [...(options.missing?.names ?? [])],
+      options.logExcerpts,
+      options.lacksClusters,
+    ]),
     logExcerpts: options.logExcerpts ?? true,
+    lacksClusters: options.lacksClusters ?? false,
     callsOn: (product) => calls.filter(({ session }) => session.product === product),
   };
   const calls = sessions.map((session) => callOn(session, context, deadline));

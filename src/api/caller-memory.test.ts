@@ -12,7 +12,7 @@ function asker(servers: readonly Session[], options: CallOptions = {}) {
   return { session: h.session, access: createCallContext([h.session, ...servers], options).access };
 }
 
-test('what was kept for one caller is served only to callers with the same tokens, tools and excerpts', () => {
+test('what was kept for one caller is served only to callers with the same tokens, clusters, tools and excerpts', () => {
   const servers = h.runtime.backupServers();
   const memory = createCallerMemory<string>();
   memory.set(asker(servers), 'kept');
@@ -21,4 +21,5 @@ test('what was kept for one caller is served only to callers with the same token
   expect(memory.get(asker(otherToken.runtime.backupServers()))).toBeUndefined();
   expect(memory.get(asker(servers, { missing: { names: new Set(['get_task']), everywhere: false } }))).toBeUndefined();
   expect(memory.get(asker(servers, { logExcerpts: false }))).toBeUndefined();
+  expect(memory.get(asker(servers, { lacksClusters: true }))).toBeUndefined();
 });

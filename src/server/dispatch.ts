@@ -69,7 +69,8 @@ export function declarationOf(tool: Tool, clusters: readonly string[], hideNames
 /** Runs a tool on the cluster or clusters specified in its arguments. Never throws. */
 export async function dispatch(named: Tool, raw: unknown, runtime: Runtime, given: DispatchOptions): Promise<Dispatched> {
   const tool = formFor(named, runtime.settings);
-  const options = { ...given, missing: missingTools(runtime.settings) };
+  const lacksClusters = runtime.settings.clusters.size < given.configured;
+  const options = { ...given, missing: missingTools(runtime.settings), lacksClusters };
   let sessions: readonly Session[] = [];
   const servers = runtime.backupServers();
   const run = async (): Promise<ToolOutcome> => {
@@ -201,7 +202,7 @@ function askAll(
         }),
       );
       throwIfNone(parts);
-      return withLimits(mergeAnswers(tool.output, parts, { after, limit: prepared.limit }), targets.length < options.configured);
+      return withLimits(mergeAnswers(tool.output, parts, { after, limit: prepared.limit }), options.lacksClusters === true);
     };
     return {
       output: multiClusterOutput(tool.output),
