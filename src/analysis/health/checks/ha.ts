@@ -177,6 +177,7 @@ export const haChecks: readonly Check[] = [
   }),
   defineCheck({
     id: 'PVE-H10',
+    quotesNothing: true,
     area: 'ha',
     severity: 'warning',
     what: 'HA resource unexpectedly stopped',

@@ -50,6 +50,7 @@ export const replicationChecks: readonly Check[] = [
   }),
   defineCheck({
     id: 'PVE-R02',
+    quotesNothing: true,
     area: 'replication',
     severity: 'warning',
     what: 'Replication behind schedule',
@@ -76,6 +77,7 @@ export const replicationChecks: readonly Check[] = [
   }),
   defineCheck({
     id: 'PVE-R03',
+    quotesNothing: true,
     area: 'replication',
     severity: 'warning',
     what: 'Replication has never run',
@@ -92,6 +94,7 @@ export const replicationChecks: readonly Check[] = [
   }),
   defineCheck({
     id: 'PVE-R04',
+    quotesNothing: true,
     area: 'replication',
     severity: 'warning',
     what: 'Replication source or target node not online',
@@ -114,6 +117,7 @@ export const replicationChecks: readonly Check[] = [
   }),
   defineCheck({
     id: 'PVE-R05',
+    quotesNothing: true,
     area: 'replication',
     severity: 'warning',
     what: 'Replication takes longer than its interval',

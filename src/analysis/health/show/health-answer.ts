@@ -14,6 +14,7 @@ import { compareNames, type FindingGroup, groupsOf, troubleGroups } from '../../
 import { rankOf, type Severity } from '../../../findings/severity.ts';
 import type { HealthVerdict } from '../judge.ts';
 import type { Unchecked } from '../missing-data.ts';
+import { checkedOf, incompleteChecksOf } from '../run-of.ts';
 import { type CheckSelection, namesChecks } from '../select-checks.ts';
 import { explainedBy, gapsOf, hidesTrouble, isReportedElsewhere, uncheckedRows } from '../unchecked.ts';
 import { countsColumns, countsRecord } from './counts-record.ts';
@@ -23,6 +24,7 @@ import {
   explainedRows,
   type FindingRow,
   findingColumns,
+  labelOf,
   type RowContext,
   rowEach,
   textRows,
@@ -120,6 +122,7 @@ export function healthAnswer(result: HealthResult, showing: Showing): HealthAnsw
       incomplete_checks: uncheckedRows(incomplete.filter(({ needs }) => needs === undefined)),
     },
     inView: { ...viewSections(troubles, verdict.accepted, context), ...showing.inView },
+    kept: () => checkedOf(result, (on) => labelOf(on, context)),
     gaps: explainedBy('incomplete_checks says why', mergeGaps(result.gaps, gapsOf(verdict.unchecked, dataForChecks))),
     notes: [...showing.notes, ...acceptedNotes(isPart ? [] : verdict.lapsed, result.acceptedFault)],
     next: [...(isDetailed ? [] : explaining(troubles)), ...showing.next],
@@ -168,19 +171,13 @@ function dataForChecks(hidden: readonly Unchecked[]): string {
   return `data for ${checks.length === 1 ? 'check' : 'checks'} ${idRanges(checks)}`;
 }
 
-/** What a saved report needs in order to tell new and resolved findings from those that one of two runs couldn't see. */
+/** What a program needs in order to tell new and resolved findings from those that one of two runs couldn't see. */
 function forComparison({ run, unchecked, findings }: HealthVerdict) {
-  // A guest without an agent stays out of sight in every run, so it says nothing about the findings of the others.
-  const open = unchecked.filter((u) => u.whole || (hidesTrouble(u) && u.skipped !== 'unable'));
   return {
     judged: run.map(({ id }) => ({ check: id })),
-    not_judged: [...groupBy(open, ({ check }) => check.id)].map(([check, same]) => ({
-      check,
-      nodes: same.some(({ whole, nodes }) => whole || nodes === undefined)
-        ? []
-        : [...new Set(same.flatMap((u) => u.nodes ?? []))],
-      // A budget leaves out other guests tomorrow, for the same reason.
-      reasons: same.some(({ skipped }) => skipped === 'budget') ? [] : [...new Set(same.map(({ why }) => String(why)))],
+    not_judged: incompleteChecksOf({ unchecked }).map((gap) => ({
+      ...gap,
+      reasons: [...new Set(gap.reasons.map(({ words }) => words))],
     })),
     causes: findings
       .filter(({ causes }) => causes.length > 0)
