@@ -46,6 +46,7 @@ pvecm nodes
 pvecm status
 pvenode cert info
 pvenode task list --typefilter * --errors 1
+pvenode task list --typefilter * --source all
 pvenode task list --vmid * --source all
 pvenode task log *
 pvesh get /cluster/backup

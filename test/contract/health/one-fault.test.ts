@@ -1,0 +1,66 @@
+/** A known fault never hides the next one: neither from the health check once it is accepted, nor from the morning's report. */
+import { describe, expect, test } from 'vitest';
+import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
+import type { Check } from '../../../src/analysis/health/checks/define-check.ts';
+import { entriesAccepting } from '../../../src/cli/accept/entries.ts';
+import type { HealthIgnore } from '../../../src/config/settings.ts';
+import { NO_SURROUNDINGS } from '../../../src/findings/accepting.ts';
+import { checkContext, type Found } from '../../../src/findings/check.ts';
+import { compareFindings, hasChanged, hasWorsened } from '../../../src/findings/compare-findings.ts';
+import { runChecks } from '../../../src/findings/judge.ts';
+import { knownEntriesOf, knownFindingsOf } from '../../../src/findings/known-findings.ts';
+import type { Run } from '../../../src/findings/run-record.ts';
+import { factsOf, type GivenFacts, NOW } from '../../support/health-facts.ts';
+import { CASES } from './all-cases.ts';
+
+function judged(check: Check, given: GivenFacts, ignore: readonly HealthIgnore[] = []) {
+  const judgement = runChecks([check], factsOf(given), { by: checkContext(NOW * 1000, {}), ignore });
+  expect(judgement.failed).toEqual([]);
+  const run: Run = {
+    asOf: NOW,
+    release: 'this',
+    findings: knownFindingsOf(judgement),
+    carried: [],
+    judged: [check.id],
+    incomplete: [],
+    unseen: [],
+    denied: [],
+    entries: knownEntriesOf(judgement.entries),
+  };
+  return { alarms: judgement.findings.filter(({ severity }) => severity !== 'info'), run };
+}
+
+const identityOf = ({ finding }: Found) => `${finding.on.name}:${finding.fault ?? ''}`;
+const alarming = healthChecks.filter(({ severity }) => severity !== 'info');
+
+test('every check that can alarm has a second fault, or says why there can be none', () => {
+  expect(alarming.filter(({ id }) => CASES[id]?.second === undefined).map(({ id }) => id)).toEqual([]);
+});
+
+const withSecond = alarming.flatMap((check) => {
+  const { fires, second } = CASES[check.id] ?? {};
+  return fires === undefined || typeof second !== 'object' ? [] : [{ id: check.id, check, fires, second }];
+});
+
+describe.each(withSecond)('$id', ({ check, fires, second }) => {
+  test('a second fault alarms and ends the silence, whether or not the first is accepted', () => {
+    const known = judged(check, fires).alarms;
+    const both = judged(check, second).alarms.map(identityOf);
+    const further = both.filter((identity) => !known.map(identityOf).includes(identity));
+    expect(known).not.toEqual([]);
+    expect(further).not.toEqual([]);
+    expect(both, 'two faults share an identity').toEqual([...new Set(both)]);
+
+    const entries = entriesAccepting(known, NO_SURROUNDINGS, { reason: 'known', cluster: undefined });
+    expect(judged(check, fires, entries).alarms).toEqual([]);
+    expect(judged(check, second, entries).alarms.map(identityOf)).toEqual(further);
+
+    for (const ignore of [entries, []]) {
+      const yesterday = judged(check, fires, ignore).run;
+      const comparedWith = (today: GivenFacts) =>
+        compareFindings(yesterday, judged(check, today, ignore).run, ({ node }) => node);
+      expect(hasChanged(comparedWith(fires))).toBe(false);
+      expect([hasChanged(comparedWith(second)), hasWorsened(comparedWith(second))]).toEqual([true, true]);
+    }
+  });
+});
