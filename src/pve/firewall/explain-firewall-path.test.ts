@@ -30,8 +30,8 @@ describe('explain_firewall_path', () => {
     [
       'only part of the source matches',
       { source: '192.0.0.0/16', vmid: 101, port: 5432 },
-      'unknown',
-      'only part of the source is in 192.0.2.0/24',
+      'blocked, except from some sources',
+      'except from 192.0.2.0/24',
     ],
     ['a rule with a missing alias is skipped', { source: '10.1.1.1', vmid: 101, port: 5432 }, 'blocked', 'policy_in DROP'],
     [
@@ -95,7 +95,7 @@ describe('explain_firewall_path', () => {
     ).toBe('allowed');
   });
 
-  test('a scoped token gets a verdict only where the datacenter firewall does not matter', async () => {
+  test('a scoped token gets no verdict past rules that it cannot read', async () => {
     const hidden = "Hidden: the datacenter firewall's status, security groups, aliases and IP sets: needs Sys.Audit on /";
     const group = await ask({ source: '203.0.113.9', vmid: 100, port: 443 }, 'scoped');
     expect(recordOf(group.text, 'verdict')).toMatchObject({
@@ -104,7 +104,7 @@ describe('explain_firewall_path', () => {
     });
     expect(group.text).toContain(hidden);
     const off = await ask({ source: '203.0.113.9', vmid: 111, port: 3389 }, 'scoped');
-    expect(recordOf(off.text, 'verdict')['verdict']).toBe('not filtered');
+    expect(recordOf(off.text, 'verdict')).toMatchObject({ verdict: 'unknown', decided_by: expect.stringContaining('forward') });
     expect(off.text).toContain(hidden);
   });
 
@@ -128,7 +128,7 @@ describe('explain_firewall_path', () => {
   test('requests are bounded, none go to the offline node, and no secrets are shown', async () => {
     const before = h.demo.requests.length;
     const { stats, text } = await ask({ source: '100', vmid: 101, port: 5432 });
-    expect(stats.requests).toBeLessThanOrEqual(22);
+    expect(stats.requests).toBeLessThanOrEqual(23);
     expect(h.demo.requests.slice(before).every((r) => !r.path.startsWith('/nodes/pve3'))).toBe(true);
     for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
   });

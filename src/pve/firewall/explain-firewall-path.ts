@@ -13,7 +13,8 @@ import { type Guest, type Inventory, readInventory } from '../inventory/read-inv
 import { requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import { guest, node } from '../tool/params.ts';
-import type { LevelResult, PathVerdict } from './path.ts';
+import type { LevelResult } from './chain.ts';
+import type { PathVerdict } from './path.ts';
 import { PROTOCOL_NAMES, protoName, WITH_PORTS } from './ports.ts';
 import { readNodePath, readPath } from './read-path-facts.ts';
 import { type Connection, type TracedNic, type TracedPath, traceAll, traceToNode } from './trace.ts';
@@ -43,7 +44,9 @@ export const explainFirewallPath = defineTool({
   },
   output: {
     verdict: record({
-      verdict: text('allowed, blocked, not filtered, unknown, or depends on the interface'),
+      verdict: text(
+        'allowed or blocked (either may add: except from some sources), not filtered, unknown, or depends on the interface',
+      ),
       decided_by: text(),
       from: text(),
       to: text(),
@@ -61,7 +64,7 @@ export const explainFirewallPath = defineTool({
       level: text(),
       rule: text("position; 1.0 is the first rule of the group at position 1, dc:1 a datacenter's rule"),
       what: text(),
-      result: text('match, no-match, off, ignored, unknown; or what this level does'),
+      result: text('match, no-match, off, ignored, partly, unknown; or what this level does'),
       why: text(),
       decides: text(),
     }),
@@ -181,7 +184,7 @@ function overall(traces: readonly TracedNic[]): {
       verdict: 'allowed',
       by: `every interface lets it in: ${ways('allowed')} by its rules, ${ways('not filtered')} without a filter`,
     };
-  const words = [...kinds].map((kind) => `${kind} through ${ways(kind)}`);
+  const words = [...kinds].map((kind) => `${kind}${kind.includes(',') ? ',' : ''} through ${ways(kind)}`);
   return { verdict: 'depends on the interface', by: `${words.join('; ')}. Use nic= to check one interface` };
 }
 
@@ -225,7 +228,7 @@ function stepsOf(levels: readonly LevelResult[]) {
 function notesOf(question: Connection, { guest }: Destination, path: TracedPath): readonly string[] {
   const ofNode = 'range' in question.source ? "a node's outbound rules if the source is that node, " : '';
   const notes = [
-    `Not checked: ${ofNode}firewalls inside guests, routers, NAT, and whether anything is listening on the port. Replies to an accepted connection always pass.`,
+    `Not checked: ${ofNode}firewalls inside guests, other routers, NAT, and whether anything is listening on the port. Replies to an accepted connection always pass.`,
   ];
   if (question.proto === 'icmp') notes.push('For ICMP, only ping (echo request) is checked.');
   if (guest === undefined && question.nic === undefined)

@@ -55,7 +55,7 @@ describe('matching a rule', () => {
     ['source range', { source: '198.51.100.1-198.51.100.9' }, {}, 'match'],
     ['another source', { source: '203.0.113.0/24' }, {}, 'no-match'],
     ['a source of the other address family', { source: '2001:db8::/32' }, {}, 'no-match'],
-    ['only part of the source', { source: '198.51.100.0/25' }, { source: ranges('198.51.100.0/24') }, 'unknown'],
+    ['only part of the source', { source: '198.51.100.0/25' }, { source: ranges('198.51.100.0/24') }, 'partly'],
     ['one of the possible sources', { source: '198.51.100.7' }, { source: ranges('198.51.100.7', '10.0.0.1') }, 'unknown'],
     ['an unknown source', { source: '198.51.100.7' }, { source: [] }, 'unknown'],
     ['an unknown destination', { dest: '192.0.2.10' }, { dest: [] }, 'unknown'],

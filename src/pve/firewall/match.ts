@@ -1,12 +1,4 @@
-import {
-  type Family,
-  type IpRange,
-  parseIpRange,
-  type Relation,
-  relationToAny,
-  relationToSet,
-  type SetEntry,
-} from '../inventory/ip-ranges.ts';
+import { type Family, type IpRange, parseIpRange, type Relation, relationToSet, type SetEntry } from '../inventory/ip-ranges.ts';
 import { type MacroPattern, macroPatterns } from './macros.ts';
 import { datacenterOnly, type FirewallNames, type Scope, scopesOf } from './names.ts';
 import { ANY_PROTOCOL, portsRelation, protoName } from './ports.ts';
@@ -30,11 +22,14 @@ export interface Packet {
  * - `no-match`: it doesn't
  * - `off`: it is disabled
  * - `ignored`: the firewall skips it because it has an error
+ * - `partly`: it applies to a part of the range that was given as the source
  * - `unknown`: can't be determined
  */
 export interface RuleMatch {
-  readonly result: 'match' | 'no-match' | 'off' | 'ignored' | 'unknown';
+  readonly result: 'match' | 'no-match' | 'off' | 'ignored' | 'partly' | 'unknown';
   readonly why: string;
+  /** With `partly`: the rule's source, and the addresses that it stands for. */
+  readonly part?: { readonly name: string; readonly entries: readonly SetEntry[] } | undefined;
 }
 
 /** The range of client source ports. */
@@ -66,7 +61,7 @@ export function matchRule(
   if (ignored !== undefined) return ignored;
   if (no !== undefined) return no;
   if (unknown.length > 0) return { result: 'unknown', why: unknown.map((f) => f.why).join('; ') };
-  return { result: 'match', why: 'applies' };
+  return found.find((f) => f.result === 'partly') ?? { result: 'match', why: 'applies' };
 }
 
 /** Returns the reason why a rule can't apply regardless of the packet's protocol and addresses, or undefined if it might apply. */
@@ -147,11 +142,14 @@ function addressOf(side: 'source' | 'dest', spec: string | undefined, packet: Pa
   if (target.kind === 'hidden') return { result: 'unknown', why: `${target.what} can't be read` };
   const addresses = packet[side];
   if (addresses.length === 0) return { result: 'unknown', why: `the ${word} address is not known` };
-  const relations = addresses.map((a) => target.relation(a));
+  const relations = addresses.map((a) => relationToSet(a, target.entries));
   if (relations.every((r) => r === 'inside')) return MATCH;
   if (target.unread !== undefined) return { result: 'unknown', why: `${target.unread} can't be read` };
   if (relations.every((r) => r === 'outside')) return { result: 'no-match', why: `${word} not in "${spec}"` };
-  return { result: 'unknown', why: `only part of the ${word} is in ${spec}` };
+  const why = `only part of the ${word} is in ${spec}`;
+  // A guest with several addresses uses one of them, and nothing shows which.
+  const isRange = side === 'source' && addresses.length === 1;
+  return isRange ? { result: 'partly', why, part: { name: spec, entries: target.entries } } : { result: 'unknown', why };
 }
 
 type Target =
@@ -159,7 +157,7 @@ type Target =
   | { readonly kind: 'hidden'; readonly what: string }
   | {
       readonly kind: 'known';
-      readonly relation: (addresses: IpRange) => Relation;
+      readonly entries: readonly SetEntry[];
       /** An entry that may hold more addresses. */
       readonly unread?: string | undefined;
     };
@@ -178,7 +176,7 @@ function resolve(spec: string, names: FirewallNames): Target {
     if (found === 'hidden') return { kind: 'hidden', what: `alias ${part.trim()}` };
     ranges.push(found);
   }
-  return { kind: 'known', relation: (addresses) => relationToAny(addresses, ranges) };
+  return { kind: 'known', entries: ranges.map((range) => ({ range, nomatch: false })) };
 }
 
 function resolveAlias(reference: string, names: FirewallNames): IpRange | 'hidden' | 'missing' {
@@ -208,7 +206,7 @@ function resolveSet(reference: string, names: FirewallNames): Target {
       if (range === 'hidden') unread = what;
       else if (range !== 'missing') entries.push({ range, nomatch });
     }
-    return { kind: 'known', relation: (addresses) => relationToSet(addresses, entries), unread };
+    return { kind: 'known', entries, unread };
   }
   return { kind: 'missing' };
 }
@@ -223,5 +221,6 @@ export function sourceInSet(
   const set = names.set(scope, name);
   if (set === 'missing') return 'missing';
   const found = addressOf('source', `+${scope}/${name}`, packet, names);
-  return found.result === 'match' ? 'yes' : found.result === 'unknown' ? 'unknown' : 'no';
+  if (found.result === 'match') return 'yes';
+  return found.result === 'unknown' || found.result === 'partly' ? 'unknown' : 'no';
 }

@@ -21,6 +21,7 @@ const set = (name: string, ...cidrs: string[]) => ({
   '/cluster/firewall/ipset/{name}': cidrs.map((cidr) => ({ cidr })),
 });
 const STRANGER = { source: '203.0.113.9' };
+const ANYONE = { source: 'any' };
 const NEIGHBOUR = { source: '10.0.0.2' };
 
 test.each<[string, Row, Row, string, string]>([
@@ -58,6 +59,41 @@ test.each<[string, Row, Row, string, string]>([
     { source: 'any' },
     'allowed',
     'rule dc:0',
+  ],
+  [
+    'an allow list, asked about anyone',
+    datacenter(ssh('ACCEPT', { source: '198.51.100.0/24' })),
+    ANYONE,
+    'blocked, except from some sources',
+    'policy_in DROP, except from 198.51.100.0/24 (rule dc:0), dc/local_network (rule built-in)',
+  ],
+  [
+    'a block list, asked about anyone',
+    datacenter(ssh('DROP', { source: '198.51.100.0/24' }), ssh('ACCEPT')),
+    ANYONE,
+    'allowed, except from some sources',
+    'except from 198.51.100.0/24 (rule dc:0)',
+  ],
+  [
+    'an allowed network that an earlier rule drops is no exception',
+    datacenter(ssh('DROP', { source: '198.51.0.0/16' }), ssh('ACCEPT', { source: '198.51.100.0/24' }), ssh('DROP')),
+    ANYONE,
+    'blocked',
+    'rule dc:2',
+  ],
+  [
+    'two rules add up to everyone',
+    datacenter(ssh('ACCEPT', { source: '0.0.0.0/1' }), ssh('ACCEPT', { source: '128.0.0.0/1' })),
+    ANYONE,
+    'allowed',
+    'rule dc:1',
+  ],
+  [
+    'an allow list beside a set that is not known',
+    datacenter(ssh('ACCEPT', { source: '198.51.100.0/24' }), ssh('ACCEPT', { source: '+sdn/lab-all' })),
+    ANYONE,
+    'unknown',
+    '+sdn/lab-all',
   ],
   ["the node's firewall is off", { '/nodes/{node}/firewall/options': { enable: 0 } }, STRANGER, 'not filtered', 'is off'],
 ])('to a node: %s', async (_what, changes, args, verdict, by) => {

@@ -1,9 +1,9 @@
 /** The rules that a node applies to packets bound for itself, in their order. */
 
 import { parseIpRange } from '../inventory/ip-ranges.ts';
+import type { ChainRule } from './chain.ts';
 import type { Packet } from './match.ts';
 import { type FirewallNames, LOCAL_NETWORK, MANAGEMENT } from './names.ts';
-import type { ChainRule } from './path.ts';
 import type { NodeFirewall } from './read-path-facts.ts';
 import { type FirewallRule, parseFirewallRules } from './read-rules.ts';
 

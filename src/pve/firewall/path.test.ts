@@ -34,6 +34,7 @@ function trace(extra: Partial<PathFacts> = {}) {
     names: NAMES,
     from: undefined,
     vnets: [],
+    routers: [],
     to: side(),
     ...extra,
   });

@@ -1,5 +1,5 @@
 import { boolOf, listOf, textOf } from '../../api/lenient.ts';
-import { attempt, attemptReading, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, attemptReading, complete, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { type GuestNetwork, readGuestNetwork } from '../guests/read-guest-network.ts';
 import { parseIpRange, relationOf } from '../inventory/ip-ranges.ts';
@@ -19,6 +19,7 @@ import {
   readSets,
   referredSets,
 } from './names.ts';
+import { forwardRulesOf, NO_ROUTING, type Routing, readRouting } from './read-routing.ts';
 import {
   type FirewallOptions,
   type FirewallRule,
@@ -42,12 +43,11 @@ export interface GuestFirewall {
 }
 
 /**
- * Reads every level at which Proxmox VE filters a packet bound for a guest. Takes about 15 requests for two guests, plus 3 per VNet
+ * Reads every level at which Proxmox VE filters a packet bound for a guest. Takes about 20 requests for two guests, plus 3 per VNet
  * and one per security group or IP set used in the rules (at most 40 groups, and 40 sets per level).
  *
  * Source: firewall options, rules, aliases and IP sets for the datacenter (Sys.Audit on /) and the guests (VM.Audit); the guests'
- * configurations and live addresses; VNets and their rules (SDN.Audit); the node's nftables option and, for the
- * set `management`, its network (Sys.Audit).
+ * configurations and live addresses; VNets and their rules (SDN.Audit); the nodes' firewalls and networks (Sys.Audit).
  */
 export async function readPath(call: Call, target: Guest, source: Guest | undefined): Promise<Reading<PathReading>> {
   const [datacenter, to, from] = await Promise.all([
@@ -56,8 +56,9 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
     source === undefined ? undefined : readGuestFirewall(call, source),
   ]);
   const fromData = from?.data;
-  const vnets = await readVnets(call, [to.data, ...(fromData === undefined ? [] : [fromData])]);
-  const rules = [...(to.data.rules ?? []), ...(fromData?.rules ?? []), ...vnets.data.flatMap((v) => v.rules ?? [])];
+  const ends = fromData === undefined ? [to.data] : [fromData, to.data];
+  const [vnets, routing] = await Promise.all([readVnets(call, ends), readRoutingOf(call, datacenter.data, ends)]);
+  const rules = [...[...ends, ...vnets.data].flatMap((level) => level.rules ?? []), ...forwardRulesOf(routing.data)];
   const groups = await readUsedGroups(call, datacenter.data, rules);
   const all = withGroupRules(rules, groups.data);
   const [opened, ofTarget, ofSource] = await Promise.all([
@@ -76,6 +77,7 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
     groups: groups.data,
     names: namesOf(opened.data, undefined, toNetwork?.data),
     vnets: vnets.data,
+    routing: routing.data,
     to: { firewall: to.data, names: namesOf(opened.data, ofTarget.data, toNetwork?.data) },
     from:
       fromData === undefined || ofSource === undefined
@@ -83,7 +85,7 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
         : { firewall: fromData, names: namesOf(opened.data, ofSource.data, fromNetwork?.data) },
   };
   const sides = [from, ofSource, toNetwork, fromNetwork].map((reading) => reading ?? NO_GAPS);
-  return withGaps(data, datacenter, to, vnets, groups, opened, ofTarget, ...sides);
+  return withGaps(data, datacenter, to, vnets, routing, groups, opened, ofTarget, ...sides);
 }
 
 /** The firewall of one node, with its interfaces. Parts that can't be read are `undefined`. */
@@ -110,8 +112,12 @@ export async function readNodePath(call: Call, node: string, source: Guest | und
     attempt({}, async () => parseCorosyncNodes((await call.get('/cluster/config/nodes', {})).data)),
     source === undefined ? undefined : readGuestFirewall(call, source),
   ]);
-  const vnets = await readVnets(call, from === undefined ? [] : [from.data]);
-  const rules = [own.data, shared.data, from?.data, ...vnets.data].flatMap((level) => level?.rules ?? []);
+  const ends = from === undefined ? [] : [from.data];
+  // A guest reaches its own node without being forwarded.
+  const remote = ends.filter(({ guest }) => guest.node !== node);
+  const [vnets, routing] = await Promise.all([readVnets(call, ends), readRoutingOf(call, datacenter.data, remote)]);
+  const levels = [own.data, shared.data, ...ends, ...vnets.data];
+  const rules = [...levels.flatMap((level) => level?.rules ?? []), ...forwardRulesOf(routing.data)];
   const groups = await readUsedGroups(call, datacenter.data, rules);
   const all = withGroupRules(rules, groups.data);
   const [opened, ofSource] = await Promise.all([
@@ -123,6 +129,7 @@ export async function readNodePath(call: Call, node: string, source: Guest | und
     groups: groups.data,
     names: namesOf(opened.data, undefined, localNetwork.data),
     vnets: vnets.data,
+    routing: { ...routing.data, routers: routing.data.routers.filter((router) => router.node !== node) },
     to: {
       node,
       interfaces: network.data?.interfaces ?? [],
@@ -133,7 +140,14 @@ export async function readNodePath(call: Call, node: string, source: Guest | und
     from: from && { firewall: from.data, names: namesOf(opened.data, ofSource?.data, localNetwork.data) },
   };
   const ofSender = [from, ofSource].map((reading) => reading ?? NO_GAPS);
-  return withGaps(data, datacenter, shared, own, network, localNetwork, corosync, vnets, groups, opened, ...ofSender);
+  return withGaps(data, datacenter, shared, own, network, localNetwork, corosync, vnets, routing, groups, opened, ...ofSender);
+}
+
+async function readRoutingOf(call: Call, { on, visible }: Datacenter, ends: readonly GuestFirewall[]): Promise<Reading<Routing>> {
+  if (on === false || ends.length === 0) return complete(NO_ROUTING);
+  const nodes = [...new Set(ends.map(({ guest }) => guest.node))];
+  const hasVnets = ends.some(({ network }) => network.nics.some(({ bridge }) => mayBeVnet(bridge)));
+  return readRouting(call, { nodes, hasVnets, seesDatacenter: visible });
 }
 
 async function readUsedGroups(call: Call, { visible }: Datacenter, rules: readonly FirewallRule[]): Promise<Reading<Groups>> {
@@ -248,15 +262,15 @@ export interface VnetFirewall {
 }
 
 /** A `vmbrN` bridge is local to the node; any other name may be a VNet. */
-const NODE_BRIDGE = /^vmbr\d+/;
+function mayBeVnet(bridge: string | undefined): bridge is string {
+  return bridge !== undefined && !/^vmbr\d+/.test(bridge);
+}
 
 async function readVnets(call: Call, guests: readonly GuestFirewall[]): Promise<Reading<readonly VnetFirewall[]>> {
   const bridges = new Map(
     guests.flatMap(({ guest, network }) =>
       network.nics.flatMap((nic) =>
-        nic.bridge === undefined || NODE_BRIDGE.test(nic.bridge)
-          ? []
-          : [[`${nic.bridge} ${guest.node}`, { vnet: nic.bridge, node: guest.node }] as const],
+        mayBeVnet(nic.bridge) ? [[`${nic.bridge} ${guest.node}`, { vnet: nic.bridge, node: guest.node }] as const] : [],
       ),
     ),
   );
@@ -302,6 +316,7 @@ export interface PathReading {
   readonly groups: Groups;
   readonly names: FirewallNames;
   readonly vnets: readonly VnetFirewall[];
+  readonly routing: Routing;
   readonly to: { readonly firewall: GuestFirewall; readonly names: FirewallNames };
   readonly from: { readonly firewall: GuestFirewall; readonly names: FirewallNames } | undefined;
 }

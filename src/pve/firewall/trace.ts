@@ -9,6 +9,7 @@ import { nodeRules } from './node-rules.ts';
 import { type GuestSide, type PathFacts, type PathResult, tracePath } from './path.ts';
 import type { GuestFirewall, NodeFirewall, NodePathReading, PathReading, VnetFirewall } from './read-path-facts.ts';
 import { levelEnabled } from './read-rules.ts';
+import { type GuestEnd, routersOn } from './routing.ts';
 
 /** The connection to trace, apart from its target. */
 export interface Connection {
@@ -86,7 +87,7 @@ export function traceToNode(connection: Connection, world: NodePathReading): Tra
   const senders = sender === undefined ? [undefined] : nicsOf(sender, undefined).slice(0, MAX_NICS);
   const traces = entrancesOf(world.to, connection.nic, family).flatMap(({ nic, addresses }) =>
     senders.map((from): TracedNic => {
-      const facts = leaving(connection, world, family, from, addresses);
+      const facts = leaving(connection, world, family, from, addresses, undefined);
       const isOn = own && levelEnabled('node', own.options);
       const to = { node, nic, isOn, rules: nodeRules(world.to, world.names, facts.packet), options: datacenter?.options };
       return { nic: nic ?? '?', bridge: undefined, addresses, from: from?.key, result: tracePath({ ...facts, to }) };
@@ -167,13 +168,21 @@ function sendersFor(nic: GuestNic | undefined, sender: GuestFirewall): readonly 
   return near.length > 0 ? near : all;
 }
 
-/** The addresses in use on an interface, or else the configured ones. */
 function addressesOf(firewall: GuestFirewall, nic: GuestNic | undefined, family: Family): readonly string[] {
+  return cidrsOf(firewall, nic, family).map(plain);
+}
+
+/** The addresses in use on an interface, or else the configured ones, with their prefix length if it is known. */
+function cidrsOf(firewall: GuestFirewall, nic: GuestNic | undefined, family: Family): readonly string[] {
   const all = firewall.network.addresses.filter(
     (a) => (nic === undefined || a.nic === nic.key) && parseIpRange(plain(a.address))?.family === family,
   );
   const live = all.filter(({ source }) => source !== 'config');
-  return (live.length > 0 ? live : all).map((a) => plain(a.address));
+  return (live.length > 0 ? live : all).map((a) => a.address);
+}
+
+function endOf(firewall: GuestFirewall, nic: GuestNic | undefined, family: Family): GuestEnd {
+  return { node: firewall.guest.node, nic, cidrs: cidrsOf(firewall, nic, family) };
 }
 
 function factsFor(
@@ -183,15 +192,15 @@ function factsFor(
   nic: GuestNic | undefined,
   sender: GuestNic | undefined,
 ): PathFacts {
-  const arrival = vnetsOf(world, world.to.firewall, nic);
-  const facts = leaving(question, world, family, sender, addressesOf(world.to.firewall, nic, family), arrival);
+  const target = endOf(world.to.firewall, nic, family);
+  const facts = leaving(question, world, family, sender, target.cidrs.map(plain), target);
   return { ...facts, to: sideOf(world.to, nic, facts.packet, false) };
 }
 
 /**
  * The packet and what it passes before it reaches its target.
  *
- * @param arrival the VNets on the target's side
+ * @param target undefined for a node
  */
 function leaving(
   { source, proto, port }: Connection,
@@ -199,28 +208,26 @@ function leaving(
   family: Family,
   sender: GuestNic | undefined,
   destination: readonly string[],
-  arrival: readonly VnetFirewall[] = [],
+  target: GuestEnd | undefined,
 ): Omit<PathFacts, 'to'> {
   const ranges = (addresses: readonly string[]): readonly IpRange[] => addresses.flatMap((a) => parseIpRange(a) ?? []);
   const { from, datacenterOn, groups, names } = world;
+  const origin = from && endOf(from.firewall, sender, family);
   const packet: Packet = {
     family,
-    source: 'range' in source ? [source.range] : ranges(from === undefined ? [] : addressesOf(from.firewall, sender, family)),
+    source: 'range' in source ? [source.range] : ranges(origin?.cidrs.map(plain) ?? []),
     dest: ranges(destination),
     proto: proto === 'icmp' && family === 6 ? 'icmpv6' : proto,
     port,
   };
-  const passed = new Set([...(from === undefined ? [] : vnetsOf(world, from.firewall, sender)), ...arrival]);
+  const passed = new Set([origin, target].flatMap((end) => (end === undefined ? [] : vnetsOf(world, end))));
   const vnets = [...passed].map((vnet) => ({ ...vnet, names }));
-  return { packet, datacenterOn, groups, names, from: from && sideOf(from, sender, packet, true), vnets };
+  const routers = routersOn({ packet, from: origin, to: target }, world.routing);
+  return { packet, datacenterOn, groups, names, from: from && sideOf(from, sender, packet, true), vnets, routers };
 }
 
-function vnetsOf(
-  { vnets }: Pick<PathReading, 'vnets'>,
-  { guest }: GuestFirewall,
-  nic: GuestNic | undefined,
-): readonly VnetFirewall[] {
-  return vnets.filter(({ vnet, node }) => vnet === nic?.bridge && node === guest.node);
+function vnetsOf({ vnets }: Pick<PathReading, 'vnets'>, end: GuestEnd): readonly VnetFirewall[] {
+  return vnets.filter(({ vnet, node }) => vnet === end.nic?.bridge && node === end.node);
 }
 
 function sideOf(
