@@ -1,7 +1,8 @@
 import { currentCheckId } from '../answer/earlier-releases.ts';
 import { followAccepted } from '../config/follow-accepted.ts';
 import { resolvePath } from '../config/read-file.ts';
-import { type ConnectionSettings, ENVIRONMENT_CLUSTER, type HealthIgnore, type Settings } from '../config/settings.ts';
+import type { HealthIgnore, HealthSettings, Settings } from '../config/settings.ts';
+import { skippedLines } from '../findings/accept-text.ts';
 
 /** Beside the settings file that `setup` writes. */
 export const USUAL_ACCEPTED_FILE = '~/.config/mcp-proxmox.accepted.json';
@@ -14,33 +15,41 @@ export async function withAcceptedFindings(
   printLine: (line: string) => void,
 ): Promise<Settings & { readonly acceptedFile: string }> {
   const acceptedFile = settings.acceptedFile ?? resolvePath(usualFile, process.cwd());
-  const accepted = followAccepted(acceptedFile, ({ entries, fault }) => {
-    if (fault !== undefined) printLine(`warning: ${acceptedFile} is broken, so its last good entries apply: ${fault}`);
-    return { entries: entries.map((entry) => inTodaysNames(entry, settings)), fault };
+  const hosts = new Map([...settings.clusters].map(([name, { urls }]) => [name, urls.map((url) => new URL(url).hostname)]));
+  const accepted = followAccepted(acceptedFile, ({ entries, skipped = [], fault }) => {
+    if (fault !== undefined) printLine(`warning: ${acceptedFile} is broken: ${fault}`);
+    for (const line of skippedLines(skipped)) printLine(`warning: ${acceptedFile}: ${line}`);
+    return {
+      entries: entries.map((entry) => inTodaysNames(entry, hosts)),
+      skipped: skipped.map((entry) => ({ ...entry, cluster: configuredName(entry.cluster, hosts) })),
+      fault,
+    };
   });
-  const ignore = settings.health.ignore.map((entry) => inTodaysNames(entry, settings));
+  const ignore = settings.health.ignore.map((entry) => inTodaysNames(entry, hosts));
   const warnings = await uselessEntries(ignore, settings);
   // Read it now, so that there are last good entries if it breaks later.
   await accepted();
   return {
     ...settings,
     acceptedFile,
-    health: { ...settings.health, ignore, accepted },
+    health: { ...settings.health, ignore, accepted, hosts },
     warnings: [...settings.warnings, ...warnings],
   };
 }
 
-/** Every cluster that variables define is called `default`, so its host stands for it. */
-export function nameInEntries({ name, urls: [url] }: ConnectionSettings): string {
-  return name === ENVIRONMENT_CLUSTER && url !== undefined ? new URL(url).hostname : name;
+/** Replaces a check's earlier id, and a cluster's host, by the names that answers use. */
+export function inTodaysNames(entry: HealthIgnore, hosts: HealthSettings['hosts']): HealthIgnore {
+  return { ...withTodaysIds(entry), cluster: configuredName(entry.cluster, hosts) };
 }
 
-/** Replaces a check's earlier id, and a cluster's host, by the names that answers use. */
-export function inTodaysNames(entry: HealthIgnore, { clusters }: Pick<Settings, 'clusters'>): HealthIgnore {
-  const current = { ...entry, id: currentCheckId(entry.id) };
-  if (entry.cluster === undefined || clusters.has(entry.cluster)) return current;
-  const atHost = [...clusters.values()].find(({ urls }) => urls.some((url) => new URL(url).hostname === entry.cluster));
-  return { ...current, cluster: atHost?.name ?? entry.cluster };
+export function withTodaysIds(entry: HealthIgnore): HealthIgnore {
+  const cause = entry.cause && { ...entry.cause, id: currentCheckId(entry.cause.id) };
+  return { ...entry, id: currentCheckId(entry.id), cause };
+}
+
+function configuredName(cluster: string | undefined, hosts: HealthSettings['hosts'] = new Map()): string | undefined {
+  if (cluster === undefined || hosts.has(cluster)) return cluster;
+  return [...hosts].find(([, own]) => own.includes(cluster))?.[0] ?? cluster;
 }
 
 async function uselessEntries(ignore: readonly HealthIgnore[], { clusters }: Settings): Promise<readonly string[]> {

@@ -1,33 +1,84 @@
 /** Reads the file of accepted findings. Only `mcp-proxmox accept` writes it. */
 
-import { checkListFile } from './check-list-file.ts';
+import * as z from 'zod';
 import { ConfigErrors } from './config-error.ts';
 import { acceptedFileSchema, ignoreSchema } from './config-schema.ts';
-import { parseJsonFile } from './json-file.ts';
+import { MAX_VALUES, parseJsonFile } from './json-file.ts';
+import type { ValueProblem } from './parsed.ts';
 import { Problems } from './problems.ts';
 import { readFileFromDisk, whyUnreadable } from './read-file.ts';
 import { noteSchemaIssues } from './schema-issues.ts';
-import type { AcceptedEntries, HealthIgnore } from './settings.ts';
+import type { AcceptedEntries, HealthIgnore, SkippedEntry } from './settings.ts';
 
 const NAME = 'the file of accepted findings';
 
-/** An empty file has no entries. @throws ConfigErrors */
-export function parseAccepted(text: string): readonly HealthIgnore[] {
-  if (text.trim() === '') return [];
+export interface AcceptedFile {
+  /** The good entries, by their index in the file's list. */
+  readonly entries: ReadonlyMap<number, HealthIgnore>;
+  readonly skipped: readonly SkippedEntry[];
+}
+
+/** True if the text has nothing but space and finished comments. */
+export function hasNoList(text: string): boolean {
+  return parseJsonFile(`${text}\n{}`).fault === undefined;
+}
+
+/** @throws ConfigErrors if the file as a whole can't be read */
+export function parseAccepted(text: string): AcceptedFile {
+  const entries = new Map<number, HealthIgnore>();
+  const skipped: SkippedEntry[] = [];
+  if (hasNoList(text)) return { entries, skipped };
+  const { items, repeats } = listIn(text);
+  for (const [index, item] of items.entries()) {
+    const { data, error } = ignoreSchema.safeParse(item);
+    const repeat = repeats.get(index);
+    if (data !== undefined && repeat === undefined) entries.set(index, data);
+    else skipped.push({ position: index + 1, ...legibleSchema.parse(item), problem: problemOf(item, error?.issues, repeat) });
+  }
+  return { entries, skipped };
+}
+
+function listIn(text: string): { readonly items: readonly unknown[]; readonly repeats: ReadonlyMap<number, ValueProblem> } {
+  const repeats = new Map<number, ValueProblem>();
+  const parsed = parseJsonFile(text, MAX_VALUES, ([, index], problem) => {
+    if (typeof index !== 'number') return false;
+    repeats.set(index, problem);
+    return true;
+  });
   const problems = new Problems();
-  const json = problems.take(NAME, parseJsonFile(text));
+  const json = problems.take(NAME, parsed);
   problems.throwIfAny();
-  const parsed = checkListFile(json, 'accepted', ignoreSchema, acceptedFileSchema);
-  noteSchemaIssues(NAME, json, parsed.issues, problems, acceptedFileSchema.shape);
+  const { data, error } = acceptedFileSchema.safeParse(json);
+  noteSchemaIssues(NAME, json, error?.issues ?? [], problems, acceptedFileSchema.shape);
   problems.throwIfAny();
-  return parsed.data?.accepted ?? [];
+  return { items: data?.accepted ?? [], repeats };
+}
+
+/** The fields that name a bad entry, each if it is valid. */
+const legibleSchema = z
+  .object({
+    id: ignoreSchema.shape.id.optional().catch(undefined),
+    on: ignoreSchema.shape.on.catch(undefined),
+    cluster: ignoreSchema.shape.cluster.catch(undefined),
+  })
+  .catch({});
+
+function problemOf(item: unknown, issues: readonly z.core.$ZodIssue[] | undefined, repeat: ValueProblem | undefined): string {
+  const problems = new Problems();
+  if (repeat !== undefined) problems.add('the entry', repeat);
+  noteSchemaIssues('the entry', item, issues ?? [], problems, ignoreSchema.shape);
+  return problems.errors()[0]?.message ?? 'the entry is not valid';
 }
 
 export function readAccepted(path: string, lastGood: readonly HealthIgnore[]): AcceptedEntries {
   try {
-    return { entries: parseAccepted(readFileFromDisk(path).text) };
+    const { entries, skipped } = parseAccepted(readFileFromDisk(path).text);
+    return { entries: [...entries.values()], skipped };
   } catch (thrown) {
-    const fault = thrown instanceof ConfigErrors ? thrown.problems[0]?.message : `${NAME} ${whyUnreadable(thrown)}`;
-    return { entries: lastGood, fault };
+    const why = thrown instanceof ConfigErrors ? thrown.problems[0]?.message : `${NAME} ${whyUnreadable(thrown)}`;
+    return {
+      entries: lastGood,
+      fault: `${why}; ${lastGood.length === 0 ? 'none of its entries applies' : 'its last good entries apply'}`,
+    };
   }
 }

@@ -73,6 +73,10 @@ export const ignoreSchema = z.strictObject({
     .describe('Only this fault of the object, such as scsi1, or "" if the finding names none; if omitted, also all later ones.'),
   tag: label.optional().describe('Only for guests with this tag.'),
   cluster: label.optional().describe('Only in this cluster: its configured name, or the host in one of its URLs.'),
+  clusterIdentity: z
+    .strictObject({ name: label.optional(), ca: label.optional() })
+    .optional()
+    .describe('The cluster that was meant, so that the entry still applies if its address changes.'),
   server: label.optional().describe('Only on the backup server with this configured name.'),
   severity: z
     .enum(['critical', 'warning', 'info'])
@@ -91,11 +95,8 @@ export const ignoreSchema = z.strictObject({
   reason: z.string().trim().min(1).max(500).describe('Why the finding is accepted; shown in answers.'),
 });
 
-/** Enough for every guest of the largest cluster, and within the size limit of a file. */
-const MAX_ACCEPTED = 10_000;
-
-/** The file that `mcp-proxmox accept` writes. */
-export const acceptedFileSchema = z.strictObject({ accepted: z.array(ignoreSchema).max(MAX_ACCEPTED).optional() });
+/** The file that `mcp-proxmox accept` writes. Its entries are checked one by one, so that a bad one voids no other. */
+export const acceptedFileSchema = z.strictObject({ accepted: z.array(z.unknown()).optional() });
 
 export const healthSchema = z.strictObject({
   ignore: z.array(ignoreSchema).max(1000).optional().describe('Findings that are known and accepted.'),

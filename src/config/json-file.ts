@@ -1,12 +1,12 @@
 /** Reads the JSON files that people edit by hand. Comments and trailing commas are allowed. */
-import { getNodeValue, type ParseErrorCode, parseTree, printParseErrorCode, visit } from 'jsonc-parser';
+import { getNodeValue, type JSONPath, type ParseErrorCode, parseTree, printParseErrorCode, visit } from 'jsonc-parser';
 import type { Parsed, ValueProblem } from './parsed.ts';
 import { quoted } from './quoted.ts';
 
 /** The parser recurses, and our deepest setting is on the fifth level. */
 const MAX_FILE_DEPTH = 32;
 /** Each wrong value costs far more memory in the schema's report than in the file. 10,000 entries can have 25 each. */
-const MAX_VALUES = 250_000;
+export const MAX_VALUES = 250_000;
 /** Of one list or object. */
 const MAX_ENTRIES = 10_000;
 const OPTIONS = { allowTrailingComma: true };
@@ -39,11 +39,14 @@ class Fault extends Error {
   }
 }
 
+/** Returns true if it deals with a key that the object at this path repeats, so that the rest of the file can be used. */
+type OnRepeat = (path: JSONPath, problem: ValueProblem) => boolean;
+
 /** Parses a file's text. A fault names the line and the cause, and quotes nothing but a plain key: values may be secrets. */
-export function parseJsonFile(written: string, maxValues: number = MAX_VALUES): Parsed<unknown> {
+export function parseJsonFile(written: string, maxValues: number = MAX_VALUES, onRepeat?: OnRepeat): Parsed<unknown> {
   const text = withPlainIndents(written);
   if (text.trim() === '') return { fault: { what: 'the file is empty', accepts: ACCEPTS } };
-  const fault = firstFault(text, maxValues);
+  const fault = firstFault(text, maxValues, onRepeat);
   if (fault !== undefined) return { fault };
   const tree = parseTree(text, [], OPTIONS);
   return { value: tree === undefined ? undefined : getNodeValue(tree) };
@@ -62,7 +65,7 @@ export function withPlainIndents(text: string): string {
   return text.replace(/^[ \t\u00a0]+/gm, (indent) => indent.replaceAll('\u00a0', ' '));
 }
 
-function firstFault(text: string, maxValues: number): ValueProblem | undefined {
+function firstFault(text: string, maxValues: number, onRepeat: OnRepeat | undefined): ValueProblem | undefined {
   const open: Open[] = [];
   let values = 0;
   const countValue = (): void => {
@@ -80,12 +83,20 @@ function firstFault(text: string, maxValues: number): ValueProblem | undefined {
       throw new Fault(`line ${line + 1} is nested more than ${MAX_FILE_DEPTH} levels deep`);
   };
   const end = (): void => void open.pop();
-  const onObjectProperty = (key: string, _offset: number, _length: number, line: number): void => {
+  const onObjectProperty = (
+    key: string,
+    _offset: number,
+    _length: number,
+    line: number,
+    _column: number,
+    path: () => JSONPath,
+  ): void => {
     const earlier = open.at(-1)?.keys.get(key);
     open.at(-1)?.keys.set(key, line);
     if (earlier === undefined) return;
     const accepts = 'each name once: rename or remove one of them';
-    throw new Fault(`line ${line + 1} repeats ${quoted(key)} from line ${earlier + 1}`, accepts);
+    const what = `line ${line + 1} repeats ${quoted(key)} from line ${earlier + 1}`;
+    if (onRepeat?.(path(), { what, accepts }) !== true) throw new Fault(what, accepts);
   };
   const onError = (code: ParseErrorCode, _offset: number, _length: number, line: number, column: number): void => {
     throw new Fault(`line ${line + 1}, column ${column + 1} ${CAUSES[printParseErrorCode(code)] ?? 'is not JSON'}`);

@@ -36,14 +36,14 @@ export class Problems {
     return undefined;
   }
 
+  errors(): readonly ConfigError[] {
+    // Only `what` can contain user input; `accepts` is our own wording.
+    return this.#found.map(({ variable, fault }) => new ConfigError(variable, { ...fault, what: this.#scrub(fault.what) }));
+  }
+
   /** @throws ConfigErrors if there are any problems */
   throwIfAny(): void {
-    if (this.#found.length === 0) return;
-    // Only `what` can contain user input; `accepts` is our own wording.
-    const errors = this.#found.map(
-      ({ variable, fault }) => new ConfigError(variable, { ...fault, what: this.#scrub(fault.what) }),
-    );
-    throw new ConfigErrors(errors, this.#unlisted);
+    if (this.#found.length > 0) throw new ConfigErrors(this.errors(), this.#unlisted);
   }
 
   #scrub(text: string): string {

@@ -38,6 +38,7 @@ const ACCEPTS: Readonly<Record<string, string>> = {
   allWarnings: 'true or false, without quotes',
   tag: 'a tag of guests',
   cluster: "a cluster's name",
+  clusterIdentity: 'an object with "name" and "ca"',
   server: "a backup server's name",
   severity: '"critical", "warning" or "info"',
   until: 'a date such as "2027-01-31"',
@@ -49,11 +50,13 @@ const ACCEPTS: Readonly<Record<string, string>> = {
   thresholds: 'an object of numbers by threshold name, without quotes around the numbers',
 };
 
+const ENTRY_PARTS = ['identity', 'clusterIdentity', 'cause'] as const;
+
 /** Returns the setting names that are valid at this path. */
 function settingsAt(path: readonly PropertyKey[], topLevel: object): readonly string[] {
   if (path.length === 0) return Object.keys(topLevel);
-  if (path.at(-1) === 'identity') return Object.keys(ignoreSchema.shape.identity.unwrap().shape);
-  if (path.at(-1) === 'cause') return Object.keys(ignoreSchema.shape.cause.unwrap().shape);
+  const part = ENTRY_PARTS.find((name) => name === path.at(-1));
+  if (part !== undefined) return Object.keys(ignoreSchema.shape[part].unwrap().shape);
   if (path[0] === 'clusters') return Object.keys(clusterSchema.shape);
   if (path[0] === 'backupServers') return Object.keys(backupServerSchema.shape);
   return Object.keys(path.length === 1 ? healthSchema.shape : ignoreSchema.shape);

@@ -62,6 +62,14 @@ export interface GuestIdentity {
   readonly created?: number | undefined;
 }
 
+/** Tells a cluster from others, at whatever address it is reached. */
+export interface ClusterIdentity {
+  /** A standalone node has none. */
+  readonly name?: string | undefined;
+  /** The beginning of its certificate authority's fingerprint. */
+  readonly ca?: string | undefined;
+}
+
 /** The accepted finding that another follows from. */
 export interface AcceptedCause {
   readonly id: string;
@@ -79,6 +87,7 @@ export interface HealthIgnore {
   readonly fault?: string | undefined;
   readonly tag?: string | undefined;
   readonly cluster?: string | undefined;
+  readonly clusterIdentity?: ClusterIdentity | undefined;
   readonly server?: string | undefined;
   readonly severity?: 'critical' | 'warning' | 'info' | undefined;
   readonly until?: string | undefined;
@@ -103,7 +112,7 @@ export interface SkippedEntry {
 export interface AcceptedEntries {
   readonly entries: readonly HealthIgnore[];
   readonly skipped?: readonly SkippedEntry[] | undefined;
-  /** What is wrong with their file. The entries are then the last good ones. */
+  /** What is wrong with their file as a whole. The entries are then the last good ones, if there were any. */
   readonly fault?: string | undefined;
 }
 
@@ -119,6 +128,8 @@ export interface HealthSettings {
   readonly ignore: readonly HealthIgnore[];
   /** Returns the entries that the file of accepted findings holds right now. */
   readonly accepted?: () => Promise<AcceptedEntries>;
+  /** The hosts of every configured cluster by its name, whichever of them a caller or a command uses. */
+  readonly hosts?: ReadonlyMap<string, readonly string[]>;
   /** Threshold overrides, keyed by name. */
   readonly thresholds: Readonly<Record<string, number>>;
 }

@@ -29,6 +29,10 @@ export function acceptLine(id: string, targets: readonly NamedFault[], cluster: 
   return ['mcp-proxmox accept', shortId({ id }), ...words].join(' ');
 }
 
+export function acceptCommand(flags: string, cluster: string | undefined): string {
+  return ['mcp-proxmox accept', flags, ...clusterFlag(cluster)].join(' ');
+}
+
 function clusterFlag(cluster: string | undefined): readonly string[] {
   return cluster === undefined || cluster === ENVIRONMENT_CLUSTER ? [] : ['--cluster', cluster];
 }
@@ -42,7 +46,7 @@ export function entryText({ id, on, fault, tag }: Pick<HealthIgnore, 'id' | 'on'
 export function narrowingAdvice(cluster: string | undefined): { readonly text: string; readonly command: string } {
   return {
     text: 'These entries also silence later faults that nobody has seen. This command limits them to the faults of today, after showing those',
-    command: ['mcp-proxmox accept --narrow', ...clusterFlag(cluster)].join(' '),
+    command: acceptCommand('--narrow', cluster),
   };
 }
 
@@ -56,18 +60,38 @@ export const LAPSE_TEXT: Readonly<Record<Lapse, string>> = {
   expired: 'has expired',
   'other-guest': 'was for another guest with that VMID',
   'cause-gone': 'its accepted cause is gone',
+  'other-address': "for an address that may be another cluster's (see mcp-proxmox accept --list)",
   unmatched: 'matches no finding in what could be checked',
 };
 
 const MAX_NAMED = 8;
+const MAX_SKIPPED = 3;
+
+/** A generated file can have the same mistake in thousands of entries. */
+export function skippedLines(skipped: readonly SkippedEntry[]): readonly string[] {
+  const rest = skipped.length - MAX_SKIPPED;
+  return [...skipped.slice(0, MAX_SKIPPED).map(skippedText), ...(rest > 0 ? [`${rest} more can't be used either`] : [])];
+}
 
 /** @param fault what is wrong with the file of accepted findings */
-export function acceptedNotes(lapsed: readonly LapsedEntry[], fault: string | undefined): readonly string[] {
-  const lapses = [...groupBy(lapsed, ({ lapse }) => lapse)].map(([lapse, same]) => {
+export function acceptedNotes(
+  lapsed: readonly LapsedEntry[],
+  fault: string | undefined,
+  skipped: readonly SkippedEntry[] = [],
+): readonly string[] {
+  const lapses = [...groupBy(lapsed.filter(isWorthNoting), ({ lapse }) => lapse)].map(([lapse, same]) => {
     const entries = same.map(({ entry }) => entryText(entry));
     return `Accepted earlier, but ${LAPSE_TEXT[lapse]}: ${shortList(entries, MAX_NAMED)}.`;
   });
-  return fault === undefined
-    ? lapses
-    : [`The last good entries apply, because the file of accepted findings is broken: ${fault}.`, ...lapses];
+  return [
+    ...(fault === undefined ? [] : [`The file of accepted findings is broken: ${fault}.`]),
+    ...skippedLines(skipped).map((line) => `In the file of accepted findings, ${line}.`),
+    ...lapses,
+  ];
+}
+
+/** An entry that ends by itself, or with its cause, needs nobody's attention when its finding has gone. */
+function isWorthNoting({ entry, lapse }: LapsedEntry): boolean {
+  const endsByItself = entry.cause !== undefined || (entry.allWarnings === true && entry.until !== undefined);
+  return lapse !== 'unmatched' || !endsByItself;
 }

@@ -4,6 +4,7 @@ import type { HealthIgnore, SkippedEntry } from '../config/settings.ts';
 import { hasExpired, type Sorted } from './accepting.ts';
 import type { Found } from './check.ts';
 import { CLUSTER } from './finding.ts';
+import { FINDS_SEVERAL_FAULTS } from './several-faults.ts';
 
 export interface EntryInForce {
   /** The same in every run, also after the entry's reason, expiry or severity, or the cluster's address, has changed. */
@@ -38,9 +39,11 @@ export function statesOf(entries: readonly HealthIgnore[], { covered }: Sorted, 
   return { inForce, broad };
 }
 
-function isBroad({ entry, covers }: BroadEntry): boolean {
+export function isBroad({ entry, covers }: Omit<BroadEntry, 'key'>): boolean {
   if (entry.fault !== undefined) return false;
-  return covers.some((found) => found.finding.fault !== undefined || isOneOfMany(found, entry));
+  return (
+    FINDS_SEVERAL_FAULTS.has(entry.id) || covers.some((found) => found.finding.fault !== undefined || isOneOfMany(found, entry))
+  );
 }
 
 /** True if the entry names no object, or one that holds the finding's. A tag is meant to cover many guests. */

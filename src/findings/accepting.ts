@@ -26,7 +26,7 @@ export interface Accepted extends Found {
 }
 
 /** Why an entry accepts nothing. */
-export type Lapse = 'expired' | 'other-guest' | 'worse' | 'cause-gone' | 'unmatched';
+export type Lapse = 'expired' | 'other-guest' | 'worse' | 'cause-gone' | 'other-address' | 'unmatched';
 
 export interface LapsedEntry {
   readonly entry: HealthIgnore;
@@ -41,16 +41,29 @@ export interface Sorted {
   readonly covered: ReadonlyMap<HealthIgnore, readonly Found[]>;
 }
 
-/** Returns the entries that apply right now to a cluster, or to backup servers alone. */
-export async function entriesFor({ ignore, accepted }: HealthSettings, cluster: string | undefined): Promise<AcceptedEntries> {
+/** Returns the entries of the configuration and of the file, as they are right now. */
+export async function allEntries({ ignore, accepted }: HealthSettings): Promise<AcceptedEntries> {
   const file = await accepted?.();
-  const all = [...ignore, ...(file?.entries ?? [])];
-  return { ...file, entries: all.filter((entry) => entry.cluster === undefined || entry.cluster === cluster) };
+  return { ...file, entries: [...ignore, ...(file?.entries ?? [])] };
+}
+
+/** Returns the entries that name this cluster or none. For backup servers, which serve any cluster, pass none. */
+export async function entriesFor(health: HealthSettings, cluster: string | undefined): Promise<AcceptedEntries> {
+  const { entries, skipped, fault } = await allEntries(health);
+  const applies = (entry: Pick<HealthIgnore, 'cluster'>): boolean => entry.cluster === undefined || entry.cluster === cluster;
+  return { entries: entries.filter(applies), skipped: skipped?.filter(applies), fault };
 }
 
 /** A finding's fault as entries write it: an entry that leaves it out accepts every fault. */
 export function faultOf({ finding }: Pick<Found, 'finding'>): string {
   return finding.fault ?? '';
+}
+
+/** The fault as any guest can have it: `qmigrate <vmid>` for `qmigrate 100`. Entries for a tag name it so. */
+export function faultOfAnyGuest(found: Pick<Found, 'finding'>): string {
+  const vmids = vmidsOf(found.finding.on).map(String);
+  const words = faultOf(found).split(' ');
+  return words.map((word) => (vmids.includes(word) ? '<vmid>' : word)).join(' ');
 }
 
 /** @param now in seconds since the epoch */
@@ -87,16 +100,20 @@ type Subject = Pick<HealthIgnore, 'id' | 'on' | 'exact' | 'fault' | 'tag' | 'ser
 /** Returns a function that gives the findings which an entry is about, whether or not it still accepts them. */
 function matcherAmong(findings: readonly Found[], around: Surroundings): (entry: Subject) => readonly Found[] {
   const byCheck = groupBy(findings, ({ check }) => check.id);
-  const names = findings.flatMap((found) => wholeNamesOf(found.finding.on).map((name) => ({ name, found })));
-  const byName = groupBy(names, ({ name, found }) => `${found.check.id} ${name}`);
-  const named = (entry: Subject): readonly Found[] =>
-    entry.exact === true && entry.on !== undefined
-      ? (byName.get(`${entry.id} ${entry.on}`)?.map(({ found }) => found) ?? [])
-      : namedBy(entry, byCheck.get(entry.id) ?? [], around);
-  return (entry) =>
-    named(entry)
-      .filter((found) => entry.fault === undefined || entry.fault === faultOf(found))
-      .filter(({ finding }) => isWithin(entry, finding.on, around));
+  const keyOf = (id: string, name: string, fault: string | undefined): string => JSON.stringify([id, name, fault]);
+  const keyed = findings.flatMap((found) =>
+    wholeNamesOf(found.finding.on).flatMap((name) => [
+      { key: keyOf(found.check.id, name, undefined), found },
+      { key: keyOf(found.check.id, name, faultOf(found)), found },
+    ]),
+  );
+  const byKey = groupBy(keyed, ({ key }) => key);
+  const named = ({ id, on, exact, fault }: Subject): readonly Found[] => {
+    if (exact === true && on !== undefined) return byKey.get(keyOf(id, on, fault))?.map(({ found }) => found) ?? [];
+    const hasFault = (found: Found): boolean => fault === undefined || [faultOf(found), faultOfAnyGuest(found)].includes(fault);
+    return namedBy({ on }, byCheck.get(id) ?? [], around).filter(hasFault);
+  };
+  return (entry) => named(entry).filter(({ finding }) => isWithin(entry, finding.on, around));
 }
 
 function wholeNamesOf({ name, formerNames = [] }: FindingTarget): readonly string[] {
@@ -110,17 +127,19 @@ export function namedBy<F extends Found>(
   around: Surroundings,
 ): readonly F[] {
   if (on === undefined) return findings;
-  const direct = findings.filter(({ finding }) => isOn(finding.on, on));
+  const direct = findings.filter(({ finding }) => directNamesOf(finding.on).includes(on));
   if (direct.length > 0 || around.places.has(on)) return direct;
-  return findings.filter(({ finding }) => {
-    const name = guestOf(finding.on, around)?.name;
-    return name !== undefined && [name, `${finding.on.name} ${name}`].includes(on);
-  });
+  return findings.filter(({ finding }) => guestNamesOf(finding.on, around).includes(on));
 }
 
 /** An entry for one node doesn't match a finding that covers several nodes. */
-function isOn(on: FindingTarget, wanted: string): boolean {
-  return [...wholeNamesOf(on), on.object, on.node, on.storage, on.vmid?.toString()].includes(wanted);
+export function directNamesOf(on: FindingTarget): readonly string[] {
+  return [...wholeNamesOf(on), on.object, on.node, on.storage, on.vmid?.toString()].filter((name) => name !== undefined);
+}
+
+export function guestNamesOf(on: FindingTarget, around: Surroundings): readonly string[] {
+  const name = guestOf(on, around)?.name;
+  return name === undefined ? [] : [name, `${on.name} ${name}`];
 }
 
 export function isWithin(
@@ -153,7 +172,7 @@ function lapseOf(entry: HealthIgnore, { finding, severity }: Found, around: Surr
 }
 
 /** What isn't known on either side proves nothing: a guest on an offline node has no name. */
-function isOtherGuest(meant: GuestIdentity | undefined, present: GuestIdentity | undefined): boolean {
+export function isOtherGuest(meant: GuestIdentity | undefined, present: GuestIdentity | undefined): boolean {
   if (meant === undefined || present === undefined) return false;
   const differs = (key: keyof GuestIdentity): boolean =>
     meant[key] !== undefined && present[key] !== undefined && meant[key] !== present[key];

@@ -5,8 +5,8 @@ import type { HealthIgnore, SkippedEntry } from '../config/settings.ts';
 import { type EntryStates, statesOf } from './accepted-entries.ts';
 import { type Accepted, type LapsedEntry, NO_SURROUNDINGS, type Surroundings, sortOut } from './accepting.ts';
 import { causesAmong } from './causes.ts';
-import type { CheckContext, CheckOn, Found, Judged } from './check.ts';
-import type { FindingTarget } from './finding.ts';
+import type { CheckContext, CheckInfo, CheckOn, Found, Judged } from './check.ts';
+import type { Finding, FindingTarget } from './finding.ts';
 import { prioritiesAmong } from './priority.ts';
 
 export interface Judgement<C> {
@@ -24,6 +24,8 @@ export interface Judgement<C> {
 export interface Circumstances {
   readonly by: CheckContext;
   readonly ignore: readonly HealthIgnore[];
+  /** Entries that don't apply, but may have been written for this cluster at an earlier address. */
+  readonly unsure?: readonly HealthIgnore[];
   readonly skipped?: readonly SkippedEntry[] | undefined;
   /** Limits the findings to some objects. The others can still be causes. */
   readonly isInFocus?: (on: FindingTarget) => boolean;
@@ -32,34 +34,44 @@ export interface Circumstances {
   readonly idle?: ReadonlySet<number>;
 }
 
+/** @param causeChecks run only to see whether accepted causes still stand; their findings aren't reported */
 export function runChecks<Facts, C extends CheckOn<Facts>>(
   checks: readonly C[],
   facts: Facts,
-  { by, ignore, skipped = [], isInFocus = () => true, around = NO_SURROUNDINGS, idle = new Set() }: Circumstances,
+  { by, ignore, unsure = [], skipped = [], isInFocus = () => true, around = NO_SURROUNDINGS, idle = new Set() }: Circumstances,
+  causeChecks: readonly C[] = [],
 ): Judgement<C> {
   const results = checks.map((check) => resultOf(check, facts, by));
-  const all = results.flatMap(({ check, findings = [] }) =>
-    findings.map((finding): Found => ({ check, finding, severity: finding.severity ?? check.severity })),
-  );
+  const all = results.flatMap(foundIn);
   const run = results.flatMap(({ check, findings }) => (findings === undefined ? [] : [check]));
   const ids = new Set(run.map(({ id }) => id));
-  const entries = ignore.filter(({ id }) => ids.has(id));
-  const sorted = sortOut(all, entries, around, by.now);
-  const open = sorted.open.filter(({ finding }) => isInFocus(finding.on));
+  const unasked = causeChecks.flatMap((check) => foundIn(resultOf(check, facts, by)));
+  const sorted = sortOut([...all, ...unasked], ignore, around, by.now);
+  const isReported = ({ check, finding }: Found): boolean => ids.has(check.id) && isInFocus(finding.on);
+  const open = sorted.open.filter(isReported);
   const causesOf = causesAmong(all);
   const priorityOf = prioritiesAmong(open, idle);
+  const { covered } = sortOut(open, unsure, around, by.now);
+  const missed = unsure.filter((entry) => covered.get(entry)?.length !== 0);
   return {
     findings: open.map((found) => {
       const causes = causesOf(found);
       // A cause comes before its equally urgent consequences.
       return { ...found, causes, priority: priorityOf(found) + Number(causes.length > 0) };
     }),
-    accepted: sorted.accepted.filter(({ finding }) => isInFocus(finding.on)),
-    lapsed: sorted.lapsed,
+    accepted: sorted.accepted.filter(isReported),
+    lapsed: [
+      ...sorted.lapsed.filter(({ entry }) => ids.has(entry.id)),
+      ...missed.map((entry): LapsedEntry => ({ entry, lapse: 'other-address' })),
+    ],
     entries: { ...statesOf(ignore, sorted, by.now), skipped },
     run,
     failed: results.flatMap(({ check, error }) => (error === undefined ? [] : [{ check, error }])),
   };
+}
+
+function foundIn({ check, findings = [] }: { check: CheckInfo; findings: readonly Finding[] | undefined }): readonly Found[] {
+  return findings.map((finding) => ({ check, finding, severity: finding.severity ?? check.severity }));
 }
 
 /** A check that throws is reported as not run, so that the others still count. */

@@ -2,8 +2,7 @@
 
 import { brokenIn, type Outage } from '../../api/outage.ts';
 import { attempt, type Gaps, mergeGaps } from '../../api/reading.ts';
-import { NO_ENTRIES } from '../../findings/accepted-entries.ts';
-import { entriesFor } from '../../findings/accepting.ts';
+import { allEntries } from '../../findings/accepting.ts';
 import { checkContext } from '../../findings/check.ts';
 import { bySeverity } from '../../findings/priority.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -12,12 +11,13 @@ import { outageOf } from '../../pve/inventory/outage.ts';
 import { readClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
 import { type Inventory, reportGaps, withAges } from '../../pve/inventory/read-inventory.ts';
 import type { Check } from './checks/define-check.ts';
-import type { HealthFacts } from './facts/catalog.ts';
-import { type Focus, factsOf, type HealthVerdict, judgeHealth } from './judge.ts';
+import type { FactName, HealthFacts } from './facts/catalog.ts';
+import { causeChecksOf, type Focus, factsOf, type HealthVerdict, judgeHealth } from './judge.ts';
 import { budgetFor, NO_BUDGET } from './read/budget.ts';
 import { type HealthBase, type HealthScope, nodesInScope } from './read/define-fact.ts';
 import { type ReusedData, readHealthFacts } from './read/read-facts.ts';
 import { type GuestScan, guestsToScan } from './read/read-guests.ts';
+import { readAcceptedEntries, shownTo } from './read-accepted.ts';
 import { compareAdvice } from './select-checks.ts';
 
 interface Request extends Partial<Focus>, Partial<Pick<HealthScope, 'deep' | 'brief' | 'after' | 'upTo'>> {
@@ -48,25 +48,28 @@ export interface Examination {
 export async function examine(call: Call, base: HealthBase, request: Request): Promise<Examination> {
   const { checks, host, node, vmid, after, upTo, brief, deep = false } = request;
   const place = { base, node: host, vmid };
-  const { facts, scan, remembered } = await readHealthFacts(call, new Set(['nodes', ...factsOf([...checks].sort(bySeverity))]), {
-    ...place,
-    after,
-    upTo,
-    deep,
-    brief,
-    budget: deep
-      ? undefined
-      : (await lacksQuorum(call, base))
-        ? NO_BUDGET
-        : budgetFor(checks, guestsToScan(place), nodesInScope(place).length),
-    advice: compareAdvice(checks, node),
-  });
-  const { health, name } = call.session;
-  const { entries: ignore, skipped, fault: acceptedFault } = await entriesFor(health, name);
+  const { health } = call.session;
+  const causes = causeChecksOf(checks, (await allEntries(health)).entries);
+  const budget = deep
+    ? undefined
+    : (await lacksQuorum(call, base))
+      ? NO_BUDGET
+      : budgetFor([...checks, ...causes], guestsToScan(place), nodesInScope(place).length);
+  const needed = new Set<FactName>(['nodes', ...factsOf([...checks].sort(bySeverity)), ...factsOf(causes)]);
+  const [{ entries: ignore, unsure, skipped, fault }, { facts, scan, remembered }] = await Promise.all([
+    readAcceptedEntries(call, base.inventory),
+    readHealthFacts(call, needed, { ...place, after, upTo, deep, brief, budget, advice: compareAdvice(checks, node) }),
+  ]);
   const by = checkContext(call.now(), health.thresholds);
-  const judged = judgeHealth(checks, facts, { by, focus: { node, vmid }, guests: base.inventory.guests, ignore, skipped });
-  // An entry can name what a caller's own token isn't allowed to see.
-  const verdict = call.session.isSupplied ? { ...judged, lapsed: [], entries: NO_ENTRIES } : judged;
+  const judged = judgeHealth(checks, facts, {
+    by,
+    focus: { node, vmid },
+    guests: base.inventory.guests,
+    ignore,
+    unsure,
+    skipped,
+  });
+  const { verdict, acceptedFault } = shownTo(call, { verdict: judged, acceptedFault: fault });
   const inventory = withLiveAges(call, base, facts);
   const gaps = mergeGaps(base.guests, base.storages, reportGaps(inventory));
   const observed = brokenIn([...Object.values(facts).flatMap(({ omissions }) => omissions), ...gaps.problems]);

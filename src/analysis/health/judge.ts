@@ -1,10 +1,12 @@
 /** Runs the checks on a cluster's facts, and records what they had to do without. */
 
+import type { HealthIgnore } from '../../config/settings.ts';
 import type { KnownGuest, Surroundings } from '../../findings/accepting.ts';
 import { type FindingTarget, vmidsOf } from '../../findings/finding.ts';
 import { type Circumstances, type Judgement, runChecks } from '../../findings/judge.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { creationTimeOf } from '../backups/read-creation-times.ts';
+import { healthChecks } from './checks/catalog.ts';
 import type { Check } from './checks/define-check.ts';
 import { usageOf } from './checks/guest-intent.ts';
 import type { FactName, HealthFacts } from './facts/catalog.ts';
@@ -29,6 +31,13 @@ export function factsOf(checks: readonly Check[]): ReadonlySet<FactName> {
   return new Set(checks.flatMap((c) => [...c.needs, ...c.also, ...c.uses]));
 }
 
+/** The other checks that must run too, to see whether the accepted causes of these checks' findings still stand. */
+export function causeChecksOf(checks: readonly Check[], entries: readonly HealthIgnore[]): readonly Check[] {
+  const ids = new Set(checks.map(({ id }) => id));
+  const causes = new Set(entries.filter(({ id }) => ids.has(id)).map(({ cause }) => cause?.id));
+  return healthChecks.filter(({ id }) => causes.has(id) && !ids.has(id));
+}
+
 interface ClusterCircumstances extends Omit<Circumstances, 'isInFocus' | 'idle' | 'around'> {
   readonly focus: Focus;
   readonly guests: readonly Guest[];
@@ -43,12 +52,17 @@ export function judgeHealth(
   const isOff = (guest: Guest): boolean => usageOf(guest, facts.details.data?.get(guest.vmid)?.config) === 'off';
   const idle = new Set(guests.filter(isOff).map(({ vmid }) => vmid));
   const around = surroundingsIn(facts, guests);
-  const { failed, lapsed, ...judgement } = runChecks(checks, facts, {
-    ...circumstances,
-    around,
-    idle,
-    isInFocus: (on) => isInFocus(on, focus),
-  });
+  const { failed, lapsed, ...judgement } = runChecks(
+    checks,
+    facts,
+    {
+      ...circumstances,
+      around,
+      idle,
+      isInFocus: (on) => isInFocus(on, focus),
+    },
+    causeChecksOf(checks, circumstances.ignore),
+  );
   const tripped = failed.map(
     ({ check, error }): Unchecked => ({
       check,

@@ -4,7 +4,8 @@ import { currentCheckId } from '../../answer/earlier-releases.ts';
 import { ignoreSchema } from '../../config/config-schema.ts';
 import { UsageError } from '../shell/tool-words.ts';
 import type { ClusterFlags } from '../view.ts';
-import type { Wanted } from './entries.ts';
+import type { Wanted } from './names.ts';
+import { PASSING_DAYS } from './passing-states.ts';
 
 export interface AcceptFlags extends ClusterFlags {
   readonly reason?: string | undefined;
@@ -12,31 +13,40 @@ export interface AcceptFlags extends ClusterFlags {
   readonly tag?: string | undefined;
   readonly allWarnings?: boolean | undefined;
   readonly list?: boolean | undefined;
+  readonly narrow?: boolean | undefined;
   readonly remove?: boolean | undefined;
   readonly yes?: boolean | undefined;
 }
 
-type Request =
-  | { readonly action: 'list' }
+interface Accepting {
+  readonly reason: string;
+  readonly until: string | undefined;
+}
+
+export type Request =
+  | { readonly action: 'list' | 'narrow' | 'undo-all-warnings' }
   | { readonly action: 'remove'; readonly wanted: Wanted }
-  | {
-      readonly action: 'accept';
-      readonly wanted: Wanted | undefined;
-      readonly reason: string;
-      readonly until: string | undefined;
-    };
+  | (Accepting & { readonly action: 'accept'; readonly wanted: Wanted })
+  | (Accepting & { readonly action: 'all-warnings'; readonly passingUntil: string });
 
 /** @throws UsageError, or an ApiError for a check that doesn't exist */
 export function requestOf(words: readonly string[], flags: AcceptFlags, nowMs: number): Request {
-  const needsNoCheck = flags.list === true || flags.allWarnings === true;
-  if (needsNoCheck && words.length > 0)
-    throw new UsageError(`${flags.list ? '--list' : '--all-warnings'} takes no check or name`);
+  const forAll = (flags.list && '--list') || (flags.narrow && '--narrow') || (flags.allWarnings && '--all-warnings');
+  if (forAll && words.length > 0) throw new UsageError(`${forAll} takes no check or name`);
   if (flags.list === true) return { action: 'list' };
-  if (flags.remove === true) return { action: 'remove', wanted: wantedIn(words, flags) };
-  const wanted = flags.allWarnings === true ? undefined : wantedIn(words, flags);
+  if (flags.narrow === true) return { action: 'narrow' };
+  if (flags.remove === true)
+    return flags.allWarnings ? { action: 'undo-all-warnings' } : { action: 'remove', wanted: wantedIn(words, flags) };
+  if (flags.allWarnings !== true) return { action: 'accept', wanted: wantedIn(words, flags), ...acceptingIn(flags, nowMs) };
+  const { reason, until } = acceptingIn(flags, nowMs);
+  const latest = lastDay(`${PASSING_DAYS}d`, nowMs);
+  return { action: 'all-warnings', reason, until, passingUntil: until !== undefined && until < latest ? until : latest };
+}
+
+function acceptingIn(flags: AcceptFlags, nowMs: number): Accepting {
   const reason = ignoreSchema.shape.reason.safeParse(flags.reason).data;
   if (reason === undefined) throw new UsageError('say why, in up to 500 characters: --reason "the NAS copies it off site"');
-  return { action: 'accept', wanted, reason, until: flags.until === undefined ? undefined : lastDay(flags.until, nowMs) };
+  return { reason, until: flags.until === undefined ? undefined : lastDay(flags.until, nowMs) };
 }
 
 function wantedIn([check, ...names]: readonly string[], { tag }: AcceptFlags): Wanted {

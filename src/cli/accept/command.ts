@@ -2,27 +2,35 @@ import { type Command, Option } from 'commander';
 import type { ExitCode } from '../exit-codes.ts';
 import { withClusterOptions } from '../view-commands.ts';
 import type { AcceptFlags } from './arguments.ts';
+import { PASSING_DAYS } from './passing-states.ts';
+
+const OTHER_FORMS = ['allWarnings', 'remove', 'reason', 'until', 'tag'];
 
 export function addAcceptCommand(program: Command, done: (code: ExitCode) => void): void {
   withClusterOptions(program.command('accept'))
     .description('Say that a finding is deliberate, so that it is counted but raises no alarm. Writes only a local file.')
     .argument('[check]', 'the id of the finding, such as B13')
-    .argument('[objects...]', "its guests (by id or name), nodes, storages or other objects; by default all of today's")
+    .argument(
+      '[objects...]',
+      "its guests (by id or name), nodes, storages or other objects, or one fault, such as 101:scsi1; by default all of today's",
+    )
     .option('--reason <text>', 'why; answers show it')
     .option('--until <when>', 'the last day: a date such as 2027-01-31, or days such as 90d')
     .option('--tag <tag>', 'for all guests with this tag, also later ones')
-    .addOption(new Option('--all-warnings', 'accept each warning that is present now').conflicts('tag'))
     .addOption(
-      new Option('--list', 'list the entries, and say which no longer match').conflicts([
-        'allWarnings',
-        'remove',
-        'reason',
-        'until',
-        'tag',
-      ]),
+      new Option(
+        '--all-warnings',
+        `accept each warning that is present now; one that passes, for ${PASSING_DAYS} days`,
+      ).conflicts('tag'),
     )
     .addOption(
-      new Option('--remove', 'remove the entries for this check and these objects').conflicts(['allWarnings', 'reason', 'until']),
+      new Option('--list', 'list the entries, and say which are broad or no longer match').conflicts([...OTHER_FORMS, 'narrow']),
+    )
+    .addOption(new Option('--narrow', 'limit broad entries to the faults that they accept today').conflicts(OTHER_FORMS))
+    .addOption(
+      new Option('--remove', 'remove the entries for this check and these objects, or those that --all-warnings wrote').conflicts(
+        ['reason', 'until'],
+      ),
     )
     .option('--yes', "for your own scripts: don't ask")
     .action(async (check: string | undefined, objects: string[], flags: AcceptFlags) => {

@@ -42,12 +42,48 @@ test.each([
 
 test.each([
   ['broken JSON', Buffer.from('{ "accepted": [')],
-  ['an unknown field', Buffer.from('{ "accepted": [{ "id": "PVE-B13", "reason": "r", "untl": 1 }] }')],
+  ['an unknown list', Buffer.from('{ "acepted": [] }')],
+  ['a comment that never ends', Buffer.from('/* mine')],
 ])('a file with %s is left as it is', async (_, bytes) => {
   writeFileSync(path, bytes);
   await expect(add('a')).rejects.toMatchObject({ name: 'UnusableFile' });
   expect(readFileSync(path)).toEqual(bytes);
   expect(readdirSync(folder)).toEqual(['accepted.json']);
+});
+
+test.each([
+  ['a wrong date', '{ "id": "PVE-B13", "on": "x", "reason": "r", "until": "26.03.2027" }', 'x'],
+  ['an unknown field', '{ "id": "PVE-B13", "on": "x", "reason": "r", "untl": 1 }', 'x'],
+  ['no reason', '{ "id": "PVE-B13", "on": "x" }', 'x'],
+  ['a repeated field', '{ "id": "PVE-B13", "on": "y", "on": "x", "reason": "r" }', 'x'],
+  ['no fields', 'null', undefined],
+])('an entry with %s is skipped and named, and stays in the file', async (_, bad, on) => {
+  writeFileSync(path, `{ "accepted": [${line('a')}, ${bad}, ${line('b')}, ${line('c')}] }`);
+  await editEntries(path, { add: [entry('d')], removes: (one) => one.on === 'b' });
+  const { entries, skipped, fault } = await followAccepted(path, (read) => read)();
+  expect([entries.map((one) => one.on), fault]).toEqual([['a', 'c', 'd'], undefined]);
+  expect(skipped?.map((one) => [one.position, one.on])).toEqual([[2, on]]);
+  expect(readFileSync(path, 'utf8')).toContain(bad);
+});
+
+test.each(['// mine', '/* mine */\n'])('a file that holds only %j has no entries, and keeps it', async (text) => {
+  writeFileSync(path, text);
+  expect(await followAccepted(path, (read) => read)()).toEqual({ entries: [], skipped: [] });
+  await add('a');
+  expect([await names(), readFileSync(path, 'utf8').startsWith(text)]).toEqual([['a'], true]);
+});
+
+test('an entry that would be skipped is not written', async () => {
+  await expect(add('x'.repeat(201))).rejects.toMatchObject({ name: 'UnusableFile' });
+  expect(readdirSync(folder)).toEqual([]);
+});
+
+test('thousands of entries are removed in one pass, with their lines', async () => {
+  await add('kept');
+  const before = readFileSync(path, 'utf8');
+  await add(...Array.from({ length: 3_000 }, (_, index) => `n${index}`));
+  await editEntries(path, { add: [], removes: ({ on }) => on !== 'kept' });
+  expect(readFileSync(path, 'utf8')).toBe(before);
 });
 
 test('a comment that was saved in another encoding stays readable', async () => {
@@ -65,11 +101,11 @@ test('a running server picks up new entries, and keeps the last good ones while 
   const current = followAccepted(path, (read) => read);
   expect(await current()).toEqual({ entries: [] });
   await add('a');
-  expect(await current()).toEqual({ entries: [entry('a')] });
+  expect(await current()).toEqual({ entries: [entry('a')], skipped: [] });
   writeFileSync(path, '{');
   expect(await current()).toEqual({ entries: [entry('a')], fault: expect.any(String) });
   writeFileSync(path, '{ "accepted": [{ "id": "PVE-B13", "on": 100, "reason": "r" }] }');
-  expect(await current()).toEqual({ entries: [entry('100')] });
+  expect(await current()).toEqual({ entries: [entry('100')], skipped: [] });
   rmSync(path);
   expect(await current()).toEqual({ entries: [] });
 });

@@ -2,22 +2,21 @@
 
 import { mkdir, open, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { parseAccepted } from '../../config/accepted-file.ts';
+import { type AcceptedFile, hasNoList, parseAccepted } from '../../config/accepted-file.ts';
 import { ConfigErrors } from '../../config/config-error.ts';
+import { ignoreSchema } from '../../config/config-schema.ts';
 import { decodeText } from '../../config/decode-text.ts';
 import { withPlainIndents } from '../../config/json-file.ts';
 import { codeOf, MAX_FILE_BYTES } from '../../config/read-file.ts';
 import type { HealthIgnore } from '../../config/settings.ts';
+import { entryText } from '../../findings/accept-text.ts';
 import { readIfExists } from '../clients/backup-and-write.ts';
 import { appendJsonc, removeJsonc } from '../clients/jsonc-edit.ts';
 import { replaceFile, UnusableFile } from '../replace-file.ts';
 
 const LIST = ['accepted'];
-const NEW_FILE = `// Findings that you have accepted. \`mcp-proxmox accept\` edits this file, and keeps your comments.
-{
-  "accepted": []
-}
-`;
+const EMPTY_LIST = '{\n  "accepted": []\n}\n';
+const NEW_FILE = `// Findings that you have accepted. \`mcp-proxmox accept\` edits this file, and keeps your comments.\n${EMPTY_LIST}`;
 
 export interface Edit {
   readonly add: readonly HealthIgnore[];
@@ -27,31 +26,35 @@ export interface Edit {
 
 /** @throws UnusableFile */
 export async function readEntries(path: string): Promise<readonly HealthIgnore[]> {
-  return entriesIn(await readText(path), path);
+  return [...entriesIn(await readText(path), path).values()];
 }
 
-/** Writes the whole change or nothing. @throws UnusableFile */
+/** Writes the whole change or nothing. Entries that can't be read stay as they are. @throws UnusableFile */
 export async function editEntries(path: string, { add, removes }: Edit): Promise<void> {
   await whileLocked(path, async () => {
-    let text = await readText(path);
-    const gone = entriesIn(text, path).flatMap((entry, index) => (removes(entry) ? [index] : []));
-    for (const index of gone.reverse()) text = removeJsonc(text, LIST, index);
-    text = appendJsonc(text, LIST, ...add);
+    const old = await readText(path);
+    const gone = [...entriesIn(old, path)].flatMap(([index, entry]) => (removes(entry) ? [index] : []));
+    const text = appendJsonc(removeJsonc(old, LIST, new Set(gone)), LIST, ...add);
     if (Buffer.byteLength(text) > MAX_FILE_BYTES) throw new UnusableFile(path, 'would get too large; it was left as it is');
+    // It must stay readable as a whole, and none of the new entries may be one that is then skipped.
     entriesIn(text, path);
+    const invalid = add.find((entry) => !ignoreSchema.safeParse(entry).success);
+    if (invalid !== undefined)
+      throw new UnusableFile(path, `can't hold an entry for ${entryText(invalid)}; it was left as it is`);
     await replaceFile(path, text);
   });
 }
 
 async function readText(path: string): Promise<string> {
   const bytes = await readIfExists(path);
-  const text = bytes === undefined ? '' : decodeText(bytes);
-  return text.trim() === '' ? NEW_FILE : withPlainIndents(text);
+  const text = withPlainIndents(bytes === undefined ? '' : decodeText(bytes));
+  if (text.trim() === '') return NEW_FILE;
+  return hasNoList(text) ? `${text.trimEnd()}\n${EMPTY_LIST}` : text;
 }
 
-function entriesIn(text: string, path: string): readonly HealthIgnore[] {
+function entriesIn(text: string, path: string): AcceptedFile['entries'] {
   try {
-    return parseAccepted(text);
+    return parseAccepted(text).entries;
   } catch (thrown) {
     if (!(thrown instanceof ConfigErrors)) throw thrown;
     throw new UnusableFile(path, `was left as it is: ${thrown.problems.map(({ message }) => message).join('; ')}`);

@@ -26,7 +26,7 @@ export function setJsonc(text: string, path: readonly string[], value: unknown):
     }
     node = member;
   }
-  return text.slice(0, node.offset) + print(text, value, lineIndent(text, node.offset)) + text.slice(endOf(node));
+  return text.slice(0, node.offset) + printerFor(text, lineIndent(text, node.offset))(value) + text.slice(endOf(node));
 }
 
 /** Appends values to the array at a key path and returns the new text. A missing array is created. */
@@ -38,19 +38,43 @@ export function appendJsonc(text: string, path: readonly string[], ...values: re
   return insert(text, node, '', values);
 }
 
-/** Removes an item of the array at a key path, with its comma. Comments outside the item stay. */
-export function removeJsonc(text: string, path: readonly string[], index: number): string {
+/** Removes items of the array at a key path, with their commas. Comments outside the items stay. */
+export function removeJsonc(text: string, path: readonly string[], indices: ReadonlySet<number>): string {
   const list = path.reduce<Node | undefined>((parent, key) => parent && memberOf(parent, key), parse(text));
-  const item = list?.type === 'array' ? list.children?.[index] : undefined;
-  if (item === undefined) throw new TypeError(`${path.join('.')} has no item ${index}`);
-  const previous = list?.children?.[index - 1];
-  const comma = commaAfter(text, item) ?? (previous && commaAfter(text, previous));
-  // A space keeps the item's position.
-  const spaced = comma === undefined ? text : `${text.slice(0, comma)} ${text.slice(comma + 1)}`;
-  const before = spaced.slice(0, item.offset);
-  const after = spaced.slice(endOf(item));
-  const isAloneOnItsLines = /\n[ \t]*$/.test(before) && /^[ \t]*\r?\n/.test(after);
-  return isAloneOnItsLines ? before.replace(/[ \t]*\r?\n[ \t]*$/, '') + after.replace(/^[ \t]*/, '') : before + after;
+  const items = (list?.type === 'array' && list.children) || [];
+  const missing = [...indices].find((index) => items[index] === undefined);
+  if (missing !== undefined) throw new TypeError(`${path.join('.')} has no item ${missing}`);
+  const lastKept = items.findLast((_, index) => !indices.has(index));
+  const last = items.at(-1);
+  const hasTrailingComma = last !== undefined && commaAfter(text, last) !== undefined;
+  const cuts = items.flatMap((item, index) => {
+    if (indices.has(index)) return cutsOfItem(text, item);
+    return item === lastKept && !hasTrailingComma ? cutOfComma(text, item) : [];
+  });
+  const kept = cuts.map(({ start }, index) => text.slice(cuts[index - 1]?.end ?? 0, start));
+  return kept.join('') + text.slice(cuts.at(-1)?.end ?? 0);
+}
+
+interface Cut {
+  readonly start: number;
+  readonly end: number;
+}
+
+/** An item that has its lines to itself takes them with it. */
+function cutsOfItem(text: string, item: Node): readonly Cut[] {
+  let start = item.offset;
+  while (text[start - 1] === ' ' || text[start - 1] === '\t') start -= 1;
+  const comma = cutOfComma(text, item);
+  const restOfLine = /[ \t]*(?:,[ \t]*)?\r?\n/y;
+  restOfLine.lastIndex = endOf(item);
+  if (text[start - 1] !== '\n' || !restOfLine.test(text)) return [{ start: item.offset, end: endOf(item) }, ...comma];
+  const end = restOfLine.lastIndex;
+  return [{ start, end }, ...comma.filter((cut) => cut.start >= end)];
+}
+
+function cutOfComma(text: string, item: Node): readonly Cut[] {
+  const start = commaAfter(text, item);
+  return start === undefined ? [] : [{ start, end: start + 1 }];
 }
 
 function commaAfter(text: string, node: Node): number | undefined {
@@ -76,13 +100,16 @@ function insert(text: string, parent: Node, label: string, values: readonly unkn
   const from = last === undefined ? parent.offset + 1 : endOf(last);
   const tail = text.slice(from, endOf(parent) - 1).trimEnd();
   const hasComma = last === undefined || tail.replace(/\/\/.*|\/\*[\s\S]*?\*\//g, '').includes(',');
-  const added = values.map((value) => indent + label + print(text, value, indent)).join(`,${eolOf(text)}`);
+  const print = printerFor(text, indent);
+  const added = values.map((value) => indent + label + print(value)).join(`,${eolOf(text)}`);
   const lines = [text.slice(0, from) + (hasComma ? '' : ',') + tail, added, outer];
   return lines.join(eolOf(text)) + text.slice(endOf(parent) - 1);
 }
 
-function print(text: string, value: unknown, indent: string): string {
-  return JSON.stringify(value, undefined, unitOf(text)).replaceAll('\n', eolOf(text) + indent);
+function printerFor(text: string, indent: string): (value: unknown) => string {
+  const unit = unitOf(text);
+  const newLine = eolOf(text) + indent;
+  return (value) => JSON.stringify(value, undefined, unit).replaceAll('\n', newLine);
 }
 
 /** Returns the indentation of the line containing `position`. */

@@ -32,7 +32,7 @@ function owner(product: 'PROXMOX' | 'PBS', more = '') {
     JSON.parse((await run('call', 'check_health', '--output', 'json', ...words)).stdout);
   const open = async (check: string) =>
     (await health('--check', check, '--fields', 'names')).findings.flatMap(({ names }) => names);
-  return { HOME, file, run, health, open, entries: () => parseAccepted(readFileSync(file, 'utf8')) };
+  return { HOME, file, run, health, open, entries: () => [...parseAccepted(readFileSync(file, 'utf8')).entries.values()] };
 }
 
 test('a finding is silenced by one command, returns when it worsens, and its entry can be removed', async () => {

@@ -1,0 +1,90 @@
+/** The accepted entries of one cluster, and what a caller is told about them. */
+
+import type { AcceptedEntries, HealthIgnore } from '../../config/settings.ts';
+import {
+  type Belonging,
+  belongingAmong,
+  type ConfiguredCluster,
+  guestsNamedIn,
+  isStray,
+  NO_MARKS,
+  needsMarks,
+} from '../../findings/accepted-cluster.ts';
+import { allEntries } from '../../findings/accepting.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { HealthVerdict } from './judge.ts';
+import { readClusterMarks } from './read-cluster-marks.ts';
+
+export interface ClusterEntries extends AcceptedEntries {
+  /** These don't apply, but may have been written for this cluster at an earlier address. */
+  readonly unsure: readonly HealthIgnore[];
+}
+
+/** Sends requests only if an entry's cluster can't be told from the settings. */
+export async function readBelonging(
+  call: Call,
+  inventory: Inventory,
+  entries: readonly HealthIgnore[],
+): Promise<(entry: HealthIgnore) => Belonging> {
+  const here = configuredAs(call);
+  if (!entries.some((entry) => needsMarks(entry, here))) return belongingAmong(entries, here, NO_MARKS);
+  const unproven = entries.filter((entry) => isStray(entry, here) && entry.clusterIdentity === undefined);
+  return belongingAmong(entries, here, await readClusterMarks(call, inventory, guestsNamedIn(unproven)));
+}
+
+export async function readAcceptedEntries(call: Call, inventory: Inventory): Promise<ClusterEntries> {
+  const { entries, skipped = [], fault } = await allEntries(call.session.health);
+  const belonging = await readBelonging(call, inventory, entries);
+  const here = configuredAs(call);
+  return {
+    entries: entries.filter((entry) => belonging(entry) === 'own'),
+    unsure: entries.filter((entry) => belonging(entry) === 'unsure'),
+    skipped: skipped.filter((entry) => entry.cluster === undefined || entry.cluster === here.name || isStray(entry, here)),
+    fault,
+  };
+}
+
+function configuredAs({ session }: Call): ConfiguredCluster {
+  return { name: session.name, hosts: session.health.hosts };
+}
+
+interface Outcome {
+  readonly verdict: HealthVerdict;
+  readonly acceptedFault: string | undefined;
+}
+
+const HIDDEN_REASON = 'hidden, because the entry may also concern another cluster';
+const HIDDEN_FAULT = "the server's log says why";
+
+/**
+ * Leaves out what isn't the caller's to see. An entry that doesn't name the caller's cluster may concern another, and any entry can
+ * name what a caller's own token isn't allowed to see.
+ */
+export function shownTo({ session, lacksClusters }: Call, outcome: Outcome): Outcome {
+  const { isSupplied, name, health } = session;
+  if (!isSupplied && !lacksClusters) return outcome;
+  const { verdict, acceptedFault } = outcome;
+  const isOnlyCluster = !lacksClusters && (health.hosts?.size ?? 1) === 1;
+  const isOfThisCluster = ({ cluster }: Pick<HealthIgnore, 'cluster'>): boolean => isOnlyCluster || cluster === name;
+  const isListed = (entry: Pick<HealthIgnore, 'cluster'>): boolean => !isSupplied && isOfThisCluster(entry);
+  const accepted = verdict.accepted.map((found) =>
+    isOfThisCluster(found.entry)
+      ? found
+      : { ...found, reason: HIDDEN_REASON, entry: { id: found.check.id, reason: HIDDEN_REASON } },
+  );
+  const { inForce, broad, skipped } = verdict.entries;
+  return {
+    verdict: {
+      ...verdict,
+      accepted,
+      lapsed: verdict.lapsed.filter(({ entry }) => isListed(entry)),
+      entries: {
+        inForce: inForce.filter(({ entry }) => isListed(entry)),
+        broad: broad.filter(({ entry }) => isListed(entry)),
+        skipped: skipped.filter(isListed),
+      },
+    },
+    acceptedFault: acceptedFault && HIDDEN_FAULT,
+  };
+}

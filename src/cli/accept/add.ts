@@ -1,0 +1,132 @@
+/** Accepts findings by name, or all present warnings. */
+
+import type { HealthVerdict } from '../../analysis/health/judge.ts';
+import { counted, shortList } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import type { HealthIgnore } from '../../config/settings.ts';
+import { acceptCommand, entryText } from '../../findings/accept-text.ts';
+import { type Found, shortId } from '../../findings/check.ts';
+import { rankOf } from '../../findings/severity.ts';
+import { EXIT, type ExitCode } from '../exit-codes.ts';
+import type { AcceptContext } from './accept-context.ts';
+import type { Request } from './arguments.ts';
+import { asCause, type Chain, chainsIn, entriesAccepting, entriesForTag, keyOf } from './entries.ts';
+import { findingLine, nameOf } from './finding-line.ts';
+import { findingsMeant, findingsNamed, findingsOfCheck, type Wanted } from './names.ts';
+import { PASSING_STATES } from './passing-states.ts';
+import { readStored } from './stored-entries.ts';
+
+type RequestTo<A> = Extract<Request, { action: A }>;
+
+export async function acceptByName(context: AcceptContext, { wanted, reason, until }: RequestTo<'accept'>): Promise<ExitCode> {
+  // A broken file should fail before the cluster is read.
+  const stored = await readStored(context);
+  const verdict = await context.readVerdict();
+  const { around } = verdict;
+  const { tag } = wanted;
+  const meant = requireFindings(verdict, wanted);
+  const chains = chainsFrom(meant, verdict);
+  const following = chains.flatMap(({ consequences }) => consequences);
+  const terms = { ...(await context.readCluster()), reason };
+  const own =
+    tag === undefined
+      ? entriesAccepting(meant, around, { ...terms, until })
+      : entriesForTag(tag, meant, around, { ...terms, until });
+  const tied = chains.flatMap(({ cause, consequences }) =>
+    entriesAccepting(consequences, around, { ...terms, cause: asCause(cause, tag) }),
+  );
+  context.show(meant.map((found) => findingLine(found, around)));
+  if (following.length > 0) context.show(['These follow from that, and are accepted for as long as it is:']);
+  context.show(following.map((found) => findingLine(found, around)));
+  if (tag !== undefined) context.show([laterGuestsText(tag, own)]);
+  const count = counted(meant.length + following.length, 'finding');
+  if (!(await context.confirm(`Accept ${count}?`))) return declined(context);
+  const entries = [...own, ...tied];
+  await stored.change(entries, [...entries.map((entry) => ({ ...entry, allWarnings: true })), ...madeNeedless(own, verdict)]);
+  const end = until === undefined ? '' : ` until ${until}`;
+  context.show([`Accepted ${count}${end}, in ${context.file}. A finding comes back if it gets more severe.`]);
+  return EXIT.ok;
+}
+
+export async function acceptAllWarnings(context: AcceptContext, request: RequestTo<'all-warnings'>): Promise<ExitCode> {
+  const { reason, until, passingUntil } = request;
+  const stored = await readStored(context);
+  const { findings, around } = await context.readVerdict();
+  const warnings = findings.filter(({ severity }) => severity === 'warning');
+  if (warnings.length === 0) {
+    context.show(['There are no warnings to accept.']);
+    return EXIT.ok;
+  }
+  const terms = { ...(await context.readCluster()), allWarnings: true, until, reason };
+  const entries = chainsIn(warnings)
+    .flatMap(({ cause, consequences }) => [
+      ...entriesAccepting([cause], around, terms),
+      ...entriesAccepting(consequences, around, { ...terms, cause: asCause(cause) }),
+    ])
+    .map((entry) => (PASSING_STATES.has(entry.id) ? { ...entry, until: passingUntil } : entry));
+  const passing = warnings.filter(({ check }) => PASSING_STATES.has(check.id));
+  const lasting = warnings.filter(({ check }) => !PASSING_STATES.has(check.id));
+  context.show(lasting.map((found) => findingLine(found, around)));
+  if (passing.length > 0) context.show([`These should pass, and are accepted only until ${passingUntil}:`]);
+  context.show(passing.map((found) => findingLine(found, around)));
+  const count = counted(warnings.length, 'finding');
+  if (!(await context.confirm(`Accept ${count}?`))) return declined(context);
+  await stored.change(entries, []);
+  context.show([
+    `Accepted ${count}${until === undefined ? '' : ` until ${until}`}, in ${context.file}. A finding comes back if it gets more severe.`,
+    `To undo this: ${acceptCommand('--remove --all-warnings', context.cluster)}`,
+  ]);
+  return EXIT.ok;
+}
+
+function declined(context: AcceptContext): ExitCode {
+  context.say('nothing was accepted');
+  return EXIT.failed;
+}
+
+/** Only what is found can be accepted: an entry written in advance would hide a trouble that nobody has seen. */
+function requireFindings(verdict: HealthVerdict, wanted: Wanted): readonly Found[] {
+  const present = findingsOfCheck(verdict, wanted.id);
+  const unknown = wanted.names.find((name) => findingsNamed(name, present, verdict.around).length === 0);
+  const meant = findingsMeant(verdict, wanted);
+  if (unknown === undefined && meant.length > 0) return meant;
+  const missing = `${entryText({ ...wanted, on: unknown })} is not among the findings, so nothing was accepted`;
+  const unread = verdict.unchecked.find(({ check }) => check.id === wanted.id);
+  const names = [...new Set(present.map(nameOf))];
+  const hints = [
+    names.length > 0 && `${shortId(wanted)} has findings on ${shortList(names, 10)}`,
+    unread !== undefined && `the check is incomplete: ${unread.why}`,
+  ];
+  throw new ApiError('not-found', [missing, ...hints.filter((hint) => hint !== false)].join('; '));
+}
+
+/** The alarms that follow from these findings. They would take the row over, unless a more severe one keeps it anyway. */
+function chainsFrom(meant: readonly Found[], { findings, accepted }: HealthVerdict): readonly Chain[] {
+  const chosen = new Set(meant.map(({ finding }) => finding));
+  // What --all-warnings has accepted needs an entry that outlasts undoing it.
+  const unsettled = accepted.filter(({ finding, entry }) => chosen.has(finding) || entry.allWarnings === true);
+  return chainsIn([...findings, ...unsettled])
+    .filter(({ cause }) => chosen.has(cause.finding))
+    .filter(({ cause, consequences }) => consequences.every(({ severity }) => rankOf(severity) >= rankOf(cause.severity)))
+    .map(({ cause, consequences }) => ({
+      cause,
+      consequences: consequences.filter(({ finding, severity }) => severity !== 'info' && !chosen.has(finding)),
+    }));
+}
+
+function laterGuestsText(tag: string, entries: readonly HealthIgnore[]): string {
+  const faults = entries.filter(({ on }) => on === undefined).map(({ fault }) => fault);
+  if (faults.length === 0)
+    return `These guests have no fault in common, so none is accepted for guests that get the tag ${tag} later.`;
+  return `Guests that get the tag ${tag} later are covered too${faults.includes('') ? '' : `, for ${faults.join(', ')}`}.`;
+}
+
+/** An entry for all faults of an object gives way to new ones for each fault that it accepts today. */
+function madeNeedless(entries: readonly HealthIgnore[], { accepted }: HealthVerdict): readonly HealthIgnore[] {
+  const named = new Set(entries.map(({ on, fault }) => JSON.stringify([on, fault])));
+  const isRenewed = ({ finding: { on, fault = '' } }: Found): boolean => named.has(JSON.stringify([on.name, fault]));
+  const needed = new Set(
+    accepted.filter((found) => found.entry.tag === undefined && !isRenewed(found)).map(({ entry }) => keyOf(entry)),
+  );
+  return entries.map((entry) => ({ ...entry, fault: undefined })).filter((entry) => !needed.has(keyOf(entry)));
+}

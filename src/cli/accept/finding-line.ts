@@ -1,0 +1,14 @@
+import { faultName } from '../../findings/accept-text.ts';
+import { guestOf, type Surroundings } from '../../findings/accepting.ts';
+import { type Found, shortId } from '../../findings/check.ts';
+
+/** The finding's name, as the command takes it. */
+export function nameOf({ finding: { on, fault } }: Found): string {
+  return faultName({ name: on.name, fault });
+}
+
+export function findingLine(found: Found, around: Surroundings): string {
+  const { check, finding, severity } = found;
+  const label = [nameOf(found), guestOf(finding.on, around)?.name].filter(Boolean).join(' ');
+  return `${severity}  ${shortId(check)}  ${check.what}: ${label} (${finding.evidence})`;
+}

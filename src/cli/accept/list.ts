@@ -1,0 +1,57 @@
+/** Lists the entries, and says which accept nothing and which accept too much. */
+
+import { counted, shortList } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import type { HealthIgnore } from '../../config/settings.ts';
+import { entryText, LAPSE_TEXT, narrowingAdvice } from '../../findings/accept-text.ts';
+import { isBroad } from '../../findings/accepted-entries.ts';
+import { EXIT, type ExitCode } from '../exit-codes.ts';
+import type { AcceptContext } from './accept-context.ts';
+import { keyOf } from './entries.ts';
+import { readStored } from './stored-entries.ts';
+
+export async function list(context: AcceptContext): Promise<ExitCode> {
+  const { file, configured } = context;
+  const { own, other, unsure } = await readStored(context);
+  if (other.length > 0) context.say(`${file} also has ${counted(other.length, 'entry', 'entries')} for other clusters`);
+  if (unsure.length > 0) context.show([unsureText(unsure, file)]);
+  if (own.length + configured.length === 0) {
+    context.show([`No findings are accepted for this cluster in ${file}.`]);
+    return EXIT.ok;
+  }
+  const verdict = await context.readVerdict().catch((thrown: unknown) => {
+    if (!(thrown instanceof ApiError)) throw thrown;
+    context.say(`can't tell which entries still match: ${thrown.message}`);
+    return undefined;
+  });
+  const lapses = new Map(verdict?.lapsed.map(({ entry, lapse }) => [keyOf(entry), LAPSE_TEXT[lapse]]));
+  const broad = verdict?.entries.broad ?? [...own, ...configured].map((entry) => ({ entry, covers: [] })).filter(isBroad);
+  const broadKeys = new Set(broad.map(({ entry }) => keyOf(entry)));
+  const lineOf = (entry: HealthIgnore): string => {
+    const lapse = lapses.get(keyOf(entry));
+    const marks = [broadKeys.has(keyOf(entry)) && '(broad)', lapse && `(${lapse})`];
+    return [`  ${entryText(entry)}`, termsText(entry), JSON.stringify(entry.reason), ...marks].filter(Boolean).join('  ');
+  };
+  if (own.length > 0) context.show([`In ${file}:`, ...own.map(lineOf)]);
+  if (configured.length > 0) context.show(['Under health.ignore in the configuration file:', ...configured.map(lineOf)]);
+  const { command } = narrowingAdvice(context.cluster);
+  if (broad.length > 0)
+    context.show([`A broad entry also silences later faults that nobody has seen. To limit each to today's: ${command}`]);
+  return EXIT.ok;
+}
+
+function termsText({ severity, until, cause, allWarnings }: HealthIgnore): string {
+  const terms = [
+    severity && `up to ${severity}`,
+    until && `until ${until}`,
+    cause && `with ${entryText({ ...cause, tag: undefined })}`,
+    allWarnings && 'by --all-warnings',
+  ];
+  return terms.filter(Boolean).join(', ');
+}
+
+function unsureText(entries: readonly HealthIgnore[], file: string): string {
+  const hosts = shortList([...new Set(entries.flatMap(({ cluster }) => cluster ?? []))], 5);
+  const count = counted(entries.length, 'entry', 'entries');
+  return `Not applied: ${count} for ${hosts}, which may be another cluster. If it is this one, put its present host or name under "cluster" in ${file}.`;
+}

@@ -1,0 +1,62 @@
+/** Decides which findings a person means by what they typed. */
+
+import type { HealthVerdict } from '../../analysis/health/judge.ts';
+import { directNamesOf, faultOf, guestNamesOf, isWithin, namedBy, type Surroundings } from '../../findings/accepting.ts';
+import type { Found } from '../../findings/check.ts';
+
+export interface Wanted {
+  readonly id: string;
+  /** Objects, such as `502`, or single faults, such as `502:scsi1`. If there are none, all of the check's findings are meant. */
+  readonly names: readonly string[];
+  readonly tag?: string | undefined;
+}
+
+/** Picks the findings or entries that a name stands for. Objects and faults can have colons of their own, so each split is tried. */
+export function itemsNamed<T>(
+  name: string,
+  itemsOn: (object: string) => readonly T[],
+  faultIn: (item: T) => string | undefined,
+): readonly T[] {
+  const whole = itemsOn(name);
+  if (whole.length > 0) return whole;
+  for (const { index } of name.matchAll(/:/g)) {
+    const meant = speltLike(name.slice(index + 1), itemsOn(name.slice(0, index)), (item) => [faultIn(item)]);
+    if (meant.length > 0) return meant;
+  }
+  return [];
+}
+
+/** Those that are spelt as typed, or else those that differ only in case. */
+export function speltLike<T>(
+  typed: string,
+  items: readonly T[],
+  namesOf: (item: T) => readonly (string | undefined)[],
+): readonly T[] {
+  const exact = items.filter((item) => namesOf(item).includes(typed));
+  if (exact.length > 0) return exact;
+  return items.filter((item) => namesOf(item).some((name) => name?.toLowerCase() === typed.toLowerCase()));
+}
+
+export function findingsNamed(name: string, findings: readonly Found[], around: Surroundings): readonly Found[] {
+  return itemsNamed(name, (object) => findingsOn(object, findings, around), faultOf);
+}
+
+/** A name that is the whole name of an object means only that one. */
+function findingsOn(typed: string, findings: readonly Found[], around: Surroundings): readonly Found[] {
+  const known = new Set(findings.flatMap(({ finding: { on } }) => [...directNamesOf(on), ...guestNamesOf(on, around)]));
+  return speltLike(typed, [...known], (name) => [name]).flatMap((name) => {
+    const whole = findings.filter(({ finding }) => finding.on.name === name);
+    return whole.length > 0 ? whole : namedBy({ on: name }, findings, around);
+  });
+}
+
+/** Includes those that are accepted already, so that an entry can get another reason or end. */
+export function findingsOfCheck({ findings, accepted }: HealthVerdict, id: string): readonly Found[] {
+  return [...findings, ...accepted].filter(({ check }) => check.id === id);
+}
+
+export function findingsMeant(verdict: HealthVerdict, { id, names, tag }: Wanted): readonly Found[] {
+  const { around } = verdict;
+  const own = findingsOfCheck(verdict, id).filter(({ finding }) => isWithin({ tag }, finding.on, around));
+  return names.length === 0 ? own : [...new Set(names.flatMap((name) => findingsNamed(name, own, around)))];
+}

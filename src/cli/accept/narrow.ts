@@ -1,0 +1,70 @@
+/** Replaces each entry that would also silence later faults by entries for the faults that it accepts today. */
+
+import type { HealthVerdict } from '../../analysis/health/judge.ts';
+import { counted } from '../../answer/units.ts';
+import type { HealthIgnore } from '../../config/settings.ts';
+import { entryText } from '../../findings/accept-text.ts';
+import type { BroadEntry } from '../../findings/accepted-entries.ts';
+import { EXIT, type ExitCode } from '../exit-codes.ts';
+import type { AcceptContext } from './accept-context.ts';
+import { entriesAccepting, entriesForTag, keyOf } from './entries.ts';
+import { findingLine } from './finding-line.ts';
+import { readStored } from './stored-entries.ts';
+
+export async function narrow(context: AcceptContext): Promise<ExitCode> {
+  const stored = await readStored(context);
+  const verdict = await context.readVerdict();
+  const { around } = verdict;
+  const { broad } = verdict.entries;
+  if (broad.length === 0) {
+    context.show(['No entry needs narrowing.']);
+    return EXIT.ok;
+  }
+  const cluster = await context.readCluster();
+  const entries = broad.flatMap(({ entry: { tag, until, reason }, covers }) => {
+    const terms = { ...cluster, until, reason };
+    return tag === undefined ? entriesAccepting(covers, around, terms) : entriesForTag(tag, covers, around, terms);
+  });
+  for (const one of broad) context.show(linesOf(one, verdict));
+  if (!(await context.confirm(`Narrow ${counted(broad.length, 'entry', 'entries')}?`))) {
+    context.say('nothing was changed');
+    return EXIT.failed;
+  }
+  const old = broad.map(({ entry }) => entry);
+  const isShared = ({ cluster, server }: HealthIgnore): boolean => context.hasOtherClusters && (cluster ?? server) === undefined;
+  const fresh = new Map(entries.map((entry) => [keyOf(entry), entry]));
+  // An entry that is narrow already keeps its own reason and expiry.
+  const lapsed = new Set(verdict.lapsed.map(({ entry }) => entry));
+  for (const { entry } of verdict.entries.inForce) if (!lapsed.has(entry)) fresh.delete(keyOf(entry));
+  await stored.change(
+    [...fresh.values()],
+    old.filter((entry) => !isShared(entry)),
+  );
+  const configured = old.filter((entry) => context.configured.includes(entry));
+  const shared = old.filter((entry) => !configured.includes(entry) && isShared(entry));
+  context.show([
+    `Wrote ${counted(fresh.size, 'entry', 'entries')}, each for one fault, to ${context.file}.`,
+    ...leftToRemove('Now remove these from health.ignore in the configuration file', configured, context),
+    ...leftToRemove('Now remove these from that file', shared, context),
+  ]);
+  return EXIT.ok;
+}
+
+function linesOf({ entry, covers }: BroadEntry, { around, unchecked }: HealthVerdict): readonly string[] {
+  const unread = unchecked.find(({ check }) => check.id === entry.id);
+  const outcome = covers.length === 0 ? 'accepts nothing today, and is dropped' : 'will accept only:';
+  return [
+    `${entryText(entry)} ${outcome}`,
+    ...covers.map((found) => `  ${findingLine(found, around)}`),
+    ...(unread === undefined ? [] : [`  (the check is incomplete, so it may raise more later: ${unread.why})`]),
+  ];
+}
+
+function leftToRemove(request: string, entries: readonly HealthIgnore[], { hasOtherClusters }: AcceptContext): readonly string[] {
+  if (entries.length === 0) return [];
+  const first = hasOtherClusters && entries.some(({ cluster }) => cluster === undefined);
+  return [
+    `${request}${first ? ', once you have run this for the other clusters too' : ''}:`,
+    ...entries.map((entry) => `  ${entryText(entry)}`),
+  ];
+}

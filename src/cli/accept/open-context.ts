@@ -1,0 +1,80 @@
+/** Connects `mcp-proxmox accept` to the cluster and to the terminal. */
+
+import { examineServers } from '../../analysis/health/check-servers.ts';
+import { healthChecks } from '../../analysis/health/checks/catalog.ts';
+import { backupServerChecks } from '../../analysis/health/checks/pbs.ts';
+import { examine } from '../../analysis/health/examine.ts';
+import { readHealthBase } from '../../analysis/health/read/read-facts.ts';
+import { readBelonging } from '../../analysis/health/read-accepted.ts';
+import { readClusterMarks } from '../../analysis/health/read-cluster-marks.ts';
+import { type CallContext, createCallContext } from '../../api/call.ts';
+import { ApiError } from '../../api/errors.ts';
+import { ENVIRONMENT_CLUSTER, type HealthIgnore } from '../../config/settings.ts';
+import { belongingAmong, NO_MARKS, needsMarks } from '../../findings/accepted-cluster.ts';
+import { clusterCallIn } from '../../pve/api/call.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
+import type { Runtime } from '../../server/runtime.ts';
+import { inTodaysNames } from '../accepted-findings.ts';
+import type { AcceptContext } from './accept-context.ts';
+import { confirmed, show } from './dialog.ts';
+
+/** Every guest must be read, or a finding that a deep check showed couldn't be accepted. */
+const BUDGET_MS = 30 * 60_000;
+
+interface Options extends Pick<AcceptContext, 'file' | 'say'> {
+  readonly isConfirmed: boolean;
+}
+
+/** @param runtime has at most one cluster */
+export function contextOn(runtime: Runtime, { file, say, isConfirmed }: Options): AcceptContext {
+  const { clusters, health } = runtime.settings;
+  const [cluster] = clusters.keys();
+  const { hosts } = health;
+  const newCall = (): CallContext =>
+    createCallContext([...(cluster === undefined ? [] : [runtime.session()]), ...runtime.backupServers()], {
+      budgetMs: BUDGET_MS,
+    });
+
+  async function belongingOf(entries: readonly HealthIgnore[]): ReturnType<AcceptContext['readBelonging']> {
+    if (cluster === undefined) return (entry) => (entry.cluster === undefined ? 'own' : 'other');
+    const here = { name: cluster, hosts };
+    const byAddress = belongingAmong(entries, here, NO_MARKS);
+    if (!entries.some((entry) => needsMarks(entry, here))) return byAddress;
+    try {
+      const call = clusterCallIn(newCall());
+      return await readBelonging(call, await readInventory(call), entries);
+    } catch (thrown) {
+      if (!(thrown instanceof ApiError)) throw thrown;
+      say(`only entries for the present address count, because the cluster can't be read: ${thrown.message}`);
+      return byAddress;
+    }
+  }
+
+  return {
+    file,
+    cluster,
+    configured: health.ignore.filter((entry) => entry.cluster === undefined || entry.cluster === cluster),
+    hasOtherClusters: (hosts?.size ?? 1) > 1,
+    // A finding's consequences can be of any check.
+    async readVerdict() {
+      say('running the health check');
+      if (cluster === undefined) return (await examineServers(newCall(), backupServerChecks)).verdict;
+      const call = clusterCallIn(newCall());
+      return (await examine(call, await readHealthBase(call), { checks: healthChecks, deep: true, isAboutAll: true })).verdict;
+    },
+    // Every cluster that variables define is called `default`, so its host and its own identity stand for it.
+    async readCluster() {
+      if (cluster !== ENVIRONMENT_CLUSTER) return { cluster };
+      const call = clusterCallIn(newCall());
+      const { identity } = await readClusterMarks(call, await readInventory(call));
+      return { cluster: hosts?.get(cluster)?.[0] ?? cluster, clusterIdentity: identity };
+    },
+    async readBelonging(entries) {
+      const belonging = await belongingOf(entries.map((entry) => inTodaysNames(entry, hosts)));
+      return (entry) => belonging(inTodaysNames(entry, hosts));
+    },
+    confirm: async (question) => isConfirmed || confirmed(question),
+    show,
+    say,
+  };
+}

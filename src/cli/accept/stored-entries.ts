@@ -1,0 +1,32 @@
+/** The file's entries, as far as they are this cluster's. */
+
+import type { HealthIgnore } from '../../config/settings.ts';
+import { withTodaysIds } from '../accepted-findings.ts';
+import type { AcceptContext } from './accept-context.ts';
+import { editEntries, readEntries } from './edit-file.ts';
+import { keyOf } from './entries.ts';
+
+export interface StoredEntries {
+  readonly own: readonly HealthIgnore[];
+  readonly other: readonly HealthIgnore[];
+  /** For an address that may have been this cluster's. */
+  readonly unsure: readonly HealthIgnore[];
+  /** Adds entries, and takes out those of this cluster that are about the same as one of `add` or `remove`. */
+  change(add: readonly HealthIgnore[], remove: readonly HealthIgnore[]): Promise<void>;
+}
+
+/** @throws UnusableFile */
+export async function readStored(context: AcceptContext): Promise<StoredEntries> {
+  const entries = (await readEntries(context.file)).map(withTodaysIds);
+  const belonging = await context.readBelonging(entries);
+  return {
+    own: entries.filter((entry) => belonging(entry) === 'own'),
+    other: entries.filter((entry) => belonging(entry) === 'other'),
+    unsure: entries.filter((entry) => belonging(entry) === 'unsure'),
+    change(add, remove) {
+      const keys = new Set([...add, ...remove].map(keyOf));
+      const removes = (entry: HealthIgnore): boolean => keys.has(keyOf(withTodaysIds(entry))) && belonging(entry) === 'own';
+      return editEntries(context.file, { add, removes });
+    },
+  };
+}
