@@ -4,7 +4,6 @@ import { counted } from '../../answer/units.ts';
 import { createCallerMemory } from '../../api/caller-memory.ts';
 import { mergeGaps } from '../../api/reading.ts';
 import { see, type Words } from '../../api/words.ts';
-import { entriesFor } from '../../findings/accepting.ts';
 import { AREAS } from '../../findings/check.ts';
 import { SEVERITIES, type Severity } from '../../findings/severity.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -19,6 +18,7 @@ import type { Check } from './checks/define-check.ts';
 import { isPerGroupCheck, MORE_GROUPS } from './checks/pbs.ts';
 import { examine } from './examine.ts';
 import { GROUP_PAGES } from './facts/backup-server.ts';
+import type { HealthVerdict } from './judge.ts';
 import { requestsPerGuest } from './read/budget.ts';
 import { readHealthBase } from './read/read-facts.ts';
 import { guestsToScan } from './read/read-guests.ts';
@@ -125,7 +125,7 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
     unfinished:
       stoppedAfter === undefined ? undefined : { after: [stoppedAfter], why: lastGuest === undefined ? MORE_GROUPS : moreGuests },
     inView: datastoreSection(examination.facts.serverDatastores.data, call.now() / 1000),
-    notes: [...scopeNotes(args, asked, from), ...ageNote(examination.remembered), ...(await unknownCheckNotes(call))],
+    notes: [...scopeNotes(args, asked, from), ...ageNote(examination.remembered), ...unknownCheckNotes(verdict)],
     next: verdict.unchecked.some(({ skipped }) => skipped === 'budget') ? [deepAdvice(asked, guests.length)] : [],
     now: call.now(),
   });
@@ -159,9 +159,8 @@ function scopeNotes({ node, vmid }: Args, asked: readonly Check[], from: number)
   ];
 }
 
-async function unknownCheckNotes({ session }: Call): Promise<readonly string[]> {
-  const { entries } = await entriesFor(session.health, session.name);
-  const ids = new Set(entries.map(({ id }) => id));
+function unknownCheckNotes({ entries }: HealthVerdict): readonly string[] {
+  const ids = new Set(entries.inForce.map(({ entry }) => entry.id));
   const unknown = [...ids].filter((id) => !healthChecks.some((check) => check.id === id));
   return unknown.length === 0 ? [] : [`The configuration ignores ${unknown.join(', ')}, but there is no such check.`];
 }

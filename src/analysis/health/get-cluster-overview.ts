@@ -131,7 +131,7 @@ export const getClusterOverview = defineTool({
           : []),
         ...sparedNotes(verdict),
         ...ageNote(remembered),
-        ...acceptedNotes([], examination.acceptedFault),
+        ...acceptedNotes([], examination.acceptedFault, verdict.entries.skipped),
       ],
     };
     const forms = () => everShorter(frame, troubles, context);

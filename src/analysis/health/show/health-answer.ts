@@ -1,13 +1,14 @@
 /** Turns a verdict into the answer of check_health. */
 
 import type { Answer } from '../../../answer/answer.ts';
+import { nonEmpty } from '../../../answer/non-empty.ts';
 import { shortenedTo } from '../../../answer/render.ts';
 import { MAX_CELL_CHARS } from '../../../answer/render-text.ts';
 import { extra, list, type Paged, prose, record, type SortKey, table, text, whole } from '../../../answer/spec.ts';
 import { groupBy } from '../../../api/group-by.ts';
 import { type Gaps, mergeGaps } from '../../../api/reading.ts';
 import { see, type Words } from '../../../api/words.ts';
-import { acceptedNotes } from '../../../findings/accept-text.ts';
+import { acceptedNotes, faultName } from '../../../findings/accept-text.ts';
 import type { Trouble } from '../../../findings/causes.ts';
 import { shortId } from '../../../findings/check.ts';
 import { compareNames, type FindingGroup, groupsOf, troubleGroups } from '../../../findings/groups.ts';
@@ -48,7 +49,7 @@ export const healthOutput = {
     'for comparing one answer with another',
   ),
   causes: table({ check: extra(text()), on: extra(text()), caused_by: extra(list()) }, 'the causes, for each object'),
-  ignored: table({ id: text(), on: list(), what: text(), reason: text() }, 'accepted by the administrator'),
+  ignored: table({ id: text(), on: list(), faults: list(), what: text(), reason: text() }, 'accepted by the administrator'),
   ...viewTables,
   ...datastoreTables,
 };
@@ -124,7 +125,7 @@ export function healthAnswer(result: HealthResult, showing: Showing): HealthAnsw
     inView: { ...viewSections(troubles, verdict.accepted, context), ...showing.inView },
     kept: () => checkedOf(result, (on) => labelOf(on, context)),
     gaps: explainedBy('incomplete_checks says why', mergeGaps(result.gaps, gapsOf(verdict.unchecked, dataForChecks))),
-    notes: [...showing.notes, ...acceptedNotes(isPart ? [] : verdict.lapsed, result.acceptedFault)],
+    notes: [...showing.notes, ...acceptedNotes(isPart ? [] : verdict.lapsed, result.acceptedFault, verdict.entries.skipped)],
     next: [...(isDetailed ? [] : explaining(troubles)), ...showing.next],
   };
   if (!folds) return answer;
@@ -193,6 +194,9 @@ function acceptedRows({ accepted }: HealthVerdict) {
   return [...groupBy(accepted, ({ check, reason }) => `${check.id} ${reason}`).values()].map((same) => ({
     ...same[0].check,
     on: [...new Set(same.map(({ finding }) => finding.on.name))].sort(compareNames),
+    faults: nonEmpty(
+      same.flatMap(({ finding: { on, fault } }) => (fault === undefined ? [] : faultName({ name: on.name, fault }))),
+    ),
     reason: same[0].reason,
   }));
 }
