@@ -1,17 +1,15 @@
-import { existsSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
-import { ConfigError, ConfigErrors, unusable } from '../config/config-error.ts';
-import { readFileFromDisk, whyUnreadable } from '../config/read-file.ts';
+import { ConfigError, ConfigErrors } from '../config/config-error.ts';
 import type { Settings } from '../config/settings.ts';
-import { hasWorsened } from '../findings/compare-findings.ts';
+import { readForReport } from '../server/read-for-report.ts';
 import { createRuntime } from '../server/runtime.ts';
-import { callForView, subjectOf } from '../server/serve-view.ts';
+import { subjectOf } from '../server/serve-view.ts';
 import { VERSION } from '../server/version.ts';
-import type { Failure, Replies } from '../view/answers.ts';
-import { failureIn, makeReport, type Report, reportQuestions } from '../view/report.ts';
-import { parseSavedFindings, type SavedRun } from '../view/saved-findings.ts';
+import { secondsIn } from '../tool/time-param.ts';
+import type { Failure } from '../view/answers.ts';
+import { makeReport, type Report, type ReportData } from '../view/report.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { linePrinter } from './print-line.ts';
+import { failedSince, forgetFailure, noteFailure, readPrevious, writePage } from './report-files.ts';
 import { exitCodeFor } from './shell/call.ts';
 import { type ClusterFlags, openOneCluster } from './view.ts';
 
@@ -21,11 +19,9 @@ export interface ReportFlags extends ClusterFlags {
   readonly deep?: boolean | undefined;
   readonly json?: boolean | undefined;
   readonly ifChanged?: boolean | undefined;
+  readonly remind?: string | undefined;
   readonly failOn?: 'critical' | 'warning' | 'new' | 'never' | undefined;
 }
-
-/** Many times the report of the largest cluster, and small enough for a small heap. */
-const MAX_REPORT_MIB = 32;
 
 /** Time limit for a deep report, in milliseconds. A page has no cursor, so one call must read every guest. */
 const DEEP_BUDGET_MS = 30 * 60_000;
@@ -34,63 +30,78 @@ const BUDGET_MS = 5 * 60_000;
 
 const printLine = linePrinter('report');
 
+interface Outcome {
+  readonly code: ExitCode;
+  /** For standard output. Undefined on a quiet morning. */
+  readonly output: string | undefined;
+}
+
 /** `mcp-proxmox report`: renders the state of the cluster as a single page, and sums it up for a mail or a program. */
 export async function runReport(flags: ReportFlags): Promise<ExitCode> {
   requirePrevious(flags);
-  // Cron mails standard error too, so these wait until it is known that there is something to say.
+  // Cron mails standard error too, and a push shows its first line. So these come last, and only if there is something to say.
   const notices: string[] = [];
-  const notify = flags.ifChanged === true ? (line: string) => void notices.push(line) : printLine;
-  const previous = flags.previous === undefined ? undefined : readPrevious(flags.previous, notify);
-  const { settings, close } = await openOneCluster(flags, notify);
-  const { name } = subjectOf(settings);
-  const replies = await ask(settings, flags.deep === true).finally(close);
-  const failure = failureIn(replies);
-  if (failure !== undefined) {
+  const { code, output } = await outcomeOf(flags, (line) => void notices.push(line)).catch((thrown: unknown) => {
     notices.forEach(printLine);
-    return reportFailure(name || previous?.cluster, failure, flags);
-  }
-  const report = makeReport(replies, { name, release: VERSION, previous });
-  if (flags.out !== undefined) await writePage(flags.out, report.html);
-  if (flags.ifChanged === true && !report.isNews) return exitCodeOf(report, flags.failOn ?? 'never');
+    throw thrown;
+  });
+  if (output === undefined) return code;
+  process.stdout.write(output);
   notices.forEach(printLine);
-  process.stdout.write(outputOf(report, flags));
-  return exitCodeOf(report, flags.failOn ?? 'critical');
+  return code;
 }
 
-function requirePrevious({ previous, ifChanged, failOn }: ReportFlags): void {
-  if (previous !== undefined || (ifChanged !== true && failOn !== 'new')) return;
-  const flag = ifChanged === true ? '--if-changed' : '--fail-on new';
+async function outcomeOf(flags: ReportFlags, notify: (line: string) => void): Promise<Outcome> {
+  const remindAfter = flags.remind === undefined ? undefined : periodIn(flags.remind);
+  const previous = flags.previous === undefined ? undefined : readPrevious(flags.previous, notify);
+  // A run that writes no page leaves no other trace either.
+  const series = flags.out === undefined ? undefined : flags.previous;
+  const { settings, others, close } = await openOneCluster(flags, notify);
+  const { name } = subjectOf(settings);
+  const data = await read(settings, flags.deep === true).finally(close);
+  if ('error' in data) {
+    const unnoted = series === undefined ? undefined : await noteFailure(series);
+    if (unnoted !== undefined) notify(unnoted);
+    return { code: exitCodeFor(data.kind), output: failureOutput(name || previous?.cluster, data, flags) };
+  }
+  const since = series === undefined ? undefined : failedSince(series);
+  const report = makeReport(data, { name, version: VERSION, previous, others, remindAfter, failedSince: since });
+  if (flags.out !== undefined) await writePage(flags.out, report.html);
+  if (series !== undefined && since !== undefined) await forgetFailure(series, notify);
+  if (flags.ifChanged === true && !report.isNews) return { code: exitCodeOf(report, flags.failOn ?? 'never'), output: undefined };
+  return { code: exitCodeOf(report, flags.failOn ?? 'critical'), output: outputOf(report, flags) };
+}
+
+function requirePrevious({ previous, ifChanged, remind, failOn }: ReportFlags): void {
+  const given = { '--if-changed': ifChanged === true, '--remind': remind !== undefined, '--fail-on new': failOn === 'new' };
+  const [flag] = Object.entries(given).find(([, isGiven]) => isGiven) ?? [];
+  if (previous !== undefined || flag === undefined) return;
   throw new ConfigErrors([
     new ConfigError(flag, { what: 'needs a report to compare with', accepts: 'it with --out FILE --previous FILE' }),
   ]);
 }
 
-async function ask(settings: Settings, deep: boolean): Promise<Replies> {
+function periodIn(text: string): number {
+  const seconds = secondsIn(text.trim());
+  if (seconds !== undefined) return seconds;
+  throw new ConfigErrors([new ConfigError('--remind', { what: 'is not a length of time', accepts: '36h, 7d or 2w' })]);
+}
+
+function read(settings: Settings, deep: boolean): Promise<ReportData | Failure> {
   const runtime = createRuntime(settings);
-  const budgetMs = deep ? DEEP_BUDGET_MS : BUDGET_MS;
-  const asked = Object.entries(reportQuestions(subjectOf(settings).about, deep)).map(
-    async ([name, question]) => [name, await callForView(runtime, question, { budgetMs })] as const,
-  );
-  return Object.fromEntries(await Promise.all(asked).finally(() => runtime.close()));
+  return readForReport(runtime, deep, { budgetMs: deep ? DEEP_BUDGET_MS : BUDGET_MS }).finally(() => runtime.close());
 }
 
 /** Whoever reads only standard output, through a pipe, must not take a failure for a quiet morning. */
-function reportFailure(name: string | undefined, { error, kind }: Failure, { json, ifChanged }: ReportFlags): ExitCode {
-  if (json === true) process.stdout.write(jsonText({ cluster: name ?? null, error, kind }));
-  else if (ifChanged === true) process.stdout.write(`${name ?? 'Proxmox VE'} can't be read, so there is no report.\n${error}\n`);
-  else printLine(error);
-  return exitCodeFor(kind);
-}
-
-async function writePage(path: string, html: string): Promise<void> {
-  // The report lists guests, nodes and their problems, so make a new file readable only by its owner.
-  await writeFile(path, html, { mode: 0o600 }).catch((thrown: unknown) => {
-    throw unusable('--out', thrown, 'a writable file');
-  });
+function failureOutput(name: string | undefined, { error, kind }: Failure, { json, ifChanged }: ReportFlags): string {
+  if (json === true) return jsonText({ cluster: name ?? null, error, kind });
+  if (ifChanged === true) return `${name ?? 'Proxmox VE'} can't be read, so there is no report.\n${error}\n`;
+  printLine(error);
+  return '';
 }
 
 function outputOf(report: Report, { json, out, ifChanged }: ReportFlags): string {
-  if (json === true) return jsonText(report.json);
+  if (json === true) return jsonText(report.json());
   if (out !== undefined) return `${report.text}\n\n${out}\n`;
   return ifChanged === true ? `${report.text}\n` : report.html;
 }
@@ -99,32 +110,12 @@ function jsonText(data: object): string {
   return `${JSON.stringify(data, undefined, 2)}\n`;
 }
 
-function exitCodeOf({ worst, comparison }: Report, failOn: NonNullable<ReportFlags['failOn']>): ExitCode {
-  const hasAlarm = worst === 'critical' || worst === 'warning';
+function exitCodeOf({ worst, isBadNews }: Report, failOn: NonNullable<ReportFlags['failOn']>): ExitCode {
   const fails = {
     critical: worst === 'critical',
-    warning: hasAlarm,
-    // To the first report, every alarm is new.
-    new: comparison === undefined ? hasAlarm : hasWorsened(comparison),
+    warning: worst === 'critical' || worst === 'warning',
+    new: isBadNews,
     never: false,
   };
   return fails[failOn] ? EXIT.critical : EXIT.ok;
-}
-
-/** Reads the previous report. A missing file isn't an error, because a scheduled job passes `--previous` even on its first run. */
-function readPrevious(path: string, notify: (line: string) => void): SavedRun | undefined {
-  const html = existsSync(path) ? readReport(path) : undefined;
-  const known = html === undefined ? undefined : parseSavedFindings(html);
-  if (known === undefined)
-    notify(`${path} ${html === undefined ? 'does not exist yet' : 'is not a report'}: skipping the comparison`);
-  return known;
-}
-
-function readReport(path: string): string {
-  try {
-    return readFileFromDisk(path, MAX_REPORT_MIB).text;
-  } catch (thrown) {
-    const what = `the file ${whyUnreadable(thrown)}`;
-    throw new ConfigErrors([new ConfigError('--previous', { what, accepts: 'an earlier report' })]);
-  }
 }

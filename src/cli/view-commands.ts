@@ -28,6 +28,7 @@ export function addViewCommands(program: Command, done: (code: ExitCode) => void
     .option('--out <file>', 'write the page to this file, and a summary to standard output')
     .option('--previous <file>', 'compare with an earlier report: what is new, worse or resolved')
     .option('--if-changed', 'with --previous: print nothing and exit with 0 unless something has changed')
+    .option('--remind <age>', 'with --previous: announce critical findings again if they stay open this long, e.g. 7d')
     .option('--json', 'print the summary and its changes as JSON')
     .addOption(
       new Option('--fail-on <what>', 'what gives exit code 4; critical by default').choices([

@@ -15,20 +15,27 @@ export interface ClusterFlags {
   readonly cluster?: string | undefined;
 }
 
+export interface OneCluster extends OpenedSettings {
+  /** The names of the clusters that were left out. */
+  readonly others: readonly string[];
+}
+
 /**
  * Loads the settings and selects the cluster given by `--cluster`, or the only one configured. A backup server needs none.
  *
  * @throws ConfigErrors
  */
-export async function openOneCluster(flags: ClusterFlags, printLine: (line: string) => void): Promise<OpenedSettings> {
+export async function openOneCluster(flags: ClusterFlags, printLine: (line: string) => void): Promise<OneCluster> {
   const given = { toolsets: 'all', envFile: flags.settings, config: flags.config };
   const opened = await openSettings(given, { role: flags.demo === true ? 'auditor' : undefined, fault: flags.fault }, printLine);
   const { clusters } = opened.settings;
   const names = [...clusters.keys()];
-  if (names.length === 0 && flags.cluster === undefined) return opened;
+  if (names.length === 0 && flags.cluster === undefined) return { ...opened, others: [] };
   const name = flags.cluster ?? (names.length === 1 ? names[0] : undefined);
   const cluster = name === undefined ? undefined : clusters.get(name);
-  if (cluster !== undefined) return { ...opened, settings: { ...opened.settings, clusters: new Map([[cluster.name, cluster]]) } };
+  const others = names.filter((other) => other !== name);
+  if (cluster !== undefined)
+    return { ...opened, others, settings: { ...opened.settings, clusters: new Map([[cluster.name, cluster]]) } };
   await opened.close();
   const what = name === undefined ? 'is missing, and several are configured' : 'is not a configured cluster';
   throw new ConfigErrors([

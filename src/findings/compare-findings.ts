@@ -51,6 +51,8 @@ export interface Comparison extends SightChange {
 
 /** How long a finding that can't be checked is remembered, in seconds. */
 const CARRIED_FOR = 30 * DAY;
+/** Keeps a report small enough to be read again. The most severe findings are remembered. */
+const MAX_CARRIED = 10_000;
 
 /** @param nodeOf finds the node that a finding's object is on now */
 export function compareFindings(before: Run, now: Run, nodeOf: (finding: KnownFinding) => string | undefined): Comparison {
@@ -106,6 +108,7 @@ export function compareFindings(before: Run, now: Run, nodeOf: (finding: KnownFi
   ];
   // A finding that seems milder may only have lost some of its evidence.
   const milder = kept.flatMap(([old, finding]) => (finding.accepted !== true && isWorse(old, finding) ? [old] : []));
+  const carried = [...gone, ...milder].filter((old) => isSameRelease && isOutOfSight(old) && now.asOf - old.seenAt < CARRIED_FOR);
   const stillCritical = kept.filter((pair) => pair.every(isOpenCritical));
   const usedKeys = new Set(now.findings.map(({ acceptedBy }) => acceptedBy));
   return {
@@ -115,7 +118,7 @@ export function compareFindings(before: Run, now: Run, nodeOf: (finding: KnownFi
     idleEntries: newEntries.filter(({ key }) => !usedKeys.has(key)),
     ...compareSight(before, now, isSameRelease),
     untold: new Map(stillCritical.map(([{ untoldFor = 0, seenAt }, finding]) => [finding, untoldFor + now.asOf - seenAt])),
-    carried: [...gone, ...milder].filter((old) => isSameRelease && isOutOfSight(old) && now.asOf - old.seenAt < CARRIED_FOR),
+    carried: carried.sort((a, b) => rankOf(a.severity) - rankOf(b.severity)).slice(0, MAX_CARRIED),
   };
 }
 

@@ -70,8 +70,13 @@ export function knownEntriesOf({ inForce }: EntryStates): readonly KnownEntry[] 
 }
 
 /** @param fileFault what is wrong with the file of accepted findings */
-export function noticesOf({ broad, skipped }: EntryStates, fileFault: string | undefined): readonly Notice[] {
+export function noticesOf(
+  { entries: { broad, skipped }, lapsed }: Pick<Judgement<unknown>, 'entries' | 'lapsed'>,
+  fileFault: string | undefined,
+): readonly Notice[] {
+  const elsewhere = lapsed.filter(({ lapse }) => lapse === 'other-address');
   return [
+    ...elsewhere.map(({ entry }): Notice => ({ kind: 'another-address', ...knownEntry(entry) })),
     ...broad.map(({ entry }): Notice => ({ kind: 'broad', ...knownEntry(entry) })),
     ...skipped.map(
       (entry): Notice => ({

@@ -71,9 +71,9 @@ export interface KnownEntry {
   readonly text: string;
 }
 
-/** Something that is wrong with the entries: one is too `broad` or is `skipped`, or their file is `broken`. */
+/** Something that is wrong with the entries: one is too `broad`, is `skipped` or is for `another-address`, or their file is `broken`. */
 export interface Notice extends KnownEntry {
-  readonly kind: 'broad' | 'skipped' | 'broken';
+  readonly kind: 'broad' | 'skipped' | 'another-address' | 'broken';
 }
 
 /** The result of one health check. What may be undefined wasn't recorded by earlier releases. */

@@ -5,6 +5,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { CallOptions } from '../api/call.ts';
 import { toolsOf } from '../catalog.ts';
 import { ENVIRONMENT_CLUSTER, type Settings } from '../config/settings.ts';
+import type { RunOptions } from '../tool/run-tool.ts';
 import type { Answer, Question, Reply } from '../view/answers.ts';
 import { livePage, type Subject } from '../view/page.ts';
 import { scopeRuntime } from './caller.ts';
@@ -17,17 +18,26 @@ const HOST = '127.0.0.1';
 const MAX_TEXT = 1_000;
 
 /** Calls a tool as a client would, but returns the complete structured answer instead of text. */
-export async function callForView(runtime: Runtime, { tool: name, args }: Question, options: CallOptions = {}): Promise<Reply> {
+export async function callForView(runtime: Runtime, question: Question, options: CallOptions = {}): Promise<Reply> {
+  return (await callWhole(runtime, question, options)).reply;
+}
+
+/** Like `callForView`, and with `keeps` it also returns what the answer keeps for the report. */
+export async function callWhole(
+  runtime: Runtime,
+  { tool: name, args }: Question,
+  options: CallOptions & Pick<RunOptions, 'keeps'>,
+): Promise<{ readonly reply: Reply; readonly kept?: unknown }> {
   const tool = toolsOf(runtime.settings).find((each) => each.name === name);
-  if (tool === undefined) return { error: `The tool ${name} is disabled or doesn't exist.` };
-  const outcome = await dispatch(tool, args, scopeRuntime(runtime, { name: 'view' }), {
+  if (tool === undefined) return { reply: { error: `The tool ${name} is disabled or doesn't exist.` } };
+  const { whole, kept, text, errorKind } = await dispatch(tool, args, scopeRuntime(runtime, { name: 'view' }), {
     form: 'text',
     maxChars: MAX_TEXT,
     whole: true,
     ...options,
     configured: runtime.settings.clusters.size,
   });
-  return outcome.whole === undefined ? { error: outcome.text, kind: outcome.errorKind } : { answer: outcome.whole };
+  return { reply: whole === undefined ? { error: text, kind: errorKind } : { answer: whole }, kept };
 }
 
 /** What the page and the report are about. */

@@ -3,6 +3,12 @@ import { ApiError } from '../api/errors.ts';
 
 const UNIT_SECONDS: Readonly<Record<string, number>> = { s: 1, m: MINUTE, min: MINUTE, h: HOUR, d: DAY, w: 7 * DAY };
 
+/** Parses a length of time such as `90m`, `24h` or `7d`. */
+export function secondsIn(text: string): number | undefined {
+  const [, amount, unit = ''] = /^(\d+(?:\.\d+)?)\s*(s|m|min|h|d|w)$/i.exec(text) ?? [];
+  return amount === undefined ? undefined : Number(amount) * (UNIT_SECONDS[unit.toLowerCase()] ?? 0);
+}
+
 /**
  * Parses a time argument: an ISO date or timestamp (UTC by default), an age such as `90m`, `24h` or `7d`, or seconds since the
  * epoch. Returns seconds since the epoch, or throws `bad-argument` with the parameter's name.
@@ -11,11 +17,8 @@ const UNIT_SECONDS: Readonly<Record<string, number>> = { s: 1, m: MINUTE, min: M
  */
 export function parseTimeParam(name: string, text: string, asked: number): number {
   const given = text.trim();
-  const age = /^(\d+(?:\.\d+)?)\s*(s|m|min|h|d|w)(?:\s*ago)?$/i.exec(given);
-  if (age !== null) {
-    const [, amount = '', unit = ''] = age;
-    return Math.floor(asked - Number(amount) * (UNIT_SECONDS[unit.toLowerCase()] ?? 0));
-  }
+  const age = secondsIn(given.replace(/ago$/i, '').trimEnd());
+  if (age !== undefined) return Math.floor(asked - age);
   if (given === 'now') return Math.floor(asked);
   if (/^\d{9,10}$/.test(given)) return Number(given);
   // A time without a zone is treated as UTC, like all timestamps in answers.

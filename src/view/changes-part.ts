@@ -1,6 +1,5 @@
-import { shortList } from '../answer/units.ts';
-import type { Comparison } from '../findings/compare-findings.ts';
-import { type ChangeLine, changeCounts, lostSightOf, sectionsOf, seenAgainOf, UNCERTAIN } from './changes.ts';
+import type { News } from '../findings/news.ts';
+import { type ChangeLine, changeCounts, findingsIn, objectsText, remarksOf, sectionsOf, titlesOf, UNCERTAIN } from './changes.ts';
 import { severityMark } from './findings.ts';
 import { count, dateTime } from './format.ts';
 import { part, type ViewContext } from './parts.ts';
@@ -9,31 +8,32 @@ import { type Child, type Element, h } from './tree.ts';
 /** Longer lists are folded, unless they are what the reader came for. */
 const FEW = 5;
 const MAX_NAMED = 30;
+/** More than any release has checks. */
+const MAX_LINES = 1_000;
 
 /** Draws what has changed since an earlier report. */
-export function changesPart(place: ViewContext, comparison: Comparison): Element {
-  const row = (heading: string, content: Child): Child => content !== undefined && [h('dt', heading), h('dd', content)];
-  const sections = sectionsOf(comparison).map(({ kind, heading, lines }) => {
-    const drawn = lines.map(line);
+export function changesPart(place: ViewContext, news: News): Child {
+  const { comparison } = news;
+  const row = (heading: string, content: Child): Child => [h('dt', heading), h('dd', content)];
+  const sections = (comparison === undefined ? [] : sectionsOf(comparison)).map(({ kind, heading, lines }) => {
+    const drawn = lines.slice(0, MAX_LINES).map(line);
     const isFolded = lines.length > FEW && UNCERTAIN.includes(kind);
-    return row(
-      heading,
-      isFolded ? h('details.mo', h('summary', count(lines.flatMap(({ names }) => names).length, 'finding')), drawn) : drawn,
-    );
+    return row(heading, isFolded ? h('details.mo', h('summary', count(findingsIn(lines), 'finding')), drawn) : drawn);
   });
-  const rows = [sections, row('Lost sight of', lostSightOf(comparison)), row('Seen again', seenAgainOf(comparison))];
-  const list = h('dl.ch', rows);
+  const remarks = remarksOf(news).map(([heading, words]) => row(heading, words));
+  const list = h('dl.ch', sections, remarks);
   const isEmpty = list.children.length === 0;
+  if (comparison === undefined) return !isEmpty && part(place, 'Earlier report', 'nothing is compared', list);
   return part(place, `Since ${dateTime(comparison.since)}`, isEmpty ? 'no change' : changeCounts(comparison), !isEmpty && list);
 }
 
-function line({ severity, was, what, labels, alongWith }: ChangeLine): Element {
-  const remarks = [was !== undefined && `was ${was}`, alongWith.length > 0 && `with it: ${alongWith.join('; ')}`];
+function line({ severity, was, what, findings, alongWith }: ChangeLine): Element {
+  const remarks = [was !== undefined && `was ${was}`, alongWith.length > 0 && `with it: ${titlesOf(alongWith).join('; ')}`];
   return h(
     'p',
     severityMark(severity),
     h('b', what),
-    ` ${shortList(labels, MAX_NAMED)} `,
+    ` ${objectsText(findings, MAX_NAMED)} `,
     h('small', remarks.filter(Boolean).join(' · ')),
   );
 }

@@ -2,6 +2,8 @@
 import { shortList } from '../answer/units.ts';
 import { groupBy } from '../api/group-by.ts';
 import { CHANGE_KINDS, type ChangeKind, type Comparison, type FindingChange } from '../findings/compare-findings.ts';
+import type { News } from '../findings/news.ts';
+import type { FreshFinding } from '../findings/run-record.ts';
 import { rankOf, type Severity } from '../findings/severity.ts';
 import { count, dateTime } from './format.ts';
 
@@ -22,16 +24,13 @@ export const UNCERTAIN: readonly ChangeKind[] = ['first_seen', 'regraded', 'no_l
 
 /** The findings of one check that changed in the same way. */
 export interface ChangeLine {
-  readonly check: string;
   /** The worst of these findings and their consequences. */
   readonly severity: Severity;
   readonly was: Severity | undefined;
   readonly what: string;
-  /** Their objects' names, and the same for people. */
-  readonly names: readonly string[];
-  readonly labels: readonly string[];
-  /** Titles of the findings that changed with them, as part of the same trouble. */
-  readonly alongWith: readonly string[];
+  readonly findings: readonly FreshFinding[];
+  /** The findings that changed with them, as part of the same trouble. */
+  readonly alongWith: readonly FreshFinding[];
 }
 
 export interface ChangeSection {
@@ -45,20 +44,26 @@ export function sectionsOf({ changes }: Comparison): readonly ChangeSection[] {
   const byKind = groupBy(changes, ({ kind }) => kind);
   return CHANGE_KINDS.flatMap((kind) => {
     const same = byKind.get(kind);
-    return same === undefined
-      ? []
-      : [{ kind, heading: WORDS[kind].heading, lines: linesOf(same).sort((a, b) => rankOf(a.severity) - rankOf(b.severity)) }];
+    return same === undefined ? [] : [{ kind, heading: WORDS[kind].heading, lines: linesOf(same) }];
   });
 }
 
+/** Lines for findings that haven't changed. */
+export function openLines(findings: readonly FreshFinding[]): readonly ChangeLine[] {
+  const worstFirst = findings.toSorted((a, b) => rankOf(a.severity) - rankOf(b.severity));
+  return linesOf(worstFirst.map((finding) => ({ finding })));
+}
+
+type Listed = Omit<FindingChange, 'kind'>;
+
 /** @param changes worst first */
-function linesOf(changes: readonly FindingChange[]): ChangeLine[] {
+function linesOf(changes: readonly Listed[]): readonly ChangeLine[] {
   const checks = new Set(changes.flatMap(({ finding }) => (finding.under === undefined ? [finding.check] : [])));
-  // A consequence stands alone if its cause hasn't changed, and so does whatever somebody has accepted.
-  const isFolded = ({ kind, finding }: FindingChange): boolean => kind !== 'accepted' && checks.has(finding.under ?? '');
+  // A consequence stands alone if its cause hasn't changed.
+  const isFolded = ({ finding }: Listed): boolean => checks.has(finding.under ?? '');
   const troubles = groupBy(changes, (change) => (isFolded(change) ? change.finding.under : change.finding.check));
-  return [...troubles.values()].flatMap((trouble) => {
-    const consequences = trouble.filter(isFolded);
+  const lines = [...troubles.values()].flatMap((trouble) => {
+    const consequences = trouble.filter(isFolded).map(({ finding }) => finding);
     const own = groupBy(
       trouble.filter((change) => !isFolded(change)),
       ({ finding, was }) => `${finding.severity} ${was}`,
@@ -66,27 +71,49 @@ function linesOf(changes: readonly FindingChange[]): ChangeLine[] {
     return [...own.values()].map((same, index): ChangeLine => {
       const [{ finding, was }] = same;
       return {
-        check: finding.check,
         severity: index === 0 ? trouble[0].finding.severity : finding.severity,
         was,
         what: finding.what,
-        names: same.map((change) => change.finding.on),
-        labels: same.map((change) => change.finding.label),
-        alongWith: index === 0 ? [...new Set(consequences.map((change) => change.finding.what))] : [],
+        findings: same.map((change) => change.finding),
+        alongWith: index === 0 ? consequences : [],
       };
     });
   });
+  return lines.sort((a, b) => rankOf(a.severity) - rankOf(b.severity));
 }
 
-/** `2 new, 0 resolved, 1 worse`. A consequence isn't counted beside its cause. */
+const MAX_FAULTS = 5;
+
+/** Names each object once, with its faults: `pve1 [aptupdate, qmigrate 100], pve2 [aptupdate]`. */
+export function objectsText(findings: readonly FreshFinding[], most: number): string {
+  const objects = [...groupBy(findings, ({ label }) => label)].map(([label, same]) => {
+    const faults = same.flatMap(({ fault }) => fault ?? []);
+    return faults.length === 0 ? label : `${label} [${shortList(faults, MAX_FAULTS)}]`;
+  });
+  return shortList(objects, most);
+}
+
+export function titlesOf(findings: readonly FreshFinding[]): readonly string[] {
+  return [...new Set(findings.map(({ what }) => what))];
+}
+
+/** A consequence isn't counted beside its cause. */
+export function findingsIn(lines: readonly ChangeLine[]): number {
+  return lines.reduce((sum, { findings }) => sum + findings.length, 0);
+}
+
+export function countedAs(kind: ChangeKind, number: number): string {
+  return `${number} ${WORDS[kind].counted}`;
+}
+
+/** `2 new, 0 resolved, 1 worse`. */
 export function changeCounts(comparison: Comparison): string {
   const sections = sectionsOf(comparison);
-  const countOf = (kind: ChangeKind): number =>
-    sections.find((section) => section.kind === kind)?.lines.flatMap(({ names }) => names).length ?? 0;
+  const countOf = (kind: ChangeKind): number => findingsIn(sections.find((section) => section.kind === kind)?.lines ?? []);
   const always: readonly ChangeKind[] = ['new', 'resolved'];
   const others = CHANGE_KINDS.filter((kind) => !always.includes(kind) && countOf(kind) > 0);
-  const counts = [...always, ...others].map((kind) => `${countOf(kind)} ${WORDS[kind].counted}`);
-  return [...counts, ...(lostSightOf(comparison) === undefined ? [] : ['less can be seen'])].join(', ');
+  const counts = [...always, ...others].map((kind) => countedAs(kind, countOf(kind)));
+  return [...(lostSightOf(comparison) === undefined ? [] : ['less can be seen']), ...counts].join(', ');
 }
 
 export function sinceLine(comparison: Comparison): string {
@@ -106,6 +133,15 @@ export function lostSightOf({ lostSight, lostPrivileges, lostChecks }: Compariso
   return parts.filter(Boolean).join('; ') || undefined;
 }
 
-export function seenAgainOf({ seenAgain }: Comparison): string | undefined {
-  return shortList(seenAgain, MAX_NAMED) || undefined;
+/** The news besides the findings, each with its heading. */
+export function remarksOf({ comparison, otherCluster, failedSince }: News): readonly (readonly [string, string])[] {
+  const idle = comparison?.idleEntries.map(({ text }) => text) ?? [];
+  const remarks = {
+    'Not compared': otherCluster && `the earlier report is about ${otherCluster}`,
+    'Readable again': failedSince && `the reports since ${dateTime(failedSince)} failed`,
+    'Lost sight of': comparison && lostSightOf(comparison),
+    'Seen again': shortList(comparison?.seenAgain ?? [], MAX_NAMED),
+    'Newly accepted, though not found now': shortList(idle, MAX_NAMED),
+  };
+  return Object.entries(remarks).flatMap(([heading, words]) => (words ? [[heading, words] as const] : []));
 }

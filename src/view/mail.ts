@@ -1,68 +1,109 @@
 /**
- * The report's summary, for a mail or a notification. It leaves the machine, and is read in a hurry. So it has no evidence, which
- * can quote logs, and no command that changes anything.
+ * The report's summary, for a mail or a notification. It leaves the machine, and is read in a hurry. So it has a finding's figures
+ * but not its evidence, which can quote logs, and no command that changes the cluster.
  */
 import { shortList } from '../answer/units.ts';
-import { type Comparison, hasChanged } from '../findings/compare-findings.ts';
-import { answerOf, type Replies, type Row, text } from './answers.ts';
-import { type ChangeLine, lostSightOf, sectionsOf, seenAgainOf, sinceLine, UNCERTAIN } from './changes.ts';
+import { groupBy } from '../api/group-by.ts';
+import { BAD_NEWS, type Comparison } from '../findings/compare-findings.ts';
+import type { News } from '../findings/news.ts';
+import type { FreshFinding } from '../findings/run-record.ts';
+import { answerOf, type Replies } from './answers.ts';
+import { type ChangeLine, objectsText, openLines, remarksOf, sectionsOf, sinceLine, titlesOf, UNCERTAIN } from './changes.ts';
+import { noticeTexts } from './entry-notices.ts';
 import { counts } from './findings.ts';
+import { happenings } from './mail-headline.ts';
 import { unseenSummary } from './not-seen.ts';
 import { verdict } from './overview.ts';
 import { toText } from './tree.ts';
-import { labelsOf, type Trouble, troublesOf } from './troubles.ts';
 
 const TOP_TROUBLES = 3;
 const MAX_LINES = 20;
 const MAX_UNCERTAIN = 5;
 const MAX_NAMED = 10;
+const MAX_CONSEQUENCES = 3;
 
-export function mailOf(cluster: string, replies: Replies, comparison: Comparison | undefined): string {
-  const health = answerOf(replies['Health']);
-  const troubles = troublesOf(health);
+/** @param configured the cluster's name in the settings */
+export function mailOf(cluster: string, replies: Replies, news: News, configured: string | undefined): string {
+  const { comparison, reminders, saved } = news;
   const unseen = unseenSummary(replies);
-  const state = [toText(counts(health)), ...(unseen === undefined ? [] : [`Not seen: ${unseen}`])];
-  const changes = comparison === undefined ? [] : [sinceLine(comparison), ...changeLines(comparison, troubles)];
-  if (comparison !== undefined && hasChanged(comparison))
-    return [`${cluster}: something has changed.`, ...changes, '', `Now: ${verdict(replies)}`, ...state].join('\n');
-  const top = troubles.filter(({ severity }) => severity !== 'info').slice(0, TOP_TROUBLES);
-  const heading = top.length > 0 && changes.length > 1 ? ['Still open:'] : [];
-  return [`${cluster}: ${verdict(replies)}`, ...state, ...changes, ...heading, ...top.flatMap(troubleLines)].join('\n');
+  const state = [toText(counts(answerOf(replies['Health']))), ...(unseen === undefined ? [] : [`Not seen: ${unseen}`])];
+  const changes = [
+    ...(comparison === undefined ? [] : [sinceLine(comparison), ...changeLines(comparison)]),
+    ...remarksOf(news).map(([heading, words]) => `${heading}: ${words}`),
+  ];
+  const notices = noticeLines(news, configured);
+  const happened = [...happenings(news), ...noticeTexts(comparison ? news.notices : [], configured).map(({ brief }) => brief)];
+  const top = openLines(saved.findings.filter(({ severity, accepted }) => severity !== 'info' && accepted !== true));
+  const topLines = top.slice(0, TOP_TROUBLES).flatMap(explained);
+  if (happened.length === 0) {
+    const heading = topLines.length > 0 && comparison !== undefined && changes.length > 1 ? ['Still open:'] : [];
+    return [`${cluster}: ${verdict(replies)}`, ...state, ...changes, ...heading, ...topLines, ...notices].join('\n');
+  }
+  const reminded = listed('Still open', openLines(reminders), MAX_LINES, explained);
+  const now = ['', `Now: ${verdict(replies)}`, ...state, ...(comparison === undefined ? topLines : [])];
+  return [`${cluster}: ${happened.join(', ')}`, ...changes, ...reminded, ...notices, ...now].join('\n');
 }
 
-function troubleLines({ what, own }: Trouble): readonly string[] {
-  return [`- ${what}: ${shortList(labelsOf(own), MAX_NAMED)}`, ...commandLine(own[0])];
+/** A broad entry is named once. One that doesn't apply is named in every mail, because that explains why its findings are open. */
+function noticeLines({ notices, saved }: News, configured: string | undefined): readonly string[] {
+  const named = (saved.notices ?? []).filter((notice) => notice.kind !== 'broad' || notices.includes(notice));
+  return noticeTexts(named, configured).flatMap(({ heading, words, command }) => [`${heading}: ${words}`, ...indented(command)]);
 }
 
-function commandLine(finding: Row | undefined): readonly string[] {
-  const command = text(finding ?? {}, 'command');
-  return command === undefined ? [] : [`  ${command}`];
-}
-
-function changeLines(comparison: Comparison, troubles: readonly Trouble[]): readonly string[] {
-  const findings = troubles.flatMap((trouble) => trouble.findings);
-  const findingOf = ({ check, names }: ChangeLine): Row | undefined =>
-    findings.find((row) => row['check'] === check && row['on'] === names[0]);
+function changeLines(comparison: Comparison): readonly string[] {
   // What can't be checked is only counted: it would be the same list every morning.
   const sections = sectionsOf(comparison).filter(({ kind }) => kind !== 'unchecked');
-  const listed = sections.flatMap(({ kind, heading, lines }) => {
-    const most = UNCERTAIN.includes(kind) ? MAX_UNCERTAIN : MAX_LINES;
-    const shown = lines.slice(0, most).flatMap((line) => {
-      const needsLook = line.severity !== 'info' && (kind === 'new' || kind === 'worse');
-      return needsLook ? [lineOf(line), ...commandLine(findingOf(line))] : [lineOf(line)];
-    });
-    return [`${heading}:`, ...shown, ...(lines.length > most ? ['- more in the report'] : [])];
+  return sections.flatMap(({ kind, heading, lines }) => {
+    const isBad = BAD_NEWS.includes(kind);
+    const critical = isBad ? lines.filter(({ severity }) => severity === 'critical').length : 0;
+    const most = Math.max(critical, UNCERTAIN.includes(kind) ? MAX_UNCERTAIN : MAX_LINES);
+    return listed(heading, lines, most, (line) => (isBad && line.severity !== 'info' ? explained(line) : [named(line)]));
   });
-  const [lost, back] = [lostSightOf(comparison), seenAgainOf(comparison)];
-  return [
-    ...listed,
-    ...(lost === undefined ? [] : [`Lost sight of: ${lost}`]),
-    ...(back === undefined ? [] : [`Seen again: ${back}`]),
-  ];
 }
 
-function lineOf({ severity, was, what, labels, alongWith }: ChangeLine): string {
-  const grade = was === undefined ? severity : `${severity}, was ${was}`;
-  const consequences = alongWith.length === 0 ? '' : `; with it: ${shortList(alongWith, 3)}`;
-  return `- ${what}: ${shortList(labels, MAX_NAMED)} (${grade})${consequences}`;
+function listed(
+  heading: string,
+  lines: readonly ChangeLine[],
+  most: number,
+  word: (line: ChangeLine) => readonly string[],
+): readonly string[] {
+  if (lines.length === 0) return [];
+  return [`${heading}:`, ...lines.slice(0, most).flatMap(word), ...(lines.length > most ? ['- more in the report'] : [])];
+}
+
+function titleOf({ severity, was, what, findings }: ChangeLine): string {
+  return `- ${what}: ${objectsText(findings, MAX_NAMED)} (${was === undefined ? severity : `${severity}, was ${was}`})`;
+}
+
+function named(line: ChangeLine): string {
+  const titles = titlesOf(line.alongWith);
+  return titles.length === 0 ? titleOf(line) : `${titleOf(line)}; with it: ${shortList(titles, MAX_CONSEQUENCES)}`;
+}
+
+/** The line, its figures and consequences, and a command to look. */
+function explained(line: ChangeLine): readonly string[] {
+  const { findings, alongWith } = line;
+  const checks = [...groupBy(alongWith, ({ what }) => what)];
+  const consequences = checks.slice(0, MAX_CONSEQUENCES).map(([what, same]) => {
+    const [{ figures }, another] = same;
+    return `with it: ${what}: ${objectsText(same, MAX_CONSEQUENCES)}${figures && another === undefined ? ` (${figures})` : ''}`;
+  });
+  const more = checks.length > MAX_CONSEQUENCES ? [`and ${checks.length - MAX_CONSEQUENCES} more in the report`] : [];
+  const details = [...figureLines(findings), ...consequences, ...more];
+  return [titleOf(line), ...details.map((detail) => `  - ${detail}`), ...indented(findings[0]?.command)];
+}
+
+/** Objects with the same figures share a line, and figures that hold for all of them need no names. */
+function figureLines(findings: readonly FreshFinding[]): readonly string[] {
+  const isOneObject = findings.every(({ label }) => label === findings[0]?.label);
+  const lines = [...groupBy(findings, ({ figures }) => figures)].flatMap(([figures, same]) => {
+    if (!figures) return [];
+    const labels = [...new Set(same.map(({ label }) => label))];
+    return isOneObject || same.length === findings.length ? figures : `${shortList(labels)}: ${figures}`;
+  });
+  return lines.length > MAX_NAMED ? [...lines.slice(0, MAX_NAMED), 'more in the report'] : lines;
+}
+
+function indented(command: string | undefined): readonly string[] {
+  return command === undefined ? [] : [`  ${command}`];
 }

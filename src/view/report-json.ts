@@ -1,17 +1,20 @@
-/** The report's summary for programs. Its keys are listed in docs/report.md. Like the mail, it has no evidence and no change. */
+/** The report's summary for programs. Its keys are listed in docs/report.md. Like the mail, it quotes no log and has no change. */
 import { isoTime } from '../answer/units.ts';
-import { CHANGE_KINDS, type Comparison, type FindingChange, hasChanged } from '../findings/compare-findings.ts';
-import type { Run } from '../findings/run-record.ts';
+import { CHANGE_KINDS, type Comparison, type FindingChange } from '../findings/compare-findings.ts';
+import { hasNews, type News } from '../findings/news.ts';
+import type { Notice } from '../findings/run-record.ts';
 import { SEVERITIES } from '../findings/severity.ts';
 import { answerOf, type Replies, record, text } from './answers.ts';
 import { deniedPrivileges } from './not-seen.ts';
 import { verdict } from './overview.ts';
 import { acceptedCount, labelsOf, troublesOf } from './troubles.ts';
 
-export function jsonOf(cluster: string, replies: Replies, run: Run, comparison: Comparison | undefined): object {
+export function jsonOf(cluster: string, replies: Replies, news: News): object {
+  const { comparison, saved: run } = news;
   const health = answerOf(replies['Health']);
   const troubles = troublesOf(health);
   const counts = SEVERITIES.map((severity) => [severity, troubles.filter((trouble) => trouble.severity === severity).length]);
+  const noticed = (wanted: Notice['kind']) => (run.notices ?? []).flatMap(({ kind, text }) => (kind === wanted ? text : []));
   return {
     cluster,
     as_of: isoTime(run.asOf),
@@ -27,12 +30,17 @@ export function jsonOf(cluster: string, replies: Replies, run: Run, comparison: 
       on: labelsOf(own),
       includes: [...new Set(others.map((row) => text(row, 'check')))],
     })),
-    changed: comparison === undefined ? null : hasChanged(comparison),
+    changed: comparison === undefined ? null : hasNews(news),
     changes: comparison === undefined ? null : changesOf(comparison),
+    reminders: news.reminders.map((finding) => changeOf({ finding })),
+    unreadable_since: news.failedSince && isoTime(news.failedSince),
+    other_cluster: news.otherCluster,
+    broad_entries: noticed('broad'),
+    skipped_entries: [...noticed('broken'), ...noticed('skipped'), ...noticed('another-address')],
   };
 }
 
-function changesOf({ since, changes, lostSight, lostPrivileges, lostChecks, seenAgain }: Comparison): object {
+function changesOf({ since, changes, lostSight, lostPrivileges, lostChecks, seenAgain, idleEntries }: Comparison): object {
   const byKind = CHANGE_KINDS.map((kind) => [kind, changes.filter((change) => change.kind === kind).map(changeOf)]);
   return {
     since: isoTime(since),
@@ -41,9 +49,11 @@ function changesOf({ since, changes, lostSight, lostPrivileges, lostChecks, seen
     lost_privileges: lostPrivileges,
     lost_checks: lostChecks,
     seen_again: seenAgain,
+    accepted_in_advance: idleEntries.map(({ text }) => text),
   };
 }
 
-function changeOf({ finding: { check, severity, what, on, label, under }, was }: FindingChange): object {
-  return { id: check, severity, was, what, on, label, part_of: under };
+function changeOf({ finding, was }: Omit<FindingChange, 'kind'>): object {
+  const { check, severity, what, on, fault, label, figures, under } = finding;
+  return { id: check, severity, was, what, on, fault, label, figures, part_of: under };
 }

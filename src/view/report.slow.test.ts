@@ -1,37 +1,21 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, expect, test } from 'vitest';
 import { type Harness, type HarnessOptions, openHarness } from '../../test/support/harness.ts';
-import { hasChanged } from '../findings/compare-findings.ts';
-import { callForView, subjectOf } from '../server/serve-view.ts';
-import { answerOf, type Replies, rows, text, texts } from './answers.ts';
-import { failureIn, makeReport, reportQuestions } from './report.ts';
-import { parseSavedFindings, type SavedRun } from './saved-findings.ts';
+import { dataOf, reportOf } from '../../test/support/reports.ts';
+import { readForReport } from '../server/read-for-report.ts';
+import { answerOf, rows, text, texts } from './answers.ts';
+import { makeReport, type ReportData } from './report.ts';
+import { parseSavedFindings } from './saved-findings.ts';
 import { escapeHtml } from './tree.ts';
 
-async function repliesOf(options: HarnessOptions = {}, prepare?: (harness: Harness) => void): Promise<Replies> {
-  const harness = await openHarness({ backupServer: {}, ...options });
-  prepare?.(harness);
-  const asked = Object.entries(reportQuestions(subjectOf(harness.runtime.settings).about)).map(
-    async ([name, question]) => [name, await callForView(harness.runtime, question)] as const,
-  );
-  return Object.fromEntries(await Promise.all(asked).finally(() => harness.close()));
+function demoData(options: HarnessOptions = {}, prepare?: (harness: Harness) => void): Promise<ReportData> {
+  return dataOf({ backupServer: {}, ...options }, prepare);
 }
 
-function reportOf(replies: Replies, previous?: SavedRun) {
-  const report = makeReport(replies, { name: '', release: '1', previous });
-  const changes = report.comparison?.changes.map(({ kind, finding }) => `${kind} ${finding.check} ${finding.on}`);
-  return {
-    ...report,
-    changes,
-    changed: report.comparison && hasChanged(report.comparison),
-    saved: parseSavedFindings(report.html),
-  };
-}
-
-let usual: Replies;
+let usual: ReportData;
 let first: ReturnType<typeof reportOf>;
 beforeAll(async () => {
-  usual = await repliesOf();
+  usual = await demoData();
   first = reportOf(usual);
 });
 
@@ -48,17 +32,17 @@ test('the counts are those of check_health', () => {
     critical_troubles: critical,
     warning_troubles: warning,
     info_troubles: info,
-  } = Object(answerOf(usual['Health'])?.['counts']);
+  } = Object(answerOf(usual.replies['Health'])?.['counts']);
   expect(first.json).toMatchObject({ counts: { critical, warning, info }, troubles: { length: critical + warning + info } });
   expect(first.text).toContain(`\n${critical} critical ${warning} warnings ${info} notes\n`);
 });
 
 test('a second report of the same state has no changes', async () => {
-  expect(reportOf(await repliesOf(), first.saved)).toMatchObject({ changes: [], changed: false });
+  expect(reportOf(await demoData(), first.saved)).toMatchObject({ changes: [], changed: false });
 });
 
 test('a guest that migrates keeps its findings', async () => {
-  const { changes } = reportOf(await repliesOf({}, ({ demo }) => demo.faults.add('guest-moved')), first.saved);
+  const { changes } = reportOf(await demoData({}, ({ demo }) => demo.faults.add('guest-moved')), first.saved);
   // Its backups do change, because a job covers all guests of its new node.
   const isOwn = (words: string): boolean => /PVE-[^B]\d+ 124$/.test(words);
   expect(first.saved?.findings.filter(({ check, on }) => isOwn(`${check} ${on}`))).not.toEqual([]);
@@ -73,20 +57,19 @@ test('what is new comes before what was there yesterday', () => {
   expect(html.indexOf('pve1 pve/data', html.indexOf('<body'))).toBeLessThan(html.indexOf('<ol'));
 });
 
-test('the mail has no evidence and no change, even if everything is new', () => {
-  const details = rows(answerOf(usual['Health']), 'details');
-  const { text: mail, html } = reportOf(usual, first.saved && { ...first.saved, findings: [] });
-  const commands = mail.split('\n').filter((line) => line.startsWith('  '));
+test('the mail has only commands that look, even if everything is new', () => {
+  const details = rows(answerOf(usual.replies['Health']), 'details');
+  const { text: mail } = reportOf(usual, first.saved && { ...first.saved, findings: [] });
+  const commands = mail.split('\n').filter((line) => /^ {2}[^-]/.test(line));
   expect(commands.length).toBeGreaterThan(10);
   expect(details.map((row) => `  ${text(row, 'command')}`)).toEqual(expect.arrayContaining(commands));
-  const evidence = details.flatMap((row) => text(row, 'evidence') ?? []).filter(({ length }) => length > 30);
   const steps = details.flatMap((row) => texts(row, 'change'));
-  expect([...evidence, ...steps].filter((words) => mail.includes(words))).toEqual([]);
-  expect(evidence.some((words) => html.includes(escapeHtml(words)))).toBe(true);
+  expect(steps).not.toEqual([]);
+  expect(steps.filter((words) => mail.includes(words))).toEqual([]);
 });
 
 test('a token that loses its privileges resolves nothing, and nothing is new when it has them back', async () => {
-  const blind = reportOf(await repliesOf({ role: 'noacl' }), first.saved);
+  const blind = reportOf(await demoData({ role: 'noacl' }), first.saved);
   expect(blind.changed).toBe(true);
   expect(blind.comparison?.lostPrivileges).toContainEqual(expect.stringContaining('VM.Audit'));
   expect(blind.changes?.filter((change) => change.startsWith('resolved'))).toEqual([]);
@@ -95,7 +78,7 @@ test('a token that loses its privileges resolves nothing, and nothing is new whe
 
 test('a backup server that is off is a change, and resolves nothing', async () => {
   const { changed, changes, comparison } = reportOf(
-    await repliesOf({}, (harness) => harness.backupServer().setPower('off')),
+    await demoData({}, (harness) => harness.backupServer().setPower('off')),
     first.saved,
   );
   expect(changed).toBe(true);
@@ -105,10 +88,10 @@ test('a backup server that is off is a change, and resolves nothing', async () =
 
 test('an accepted finding is a change once, and stays counted', async () => {
   const ignore = [{ id: 'PVE-S05', reason: 'known' }];
-  const replies = await repliesOf({ settings: { health: { ignore, thresholds: {} } } });
-  const second = reportOf(replies, first.saved);
+  const data = await demoData({ settings: { health: { ignore, thresholds: {} } } });
+  const second = reportOf(data, first.saved);
   expect(second).toMatchObject({ changes: ['accepted PVE-S05 pve1 pve/data'], changed: true });
-  expect(reportOf(replies, second.saved)).toMatchObject({ changed: false, json: { counts: { accepted: 1 } } });
+  expect(reportOf(data, second.saved)).toMatchObject({ changed: false, json: { counts: { accepted: 1 } } });
 });
 
 test("against a report of format 1, the findings of checks that it never ran aren't new", () => {
@@ -131,25 +114,22 @@ test.each(['57af9c51', '7de973b1'])(
   },
 );
 
-async function repliesOfServer(power: 'on' | 'off'): Promise<Replies> {
+async function readServer(power: 'on' | 'off') {
   const harness = await openHarness({ backupServer: {} });
   harness.backupServer().setPower(power);
   const settings = { ...harness.runtime.settings, clusters: new Map(), withoutCluster: true };
-  const asked = Object.entries(reportQuestions(subjectOf(settings).about)).map(
-    async ([name, question]) => [name, await callForView({ ...harness.runtime, settings }, question)] as const,
-  );
-  return Object.fromEntries(await Promise.all(asked).finally(() => harness.close()));
+  return readForReport({ ...harness.runtime, settings }, false).finally(() => harness.close());
 }
 
 test('a backup server alone that is off has no report', async () => {
-  expect(failureIn(await repliesOfServer('off'))).toMatchObject({ kind: 'unreachable', error: expect.stringContaining('pbs') });
+  expect(await readServer('off')).toMatchObject({ kind: 'unreachable', error: expect.stringContaining('pbs') });
 });
 
 test('a backup server alone has a report, with its datastores and groups', async () => {
-  const replies = await repliesOfServer('on');
-  expect(failureIn(replies)).toBeUndefined();
-  const { json, html, worst } = makeReport(replies, { name: 'pbs', release: '1' });
-  expect([worst, json]).toMatchObject(['critical', { cluster: 'pbs', not_seen: [] }]);
+  const data = await readServer('on');
+  if ('error' in data) throw new Error(data.error);
+  const { json, html, worst } = makeReport(data, { name: 'pbs', version: '1' });
+  expect([worst, json()]).toMatchObject(['critical', { cluster: 'pbs', not_seen: [] }]);
   expect(html).toMatch(/<th>second <small>datastore on pbs<.*<th><small>main\/prod\/pve<\/small> vm\/101 /);
 });
 

@@ -1,20 +1,35 @@
 /** The daily report: a static HTML page, and its summary as text and as data. */
 
-import { type Comparison, compareFindings, hasChanged } from '../findings/compare-findings.ts';
+import type { Permissions } from '../api/permissions.ts';
 import { nodeInName } from '../findings/finding.ts';
-import type { KnownFinding } from '../findings/run-record.ts';
-import type { Severity } from '../findings/severity.ts';
-import { answerOf, clusterIn, type Failure, number, type Question, type Replies, rows, text } from './answers.ts';
+import { hasBadNews, hasNews, type News, newsOf, type Occasion } from '../findings/news.ts';
+import type { Checked, KnownFinding } from '../findings/run-record.ts';
+import { SEVERITIES, type Severity } from '../findings/severity.ts';
+import type { NamedRun } from '../findings/subject.ts';
+import {
+  answerOf,
+  clusterIn,
+  clusterOf,
+  type Failure,
+  number,
+  type Question,
+  type Replies,
+  rows,
+  text,
+  time,
+} from './answers.ts';
 import { backupQuestions, backupsBody } from './backups-view.ts';
 import { changesPart } from './changes-part.ts';
+import { noticesPart, noticeTexts } from './entry-notices.ts';
 import { mailOf } from './mail.ts';
+import { unseenNames } from './not-seen.ts';
 import { type About, drawOverview, hasCluster, overviewQuestions, verdict } from './overview.ts';
 import { page } from './page.ts';
 import type { ViewContext } from './parts.ts';
 import { jsonOf } from './report-json.ts';
-import { runOf, type SavedRun, savedFindingsTag } from './saved-findings.ts';
+import { releaseOf, savedFindingsTag } from './saved-findings.ts';
 import { h } from './tree.ts';
-import { labelOf, troublesOf } from './troubles.ts';
+import { labelOf } from './troubles.ts';
 
 /** The same tool calls as the overview, plus each guest's backups day by day. */
 export function reportQuestions(about: About, deep = false): Readonly<Record<string, Question>> {
@@ -35,51 +50,71 @@ export function failureIn(replies: Replies): Failure | undefined {
   return { error: reasons.join('\n') || verdict(replies), kind: 'unreachable' };
 }
 
+export interface ReportData {
+  /** What the page draws. */
+  readonly replies: Replies;
+  /** What is compared. */
+  readonly checked: Checked;
+  readonly permissions: Permissions | undefined;
+}
+
 export interface Report {
   readonly html: string;
   /** The summary, for a terminal or a mail. */
   readonly text: string;
-  readonly json: object;
+  json(): object;
   /** Undefined if nothing was found. */
   readonly worst: Severity | undefined;
-  /** True for a first report, one with changes, and one that could check nothing. */
+  /** True for a first report, one with something to tell, and one that could check nothing. */
   readonly isNews: boolean;
-  /** Undefined without an earlier report. */
-  readonly comparison: Comparison | undefined;
+  readonly isBadNews: boolean;
+  readonly news: News;
 }
 
-export interface ReportOptions {
+export interface ReportOptions extends Occasion {
   /** The name in the settings; if empty, it is taken from the answers. */
   readonly name: string;
   /** The version of the program. */
-  readonly release: string;
-  readonly previous?: SavedRun | undefined;
+  readonly version: string;
 }
 
-export function makeReport(replies: Replies, { name, release, previous }: ReportOptions): Report {
-  const cluster = name || clusterIn(replies) || previous?.cluster || 'Proxmox VE';
+export function makeReport({ replies, checked, permissions }: ReportData, { name, version, ...occasion }: ReportOptions): Report {
+  const cluster = name || clusterIn(replies) || occasion.previous?.cluster || 'Proxmox VE';
+  const nodes = rows(answerOf(replies['Capacity']), 'nodes').flatMap((row) => text(row, 'node') ?? []);
+  const run: NamedRun = {
+    ...checked,
+    cluster,
+    own: { cluster: clusterOf(replies['Health']) || undefined, nodes },
+    asOf: time(answerOf(replies['Health']) ?? {}, 'as_of') ?? 0,
+    release: releaseOf(version),
+    carried: [],
+    unseen: unseenNames(replies),
+    permissions,
+  };
+  const news = newsOf(run, occasion, nodeFinder(replies, nodes));
+  const configured = hasCluster(replies) && name !== '' ? name : undefined;
   const place: ViewContext = { cluster, card: false, live: false };
-  const run = runOf(replies, release);
-  const comparison = previous && compareFindings(previous, run, nodeFinder(replies));
-  const [header, ...overview] = drawOverview(place, replies);
+  const [header, doFirst, ...overview] = drawOverview(place, replies);
+  const entries = noticesPart(place, noticeTexts(run.notices ?? [], configured));
   const days = hasCluster(replies) && [h('h2.day', 'Backups by day'), backupsBody(place, replies)];
+  const open = run.findings.filter(({ accepted }) => accepted !== true);
   return {
     html: page({
       title: `${cluster}: ${verdict(replies)}`,
       cluster,
-      head: [savedFindingsTag({ ...run, cluster, carried: comparison?.carried ?? [] })],
-      body: [h('main', header, comparison && changesPart(place, comparison), overview, days)],
+      head: [savedFindingsTag(news.saved)],
+      body: [h('main', header, changesPart(place, news), doFirst, entries, overview, days)],
     }),
-    text: mailOf(cluster, replies, comparison),
-    json: jsonOf(cluster, replies, run, comparison),
-    worst: troublesOf(answerOf(replies['Health']))[0]?.severity,
-    isNews: comparison === undefined || hasChanged(comparison) || run.judged.length === 0,
-    comparison,
+    text: mailOf(cluster, replies, news, configured),
+    json: () => jsonOf(cluster, replies, news),
+    worst: SEVERITIES.find((level) => open.some(({ severity }) => severity === level)),
+    isNews: hasNews(news) || run.judged.length === 0,
+    isBadNews: hasBadNews(news),
+    news,
   };
 }
 
-function nodeFinder(replies: Replies): (finding: KnownFinding) => string | undefined {
-  const nodes = rows(answerOf(replies['Capacity']), 'nodes').flatMap((row) => text(row, 'node') ?? []);
+function nodeFinder(replies: Replies, nodes: readonly string[]): (finding: KnownFinding) => string | undefined {
   const hosts = new Map(rows(answerOf(replies['Guests']), 'guests').map((row) => [number(row, 'vmid'), text(row, 'node')]));
   return ({ on, node, vmid }) => hosts.get(vmid) ?? node ?? nodeInName(on, nodes);
 }

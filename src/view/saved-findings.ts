@@ -1,77 +1,79 @@
 /** What a report stores in its page, so that the next report can show what has changed. */
 import { currentCheckId } from '../answer/earlier-releases.ts';
+import { ApiError } from '../api/errors.ts';
+import { checkJsonLimits } from '../api/json-limits.ts';
+import type { Permissions } from '../api/permissions.ts';
 import type { Requirement } from '../api/requirement.ts';
-import type { CarriedFinding, IncompleteCheck, KnownFinding, Reason, Run } from '../findings/run-record.ts';
-import { answerOf, items, number, type Replies, type Row, record, rows, text, texts, time } from './answers.ts';
-import { deniedPrivileges, unseenNames } from './not-seen.ts';
-import { type Element, h } from './tree.ts';
-import { severityOf, troublesOf } from './troubles.ts';
-
-export interface SavedRun extends Run {
-  /** For a report that can't read the name. Earlier releases didn't record it. */
-  readonly cluster: string | undefined;
-}
+import type { SavedRun } from '../findings/news.ts';
+import type { CarriedFinding, IncompleteCheck, KnownFinding, Reason } from '../findings/run-record.ts';
+import { items, number, type Row, record, text, texts } from './answers.ts';
+import { earlierFindingsIn, JUDGED_IN_FORMAT_1 } from './earlier-reports.ts';
+import { type Element, h, unescapeHtml } from './tree.ts';
+import { severityOf } from './troubles.ts';
 
 const META_NAME = 'mcp-proxmox-findings';
-const FORMAT = 3;
 
-/** Format 1 didn't record which checks ran. These ran on a cluster of any size; the others only if requests were left. */
-const JUDGED_IN_FORMAT_1 = [
-  ...Object.entries({ Q: 9, N: 4, S: 6, D: 5, H: 12, R: 5, B: 8, T: 3, G: 6, E: 8 }).flatMap(([letter, last]) =>
-    Array.from({ length: last }, (_, index) => `${letter}${String(index + 1).padStart(2, '0')}`),
-  ),
-  ...['V04', 'M05', 'W03'],
-].map((id) => `PVE-${id}`);
+/** Raise it also when findings are named or graded differently while the version stays, so that nothing is "resolved" by that. */
+const FORMAT = 4;
 
-/** Takes what is worth saving from a report's replies. */
-export function runOf(replies: Replies, release: string): Run {
-  const health = answerOf(replies['Health']);
-  const open = troublesOf(health).flatMap(({ id, findings }) =>
-    findings.map((row) => findingIn({ ...row, under: row['check'] === id ? undefined : id })),
-  );
-  return {
-    asOf: time(health ?? {}, 'as_of') ?? 0,
-    release,
-    findings: [...open, ...rows(health, 'accepted').map((row) => findingIn({ ...row, accepted: true }))],
-    carried: [],
-    judged: rows(health, 'judged').map((row) => word(row, 'check')),
-    incomplete: rows(health, 'not_judged').map(incompleteIn),
-    unseen: unseenNames(replies),
-    denied: deniedPrivileges(replies).map(requirementIn),
-  };
+/** Equal for two reports only if they name and grade findings alike. */
+export function releaseOf(version: string): string {
+  return `${version}+${FORMAT}`;
 }
 
-export function savedFindingsTag(run: SavedRun): Element {
-  return h('meta', { name: META_NAME, content: JSON.stringify({ format: FORMAT, ...run }) });
+export function savedFindingsTag({ findings, permissions, notices: _, ...run }: SavedRun): Element {
+  const saved = {
+    format: FORMAT,
+    ...run,
+    findings: findings.map(({ formerNames, acceptedBy, figures, command, ...known }) => known),
+    permissions: permissions && Object.fromEntries([...permissions].map(([path, held]) => [path, Object.fromEntries(held)])),
+  };
+  return h('meta', { name: META_NAME, content: JSON.stringify(saved) });
 }
 
 /** Extracts the findings stored in an earlier report. Returns undefined if the file isn't a report. */
 export function parseSavedFindings(html: string): SavedRun | undefined {
-  const content = new RegExp(`<meta name="${META_NAME}" content="([^"]*)">`).exec(html)?.[1];
-  const saved = content === undefined ? undefined : jsonIn(content);
+  const saved = savedIn(html);
   if (saved === undefined || !Array.isArray(saved['findings'])) return undefined;
-  const list = (key: string): readonly Row[] => items(saved[key]).map(record);
-  const release = text(saved, 'release');
-  const findings = list('findings').map(release === undefined ? earlierFindingIn : findingIn);
+  const list = <T>(key: string, parse: (row: Row) => T): readonly T[] => items(saved[key]).map((item) => parse(record(item)));
+  const ifSaved = <T>(key: string, value: T): T | undefined => (key in saved ? value : undefined);
+  const format = number(saved, 'format') ?? 1;
+  const findings = format < 4 ? earlierFindingsIn(html, format, list('findings', findingIn)) : list('findings', findingIn);
+  const own = record(saved['own']);
   return {
     cluster: text(saved, 'cluster'),
+    own: ifSaved('own', { cluster: text(own, 'cluster'), nodes: texts(own, 'nodes') }),
     asOf: timeIn(saved, 'asOf'),
-    release,
+    release: text(saved, 'release'),
     findings,
-    carried: list('carried').map(carriedIn),
-    judged: 'judged' in saved ? texts(saved, 'judged') : [...JUDGED_IN_FORMAT_1, ...findings.map(({ check }) => check)],
-    incomplete: list('incomplete').map(incompleteIn),
-    unseen: 'unseen' in saved ? texts(saved, 'unseen') : undefined,
-    denied: 'denied' in saved ? items(saved['denied']).map(requirementIn) : undefined,
+    carried: list('carried', carriedIn),
+    judged: 'judged' in saved ? texts(saved, 'judged') : [...JUDGED_IN_FORMAT_1, ...new Set(findings.map(({ check }) => check))],
+    incomplete: list('incomplete', incompleteIn),
+    unseen: ifSaved('unseen', texts(saved, 'unseen')),
+    denied: ifSaved('denied', items(saved['denied']).map(requirementIn)),
+    permissions: ifSaved('permissions', permissionsIn(record(saved['permissions']))),
+    holding: ifSaved('holding', texts(saved, 'holding')),
+    entries: ifSaved(
+      'entries',
+      list('entries', (row) => ({ key: word(row, 'key'), text: word(row, 'text') })),
+    ),
+    told: texts(saved, 'told'),
   };
 }
 
-function jsonIn(attribute: string): Row | undefined {
-  const json = attribute.replaceAll('&quot;', '"').replaceAll('&lt;', '<').replaceAll('&gt;', '>').replaceAll('&amp;', '&');
+function savedIn(html: string): Row | undefined {
+  const opening = `<meta name="${META_NAME}" content="`;
+  const at = html.indexOf(opening);
+  const end = html.indexOf('"', at + opening.length);
+  if (at < 0 || end < 0) return undefined;
+  const json = unescapeHtml(html.slice(at + opening.length, end));
   try {
+    // No report comes near these limits, and a text beyond them could fill the heap.
+    checkJsonLimits(json);
     return record(JSON.parse(json));
-  } catch {
-    return undefined;
+  } catch (thrown) {
+    if (thrown instanceof SyntaxError || thrown instanceof ApiError) return undefined;
+    throw thrown;
   }
 }
 
@@ -94,15 +96,12 @@ function findingIn(row: Row): KnownFinding {
     label: text(row, 'label') ?? word(row, 'on'),
     node: text(row, 'node'),
     vmid: number(row, 'vmid'),
-    under: text(row, 'under'),
+    within: text(row, 'within'),
+    // Formats 1 and 2 have `caused_by`.
+    under: text(row, 'under') ?? texts(row, 'caused_by')[0],
     accepted: row['accepted'] === true || undefined,
+    untoldFor: number(row, 'untoldFor'),
   };
-}
-
-/** Formats 1 and 2 have only an object's name. A guest's is `101`, an HA resource's `vm:101` and a replication job's `101-0`. */
-function earlierFindingIn(row: Row): KnownFinding {
-  const vmid = /^(?:vm:|ct:)?(\d+)(?:-\d+)?$/.exec(word(row, 'on'))?.[1];
-  return findingIn({ ...row, vmid: vmid === undefined ? undefined : Number(vmid), under: texts(row, 'caused_by')[0] });
 }
 
 function carriedIn(row: Row): CarriedFinding {
@@ -113,12 +112,25 @@ function incompleteIn(row: Row): IncompleteCheck {
   return { check: word(row, 'check'), nodes: texts(row, 'nodes'), reasons: items(row['reasons']).map(reasonIn) };
 }
 
+/** Up to format 3, a reason is only its words. */
 function reasonIn(saved: unknown): Reason {
-  return { id: '', isExact: false, words: typeof saved === 'string' ? saved : word(record(saved), 'words') };
+  if (typeof saved === 'string') return { id: '', isExact: false, words: saved };
+  const row = record(saved);
+  return { id: word(row, 'id'), isExact: row['isExact'] === true, words: word(row, 'words') };
 }
 
+/** Format 3 has `VM.Audit on /vms`. */
 function requirementIn(saved: unknown): Requirement {
-  if (typeof saved !== 'string') return { privilege: word(record(saved), 'privilege'), path: word(record(saved), 'path') };
-  const [privilege = '', path = ''] = saved.split(' on ');
-  return { privilege, path };
+  if (typeof saved === 'string') {
+    const [privilege = '', path = ''] = saved.split(' on ', 2);
+    return { privilege, path };
+  }
+  const row = record(saved);
+  return { privilege: word(row, 'privilege'), path: word(row, 'path'), or: texts(row, 'or'), and: texts(row, 'and') };
+}
+
+function permissionsIn(saved: Row): Permissions {
+  const heldIn = (held: unknown) =>
+    new Map(Object.entries(record(held)).map(([name, propagates]) => [name, propagates === true]));
+  return new Map(Object.entries(saved).map(([path, held]) => [path, heldIn(held)]));
 }

@@ -49,6 +49,21 @@ export function escapeHtml(text: string): string {
   return text.replace(/[&<>"]/g, (char) => ESCAPES[char] ?? '');
 }
 
+const CHARACTERS = new Map(Object.entries(ESCAPES).map(([char, entity]) => [entity, char]));
+/** Replacing millions of entities in one go takes many times the memory of the text. */
+const PIECE_CHARS = 65_536;
+
+export function unescapeHtml(html: string): string {
+  const pieces: string[] = [];
+  for (let start = 0; start < html.length; ) {
+    const entity = html.indexOf('&', start + PIECE_CHARS);
+    const end = entity < 0 ? html.length : entity;
+    pieces.push(html.slice(start, end).replace(/&(?:amp|lt|gt|quot);/g, (found) => CHARACTERS.get(found) ?? ''));
+    start = end;
+  }
+  return pieces.join('');
+}
+
 /** Void elements, which have no closing tag. */
 const EMPTY: ReadonlySet<string> = new Set(['br', 'input', 'meta']);
 

@@ -24,7 +24,7 @@ export function checkedOf({ verdict, gaps, acceptedFault }: Result, labelOf: (on
     incomplete: incompleteChecksOf(verdict),
     denied: uniqueBy(denied, requirementText),
     entries: knownEntriesOf(verdict.entries),
-    notices: noticesOf(verdict.entries, acceptedFault),
+    notices: noticesOf(verdict, acceptedFault),
   };
 }
 

@@ -4,7 +4,7 @@ import type { FactName } from '../facts/catalog.ts';
  * The facts that hold no text from a log, a task's status or a server's error. The evidence of a check that reads only these can go
  * into the mail. Any other fact, also a new one, is taken to hold such text.
  */
-export const PLAIN_FACTS: ReadonlySet<FactName> = new Set<FactName>([
+export const PLAIN_FACTS: ReadonlySet<string> = new Set<FactName>([
   'access',
   'agents',
   'allGuests',

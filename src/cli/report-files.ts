@@ -1,0 +1,115 @@
+/** The files that `report` reads and writes. */
+
+import { existsSync, statSync } from 'node:fs';
+import { readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { ConfigError, ConfigErrors, unusable } from '../config/config-error.ts';
+import { codeOf, readFileFromDisk, whyUnreadable } from '../config/read-file.ts';
+import type { SavedRun } from '../findings/news.ts';
+import { parseSavedFindings } from '../view/saved-findings.ts';
+import { replaceFile, UnusableFile } from './replace-file.ts';
+
+/** Many times the report of the largest cluster, and small enough for a small heap. */
+const MAX_REPORT_MIB = 32;
+
+/** Reads the previous report. A missing file isn't an error, because a scheduled job passes `--previous` even on its first run. */
+export function readPrevious(path: string, notify: (line: string) => void): SavedRun | undefined {
+  const html = existsSync(path) ? readReport(path) : undefined;
+  const known = html === undefined ? undefined : parseSavedFindings(html);
+  if (known === undefined)
+    notify(`${path} ${html === undefined ? 'does not exist yet' : 'is not a report'}: skipping the comparison`);
+  return known;
+}
+
+function readReport(path: string): string {
+  try {
+    return readFileFromDisk(path, MAX_REPORT_MIB).text;
+  } catch (thrown) {
+    const what = `the file ${whyUnreadable(thrown)}`;
+    throw new ConfigErrors([new ConfigError('--previous', { what, accepts: 'an earlier report' })]);
+  }
+}
+
+/** The errors that mean that the argument is wrong. */
+const BAD_PATH: ReadonlySet<string | undefined> = new Set(['ENOENT', 'ENOTDIR', 'EISDIR', 'ENAMETOOLONG', 'ELOOP', 'EACCES']);
+/** With these a file can't be replaced, but may be writable: its folder is another's, or it is mounted into a container. */
+const UNREPLACEABLE: ReadonlySet<string | undefined> = new Set(['EACCES', 'EPERM', 'EROFS', 'EBUSY', undefined]);
+const CAUSES: Readonly<Record<string, string>> = {
+  ENOSPC: 'the disk is full',
+  EDQUOT: 'the disk quota is used up',
+  EFBIG: 'the page exceeds the limit on the size of a file',
+  EROFS: 'the file system is read-only',
+};
+
+/** @throws ConfigErrors, UnusableFile */
+export async function writePage(path: string, html: string): Promise<void> {
+  try {
+    await replaceOrOverwrite(path, html);
+  } catch (thrown) {
+    const error = thrown instanceof UnusableFile ? thrown.cause : thrown;
+    const code = codeOf(error);
+    if (code === undefined) throw thrown;
+    if (BAD_PATH.has(code)) throw unusable('--out', error, 'a writable file');
+    throw new UnusableFile(path, `can't be written: ${CAUSES[code] ?? 'the system reports an error'} (${code})`);
+  }
+}
+
+async function replaceOrOverwrite(path: string, html: string): Promise<void> {
+  try {
+    // The report lists guests, nodes and their problems, so make a new file readable only by its owner.
+    await replaceFile(path, html, { newMode: 0o600 });
+  } catch (thrown) {
+    const mayOverwrite = thrown instanceof UnusableFile && UNREPLACEABLE.has(codeOf(thrown.cause)) && isWritableFile(path);
+    if (!mayOverwrite) throw thrown;
+    await overwrite(path, Buffer.from(html));
+  }
+}
+
+function isWritableFile(path: string): boolean {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  return stats?.isFile() === true && (stats.mode & 0o222) !== 0;
+}
+
+/** Writes into the file itself. After a failure it puts the old page back, which needs no more room than it had. */
+async function overwrite(path: string, page: Buffer): Promise<void> {
+  const put = async (bytes: Buffer): Promise<void> => {
+    await writeFile(path, bytes, { flag: 'r+' });
+    await truncate(path, bytes.length);
+  };
+  const old = await readFile(path);
+  try {
+    await put(page);
+  } catch (thrown) {
+    await put(old);
+    throw thrown;
+  }
+}
+
+/** A run that can't read the cluster leaves the last report as it is, and notes that in a file beside it. */
+function markerOf(previous: string): string {
+  return `${previous}.failed`;
+}
+
+const MARKER_TEXT = "mcp-proxmox report has failed since this file's time. The next report that succeeds removes it.\n";
+
+/** @returns why the failure can't be noted, if it can't */
+export async function noteFailure(previous: string): Promise<string | undefined> {
+  // A pipe has no place beside it.
+  if (existsSync(previous) && !statSync(previous).isFile()) return undefined;
+  try {
+    await writeFile(markerOf(previous), MARKER_TEXT, { flag: 'wx', mode: 0o600 });
+    return undefined;
+  } catch (thrown) {
+    const code = codeOf(thrown);
+    if (code === 'EEXIST') return undefined;
+    return `${markerOf(previous)} can't be written (${code}), so no report will say when this is over`;
+  }
+}
+
+/** When the first run since the last report failed, in seconds since the epoch. */
+export function failedSince(previous: string): number | undefined {
+  return existsSync(markerOf(previous)) ? Math.floor(statSync(markerOf(previous)).mtimeMs / 1000) : undefined;
+}
+
+export async function forgetFailure(previous: string, notify: (line: string) => void): Promise<void> {
+  await rm(markerOf(previous)).catch((thrown: unknown) => notify(`${markerOf(previous)} can't be removed (${codeOf(thrown)})`));
+}

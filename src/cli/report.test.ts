@@ -1,0 +1,89 @@
+import { chmodSync, existsSync, lstatSync, mkdtempSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { runCliInProcess } from '../../test/support/run-cli.ts';
+
+let demo: DemoCluster;
+let folder: string;
+let page: string;
+let firstPage: string;
+
+function report(flags: readonly string[], secret = demo.token('auditor').secret) {
+  return runCliInProcess(['report', ...flags], {
+    HOME: folder,
+    PROXMOX_URL: demo.entryNodes[0]?.url ?? '',
+    PROXMOX_TOKEN_ID: demo.token('auditor').id,
+    PROXMOX_TOKEN_SECRET: secret,
+    PROXMOX_CA_FILE: join(folder, 'ca.pem'),
+  });
+}
+
+const morning = (...more: string[]) => report(['--out', page, '--previous', page, '--if-changed', ...more]);
+const SILENCE = { code: 0, stdout: '', stderr: '' };
+
+function newFolder(): void {
+  folder = mkdtempSync(join(tmpdir(), 'report-'));
+  page = join(folder, 'report.html');
+  writeFileSync(join(folder, 'ca.pem'), demo.ca);
+}
+
+beforeAll(async () => {
+  demo = await startDemoCluster({ nodes: 1, guests: 2, authDelayMs: 1, coarseHistory: true });
+  newFolder();
+  await morning();
+  firstPage = readFileSync(page, 'utf8');
+});
+afterAll(() => demo.close());
+beforeEach(() => {
+  newFolder();
+  writeFileSync(page, firstPage);
+});
+
+test('--if-changed is silent until a task fails, and then begins with that', async () => {
+  expect(await morning()).toEqual(SILENCE);
+  const tasks = demo.world.tasks.get('pve1') ?? [];
+  const start = Math.floor(demo.now() / 1000) - 60;
+  const upid = `UPID:pve1:00000001:00000001:${start.toString(16).toUpperCase()}:qmrestore:900:root@pam:`;
+  const task = { upid, node: 'pve1', pid: 1, pstart: 1, type: 'qmrestore', id: '900', user: 'root@pam', log: () => [] };
+  tasks.unshift({ ...task, starttime: start, endtime: start + 1, status: 'no such archive' });
+  const { code, stdout } = await morning('--fail-on', 'new').finally(() => tasks.shift());
+  expect([code, stdout.split('\n')[0]]).toEqual([4, expect.stringMatching(/^\w+: 1 new warning$/)]);
+});
+
+test("a cluster that can't be read is never silent, keeps its report, and is announced once when it is back", async () => {
+  const failed = await report(['--out', page, '--previous', page, '--if-changed'], '00000000-0000-4000-8000-000000000000');
+  expect(failed).toMatchObject({ code: 3, stdout: expect.stringContaining("can't be read") });
+  expect(readFileSync(page, 'utf8')).toBe(firstPage);
+  expect((await morning()).stdout.split('\n')[0]).toMatch(/^\w+: can be read again$/);
+  expect(await morning()).toEqual(SILENCE);
+  expect(readdirSync(folder).sort()).toEqual(['ca.pem', 'report.html']);
+});
+
+test('--remind repeats an open critical finding, and needs an earlier report and a length of time', async () => {
+  const { code, stdout } = await morning('--remind', '0s', '--fail-on', 'new', '--json');
+  expect([code, JSON.parse(stdout)]).toMatchObject([
+    4,
+    { changed: true, reminders: expect.arrayContaining([expect.objectContaining({ id: 'PVE-D01' })]) },
+  ]);
+  expect(await morning('--remind', 'weekly')).toMatchObject({ code: 2, stderr: expect.stringContaining('--remind') });
+  expect(await report(['--remind', '7d'])).toMatchObject({ code: 2, stderr: expect.stringContaining('--previous') });
+});
+
+test.skipIf(process.platform === 'win32')('--out follows a link, and leaves a read-only report whole', async () => {
+  const link = join(folder, 'latest.html');
+  symlinkSync(page, link);
+  chmodSync(page, 0o444);
+  expect(await report(['--out', link])).toMatchObject({ code: 1, stderr: expect.stringContaining('read-only') });
+  expect(readFileSync(page, 'utf8')).toBe(firstPage);
+  writeFileSync(join(folder, 'other.html'), '');
+  symlinkSync(join(folder, 'other.html'), join(folder, 'link.html'));
+  await report(['--out', join(folder, 'link.html')]);
+  expect(lstatSync(join(folder, 'link.html')).isSymbolicLink()).toBe(true);
+  expect(readFileSync(join(folder, 'other.html'), 'utf8')).toContain('<!doctype html>');
+});
+
+test.skipIf(!existsSync('/dev/full'))('a full disk is a failure, and not a mistake in the settings', async () => {
+  expect(await report(['--out', '/dev/full'])).toMatchObject({ code: 1, stderr: expect.stringContaining('ENOSPC') });
+});

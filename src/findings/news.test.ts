@@ -1,0 +1,104 @@
+import { describe, expect, test } from 'vitest';
+import { DAY, MINUTE } from '../answer/durations.ts';
+import { hasBadNews, hasNews, newsOf, type Occasion, type SavedRun } from './news.ts';
+import type { FreshFinding, Notice } from './run-record.ts';
+import type { NamedRun } from './subject.ts';
+
+const critical = (on: string): FreshFinding => ({ check: 'PVE-D01', on, label: on, what: '', severity: 'critical' });
+
+function run(more: Partial<NamedRun> = {}): NamedRun {
+  const nothing = { findings: [], carried: [], incomplete: [], unseen: [], denied: [], entries: [] };
+  return { ...nothing, asOf: 0, release: '1', judged: ['PVE-D01'], cluster: 'a', own: { cluster: 'a', nodes: ['n1'] }, ...more };
+}
+
+const news = (now: NamedRun, occasion: Occasion = {}) => newsOf(now, occasion, () => undefined);
+
+/** Runs one report after the other, each against the last, and returns the numbers of those that speak. */
+function speaking(runs: readonly Partial<NamedRun>[], occasion: Occasion = {}): readonly number[] {
+  let previous: SavedRun | undefined;
+  return runs.flatMap((more, day) => {
+    // Each morning's run ends a little earlier.
+    const today = news(run({ asOf: day * (DAY - MINUTE), ...more }), { ...occasion, previous });
+    previous = today.saved;
+    return hasNews(today) ? [day] : [];
+  });
+}
+
+const days = (count: number, more: Partial<NamedRun>) => Array.from({ length: count }, () => more);
+
+describe('reminders', () => {
+  const weekly = { remindAfter: 7 * DAY };
+  const [a, b] = [critical('a'), critical('b')];
+
+  test('come every week, although each silent run replaces the report', () => {
+    expect(speaking(days(16, { findings: [a] }), weekly)).toEqual([0, 7, 14]);
+    expect(speaking(days(16, { findings: [a] }))).toEqual([0]);
+  });
+
+  test('count from the day on which a finding was announced', () => {
+    expect(speaking([...days(9, {}), ...days(9, { findings: [a] })], weekly)).toEqual([0, 9, 16]);
+  });
+
+  test("aren't put off by other news, and then cover all that are open", () => {
+    expect(speaking([...days(3, { findings: [a] }), ...days(12, { findings: [a, b] })], weekly)).toEqual([0, 3, 7, 14]);
+  });
+
+  test('leave out warnings and accepted findings', () => {
+    const findings = [
+      { ...a, severity: 'warning' as const },
+      { ...b, accepted: true },
+    ];
+    expect(speaking(days(9, { findings }), weekly)).toEqual([0]);
+  });
+
+  test('are bad news, for a service that is heard of only when it fails', () => {
+    const previous = run({ findings: [a] });
+    const isBadAt = (asOf: number) => hasBadNews(news(run({ findings: [a], asOf }), { ...weekly, previous }));
+    expect([isBadAt(6 * DAY), isBadAt(8 * DAY)]).toEqual([false, true]);
+  });
+});
+
+describe('entries', () => {
+  const entry = { key: 'T01 n1', text: '' };
+  const broad: Notice = { kind: 'broad', ...entry };
+
+  test('a broad one is announced once, also if its findings come and go', () => {
+    const [idle, busy] = [{ entries: [entry] }, { entries: [entry], notices: [broad] }];
+    expect(speaking([idle, busy, busy, idle, busy])).toEqual([0, 1]);
+  });
+
+  test('a skipped one is announced again if it was mended in between', () => {
+    const skipped = { notices: [{ kind: 'skipped', key: 'x', text: '' } as const] };
+    expect(speaking([{}, skipped, skipped, {}, skipped])).toEqual([0, 1, 4]);
+  });
+
+  test('nobody has accepted anything when a broken file has been mended', () => {
+    const broken = { notices: [{ kind: 'broken', key: 'file', text: '' } as const] };
+    expect(speaking([{ entries: [entry] }, broken, { entries: [entry] }])).toEqual([0, 1]);
+  });
+});
+
+describe("another cluster's report", () => {
+  const own = (cluster: string | undefined, ...nodes: string[]) => ({ cluster: 'b', own: { cluster, nodes } });
+  const earlier = (cluster: string, node?: string) => ({ cluster, own: undefined, findings: [{ ...critical('x'), node }] });
+
+  test.each([
+    ['another name, on nodes of the same names', own('b', 'n1'), true],
+    ['the same name, on other nodes', own('a', 'n2'), true],
+    ['another single node', own(undefined, 'n2'), true],
+    ['a backup server alone', { ...own(undefined), judged: ['PBS-D01'] }, true],
+    ['an earlier release, with another name and other nodes', earlier('b', 'n2'), true],
+    ['another name in the settings only', own('a', 'n1', 'n2'), false],
+    ['a single node that has joined a cluster since', own(undefined, 'n1'), false],
+    ['a run that saw no names', own(undefined), false],
+    ['an earlier release, with another name only', earlier('b', 'n1'), false],
+    ['an earlier release, with a node that has been removed since', earlier('a', 'n2'), false],
+  ])('%s', (_name, before, isOther) => {
+    const { otherCluster, comparison } = news(run(), { previous: run(before) });
+    expect([otherCluster, comparison === undefined]).toEqual([isOther ? 'b' : undefined, isOther]);
+  });
+
+  test('a twin that the settings list as another cluster', () => {
+    expect(news(run(), { previous: run(own('a', 'n1')), others: ['b'] }).otherCluster).toBe('b');
+  });
+});

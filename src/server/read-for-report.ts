@@ -1,0 +1,44 @@
+/** Reads all that a report is made of. */
+
+import type { CallOptions } from '../api/call.ts';
+import type { Permissions } from '../api/permissions.ts';
+import { attempt } from '../api/reading.ts';
+import type { Checked } from '../findings/run-record.ts';
+import { createCall } from '../pve/api/call.ts';
+import { parsePermissions } from '../pve/api/rights.ts';
+import type { Failure } from '../view/answers.ts';
+import { failureIn, type ReportData, reportQuestions } from '../view/report.ts';
+import type { Runtime } from './runtime.ts';
+import { callWhole, subjectOf } from './serve-view.ts';
+
+export async function readForReport(runtime: Runtime, deep: boolean, options: CallOptions = {}): Promise<ReportData | Failure> {
+  const { about } = subjectOf(runtime.settings);
+  const asked = Object.entries(reportQuestions(about, deep)).map(async ([name, question]) => ({
+    name,
+    ...(await callWhole(runtime, question, { ...options, keeps: true })),
+  }));
+  const answered = await Promise.all(asked);
+  const replies = Object.fromEntries(answered.map(({ name, reply }) => [name, reply]));
+  const failure = failureIn(replies);
+  if (failure !== undefined) return failure;
+  const kept = answered.find(({ name }) => name === 'Health')?.kept;
+  if (kept === undefined) throw new Error('the health check kept nothing for the report');
+  // The cast is safe: this is what `checkedOf` returned, and scrubbing replaces only strings, with strings.
+  const checked = kept as Checked;
+  return { replies, checked, permissions: about === 'server' ? undefined : await readPermissions(runtime) };
+}
+
+/** Without them the next report can only tell the loss of a privilege that every run needs. */
+async function readPermissions(runtime: Runtime): Promise<Permissions | undefined> {
+  const { data } = await attempt({}, () => createCall(runtime.session()).get('/access/permissions', {}));
+  return data && withoutInherited(parsePermissions(data.data));
+}
+
+/** The list has a path for every guest in a pool. */
+function withoutInherited(permissions: Permissions): Permissions {
+  const isInherited = (path: string, held: ReadonlyMap<string, boolean>): boolean => {
+    const above = permissions.get(path.slice(0, path.lastIndexOf('/')));
+    return above?.size === held.size && [...held.keys()].every((privilege) => above.get(privilege) === true);
+  };
+  return new Map([...permissions].filter(([path, held]) => !isInherited(path, held)));
+}

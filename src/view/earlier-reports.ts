@@ -1,0 +1,49 @@
+/** Adds to the findings of reports in formats 1 to 3 what later formats save. */
+import type { KnownFinding } from '../findings/run-record.ts';
+import { unescapeHtml } from './tree.ts';
+
+/** Format 1 didn't record which checks ran. These ran on a cluster of any size; the others only if requests were left. */
+export const JUDGED_IN_FORMAT_1 = [
+  ...Object.entries({ Q: 9, N: 4, S: 6, D: 5, H: 12, R: 5, B: 8, T: 3, G: 6, E: 8 }).flatMap(([letter, last]) =>
+    Array.from({ length: last }, (_, index) => `${letter}${String(index + 1).padStart(2, '0')}`),
+  ),
+  ...['V04', 'M05', 'W03'],
+].map((id) => `PVE-${id}`);
+
+export function earlierFindingsIn(html: string, format: number, findings: readonly KnownFinding[]): readonly KnownFinding[] {
+  if (format < 3) return findings.map((finding) => ({ ...finding, vmid: vmidIn(finding.on) }));
+  const evidence = evidenceIn(html);
+  return findings.map((finding) => {
+    const [within, shown] = [withinOf(finding), evidence.get(`${finding.check} ${finding.label}`)];
+    return within === undefined && shown === undefined ? finding : { ...finding, within, shown };
+  });
+}
+
+/** Formats 1 and 2 have only an object's name. A guest's is `101`, an HA resource's `vm:101` and a replication job's `101-0`. */
+function vmidIn(name: string): number | undefined {
+  const vmid = /^(?:vm:|ct:)?(\d+)(?:-\d+)?$/.exec(name)?.[1];
+  return vmid === undefined ? undefined : Number(vmid);
+}
+
+/** A backup group is named `pbs main/office vm/100`. */
+function withinOf({ check, on }: KnownFinding): string | undefined {
+  return check.startsWith('PBS-') ? /^(\S+ \S+) (?:vm|ct|host)\/\S+$/.exec(on)?.[1] : undefined;
+}
+
+/** In a page of format 3, a check's id comes before the lines of its objects, in a card's title or above a consequence. */
+const ID_OR_LINE = /<(?:b title="|small>)(P[A-Z]{2}-[A-Z]\d+)["<]|<p><span>([^<]*)<\/span> <small>([^<]*)<\/small><\/p>/g;
+
+/** Maps a check's id and an object's label to the evidence on the page, which alone says which faults a finding held. */
+function evidenceIn(html: string): ReadonlyMap<string, string> {
+  const evidence = new Map<string, string>();
+  let check = '';
+  for (const [, id, label = '', shown = ''] of html.matchAll(ID_OR_LINE)) {
+    if (id !== undefined) {
+      check = id;
+      continue;
+    }
+    const key = `${check} ${unescapeHtml(label)}`;
+    evidence.set(key, `${evidence.get(key) ?? ''} ${unescapeHtml(shown)}`);
+  }
+  return evidence;
+}

@@ -1,0 +1,56 @@
+/** Words what is wrong with the entries that accept findings, for the mail and the page alike. */
+import { shortList } from '../answer/units.ts';
+import { LAPSE_TEXT, narrowingAdvice } from '../findings/accept-text.ts';
+import type { Notice } from '../findings/run-record.ts';
+import { copyable } from './advice.ts';
+import { count } from './format.ts';
+import { part, type ViewContext } from './parts.ts';
+import { type Child, h } from './tree.ts';
+
+const MAX_NAMED = 30;
+
+export interface NoticeText {
+  /** For a headline. */
+  readonly brief: string;
+  readonly heading: string;
+  readonly words: string;
+  readonly command?: string | undefined;
+}
+
+/** @param configured the cluster's name in the settings */
+export function noticeTexts(notices: readonly Notice[], configured: string | undefined): readonly NoticeText[] {
+  const textsOf = (wanted: Notice['kind']): readonly string[] =>
+    notices.flatMap(({ kind, text }) => (kind === wanted ? text : []));
+  const [broken, skipped, broad] = [textsOf('broken'), textsOf('skipped'), textsOf('broad')];
+  const elsewhere = textsOf('another-address');
+  const advice = narrowingAdvice(configured);
+  const all = [
+    broken.length > 0 && {
+      brief: 'the file of accepted findings is broken',
+      heading: 'The file of accepted findings is broken',
+      words: broken.join('; '),
+    },
+    skipped.length > 0 && {
+      brief: `${count(skipped.length, 'accepted entry', 'accepted entries')} skipped`,
+      heading: 'In the file of accepted findings',
+      words: skipped.slice(0, MAX_NAMED).join('; '),
+    },
+    elsewhere.length > 0 && {
+      brief: `${count(elsewhere.length, 'accepted entry names', 'accepted entries name')} another address`,
+      heading: `Accepted earlier, but ${LAPSE_TEXT['other-address']}`,
+      words: shortList(elsewhere, MAX_NAMED),
+    },
+    broad.length > 0 && {
+      brief: `${count(broad.length, 'accepted entry is', 'accepted entries are')} broad`,
+      heading: 'Broad entries',
+      words: `${shortList(broad, MAX_NAMED)}. ${advice.text}:`,
+      command: advice.command,
+    },
+  ];
+  return all.filter((notice) => notice !== false);
+}
+
+export function noticesPart(place: ViewContext, notices: readonly NoticeText[]): Child {
+  const rows = notices.map(({ heading, words, command }) => [h('dt', heading), h('dd', words, command && copyable(command))]);
+  return rows.length > 0 && part(place, 'Accepted findings', notices.map(({ brief }) => brief).join(', '), h('dl.ch', rows));
+}
