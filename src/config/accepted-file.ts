@@ -10,7 +10,8 @@ import { readFileFromDisk, whyUnreadable } from './read-file.ts';
 import { noteSchemaIssues } from './schema-issues.ts';
 import type { AcceptedEntries, HealthIgnore, SkippedEntry } from './settings.ts';
 
-const NAME = 'the file of accepted findings';
+/** Begins a message about the file as a whole. */
+const NAME = 'JSON';
 
 export interface AcceptedFile {
   /** The good entries, by their index in the file's list. */
@@ -75,7 +76,7 @@ export function readAccepted(path: string, lastGood: readonly HealthIgnore[]): A
     const { entries, skipped } = parseAccepted(readFileFromDisk(path).text);
     return { entries: [...entries.values()], skipped };
   } catch (thrown) {
-    const why = thrown instanceof ConfigErrors ? thrown.problems[0]?.message : `${NAME} ${whyUnreadable(thrown)}`;
+    const why = thrown instanceof ConfigErrors ? thrown.problems[0]?.message : `it ${whyUnreadable(thrown)}`;
     return {
       entries: lastGood,
       fault: `${why}; ${lastGood.length === 0 ? 'none of its entries applies' : 'its last good entries apply'}`,

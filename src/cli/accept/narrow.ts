@@ -21,9 +21,11 @@ export async function narrow(context: AcceptContext): Promise<ExitCode> {
     return EXIT.ok;
   }
   const cluster = await context.readCluster();
-  const entries = broad.flatMap(({ entry: { tag, until, reason }, covers }) => {
+  const entries = broad.flatMap(({ entry: { on, tag, until, reason }, covers }) => {
     const terms = { ...cluster, until, reason };
-    return tag === undefined ? entriesAccepting(covers, around, terms) : entriesForTag(tag, covers, around, terms);
+    return tag === undefined || on !== undefined
+      ? entriesAccepting(covers, around, terms)
+      : entriesForTag(tag, covers, around, terms);
   });
   for (const one of broad) context.show(linesOf(one, verdict));
   if (!(await context.confirm(`Narrow ${counted(broad.length, 'entry', 'entries')}?`))) {
