@@ -113,7 +113,6 @@ export function job(id: string, part: Partial<BackupJob> = {}): BackupJob {
     retention: undefined,
     mailto: undefined,
     comment: undefined,
-    repeatMissed: false,
     ...part,
   };
 }

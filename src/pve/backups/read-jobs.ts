@@ -34,13 +34,18 @@ export interface BackupJob {
   readonly excludedPaths: readonly string[];
   readonly mode: string;
   readonly compress: string | undefined;
+  /** In KiB/s. */
+  readonly bandwidthLimit?: number | undefined;
+  /** The storage of the images that keep a slow backup from slowing down a VM's writes, if the job uses them. */
+  readonly fleecingStorage?: string | undefined;
+  /** Where a container is copied to if its storage can't take snapshots. */
+  readonly temporaryDirectory?: string | undefined;
   /** The job's retention setting, which overrides the storage's. */
   readonly retention: string | undefined;
   readonly mailto: string | undefined;
   /** `auto`, `legacy-sendmail` or `notification-system`. */
   readonly notifies: string;
   readonly comment: string | undefined;
-  readonly repeatMissed: boolean;
   /** Whether the job runs a hook script, which can wake, mount or enable its storage. */
   readonly hasHook?: boolean | undefined;
 }
@@ -135,11 +140,13 @@ export function parseBackupJobs(data: unknown): readonly BackupJob[] {
           excludedPaths: pathsOf(row['exclude-path']),
           mode: textOf(row['mode']) ?? 'snapshot',
           compress: textOf(row['compress']),
+          bandwidthLimit: intOf(row['bwlimit']),
+          fleecingStorage: fleecingStorageOf(row['fleecing']),
+          temporaryDirectory: textOf(row['tmpdir']),
           retention: retentionText(row['prune-backups']) ?? maxfiles(row['maxfiles']),
           mailto: Array.isArray(row['mailto']) ? commaList(row['mailto']).join(', ') : textOf(row['mailto']),
           notifies: textOf(row['notification-mode']) ?? 'auto',
           comment: comment === undefined ? undefined : cleanText(comment),
-          repeatMissed: boolOf(row['repeat-missed']) ?? false,
           hasHook: textOf(row['script']) !== undefined,
         },
       ];
@@ -158,6 +165,14 @@ function pathsOf(value: unknown): readonly string[] {
   return (Array.isArray(value) ? value : [value])
     .flatMap((paths) => textOf(paths)?.split('\0') ?? [])
     .map((path) => cleanText(path));
+}
+
+/** The API gives the setting as an object or as text, such as `1,storage=fast`. */
+function fleecingStorageOf(value: unknown): string | undefined {
+  if (isRaw(value)) return boolOf(value['enabled']) === true ? textOf(value['storage']) : undefined;
+  const parts = commaList(value);
+  const isEnabled = parts.some((part) => boolOf(part.replace(/^enabled=/, '')) === true);
+  return isEnabled ? parts.find((part) => part.startsWith('storage='))?.slice('storage='.length) : undefined;
 }
 
 /** Jobs from before 7.1 have weekdays and a time of day instead of a schedule. */
