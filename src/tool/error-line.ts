@@ -137,6 +137,8 @@ export function shortenError(message: string, max: number): string {
   return `${head} ${end}`.slice(0, max);
 }
 
+export const NO_SPACE = /ENOSPC|no space left|out of (?:\w+ )?space|(?:not enough|insufficient) (?:free )?space|quota exceeded/i;
+
 export function saysNoSpace(error: string | undefined): boolean {
-  return /ENOSPC|No space left|quota exceeded/i.test(error ?? '');
+  return NO_SPACE.test(error ?? '');
 }

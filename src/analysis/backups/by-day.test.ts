@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { backup, judge, place } from '../../../test/support/backup-facts.ts';
 import { task } from '../../../test/support/health-facts.ts';
-import type { BackupRuns, GuestRun } from '../../pve/backups/read-backup-runs.ts';
+import type { GuestRun } from '../../pve/backups/read-backup-log.ts';
+import type { BackupRuns } from '../../pve/backups/read-backup-runs.ts';
 import { daysOf, reasonOf } from './by-day.ts';
 import type { GuestCoverage } from './coverage.ts';
 

@@ -1,10 +1,11 @@
 import { DAY } from '../../answer/durations.ts';
 import { formatDuration } from '../../answer/units.ts';
 import type { BackupRuns } from '../../pve/backups/read-backup-runs.ts';
+import { isHarmful } from '../../pve/tasks/survived-errors.ts';
 import { UNKNOWN_SCHEDULE } from '../../tool/schedule.ts';
 import type { BackupCopy } from './copy.ts';
 import type { GuestCoverage } from './coverage.ts';
-import { doubtsOn, issuesOf } from './coverage-issues.ts';
+import { doubtsOn, issuesOf, loggedErrorsText } from './coverage-issues.ts';
 import { lossText } from './left-out.ts';
 import { siteOf } from './safety.ts';
 import { safetyIssues } from './safety-answer.ts';
@@ -88,7 +89,8 @@ function isUnread(begin: number, copies: readonly BackupCopy[]): boolean {
 export function reasonOf(c: GuestCoverage, today: Restorable, runs: BackupRuns): string | undefined {
   if (c.state === 'incomplete') return lossText(c.leftOut);
   if (c.state === 'doubtful' || (c.isRecent && c.state === 'hidden'))
-    return [...c.flaws, ...doubtsOn(c.judged)][0] ?? lossText(c.leftOut);
+    return [...c.flaws, ...doubtsOn(c.judged)][0] ?? loggedErrorsText(c) ?? lossText(c.leftOut);
+  if (c.errors.some(isHarmful) && today === 'fresh') return loggedErrorsText(c);
   if (today === 'fresh') return c.safety && [...c.flaws, ...safetyIssues(c.safety)][0];
   const own = runs.byGuest.get(c.guest.vmid) ?? [];
   const good = own.findIndex(({ ok }) => ok);

@@ -4,10 +4,11 @@ import { counted, formatDuration } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, truncationGaps, visiblePrefix } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { readRunExcerpt } from '../../pve/backups/read-backup-runs.ts';
+import { isLastLogUnread, readRunExcerpt } from '../../pve/backups/read-backup-runs.ts';
 import { isInPool, requirePool } from '../../pve/inventory/pools.ts';
 import { type Guest, guestCoverage, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { ABSENCE_LABELS, type Absence, absenceOf, requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { isHarmful } from '../../pve/tasks/survived-errors.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { node, vmid } from '../../pve/tool/params.ts';
 import { parseTimeParam } from '../../tool/time-param.ts';
@@ -164,8 +165,12 @@ function wholeText(guests: number, withoutJob: number | undefined, visible: stri
 }
 
 /** Answers "Can I restore it?". */
-function guestHeadline({ state, best }: GuestCoverage, now: number): string {
-  return `1 guest: 1 ${stateText(state)}${best === undefined ? '' : `; ${bestCopyText(best, now)}`}`;
+function guestHeadline({ state, best, errors }: GuestCoverage, now: number): string {
+  const logged = errors
+    .filter(isHarmful)
+    .slice(0, 1)
+    .map(({ means }) => `; its last backup logged an error: ${means}`);
+  return `1 guest: 1 ${stateText(state)}${logged.join('')}${best === undefined ? '' : `; ${bestCopyText(best, now)}`}`;
 }
 
 function stateText(state: CoverageState): string {
@@ -189,10 +194,11 @@ function headlineOf({ covered, visible, asked, orphans }: HeadlineFacts): string
   return `${counted(judged.length, `${visible}guest`)}${states}${disks}${safetyClause(judged)}${left}`;
 }
 
-/** Counts the guests with a backup that failed verification, and those without a second copy. */
+/** Counts the guests with a backup that logged errors or failed verification, and those without a second copy. */
 function safetyClause(judged: readonly GuestCoverage[]): string {
   const known = judged.filter(({ safety }) => safety !== undefined);
   const counts = [
+    [judged.filter(({ errors }) => errors.some(isHarmful)), 'whose last backup logged errors'],
     [known.filter(({ copies }) => failedNewest(copies) !== undefined), 'whose newest backup failed verification'],
     [known.filter(({ good, safety }) => good.length > 0 && safety?.hasSecond === 'no'), 'without a second copy'],
   ] as const;
@@ -216,7 +222,7 @@ interface NoteFacts extends CoveragePage {
   readonly maxAge: number | undefined;
 }
 
-function notesOf({ templates, everywhere, covered, scan, orphans, maxAge }: NoteFacts): readonly string[] {
+function notesOf({ templates, everywhere, covered, scan, orphans, maxAge, runs }: NoteFacts): readonly string[] {
   const notes: string[] = [];
   if (maxAge !== undefined) notes.push(`Backups older than ${formatDuration(maxAge)} (max_age) count as stale.`);
   if (templates > 0) notes.push(`${counted(templates, 'template')} not checked (state=template lists them).`);
@@ -224,6 +230,8 @@ function notesOf({ templates, everywhere, covered, scan, orphans, maxAge }: Note
   if (covered.some(({ safety }) => safety?.hasSecond === 'no')) notes.push(NO_SECOND_COPY_NOTE);
   if (covered.some(({ judged, best }) => judged?.source === 'dry-run' || best?.source === 'dry-run'))
     notes.push("If this token can't see a backup's size and verification state, the backup is assumed to be usable.");
+  const unread = covered.filter(({ guest, isRecent }) => isRecent && isLastLogUnread(guest, runs)).length;
+  if (unread > 0) notes.push(`The last backup's log of ${counted(unread, 'guest')} was not searched for errors.`);
   if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they span several pages.');
   if (servers !== '' && !scan.continued && covered.length > 1)
     notes.push(`On ${servers}, this token sees only the backups of visible guests, not those of deleted guests.`);

@@ -1,8 +1,10 @@
 /** Puts the judge's verdict on a guest into words. */
 
+import { MINUTE } from '../../answer/durations.ts';
 import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
 import { requirementText } from '../../api/requirement.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { describeError } from '../../pve/tasks/survived-errors.ts';
 import { bestCopyText } from './best-copy.ts';
 import { type BackupCopy, countOfCopies, isUnchecked } from './copy.ts';
 import type { GuestCoverage, LateJob } from './coverage.ts';
@@ -10,6 +12,8 @@ import type { JobTarget } from './job-targets.ts';
 import { lossText } from './left-out.ts';
 import { safetyIssues } from './safety-answer.ts';
 import { COVERAGE_STATES } from './verdict.ts';
+
+const QUOTED_CHARS = 100;
 
 /** Everything that is wrong with a guest's backups, beyond what its state says. */
 export function issuesOf(c: GuestCoverage): readonly string[] {
@@ -19,6 +23,8 @@ export function issuesOf(c: GuestCoverage): readonly string[] {
     c.isPoolHidden && "can't see whether a job selects its pool: needs Pool.Audit on /pool",
     lossText(c.leftOut),
     lastRun?.ok === false && `last run failed${lastRun.why === undefined ? '' : `: ${lastRun.why}`}`,
+    loggedErrorsText(c),
+    dumpText(c),
     vanished && `the successful backup from ${isoTime(vanished.time)?.slice(0, 16)}Z has been deleted`,
     ...c.flaws,
     ...doubtsOn(c.good[0]),
@@ -37,12 +43,27 @@ export function issuesOf(c: GuestCoverage): readonly string[] {
   return issues.filter((issue) => typeof issue === 'string');
 }
 
+/** Quotes only the most severe error. */
+export function loggedErrorsText({ errors }: GuestCoverage): string | undefined {
+  const [worst] = errors;
+  if (worst === undefined) return undefined;
+  const others = new Set(errors.filter(({ kind }) => kind !== worst.kind).map(({ means }) => means));
+  const meanings = [describeError(worst, QUOTED_CHARS), ...others].join('; ');
+  return `its last backup logged ${counted(errors.length, 'error')}: ${meanings}`;
+}
+
+/** A run that the storages show nothing of. */
+export function dumpText({ dump, good: [newest] }: GuestCoverage): string | undefined {
+  if (dump === undefined || (newest?.time ?? 0) >= dump.time - MINUTE) return undefined;
+  return `saved outside the storages on ${isoTime(dump.time)?.slice(0, 10)}, where the backup can't be checked`;
+}
+
 /** What casts doubt on a backup that has no defect of its own. */
 export function doubtsOn(copy: BackupCopy | undefined): readonly string[] {
   if (copy === undefined) return [];
   const { storage, isDoubtful, strandedOn } = copy;
   const doubts = [
-    isDoubtful && `other backups on ${storage} share its data: verify them again, skipping none`,
+    isDoubtful && `its backups on ${storage} may share damaged data: verify them again, skipping none`,
     isUnchecked(copy) && `whether its backups on ${storage} failed verification was not read`,
     strandedOn && `its newest backup lies on the root file system of ${strandedOn}, where ${storage} isn't mounted`,
   ];
@@ -90,6 +111,6 @@ function targetIssue({ storage, state, needs }: JobTarget, { node }: Guest): rea
 export function coverageRank(c: GuestCoverage): number {
   const rank = COVERAGE_STATES.indexOf(c.state) * 10;
   // A guest that isn't in any backup job is ranked as more urgent if it also has no backups.
-  if (c.state === 'no-job') return c.good.length === 0 ? 1 : rank;
+  if (c.state === 'no-job') return c.good.length === 0 && c.dump === undefined ? 1 : rank;
   return c.state === 'covered' && issuesOf(c).length + c.leftOut.volumes.length === 0 ? rank + 5 : rank;
 }

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { backup, D, type Given, guest, H, job, judge, NOW, place } from '../../../test/support/backup-facts.ts';
 import { task } from '../../../test/support/health-facts.ts';
 import { NO_GAPS } from '../../api/reading.ts';
-import type { GuestRun } from '../../pve/backups/read-backup-runs.ts';
+import type { GuestRun } from '../../pve/backups/read-backup-log.ts';
 import type { Backup } from '../../pve/storage/read-backups.ts';
 import { allowedAge } from '../../tool/schedule.ts';
 import { flawOf } from './backup-flaws.ts';

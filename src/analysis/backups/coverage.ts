@@ -3,13 +3,15 @@
 import { MINUTE } from '../../answer/durations.ts';
 import { groupBy } from '../../api/group-by.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
-import type { GuestRun } from '../../pve/backups/read-backup-runs.ts';
+import { errorsThatStand, type GuestRun, type RunsByGuest } from '../../pve/backups/read-backup-log.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { type Guest, isOnline } from '../../pve/inventory/read-inventory.ts';
+import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { allowedAge } from '../../tool/schedule.ts';
 import { flawOf, flawsOf } from './backup-flaws.ts';
 import { bestCopy } from './best-copy.ts';
 import { type BackupCopy, type CreationTimes, copiesByGuest, otherNameOn } from './copy.ts';
+import { formerMaxAge, recentDump } from './former-schedule.ts';
 import { type BackupSearch, isAllRead, type JobTarget, targetOfJob, wasSkipped } from './job-targets.ts';
 import { isScratchPath, type LeftOut, NOTHING_LEFT_OUT } from './left-out.ts';
 import { type Safety, safetyOf } from './safety.ts';
@@ -25,8 +27,7 @@ export interface BackupFacts extends BackupSearch {
   readonly undated?: ReadonlySet<number> | undefined;
   /** What backups leave out, by vmid. */
   readonly leftOut?: ReadonlyMap<number, LeftOut> | undefined;
-  /** Results of the last runs, by guest, newest first. */
-  readonly runs?: ReadonlyMap<number, readonly GuestRun[]> | undefined;
+  readonly runs?: RunsByGuest | undefined;
 }
 
 /** A job whose storage lacks a recent backup of a guest. */
@@ -75,22 +76,26 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
     const read = isAllRead(guest, facts);
     const safety = listing && safetyOf(guest, good, { listing, creationTimes: facts.creationTimes, now, isAllRead: read });
     const judged = decisiveBackup(good, targets ?? [], options);
+    const lived = now - (facts.creationTimes.get(guest.vmid) ?? 0);
+    const runs = (facts.runs?.get(guest.vmid) ?? []).filter(({ time }) => now - time <= lived);
+    const hasNoJob = targets?.length === 0;
     const evidence: BackupEvidence = {
       guest,
       targets,
-      isPoolHidden: targets?.length === 0 && enabled?.some((job) => jobSelects(job, guest) === undefined) === true,
+      isPoolHidden: hasNoJob && enabled?.some((job) => jobSelects(job, guest) === undefined) === true,
       good,
       best: bestCopy(safety?.everywhere ?? good),
       judged,
       age: judged?.time === undefined ? undefined : now - judged.time,
+      formerMaxAge: hasNoJob ? formerMaxAge(guest, good, facts.jobs ?? []) : undefined,
+      dump: hasNoJob ? recentDump(runs, now) : undefined,
+      errors: errorsOfNewest(runs, good, guest, now),
       leftOut: facts.leftOut?.get(guest.vmid) ?? NOTHING_LEFT_OUT,
       mayPredate: facts.undated?.has(guest.vmid) === true && (judged?.time ?? now) < now - (guest.uptime ?? 0),
       wasSkipped: wasSkipped(guest, facts),
       isNodeOnline: isOnline(facts.nodes, guest.node),
     };
     const verdict = verdictOn(evidence, options);
-    const lived = now - (facts.creationTimes.get(guest.vmid) ?? 0);
-    const runs = (facts.runs?.get(guest.vmid) ?? []).filter(({ time }) => now - time <= lived);
     return {
       copies,
       others,
@@ -119,6 +124,18 @@ function decisiveBackup(
   return good.find((copy) => targets.some(({ storage }) => storage === copy.storage)) ?? good[0];
 }
 
+/** The errors of the guest's last successful run, unless a later backup has taken the place of the one that it made. */
+function errorsOfNewest(
+  runs: readonly GuestRun[],
+  good: readonly BackupCopy[],
+  guest: Guest,
+  now: number,
+): readonly SurvivedError[] {
+  const run = runs.find(({ ok }) => ok);
+  if (run === undefined || (good[0]?.time ?? 0) > (run.task.end ?? now)) return [];
+  return errorsThatStand(run, guest, now);
+}
+
 /** @param lived the guest's age in seconds */
 function lateJobsOf(targets: readonly JobTarget[], good: readonly BackupCopy[], now: number, lived: number): readonly LateJob[] {
   const late = targets.flatMap(({ job, storage, state }): LateJob[] => {
@@ -143,5 +160,5 @@ function vanishedRun(
   const run = runs.find(({ ok }) => ok);
   // Look for a backup made since the run started.
   const isGone = run !== undefined && !copies.some(({ time = run.time }) => time >= run.time - MINUTE);
-  return isGone && isRead(run.storage) ? run : undefined;
+  return isGone && run.directory === undefined && isRead(run.storage) ? run : undefined;
 }

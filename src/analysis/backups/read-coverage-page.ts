@@ -59,8 +59,11 @@ export async function readCoveragePage(
   page: PageRequest,
 ): Promise<Reading<CoveragePage>> {
   const options = { now: page.asked, maxAge };
+  const reach = byDay
+    ? { since: page.asked - RUNS_SPAN, logs: MAX_LOGS }
+    : { since: page.asked - UNKNOWN_SCHEDULE, logs: MAX_LAST_LOGS };
   const [runs, { data: reading, ...gaps }] = await Promise.all([
-    readBackupRuns(call, inventory, page.asked - (byDay ? RUNS_SPAN : UNKNOWN_SCHEDULE), byDay ? MAX_LOGS : MAX_LAST_LOGS, byDay),
+    readBackupRuns(call, inventory, { ...reach, byDay, vmids: new Set(guests.map(({ vmid }) => vmid)) }),
     readPageFacts(call, inventory, guests, page, options),
   ]);
   const { facts, wanted, ...rest } = reading;

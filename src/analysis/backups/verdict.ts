@@ -1,6 +1,8 @@
 /** The verdict on whether a guest can be restored, as one ordered list of cases. */
 
+import type { GuestRun } from '../../pve/backups/read-backup-log.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../tool/schedule.ts';
 import { type BackupCopy, hasNameOf, isSound, otherNameOn } from './copy.ts';
 import type { JobTarget } from './job-targets.ts';
@@ -11,7 +13,7 @@ import type { LeftOut } from './left-out.ts';
  * - `no-usable-backup-found`: in an enabled job, but no good backup is visible; there may be one on a storage that wasn't read
  * - `no-job`: not in any enabled job
  * - `stale`: the last good backup is too old for a job whose storage is neither hidden nor unreachable
- * - `doubtful`: its recent backups share their data with one that failed verification
+ * - `doubtful`: its recent backups may share data that is known to be damaged, or an error in the newest one's log bears on it
  * - `incomplete`: the backup is recent enough, but some of the guest's data is on volumes that it leaves out
  * - `unreachable`: currently unknown because the job's storage or its node isn't responding
  * - `hidden`: unknown because a privilege is missing, something wasn't read, or the backups may be another cluster's
@@ -34,9 +36,6 @@ export type CoverageState = (typeof COVERAGE_STATES)[number];
 /** Whether a guest could be restored from a recent backup. */
 export type Restorable = 'fresh' | 'old' | 'none' | 'unseen';
 
-/** A guest that no job selects has a recent backup if it is no older than this. */
-const MAX_AGE_WITHOUT_JOB = UNKNOWN_SCHEDULE;
-
 export interface BackupEvidence {
   readonly guest: Guest;
   /** The enabled jobs that select the guest; undefined if jobs can't be read. */
@@ -50,6 +49,12 @@ export interface BackupEvidence {
   /** The backup whose age counts, and that age in seconds. */
   readonly judged: BackupCopy | undefined;
   readonly age: number | undefined;
+  /** If no job selects it, the maximum age in seconds by the schedule that it used to have. */
+  readonly formerMaxAge: number | undefined;
+  /** If no job selects it, a recent run that saved it to a directory instead of a storage. */
+  readonly dump: GuestRun | undefined;
+  /** What the run that made its newest backup logged about it, most severe first. */
+  readonly errors: readonly SurvivedError[];
   /** True if that backup is from before the guest's last start, and the guest's creation time couldn't be read. */
   readonly mayPredate: boolean;
   readonly leftOut: LeftOut;
@@ -100,6 +105,7 @@ export function verdictOn(evidence: BackupEvidence, options: CoverageOptions): B
   const recent = { isRecent: true, allowed, restorable: restorableSince(freshSince, evidence) };
   if (mayBeOthers(evidence, judged, freshSince)) return unknown('hidden', allowed);
   if (fresh.every(({ isDoubtful }) => isDoubtful)) return { ...recent, state: 'doubtful' };
+  if (evidence.errors.some(({ bearsOn }) => bearsOn === 'result')) return { ...recent, state: 'doubtful' };
   if (leftOut.loss !== 'nothing') return { ...recent, state: 'incomplete' };
   if (leftOut.isUnread || !fresh.some(isSound)) return { ...recent, state: 'hidden' };
   return { ...recent, state: 'covered' };
@@ -117,11 +123,14 @@ function notRecent(state: CoverageState, { best, isNodeOnline }: BackupEvidence,
 }
 
 function withoutJob(evidence: BackupEvidence, now: number): BackupVerdict {
-  const { guest, judged, age } = evidence;
-  if (judged === undefined || age === undefined || age > MAX_AGE_WITHOUT_JOB) return notRecent('no-job', evidence, undefined);
+  const { guest, judged, age, dump, formerMaxAge = UNKNOWN_SCHEDULE } = evidence;
+  const allowed = formerMaxAge < UNKNOWN_SCHEDULE ? formerMaxAge : undefined;
+  if (judged === undefined || age === undefined || age > formerMaxAge) {
+    // The API can't show whether the file that a run wrote outside the storages is still there.
+    return dump === undefined ? notRecent('no-job', evidence, allowed) : { ...unknown('no-job', undefined), isRecent: true };
+  }
   if ((otherNameOn(judged, guest) ?? judged.otherOwner) !== undefined) return unknown('no-job', undefined);
-  const restorable = restorableSince(now - MAX_AGE_WITHOUT_JOB, evidence);
-  return { state: 'no-job', allowed: undefined, isRecent: true, restorable };
+  return { state: 'no-job', allowed, isRecent: true, restorable: restorableSince(now - formerMaxAge, evidence) };
 }
 
 /** What a guest whose backups are recent enough can be restored from. */

@@ -17,10 +17,9 @@ import {
   time,
 } from '../../answer/spec.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
-import { mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { mergeGaps, NO_GAPS, withGaps } from '../../api/reading.ts';
 import { see } from '../../api/words.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
-import type { Judged } from '../../findings/check.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { diskRow, nicColumns, nicRow } from '../../pve/guests/get-guest-config.ts';
 import { describeAddresses } from '../../pve/guests/get-guest-network.ts';
@@ -50,7 +49,7 @@ import { describeStartObstacles, type StartFacts } from '../placement/start-obst
 import {
   featuresRow,
   fileSystemRow,
-  findingRow,
+  findingRows,
   firewallRow,
   guestRow,
   newestFirst,
@@ -64,6 +63,7 @@ import {
 import { describeBalloon, strainsOf } from './guest-strain.ts';
 import { DOSSIER_SECTIONS, type Dossier, type DossierSection, readDossier } from './read-guest-details.ts';
 import { readGuestFindings } from './read-guest-findings.ts';
+import { describeLogged, isSerious, type LoggedTrouble, readLoggedTrouble } from './read-logged-trouble.ts';
 
 /** Row limit for each section. A note says how many rows were omitted and which tool, if any, shows them. */
 const MAX_ROWS = {
@@ -195,18 +195,19 @@ export const getGuest = defineTool({
     const isBrief = isMultiGuest && args.sections === undefined;
     const troubled = openTasks(dossier.tasks ?? []).filter(isTroubled);
     const quote = isBrief ? undefined : taskToQuote(dossier.tasks ?? []);
-    const [start, evidence] = await Promise.all([
+    const wants = (section: DossierSection): boolean => args.sections?.includes(section) ?? true;
+    const [start, evidence, { data: logged, ...unlogged }] = await Promise.all([
       args.sections === undefined ? readStart(call, target, inventory, dossier) : undefined,
       readEvidence(call, inventory.guests, { explain: troubled, max: MAX_LOGS, quote }),
+      wants('backups') || wants('tasks') ? readLoggedTrouble(call, target, inventory, dossier.tasks ?? []) : withGaps([]),
     ]);
     const { causes, excerpt } = evidence.data;
     const found =
       args.sections === undefined
         ? await readGuestFindings(call, { guest: target, inventory, dossier, start: start?.data, causes })
         : undefined;
-    const findings = nonEmpty(found?.data.map(findingRow));
-    const gaps = mergeGaps(reading, moving ?? NO_GAPS, start ?? NO_GAPS, evidence, found ?? NO_GAPS);
-    const wants = (section: DossierSection): boolean => args.sections?.includes(section) ?? true;
+    const findings = found && nonEmpty(findingRows(found.data));
+    const gaps = mergeGaps(reading, moving ?? NO_GAPS, start ?? NO_GAPS, evidence, unlogged, found ?? NO_GAPS);
     const intervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
     const more = new More(target.vmid);
     const { config, network, agent, pending } = dossier;
@@ -214,7 +215,7 @@ export const getGuest = defineTool({
       ...strainsOf(target, config?.disks ?? [], inventory.storages, call.session.health.thresholds),
       ...describeBalloon(target, dossier.balloon),
     ];
-    const headline = `${guestTitle(target)}: ${headlineText(target, dossier, isOffline(inventory, target.node), call.now(), { migration, start: start?.data, strains, causes, findings: found?.data ?? [] })}`;
+    const headline = `${guestTitle(target)}: ${headlineText(target, dossier, isOffline(inventory, target.node), call.now(), { migration, start: start?.data, strains, causes, logged, findings: findings ?? [] })}`;
     if (isBrief)
       return {
         headline: [headline, ...plainAddresses(network)].join('; '),
@@ -277,6 +278,7 @@ export const getGuest = defineTool({
         ...(excerpt === undefined || openTasks(dossier.tasks ?? []).length < 2 ? [] : [`log_excerpt is from ${quote?.upid}`]),
         ...(network === undefined || args.sections === undefined ? [] : networkNotes(network, target)),
         ...(migration === undefined ? [] : migrationNotes(migration)),
+        ...logged.filter((trouble) => !isSerious(trouble)).map((trouble) => `Its ${describeLogged(trouble, call.now())}.`),
         ...backupNotes(dossier.backups, args.sections?.includes('backups') ?? false),
         ...(args.sections?.includes('cloudinit') === true && config !== undefined && !hasCloudInit(target, config)
           ? ['The guest has no cloud-init drive.']
@@ -288,6 +290,10 @@ export const getGuest = defineTool({
       ],
       next: [
         ...(isOffline(inventory, target.node) ? [offlineNodeHint(target)] : []),
+        ...logged
+          .filter(isSerious)
+          .slice(0, 1)
+          .map(({ task }) => see('get_task', `upid=${task.upid} shows its log.`)),
         ...(findings === undefined ? [] : [see('check_health', `vmid=${target.vmid} runs all checks, and says what to do.`)]),
       ],
     };
@@ -330,11 +336,12 @@ class More {
 }
 
 interface Assessment {
-  readonly findings: readonly Judged[];
+  readonly findings: readonly { readonly severity: string; readonly what: string }[];
   readonly migration: Migration | undefined;
   readonly start: StartFacts | undefined;
   readonly strains: readonly string[];
   readonly causes: ReadonlyMap<string, string>;
+  readonly logged: readonly LoggedTrouble[];
 }
 
 /** Trouble comes first, because a long headline loses its end. */
@@ -343,7 +350,7 @@ function headlineText(
   dossier: Dossier,
   offline: boolean,
   nowMs: number,
-  { migration, start, strains, causes, findings }: Assessment,
+  { migration, start, strains, causes, logged, findings }: Assessment,
 ): string {
   const { config, features, backups, snapshots, pending, replication, network, tasks } = dossier;
   const starting = start === undefined ? undefined : describeStartObstacles(start, nowMs);
@@ -362,11 +369,12 @@ function headlineText(
   // What keeps a guest from starting has been said, and more exactly.
   if (worst !== undefined && starting === undefined)
     parts.push(
-      `${worst.severity}: ${worst.check.what}${others.length === 0 ? '' : `, and ${counted(others.length, 'other finding')}`}`,
+      `${worst.severity}: ${worst.what}${others.length === 0 ? '' : `, and ${counted(others.length, 'other finding')}`}`,
     );
   if (migration !== undefined) parts.push(describeMigration(migration));
   // Skip the failed task if the headline already reports a problem with starting the guest.
   if (starting === undefined) parts.push(...taskTrouble(tasks ?? [], causes, nowMs));
+  parts.push(...logged.filter(isSerious).map((trouble) => describeLogged(trouble, nowMs)));
   const failing = replication?.filter(isFailing).length ?? 0;
   if (failing > 0) parts.push(`${counted(failing, 'replication job')} failing`);
   // For a stopped guest, only static addresses are known.

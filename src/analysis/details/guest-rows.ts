@@ -1,6 +1,8 @@
 import { nonEmpty } from '../../answer/non-empty.ts';
 import { shareOf } from '../../answer/units.ts';
 import type { Judged } from '../../findings/check.ts';
+import { evidenceByObject } from '../../findings/evidence.ts';
+import { groupsOf } from '../../findings/groups.ts';
 import { levelEnabled, policies } from '../../pve/firewall/read-rules.ts';
 import { otherEntries } from '../../pve/guests/config-rows.ts';
 import { pendingRow } from '../../pve/guests/get-guest-config.ts';
@@ -74,8 +76,16 @@ export function optionEntries(config: GuestConfig) {
   return Object.entries(all).filter(([key, value]) => value !== undefined && !UNTELLING.has(key) && !IN_GUEST_ROW.has(key));
 }
 
-export function findingRow({ severity, check, finding }: Judged) {
-  return { severity, id: check.id, what: check.what, evidence: finding.evidence };
+/** One row for each check and object, however many faults it has. */
+export function findingRows(findings: readonly Judged[]) {
+  return groupsOf(findings).flatMap(({ severity, check, members }) =>
+    evidenceByObject(members.map(({ finding }) => finding)).map(({ evidence }) => ({
+      severity,
+      id: check.id,
+      what: check.what,
+      evidence,
+    })),
+  );
 }
 
 export function fileSystemRow(system: FileSystem) {

@@ -1,7 +1,6 @@
 /** Runs those of the health checks on one guest for which get_guest has the facts. */
 
 import { type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
-import { entriesFor } from '../../findings/accepting.ts';
 import { checkContext, type Judged } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -14,10 +13,11 @@ import { healthChecks } from '../health/checks/catalog.ts';
 import type { Check } from '../health/checks/define-check.ts';
 import type { FactName, HealthFacts } from '../health/facts/catalog.ts';
 import { isDownAgainstItsSettings } from '../health/facts/guests.ts';
-import { factsOf, judgeHealth } from '../health/judge.ts';
+import { causeChecksOf, factsOf, judgeHealth } from '../health/judge.ts';
 import type { Fact } from '../health/read/define-fact.ts';
 import type { GuestDetail } from '../health/read/guest-detail.ts';
 import { readHealthBase, readHealthFacts } from '../health/read/read-facts.ts';
+import { readAcceptedEntries } from '../health/read-accepted.ts';
 import { compareAdvice } from '../health/select-checks.ts';
 import { readMissingImages } from '../placement/read-start-facts.ts';
 import type { StartFacts } from '../placement/start-obstacles.ts';
@@ -38,21 +38,20 @@ export interface KnownGuest {
 export async function readGuestFindings(call: Call, known: KnownGuest): Promise<Reading<readonly Judged[]>> {
   const { guest, inventory, dossier } = known;
   if (guest.template) return withGaps([]);
-  const [read, images] = await Promise.all([
+  const [read, images, { entries: ignore }] = await Promise.all([
     readFacts(call, known, factsToRead(known)),
     dossier.config && isActive(guest) ? readMissingImages(call, inventory, [{ guest, config: dossier.config }]) : undefined,
+    readAcceptedEntries(call, inventory),
   ]);
   const facts: HealthFacts = { ...read, ...factsIn(known), ...(images && { missingImages: fact(images.data) }) };
-  const { health, name: cluster } = call.session;
-  const { entries: ignore } = await entriesFor(health, cluster);
-  const by = checkContext(call.now(), health.thresholds, ignore);
+  const by = checkContext(call.now(), call.session.health.thresholds);
   const focus = { node: undefined, vmid: guest.vmid };
   const judge = (checks: readonly Check[], given: HealthFacts) =>
     judgeHealth(checks, given, { by, focus, guests: inventory.guests, ignore }).findings;
   // A check that found something gets its optional facts too, or it could grade the finding otherwise than in check_health.
   const found = new Set(judge(GUEST_CHECKS, facts).map(({ check }) => check.id));
   const ringing = GUEST_CHECKS.filter(({ id }) => found.has(id));
-  const lacking = [...factsOf(ringing)].filter((name) => facts[name].data === undefined);
+  const lacking = [...factsOf([...ringing, ...causeChecksOf(ringing, ignore)])].filter((name) => facts[name].data === undefined);
   const more = await readFacts(call, known, lacking);
   const findings = judge(ringing, { ...facts, ...Object.fromEntries(lacking.map((name) => [name, more[name]])) });
   return withGaps(

@@ -26,7 +26,7 @@ async function knownDays(tasks: readonly (readonly [type: string, ago: number])[
         row.starttime <= Number(query['until'] ?? now),
     );
   });
-  const { data } = await readBackupRuns(call, inventory, since, 5, true);
+  const { data } = await readBackupRuns(call, inventory, { since, logs: 5, byDay: true, vmids: new Set([100]) });
   const known = data.knownSince.get('a');
   return known === undefined ? undefined : (now - known) / DAY;
 }

@@ -1,34 +1,22 @@
 import { eachNode, fanOut } from '../../api/fan-out.ts';
+import { groupBy } from '../../api/group-by.ts';
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import { quoted } from '../../tool/log-excerpt.ts';
 import type { Call } from '../api/call.ts';
-import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
+import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { taskExcerpt } from '../tasks/failure-reason.ts';
 import { readTaskLogForSearch } from '../tasks/read-task-log.ts';
-import { parseTasks, readTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
-import { backupOutcomes, isVague, linesOfBackup } from '../tasks/task-failure.ts';
+import { hasSucceeded, parseTasks, readTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
+import { isVague, linesOfBackup } from '../tasks/task-failure.ts';
+import { type GuestRun, type RunsByGuest, readBackupLog, runsByGuest } from './read-backup-log.ts';
 
 const PER_NODE = 500;
 
-function isGood({ state }: Task): boolean {
-  return state === 'ok' || state === 'warning';
-}
-
-/** The result of a backup run for one guest. */
-export interface GuestRun {
-  readonly task: Task;
-  /** In seconds since the epoch. */
-  readonly time: number;
-  readonly ok: boolean;
-  readonly why: string | undefined;
-  /** The backup's storage, if the log was read and mentions it. */
-  readonly storage: string | undefined;
-}
-
 /** Results of backup runs, including runs whose backups have since been pruned. */
 export interface BackupRuns {
-  /** Each guest's backup runs, newest first, keyed by vmid. */
-  readonly byGuest: ReadonlyMap<number, readonly GuestRun[]>;
+  readonly byGuest: RunsByGuest;
+  /** The runs whose logs would have mattered, but weren't read, or only in part. */
+  readonly unread: readonly Task[];
   /**
    * For each node, the time from which its run history is complete, in seconds since the epoch. A node is omitted if this is
    * uncertain.
@@ -36,62 +24,44 @@ export interface BackupRuns {
   readonly knownSince: ReadonlyMap<string, number>;
 }
 
+export interface RunsQuery {
+  /** In seconds since the epoch. */
+  readonly since: number;
+  /** Maximum number of logs to read. */
+  readonly logs: number;
+  /** Also determine how far back the run history is complete, at the cost of one more request per node. */
+  readonly byDay: boolean;
+  /** The guests that are wanted. */
+  readonly vmids: ReadonlySet<number>;
+}
+
 /**
- * Reads the backup runs since a given time. A job's guests and storage appear only in the task log, not in the task list.
+ * Reads the backup runs since a given time.
  *
  * Source: GET /nodes/{node}/tasks?typefilter=vzdump, and GET /nodes/{node}/tasks/{upid}/log for the newest runs.
- *
- * @param logs maximum number of logs to read, newest first
- * @param byDay also determine how far back the run history is complete, at the cost of one more request per node
  */
-export async function readBackupRuns(
-  call: Call,
-  inventory: Inventory,
-  since: number,
-  logs: number,
-  byDay: boolean,
-): Promise<Reading<BackupRuns>> {
+export async function readBackupRuns(call: Call, inventory: Inventory, query: RunsQuery): Promise<Reading<BackupRuns>> {
+  const { since, byDay, vmids } = query;
   const { data, ...gaps } = await readTasks(call, inventory, { type: 'vzdump', since, perNode: PER_NODE });
   const ended = data.tasks.filter((task) => task.state !== 'running');
-  // For single-guest runs, read at most two logs per guest. The latest successful run's log shows which storage was used. The
-  // latest run's log is also read if that run failed without a clear reason.
-  const seen = new Set<number>();
-  const good = new Set<number>();
-  const relevant = ended.filter((task) => {
-    const vmid = taskVmid(task);
-    if (vmid === undefined) return true;
-    const isLast = !seen.has(vmid);
-    seen.add(vmid);
-    return isGood(task) ? !good.has(vmid) && good.add(vmid) : isLast && isVague(task);
-  });
+  const relevant = worthReading(ended, vmids);
   const out = await fanOut(
     call,
-    relevant.slice(0, logs),
+    nodeByNode(relevant).slice(0, query.logs),
     ({ node }) => ({ node }),
-    async ({ node, upid }) => {
-      const { lines } = await readTaskLogForSearch(call, node, upid);
-      return { guests: backupOutcomes(lines), storage: / --(?:storage|dumpdir) (\S+)/.exec(lines[0]?.text ?? '')?.[1] };
-    },
+    (task) => readBackupLog(call, task),
   );
-  const outcomes = new Map(out.results.map(({ item, data }) => [item.upid, data]));
-  const byGuest = new Map<number, GuestRun[]>();
-  const add = (vmid: number, run: GuestRun): void => void byGuest.set(vmid, [...(byGuest.get(vmid) ?? []), run]);
+  const logs = out.results.map(({ data: log }) => log);
+  const logOf = new Map(logs.map((log) => [log.task, log]));
   const oldest = new Map<string, number>();
   const lost = new Set<string>();
   for (const task of ended) {
-    const { node, start: time, status } = task;
-    const vmid = taskVmid(task);
-    const ok = isGood(task);
-    const { guests = [], storage } = outcomes.get(task.upid) ?? {};
-    if (time === undefined) continue;
-    if (vmid !== undefined) {
-      const why = guests.find((guest) => guest.vmid === vmid)?.why ?? status;
-      add(vmid, { task, time, ok, why: ok ? undefined : why, storage });
-    } else for (const guest of guests) add(guest.vmid, { task, time, ok: guest.result === 'ok', why: guest.why, storage });
+    const { node, start } = task;
+    if (start === undefined) continue;
     // Only the log says which guests a multi-guest run backed up. Without it, the node's history is incomplete up to and including
     // this run.
-    if (vmid === undefined && guests.length === 0) lost.add(node);
-    if (!lost.has(node)) oldest.set(node, time);
+    if (taskVmid(task) === undefined && !logOf.get(task)?.guests.length) lost.add(node);
+    if (!lost.has(node)) oldest.set(node, start);
   }
   const nodes = byDay ? onlineNodes(inventory) : [];
   const reach = await eachNode(call, nodes, async (_, node) => {
@@ -100,7 +70,38 @@ export async function readBackupRuns(
     return !lost.has(node) && !data.more && (await keepsTasksOf(call, node, since)) ? since : oldest.get(node);
   });
   const knownSince = new Map(reach.results.flatMap(({ item, data: time }) => (time === undefined ? [] : [[item, time]])));
-  return withGaps({ byGuest, knownSince }, gaps, out.gaps, reach.gaps);
+  const unread = relevant.filter((task) => logOf.get(task)?.isWhole !== true);
+  return withGaps({ byGuest: runsByGuest(ended, logs), knownSince, unread }, gaps, out.gaps, reach.gaps);
+}
+
+/**
+ * Of a single guest's runs, at most two logs matter: that of the latest success, which shows its storage and its errors, and that of
+ * the latest run if it failed without a clear reason.
+ */
+function worthReading(tasks: readonly Task[], vmids: ReadonlySet<number>): readonly Task[] {
+  const seen = new Set<number>();
+  const good = new Set<number>();
+  return tasks.filter((task) => {
+    const vmid = taskVmid(task);
+    if (vmid === undefined) return true;
+    if (!vmids.has(vmid)) return false;
+    const isLast = !seen.has(vmid);
+    seen.add(vmid);
+    return hasSucceeded(task) ? !good.has(vmid) && good.add(vmid) : isLast && isVague(task);
+  });
+}
+
+/** Each node's newest run comes before any node's second, so that one with an hourly job doesn't take all the requests. */
+function nodeByNode(tasks: readonly Task[]): readonly Task[] {
+  const turns = [...groupBy(tasks, ({ node }) => node).values()].flatMap((own) => own.map((task, turn) => ({ task, turn })));
+  return turns.sort((a, b) => a.turn - b.turn).map(({ task }) => task);
+}
+
+/** Whether the guest's last backup may be in a log that wasn't read, or in the part of one that wasn't. */
+export function isLastLogUnread({ vmid, node }: Guest, { byGuest, unread }: BackupRuns): boolean {
+  const read = byGuest.get(vmid)?.find(({ errors }) => errors !== undefined)?.time ?? 0;
+  const mayHoldIt = (task: Task): boolean => (task.id === undefined ? task.node === node : taskVmid(task) === vmid);
+  return unread.some((task) => mayHoldIt(task) && (task.start ?? 0) > read);
 }
 
 /** Quotes a guest's part of the log of a run that failed to back it up. */

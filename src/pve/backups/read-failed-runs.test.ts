@@ -72,6 +72,24 @@ describe('failed runs of a job', () => {
     expect((await read([REFUSED], [away])).data).toEqual([]);
   });
 
+  test("are not made good by another job's run that starts with them", async () => {
+    const twins = [0, 1].map((ago) => {
+      const starttime = night - ago * DAY + 5;
+      return { upid: `twin ${ago}`, node: 'n1', type: 'vzdump', user: 'root@pam', starttime, endtime: starttime, status: 'OK' };
+    });
+    const { data } = await read(['job errors', 'job errors'], [all, job('other', { storage: 'away' })], twins);
+    expect(data).toMatchObject([{ job: { id: 'nightly' }, count: 2 }]);
+  });
+
+  test('are incomplete if there are more than logs to read', async () => {
+    const more = [1, 2, 3].map((hours) => {
+      const starttime = night - hours * 3_600;
+      return { upid: `${hours}`, node: 'n1', type: 'vzdump', user: 'root@pam', starttime, endtime: starttime, status: 'bad' };
+    });
+    const [three, four] = [await read(['job errors'], [all], more.slice(1)), await read(['job errors'], [all], more)];
+    expect([three.coverage, four.coverage]).toEqual(['unknown', 'partial']);
+  });
+
   test('an hourly job counts as working again after a later run succeeds', async () => {
     const later = {
       upid: 'UPID:n1:00000001:00000001:00000001:vzdump::root@pam:',

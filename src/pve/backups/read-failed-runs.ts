@@ -1,19 +1,17 @@
 import { DAY } from '../../answer/durations.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { groupBy } from '../../api/group-by.ts';
-import { type Reading, withGaps } from '../../api/reading.ts';
+import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { allowedAge, longestPause } from '../../tool/schedule.ts';
 import type { Call } from '../api/call.ts';
 import type { Inventory } from '../inventory/read-inventory.ts';
-import { type LogLine, readTaskLogPage } from '../tasks/read-task-log.ts';
-import { readTasks, type Task } from '../tasks/read-tasks.ts';
-import { isSameTimeOfDay, MAX_START_DELAY_S } from '../tasks/streaks.ts';
-import { backupOutcomes, type GuestOutcome } from '../tasks/task-failure.ts';
+import type { LogLine } from '../tasks/read-task-log.ts';
+import { newestTaskFirst, type Task } from '../tasks/read-tasks.ts';
+import { latestPerTimeOfDay, MAX_START_DELAY_S, startedTogether } from '../tasks/streaks.ts';
+import { failedAsOne, type GuestOutcome } from '../tasks/task-failure.ts';
+import { commandIn, readBackupLog } from './read-backup-log.ts';
 import { type BackupJob, targetOf } from './read-jobs.ts';
-
-/** How far back failed runs are counted, in seconds. */
-const SPAN = 60 * DAY;
-const PER_NODE = 500;
+import { BACKUP_HISTORY, readBackupTasks } from './read-last-runs.ts';
 
 /** A backup job whose last run on a node failed. */
 export interface FailedRuns {
@@ -25,6 +23,8 @@ export interface FailedRuns {
   readonly since: number;
   /** Guests that the last run did not back up. */
   readonly guests: readonly GuestOutcome[];
+  /** True if it failed on all its guests in the same way. */
+  readonly isOneFault?: boolean;
   /** False if the log was too long to read completely, in which case `guests` may be incomplete. */
   readonly isWhole: boolean;
 }
@@ -49,42 +49,48 @@ export async function readFailedRuns(
   node: string,
   logs: number,
 ): Promise<Reading<readonly FailedRuns[]>> {
-  const since = call.now() / 1000 - SPAN;
-  const { data, ...gaps } = await readTasks(call, inventory, { node, type: 'vzdump', since, perNode: PER_NODE });
-  const scheduled = data.tasks.filter(isScheduled);
-  const failed = latestPerTimeOfDay(scheduled).filter((t) => t.state === 'failed');
+  const { data: tasks, ...gaps } = await readBackupTasks(call, inventory, node);
+  const scheduled = tasks.filter(isScheduled);
+  // A failure is outdated once its job has been changed, or has stopped running.
+  const isCurrent = ({ start = 0 }: Task, job: BackupJob): boolean => job.enabled && call.now() / 1000 - start <= allowedAge(job);
+  const failed = latestPerTimeOfDay(scheduled).filter(
+    (task) => task.state === 'failed' && jobs.some((job) => isCurrent(task, job)),
+  );
   const out = await fanOut(
     call,
     failed.slice(0, logs),
     () => ({ node }),
-    ({ upid }) => readTaskLogPage(call, node, upid),
+    async (last): Promise<FailedRuns | undefined> => {
+      const { head, guests, isWhole } = await readBackupLog(call, last);
+      const job = jobOfRun(last, head, jobs);
+      if (job === undefined || !isCurrent(last, job)) return undefined;
+      const isOnlyJob = !jobs.some((other) => other !== job && other.enabled && (other.node ?? node) === node);
+      // A run that was caught up, or started by hand, has any time of day. A node's only job needs no telling apart.
+      const own = isOnlyJob ? scheduled.filter(({ id }) => id === last.id) : onSchedule(scheduled, last, job);
+      const row = consecutiveFailures(own, last);
+      if (row.length === 0) return undefined;
+      const missed = guests.filter(({ result }) => result !== 'ok');
+      return {
+        job,
+        last,
+        count: row.length,
+        since: row.at(-1)?.start ?? 0,
+        guests: missed,
+        isOneFault: failedAsOne(guests),
+        isWhole,
+      };
+    },
   );
-  const runs = out.results.flatMap(({ item: last, data: { lines, total } }): FailedRuns[] => {
-    const job = jobOfRun(last, lines, jobs);
-    if (job === undefined) return [];
-    const isOnlyJob = !jobs.some((other) => other !== job && other.enabled && (other.node ?? node) === node);
-    // A run that was caught up, or started by hand, has any time of day. A node's only job needs no telling apart.
-    const own = isOnlyJob ? scheduled.filter(({ id }) => id === last.id) : onSchedule(scheduled, last, job);
-    const row = consecutiveFailures(own, last);
-    // Ignore outdated failures: the job has since run again, been changed, or stopped running.
-    if (row.length === 0 || call.now() / 1000 - (last.start ?? 0) > allowedAge(job)) return [];
-    const guests = backupOutcomes(lines).filter(({ result }) => result !== 'ok');
-    return [{ job, last, count: row.length, since: row.at(-1)?.start ?? 0, guests, isWhole: lines.length >= total }];
-  });
+  const runs = out.results.flatMap(({ data }) => data ?? []);
   const newest = [...groupBy(runs, ({ job }) => job).values()].map(([first]) => first);
-  return withGaps(newest, gaps, out.gaps);
+  const unread = truncationGaps(failed.length > logs, `only the newest ${logs} failed backups on ${node} were read`);
+  return withGaps(newest, gaps, out.gaps, unread);
 }
 
 /** The job that started a backup task, going by the task's log; undefined unless exactly one job matches. */
 export function jobOfRun(task: Task, lines: readonly LogLine[], jobs: readonly BackupJob[]): BackupJob | undefined {
-  return jobForCommand(lines[0]?.text ?? '', task.node, jobs) ?? jobForRefusal(task, lines, jobs);
-}
-
-/** Groups tasks by the time of day at which they ran, and returns the newest in each group. */
-export function latestPerTimeOfDay(tasks: readonly Task[]): readonly Task[] {
-  const last: Task[] = [];
-  for (const task of tasks) if (!last.some((later) => isSameTimeOfDay(task, later))) last.push(task);
-  return last;
+  const command = commandIn(lines);
+  return command === '' ? jobForRefusal(task, jobs) : jobForCommand(command, task.node, jobs);
 }
 
 /**
@@ -108,12 +114,7 @@ export function jobForCommand(line: string, node: string, jobs: readonly BackupJ
  * Finds the job of a run that failed before it logged its command, because its storage was unavailable or another run held the lock.
  * Returns undefined unless exactly one job matches.
  */
-function jobForRefusal(
-  { node, id, status = '' }: Task,
-  lines: readonly LogLine[],
-  jobs: readonly BackupJob[],
-): BackupJob | undefined {
-  if (lines.some(({ text }) => text.includes('starting new backup job'))) return undefined;
+function jobForRefusal({ node, id, status = '' }: Task, jobs: readonly BackupJob[]): BackupJob | undefined {
   const storage = /\bstorage '([^']+)'/.exec(status)?.[1];
   const alike = jobs.filter((job) => {
     if (!job.enabled || (job.node ?? node) !== node || (storage !== undefined && storage !== targetOf(job, node))) return false;
@@ -129,8 +130,13 @@ function onSchedule(scheduled: readonly Task[], last: Task, { schedule }: Backup
   // Tasks are matched to the job by start time. Use the job's interval if it divides evenly into 24 hours; otherwise assume that
   // the job runs daily.
   const period = pause !== undefined && DAY % pause === 0 ? pause : DAY;
-  const at = ({ start = 0 }: Task): number => (start - (last.start ?? 0) + 2 * SPAN + MAX_START_DELAY_S) % period;
-  return scheduled.filter((task) => at(task) <= 2 * MAX_START_DELAY_S);
+  const at = ({ start = 0 }: Task): number => (start - (last.start ?? 0) + 2 * BACKUP_HISTORY + MAX_START_DELAY_S) % period;
+  const onTime = scheduled.filter((task) => at(task) <= 2 * MAX_START_DELAY_S);
+  // Jobs with the same schedule always start in the same order.
+  const turnOf = (task: Task): number =>
+    onTime.filter((other) => startedTogether(task, other) && newestTaskFirst(task, other) < 0).length;
+  const turn = turnOf(last);
+  return onTime.filter((task) => turnOf(task) === turn);
 }
 
 /** Returns a job's consecutive failed runs, going back from `last`, or an empty list if the job has run again since. */

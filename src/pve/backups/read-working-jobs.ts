@@ -6,7 +6,8 @@ import type { Call } from '../api/call.ts';
 import type { Inventory } from '../inventory/read-inventory.ts';
 import { readTaskLogPage } from '../tasks/read-task-log.ts';
 import { readTasks } from '../tasks/read-tasks.ts';
-import { isScheduled, jobOfRun, latestPerTimeOfDay } from './read-failed-runs.ts';
+import { latestPerTimeOfDay } from '../tasks/streaks.ts';
+import { isScheduled, jobOfRun } from './read-failed-runs.ts';
 import { type BackupJob, targetsOf } from './read-jobs.ts';
 
 const PER_NODE = 100;

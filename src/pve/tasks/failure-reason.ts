@@ -1,7 +1,7 @@
 /** The one judge of why a task, a guest's backup or a replication run failed. */
 
 import { firstError, isHarmlessLine, isVagueError, kindOf, type LogWording, messageOf } from '../../tool/error-line.ts';
-import { excerptOf, type LogLine } from '../../tool/log-excerpt.ts';
+import { excerptOf, type LogLine, MAX_EXCERPT_LINES } from '../../tool/log-excerpt.ts';
 
 const WORDING: LogWording = {
   harmless: [
@@ -78,6 +78,9 @@ export function firstWarning(lines: readonly string[]): string | undefined {
   return (warnings.find((message) => message.startsWith('WARN: ')) ?? warnings[0])?.replace(/^WARN: /, '');
 }
 
-export function taskExcerpt(lines: readonly LogLine[]): readonly LogLine[] {
-  return excerptOf(lines, WORDING);
+/** @param survived the errors of a task that succeeded. They explain no failure, but here they are what matters */
+export function taskExcerpt(lines: readonly LogLine[], survived: readonly LogLine[] = []): readonly LogLine[] {
+  const errors = survived.slice(0, MAX_EXCERPT_LINES / 2);
+  const others = excerptOf(lines, WORDING).filter(({ n }) => !errors.some((error) => error.n === n));
+  return [...errors, ...others.slice(errors.length - MAX_EXCERPT_LINES)].sort((a, b) => a.n - b.n);
 }

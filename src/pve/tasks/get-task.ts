@@ -9,13 +9,13 @@ import { shortenError } from '../../tool/error-line.ts';
 import { type LogLine, linesWith, MAX_EXCERPT_LINES, numbered, shorterTails, withoutLongRuns } from '../../tool/log-excerpt.ts';
 import type { Call } from '../api/call.ts';
 import { checkSegment } from '../api/segments.ts';
-import { labelOf } from '../inventory/guest-names.ts';
-import { statusOf as guestStatus } from '../inventory/guest-state.ts';
-import { type Inventory, readInventory } from '../inventory/read-inventory.ts';
+import { labelled } from '../inventory/guest-names.ts';
+import { type Guest, readInventory } from '../inventory/read-inventory.ts';
 import { requireOnlineNode } from '../inventory/resolve.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import { upid } from '../tool/params.ts';
 import { taskExcerpt } from './failure-reason.ts';
+import { involvedIn, involvedRows } from './involved.ts';
 import { isTroubled, isUnexplained } from './read-causes.ts';
 import {
   readTaskLogForSearch,
@@ -25,8 +25,9 @@ import {
   type TaskLog,
   type TaskStatus,
 } from './read-task-log.ts';
-import { FAILURES, parseUpid, type TaskState } from './read-tasks.ts';
-import { backupOutcomes, causeIn, explainFailure, type FailureReading, type GuestOutcome } from './task-failure.ts';
+import { FAILURES, hasSucceeded, parseUpid, type TaskState, taskVmid } from './read-tasks.ts';
+import { describeError, isHarmful, type SurvivedError, survivedErrors } from './survived-errors.ts';
+import { backupOutcomes, causeIn, explainFailure, type FailureReading } from './task-failure.ts';
 
 const DEFAULT_LINES = 30;
 /** Longer lines are shortened in the middle, depending on whether the log was asked for. */
@@ -55,6 +56,7 @@ export const getTask = defineTool({
       user: text(),
       state: text(),
       exit_status: text(),
+      logged_errors: int('errors in the log of a task that succeeded all the same'),
       start: time(),
       running_for: duration(),
     }),
@@ -63,7 +65,10 @@ export const getTask = defineTool({
       log_stops_at: text('the last line of a task that died'),
       possible_causes: list('what the quoted errors mean'),
     }),
-    guests: table({ vmid: int(), name: text(), result: text(), why: text() }, 'outcome of each guest in a backup task'),
+    guests: table(
+      { vmid: int(), name: text(), result: text(), why: text(), errors: list('what the errors that it survived mean') },
+      'outcome of each guest in a backup task',
+    ),
     related_objects: table({ what: text(), current_state: text() }),
     log_excerpt: prose('errors, warnings and the end'),
     log: prose(),
@@ -79,15 +84,23 @@ export const getTask = defineTool({
     const status = await statusOf(call, node, args.upid);
     const ending = { state: status.state, status: status.exitStatus };
     const failed = FAILURES.includes(status.state);
-    const troubled = isTroubled(status);
     const whole =
-      troubled || parts.type === 'vzdump' || args.grep !== undefined
+      failed || hasSucceeded(status) || parts.type === 'vzdump' || args.grep !== undefined
         ? await attempt(where, () => readTaskLogForSearch(call, node, args.upid))
         : undefined;
     const searched = whole?.data?.lines ?? [];
+    const survived = survivedErrors(searched);
+    const underOk = hasSucceeded(status) ? survived : [];
+    const troubled = isTroubled(status) || underOk.length > 0;
     const wanted = args.lines ?? DEFAULT_LINES;
     const quotes = call.logExcerpts && args.grep === undefined;
-    const excerpt = quotes && troubled && searched.length > MAX_EXCERPT_LINES ? taskExcerpt(searched) : undefined;
+    const excerpt =
+      quotes && troubled && searched.length > MAX_EXCERPT_LINES
+        ? taskExcerpt(
+            searched,
+            underOk.map(({ line }) => line),
+          )
+        : undefined;
     const isLogAsked = [args.log, args.lines, args.grep].some((given) => given !== undefined);
     const isQuiet = !isLogAsked && (excerpt !== undefined || !quotes);
     // Progress would push what the task was set to do out of the lines that are shown.
@@ -101,6 +114,14 @@ export const getTask = defineTool({
     const lines = matching?.slice(-wanted) ?? shown?.data?.lines.map(cutTo(isLogAsked ? ASKED_CHARS : UNASKED_CHARS)) ?? [];
     const cause = whole?.data && isUnexplained(ending) ? causeIn(whole.data, ending, inventory.guests) : undefined;
     const outcomes = backupOutcomes(searched);
+    const vmids = [taskVmid(parts), ...outcomes.filter(({ result }) => result !== 'ok').map(({ vmid }) => vmid)];
+    const logText = searched.map((line) => line.text).join('\n');
+    const involved = involvedIn(
+      node,
+      vmids.filter((vmid) => vmid !== undefined),
+      logText,
+      inventory,
+    );
     const sections = {
       task: {
         ...parts,
@@ -109,12 +130,19 @@ export const getTask = defineTool({
         id: parts.id === '' ? undefined : parts.id,
         state: status.state,
         exit_status: status.exitStatus,
+        logged_errors: underOk.length || undefined,
         start: status.start ?? parts.start,
         running_for: status.state === 'running' ? call.now() / 1000 - (status.start ?? parts.start) : undefined,
       },
-      why: failed ? whyOf(explainFailure(searched, ending), status, call.missing) : undefined,
-      guests: nonEmpty(outcomes.map((g) => ({ ...g, name: inventory.guests.find((x) => x.vmid === g.vmid)?.name }))),
-      related_objects: failed ? involved(parts, searched.map((l) => l.text).join('\n'), outcomes, inventory) : undefined,
+      why: failed ? whyOf(explainFailure(searched, ending, involved), status, call.missing) : undefined,
+      guests: nonEmpty(
+        outcomes.map((outcome) => ({
+          ...outcome,
+          name: inventory.guests.find(({ vmid }) => vmid === outcome.vmid)?.name,
+          errors: nonEmpty([...new Set(survived.filter(({ vmid }) => vmid === outcome.vmid).map(({ means }) => means))]),
+        })),
+      ),
+      related_objects: failed ? involvedRows(involved) : undefined,
       log_excerpt: excerpt && numbered(excerpt),
     };
     const page = (log: readonly LogLine[]) => ({
@@ -127,7 +155,7 @@ export const getTask = defineTool({
       ],
     });
     return {
-      headline: headline(parts, status, whole?.data?.total ?? shown?.data?.total, cause),
+      headline: headline(parts, whole?.data?.total ?? shown?.data?.total, resultOf(status, cause, underOk, inventory.guests)),
       ...page(lines),
       // A search gets all the room for its lines.
       inText: matching && { why: undefined, guests: undefined, related_objects: undefined },
@@ -198,16 +226,27 @@ const ENDINGS: Readonly<Record<TaskState, string>> = {
   closed: 'ended when its console was closed',
 };
 
-function headline(
-  parts: { type: string; id: string; node: string },
-  status: TaskStatus,
-  total: number | undefined,
-  cause: string | undefined,
-): string {
+function headline(parts: { type: string; id: string; node: string }, total: number | undefined, result: string): string {
   const what = `Task ${parts.type}${parts.id === '' ? '' : ` ${parts.id}`} on ${parts.node}`;
-  const result = status.state === 'warning' || cause === undefined ? endingOf(status) : ENDINGS[status.state];
-  const ending = cause === undefined ? result : `${result}: ${cause}`;
-  return `${what} ${ending}${total === undefined ? '' : `; ${counted(total, 'log line')}`}`;
+  return `${what} ${result}${total === undefined ? '' : `; ${counted(total, 'log line')}`}`;
+}
+
+/** @param errors those of a task that succeeded, most severe first */
+function resultOf(
+  status: TaskStatus,
+  cause: string | undefined,
+  errors: readonly SurvivedError[],
+  guests: readonly Guest[],
+): string {
+  const [worst] = errors;
+  // A harmless error matters less than the warning that the status counts.
+  if (worst !== undefined && (cause === undefined || isHarmful(worst))) {
+    const ending = status.state === 'ok' ? 'ended OK' : endingOf(status);
+    const whose = worst.vmid === undefined ? '' : `${labelled(worst.vmid, guests)}: `;
+    return `${ending}, but logged ${counted(errors.length, 'error')}: ${whose}${describeError(worst)}`;
+  }
+  if (cause === undefined) return endingOf(status);
+  return `${status.state === 'warning' ? endingOf(status) : ENDINGS[status.state]}: ${cause}`;
 }
 
 function endingOf({ state, exitStatus = '' }: TaskStatus): string {
@@ -215,50 +254,6 @@ function endingOf({ state, exitStatus = '' }: TaskStatus): string {
   if (state === 'warning' && warnings !== undefined) return `ended with ${counted(Number(warnings), 'warning')}`;
   if (exitStatus === '' || exitStatus === 'OK') return ENDINGS[state];
   return `${ENDINGS[state]} (${exitStatus.replace(/^\d+$/, 'exit status $&')})`;
-}
-
-/** Maximum number of guests that are shown with their current state. */
-const MAX_INVOLVED = 8;
-
-/**
- * Reports the current state of everything involved in a task: its guest (or the guests that a backup missed), the storages
- * mentioned in its log, and its node.
- */
-function involved(
-  parts: { node: string; id: string },
-  log: string,
-  outcomes: readonly GuestOutcome[],
-  inventory: Inventory,
-): readonly { what: string; current_state: string }[] {
-  const rows: { what: string; current_state: string }[] = [];
-  const node = inventory.nodes.find((n) => n.node === parts.node);
-  const wanted = new Set([parts.id, ...outcomes.filter((o) => o.result !== 'ok').map((o) => String(o.vmid))]);
-  for (const guest of inventory.guests.filter((g) => wanted.has(String(g.vmid))).slice(0, MAX_INVOLVED))
-    rows.push({
-      what: `guest ${labelOf(guest)}`,
-      current_state: `${guestStatus(guest)} on ${guest.node}${guest.lock === undefined ? '' : `, locked (${guest.lock})`}`,
-    });
-  for (const storage of new Set(
-    inventory.storages.filter((s) => s.node === parts.node && mentionsStorage(log, s.storage)).map((s) => s.storage),
-  )) {
-    const here = inventory.storages.find((s) => s.storage === storage && s.node === parts.node);
-    if (here === undefined) continue;
-    const used =
-      here.used === undefined || here.total === undefined ? '' : `, ${Math.round((here.used / here.total) * 100)}% used`;
-    rows.push({
-      what: `storage ${storage}`,
-      current_state: `${here.status === 'available' ? 'available' : 'not reachable'}${used}`,
-    });
-  }
-  if (node?.mem !== undefined && node.maxMem !== undefined)
-    rows.push({ what: `node ${node.node}`, current_state: `online, memory ${Math.round((node.mem / node.maxMem) * 100)}% used` });
-  return rows;
-}
-
-/** True if the log contains the storage's name after the word "storage", in quotes, or at the start of a volume id. */
-export function mentionsStorage(log: string, storage: string): boolean {
-  const escaped = storage.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
-  return new RegExp(`storage[ =:]+'?${escaped}(?![\\w.-])|'${escaped}'|(?:^|[\\s'"(=])${escaped}:\\S`, 'm').test(log);
 }
 
 function notesFor(

@@ -52,6 +52,11 @@ export function isConsole({ type }: Pick<Task, 'type'>): boolean {
   return CONSOLES.has(type);
 }
 
+/** Whether a task did its work, with warnings or without. */
+export function hasSucceeded({ state }: Pick<Task, 'state'>): boolean {
+  return state === 'ok' || state === 'warning';
+}
+
 /** Maps a task's status to a state. `unexpected status` only means that the task's log ends without a result. */
 export function taskState(type: string, status: string | undefined, ended: boolean): TaskState {
   if (!ended && (status === undefined || status === '')) return 'running';

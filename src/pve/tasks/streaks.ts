@@ -1,7 +1,7 @@
 import { DAY } from '../../answer/durations.ts';
 import { groupBy } from '../../api/group-by.ts';
 import { needsLog } from './failure-reason.ts';
-import { newestTaskFirst, type Task, type TaskState, taskVmid } from './read-tasks.ts';
+import { hasSucceeded, newestTaskFirst, type Task, type TaskState, taskVmid } from './read-tasks.ts';
 
 /**
  * Maximum delay between a job's scheduled and actual start, in seconds. The scheduler runs once a minute and starts jobs
@@ -49,7 +49,7 @@ function streaksOfSubject(runs: readonly Task[], states: readonly TaskState[]): 
         streaks.push(begun);
         open.push(begun);
       } else streak.failures.unshift(task);
-    } else if (task.state === 'ok' || task.state === 'warning') {
+    } else if (hasSucceeded(task)) {
       for (const streak of ofSameJob) streak.recovery = task;
       open = open.filter((streak) => streak.recovery === undefined);
     }
@@ -109,12 +109,20 @@ export function startedTogether({ start: a = 0 }: Task, { start: b = 0 }: Task):
   return Math.abs(a - b) <= MAX_START_DELAY_S;
 }
 
+/** Groups tasks by the time of day at which they ran, and returns the newest of each group with those that started with it. */
+export function latestPerTimeOfDay(tasks: readonly Task[]): readonly Task[] {
+  const last: Task[] = [];
+  for (const task of tasks)
+    if (!last.some((later) => isSameTimeOfDay(task, later) && !startedTogether(task, later))) last.push(task);
+  return last;
+}
+
 function failedAlike(a: Task, b: Task): boolean {
   return a.status === b.status && !needsLog(a.status);
 }
 
 /** Whether two tasks started at the same time of day (within `MAX_START_DELAY_S`), like the runs of a daily job. */
-export function isSameTimeOfDay({ start: a = 0 }: Task, { start: b = 0 }: Task): boolean {
+function isSameTimeOfDay({ start: a = 0 }: Task, { start: b = 0 }: Task): boolean {
   const apart = Math.abs(a - b) % DAY;
   return Math.min(apart, DAY - apart) <= MAX_START_DELAY_S;
 }

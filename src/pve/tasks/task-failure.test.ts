@@ -1,6 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { saysNoSpace } from '../../tool/error-line.ts';
+import { parseInventory } from '../inventory/read-inventory.ts';
 import { explanationOf } from './explanations.ts';
 import { taskExcerpt } from './failure-reason.ts';
+import { involvedIn } from './involved.ts';
 import { backupOutcomes, causeIn, describeFailedGuests, explainFailure } from './task-failure.ts';
 
 const log = (...texts: string[]) => texts.map((text, i) => ({ n: i + 1, text }));
@@ -122,6 +125,34 @@ describe('an explanation', () => {
     'Operation not permitted - Failed to mount "proc"',
     'got signal 13',
   ])('is not invented for %s', (reason) => expect(explanationOf(reason)).toBeUndefined());
+
+  const present = (used: number, lock?: string) => {
+    const inventory = parseInventory([
+      { type: 'node', node: 'n1', status: 'online', mem: used, maxmem: 100, level: lock && 'c' },
+      { type: 'storage', node: 'n1', storage: 'tank', status: 'available', disk: used, maxdisk: 100 },
+      { type: 'storage', node: 'n1', storage: 'other', status: 'available', disk: 100, maxdisk: 100 },
+      { type: 'qemu', node: 'n1', vmid: 100, status: 'running', maxmem: 10, lock },
+    ]);
+    return involvedIn('n1', [100], 'snapshotting tank:vm-100-disk-0', inventory);
+  };
+
+  test.each([
+    ['zfs error: cannot create snapshot: out of space', present(99), present(65)],
+    ['kvm: Cannot allocate memory', present(90), present(20)],
+    ['VM is locked (backup)', present(0, 'backup'), present(0)],
+    ['Failed to fetch https://enterprise.proxmox.com/a  401  Unauthorized', present(0), present(0, 'backup')],
+  ])('of %s is the usual one only if the data bears it out', (reason, agreeing, contradicting) => {
+    expect(explanationOf(reason, agreeing)).toEqual(explanationOf(reason));
+    expect(explanationOf(reason, contradicting)).not.toEqual(explanationOf(reason));
+  });
+
+  test.each(['out of space', 'Insufficient free space: 9 extents', 'Not enough free space', 'No space left on device'])(
+    'of "%s" agrees with the health check on what a lack of space is',
+    (reason) => {
+      expect(saysNoSpace(reason)).toBe(true);
+      expect(explanationOf(reason)).toEqual(explanationOf('ENOSPC'));
+    },
+  );
 
   test('rests on the quoted line alone', () => {
     const lines = log('something is invalid', 'write error: No space left on device');

@@ -7,6 +7,7 @@ import { labelled } from '../inventory/guest-names.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { explanationOf } from './explanations.ts';
 import { failureReason, firstWarning, isHarmless, needsLog } from './failure-reason.ts';
+import type { Involved } from './involved.ts';
 import type { LogLine, TaskLog } from './read-task-log.ts';
 import { MAX_STATUS_CHARS, type Task } from './read-tasks.ts';
 
@@ -34,7 +35,7 @@ export interface FailureReading {
 const MAX_REASON_CHARS = 400;
 
 /** Searches the whole log for the reason of a failure, because the last line is often just a generic error. */
-export function explainFailure(lines: readonly LogLine[], { state, status }: Ending): FailureReading {
+export function explainFailure(lines: readonly LogLine[], { state, status }: Ending, now?: Involved): FailureReading {
   const texts = lines.map(({ text }) => text);
   const ofGuests = backupOutcomes(lines).flatMap(({ why }) => why ?? []);
   const hasDied = state === 'unknown';
@@ -43,7 +44,7 @@ export function explainFailure(lines: readonly LogLine[], { state, status }: End
   return {
     reason: reason && shortenError(reason, MAX_REASON_CHARS),
     stopsAt: hasDied ? lastMessage(texts) : undefined,
-    explanations: [...new Set(quoted.flatMap((text) => explanationOf(text) ?? []))],
+    explanations: [...new Set(quoted.flatMap((text) => explanationOf(text, now) ?? []))],
   };
 }
 
@@ -52,16 +53,30 @@ function lastMessage(lines: readonly string[]): string | undefined {
   return last && shortenError(messageOf(last), MAX_STATUS_CHARS);
 }
 
+/** A line that begins or ends a guest's part of a backup log. */
+interface BackupStep {
+  readonly vmid: number;
+  readonly step: 'started' | 'finished' | 'failed';
+  /** The rest of the line, if it failed. */
+  readonly failure: string;
+}
+
+export function backupStepOf(line: string): BackupStep | undefined {
+  const [, word, id, failure] = /(?:(Starting|Finished) )?Backup of (?:VM|CT) (\d+)( failed.*)?/i.exec(line) ?? [];
+  if (failure !== undefined) return { vmid: Number(id), step: 'failed', failure };
+  return word === undefined ? undefined : { vmid: Number(id), step: word === 'Starting' ? 'started' : 'finished', failure: '' };
+}
+
 /** Extracts the per-guest results from a backup log. The task status only says that there was an error. */
 export function backupOutcomes(lines: readonly LogLine[]): readonly GuestOutcome[] {
   const outcomes = new Map<number, GuestOutcome>();
   /** Where the lines about the current guest begin. */
   let first = 0;
   for (const [at, { text }] of lines.entries()) {
-    const [, step, id, failure] = /(?:(Starting|Finished) )?Backup of (?:VM|CT) (\d+)( failed.*)?/i.exec(text) ?? [];
-    if (step === undefined && failure === undefined) continue;
-    const vmid = Number(id);
-    if (failure === undefined) outcomes.set(vmid, { vmid, result: step === 'Starting' ? 'unfinished' : 'ok', why: undefined });
+    const mark = backupStepOf(text);
+    if (mark === undefined) continue;
+    const { vmid, step, failure } = mark;
+    if (step !== 'failed') outcomes.set(vmid, { vmid, result: step === 'started' ? 'unfinished' : 'ok', why: undefined });
     else {
       const ending = failure.endsWith(':') ? `${failure} ${messageOf(lines[at + 1]?.text ?? '')}` : failure;
       const why = guestReason(lines.slice(first, at), ending);

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { cursorOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
-import { mentionsStorage } from './get-task.ts';
+import { mentionsStorage } from './involved.ts';
 
 describe('list_recent_tasks and get_task', () => {
   let h: Harness;

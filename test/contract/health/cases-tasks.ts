@@ -1,4 +1,5 @@
-import { DAY, HOUR, NOW, task } from '../../support/health-facts.ts';
+import { DAY, guest, HOUR, NOW, task } from '../../support/health-facts.ts';
+import { lastRunWith } from '../../support/last-runs.ts';
 import type { Cases } from './case.ts';
 
 const failures = {
@@ -11,6 +12,7 @@ const failures = {
   // A later backup may have gone to another storage.
   latestTasks: [task('qmstart', { id: '103', start: NOW }), task('vzdump', { id: '104', start: NOW, node: 'n4' })],
 };
+const UNFROZEN = 'ERROR: unable to freeze guest fs - busy';
 const hung = task('vzdump', { start: NOW - 2 * DAY, end: undefined, state: 'running', id: '100' });
 const died = task('vzdump', { state: 'unknown', status: 'unexpected status' });
 
@@ -55,6 +57,15 @@ export const cases: Cases = {
     near: [
       { ended: [task('stopall', { state: 'unknown' }), task('vzdump', { state: 'failed' })] },
       { ended: [task('qmigrate', { state: 'unknown', id: '100' })], latestTasks: [task('qmigrate', { id: '100', start: NOW })] },
+    ],
+  },
+  'PVE-T05': {
+    fires: { lastRuns: lastRunWith(UNFROZEN), guests: [guest(100)] },
+    second: { lastRuns: lastRunWith(UNFROZEN, 'ERROR: unable to thaw guest filesystem - timeout'), guests: [guest(100)] },
+    on: ['100'],
+    near: [
+      { lastRuns: lastRunWith(), guests: [guest(100)] },
+      { lastRuns: lastRunWith(UNFROZEN), guests: [] },
     ],
   },
 };

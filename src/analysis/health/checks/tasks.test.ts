@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { findingsOf, gradesOf } from '../../../../test/support/findings-of.ts';
 import { DAY, type GivenFacts, guest, job, NOW, node, replication, task } from '../../../../test/support/health-facts.ts';
+import { lastRunWith } from '../../../../test/support/last-runs.ts';
 
 const failed = (type: string, id = '100', status = 'timeout') =>
   task(type, { id, status, state: 'failed', upid: `${type} ${id}` });
@@ -95,6 +96,18 @@ test('each hung task is a fault of its own, and the oldest keeps its name', () =
     { fault: 'n1/2' },
     { fault: 'n2' },
   ]);
+});
+
+const THAW = 'ERROR: unable to thaw guest filesystem - timeout';
+
+test.each<[string, string, Parameters<typeof guest>[1], string[]]>([
+  ['a failed thaw', THAW, { uptime: DAY }, ['warning']],
+  ['a failed thaw, and a start since', THAW, { uptime: 60 }, []],
+  ['a failed thaw, and the guest is off', THAW, { status: 'stopped' }, []],
+  ['a failed freeze, and a start since', 'ERROR: unable to freeze guest fs - busy', { uptime: 60 }, ['warning']],
+  ['files that vanished', 'ERROR: file has vanished: "/tmp/a"', {}, ['info']],
+])('a backup that ended OK after %s', (_, line, state, grades) => {
+  expect(gradesOf('T05', { lastRuns: lastRunWith(line), guests: [guest(100, state)] })).toEqual(grades);
 });
 
 const copying = (state: Parameters<typeof replication>[2]) => ({

@@ -9,6 +9,7 @@ import { type Streak, taskStreaks } from '../../../pve/tasks/streaks.ts';
 import { failedAsOne } from '../../../pve/tasks/task-failure.ts';
 import { shortenError } from '../../../tool/error-line.ts';
 import type { FactData } from '../facts/catalog.ts';
+import { backupErrorsCheck } from './backup-errors.ts';
 import { type Check, defineCheck } from './define-check.ts';
 import { START_OBSTACLES } from './guest-starts.ts';
 import { onJob } from './judged-backups.ts';
@@ -67,6 +68,7 @@ export const taskChecks: readonly Check[] = [
     why: 'it may be stuck, and its guest stays locked until it ends',
     needs: ['running'],
     thresholds: ['task-hours'],
+    quotesNothing: true,
     judge: ({ running }, by) => {
       const ageOf = ({ start = by.now }: Task): number => by.now - start;
       const long = running.filter((task) => ageOf(task) >= by.threshold('task-hours') * HOUR && !isConsole(task));
@@ -99,6 +101,7 @@ export const taskChecks: readonly Check[] = [
       return findingsOf(died.flatMap((streak) => byGuest(faultOf(streak, taskCauses), guestOutcomes)));
     },
   }),
+  backupErrorsCheck,
 ];
 
 /** A node runs one backup at a time, so one that hangs holds up all others. */
@@ -154,15 +157,21 @@ function findingsOf(faults: readonly TaskFault[]): readonly Finding[] {
     const { streak, fault, reason, outcome, causedBy } = alike.find((each) => each.outcome === undefined) ?? alike[0];
     const { type, node } = streak.last;
     const count = alike.reduce((sum, each) => sum + each.streak.count, 0);
-    const details = [count > 1 && `${count} times`, outcome, reason && shortenError(reason, REASON_CHARS)].filter(Boolean);
+    const details = [count > 1 && `${count} times`, outcome];
     return {
       on: { ...onNode(node), formerNames: [`${type} on ${node}`] },
       fault,
-      evidence: details.length === 0 ? fault : `${fault} (${details.join('; ')})`,
+      evidence: withDetails(fault, [...details, reason && shortenError(reason, REASON_CHARS)]),
+      figures: withDetails(fault, details),
       reason,
       ...(outcome === undefined ? { causedBy } : { severity: 'info' }),
     };
   });
+}
+
+function withDetails(name: string, details: readonly (string | false | undefined)[]): string {
+  const given = details.filter(Boolean);
+  return given.length === 0 ? name : `${name} (${given.join('; ')})`;
 }
 
 function nameOf({ type, id }: Task): string {

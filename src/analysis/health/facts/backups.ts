@@ -1,16 +1,19 @@
 /** Facts about backup jobs and backups. */
 
 import { MINUTE } from '../../../answer/durations.ts';
-import { attemptReading, mergeGaps, type Reading, truncationGaps } from '../../../api/reading.ts';
+import { attemptReading, mergeGaps, type Reading, truncationGaps, withGaps } from '../../../api/reading.ts';
 import { backupServersOf } from '../../../pbs/api/call.ts';
-import { jobSelects } from '../../../pve/backups/job-coverage.ts';
+import { jobCoverage, jobSelects } from '../../../pve/backups/job-coverage.ts';
+import type { RunsByGuest } from '../../../pve/backups/read-backup-log.ts';
 import { type FailedRuns, readFailedRuns } from '../../../pve/backups/read-failed-runs.ts';
 import { type BackupJob, readBackupJobs, targetOf } from '../../../pve/backups/read-jobs.ts';
+import { readLastRuns } from '../../../pve/backups/read-last-runs.ts';
 import { readWorkingJobs } from '../../../pve/backups/read-working-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { hiddenDetails } from '../../../pve/storage/read-backups.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../../tool/schedule.ts';
 import { type CreationTimes, copiesByGuest, NO_CREATION_TIMES } from '../../backups/copy.ts';
+import { MIN_AGE_WITHOUT_JOB } from '../../backups/former-schedule.ts';
 import {
   type ClusterBackups,
   readClusterBackups,
@@ -39,6 +42,9 @@ const MAX_LOGS = 3;
 /** Maximum number of logs read to learn whether jobs work although their storage is away. */
 const MAX_RECENT_LOGS = 12;
 
+/** Maximum number of logs read per node to learn which guests a script saves. */
+const MAX_SCRIPT_LOGS = 30;
+
 /** Maximum number of guests to look up individually on backup servers. */
 const MAX_ASKED = 60;
 
@@ -63,6 +69,8 @@ export const backupFacts = {
     { from: [jobs] },
   ),
   backups,
+  /** The last runs of the guests in no job that have no fresh backup on the storages. It costs nothing while there are none. */
+  unscheduledRuns: audited('last backups of guests in no job', 0, readUnscheduledRuns, { from: [jobs, backups] }),
   /** Only set if the token can see the size and verification state of at least some backups. */
   backupDetails: {
     what: 'backup sizes and verification',
@@ -145,11 +153,32 @@ function worthAsking(guests: readonly Guest[], found: ClusterBackups, all: reado
       const own = all.filter((job) => job.enabled && jobSelects(job, guest) === true);
       const newest = copiesOf(guest).own[0]?.time ?? 0;
       const isTarget = found.byGuest.some(({ storage }) => own.some((job) => targetOf(job, guest.node) === storage));
-      const allowed = Math.min(UNKNOWN_SCHEDULE, ...own.map(allowedAge));
+      const allowed = own.length === 0 ? MIN_AGE_WITHOUT_JOB : Math.min(UNKNOWN_SCHEDULE, ...own.map(allowedAge));
       return isTarget || now - newest > allowed ? [{ guest, newest }] : [];
     })
     .sort((a, b) => a.newest - b.newest)
     .map(({ guest }) => guest);
+}
+
+/** Only its tasks show that a script saves a guest to a directory that is not a storage. */
+async function readUnscheduledRuns(context: ReadContext): Promise<Reading<RunsByGuest | undefined>> {
+  const { call, base, vmid } = context;
+  const [{ data: all }, { data: found }] = await Promise.all([context.once(jobs.read), context.once(backups.read)]);
+  if (all === undefined || found === undefined) return withGaps(undefined);
+  const freshSince = call.now() / 1000 - MIN_AGE_WITHOUT_JOB;
+  const fresh = new Set(
+    [...found.backups, ...found.server.backups].filter(({ time = 0 }) => time > freshSince).map((b) => b.vmid),
+  );
+  const unsaved = jobCoverage(all, base.inventory.guests).uncovered.filter(
+    (g) => !fresh.has(g.vmid) && (vmid ?? g.vmid) === g.vmid,
+  );
+  const nodes = nodesInScope(context).filter((node) => unsaved.some((guest) => guest.node === node));
+  const { data, ...gaps } = await readLastRuns(call, base.inventory, {
+    nodes,
+    vmids: unsaved.map((g) => g.vmid),
+    logs: MAX_SCRIPT_LOGS,
+  });
+  return { data: data.byGuest, ...gaps };
 }
 
 /** Finds the backup jobs whose last run failed. */

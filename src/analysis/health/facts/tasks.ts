@@ -1,18 +1,31 @@
 /** Facts about recent tasks and notifications. */
 
-import { complete, truncationGaps, withGaps } from '../../../api/reading.ts';
+import { complete } from '../../../api/reading.ts';
+import { type LastRuns, readLastRuns } from '../../../pve/backups/read-last-runs.ts';
+import { undeliveredIn } from '../../../pve/backups/undelivered.ts';
 import { readMetricServers } from '../../../pve/maintenance/read-cluster-config.ts';
 import { readEvidence } from '../../../pve/tasks/read-causes.ts';
 import { readCrashes } from '../../../pve/tasks/read-crashes.ts';
 import { readLastDayTasks } from '../../../pve/tasks/read-last-day-tasks.ts';
 import { readNotifications } from '../../../pve/tasks/read-notifications.ts';
 import { FAILURES } from '../../../pve/tasks/read-tasks.ts';
-import { readUndelivered } from '../../../pve/tasks/read-undelivered.ts';
 import { taskStreaks } from '../../../pve/tasks/streaks.ts';
-import { audited, clusterFact, derivedFact, type Facts, nodesInScope, onlineOnly } from '../read/define-fact.ts';
+import {
+  audited,
+  clusterFact,
+  derivedFact,
+  type Fact,
+  type Facts,
+  nodesInScope,
+  onlineOnly,
+  type ReadContext,
+} from '../read/define-fact.ts';
 
 /** Maximum number of logs that are read to explain failed tasks. */
 const MAX_CAUSES = 6;
+
+/** Maximum number of a node's backup runs whose logs are searched for errors. */
+const MAX_RUNS = 3;
 
 export const tasks = onlineOnly(
   audited('recent tasks', 1, ({ call, base, node }) => readLastDayTasks(call, base.inventory, node), { node: 1 }),
@@ -28,6 +41,15 @@ const failureLogs = audited(
   { from: [tasks] },
 );
 
+const lastRuns = onlineOnly(
+  audited(
+    'logs of the latest backups',
+    0,
+    (context) => readLastRuns(context.call, context.base.inventory, { nodes: nodesInScope(context), logs: MAX_RUNS }),
+    { node: 1 + MAX_RUNS },
+  ),
+);
+
 export const taskFacts = {
   running: derivedFact(tasks, (day) => day.running),
   /** Tasks from the last day that didn't finish cleanly. */
@@ -35,17 +57,17 @@ export const taskFacts = {
   latestTasks: derivedFact(tasks, (day) => day.latest),
   taskCauses: derivedFact(failureLogs, ({ causes }) => causes),
   guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes),
-  undelivered: audited(
-    'logs of the latest backups',
-    0,
-    async ({ call, once }) => {
-      const { data } = await once(tasks.read);
-      return data === undefined
-        ? withGaps(undefined, truncationGaps(true, 'recent tasks were not read'))
-        : readUndelivered(call, data.latest);
+  /** The last run of each backup job, with what its log says. */
+  lastRuns: {
+    from: [lastRuns],
+    async read(context: ReadContext): Promise<Fact<LastRuns>> {
+      const { data, omissions } = await context.once(lastRuns.read);
+      const nodes = data?.logs.flatMap(({ task, isWhole }) => (isWhole ? [] : [task.node])) ?? [];
+      const cut = nodes.length === 0 ? [] : [{ why: "a backup's log is long, and only part of it was read", nodes }];
+      return { data, omissions: [...omissions, ...cut] };
     },
-    { node: 1, from: [tasks] },
-  ),
+  },
+  undelivered: derivedFact(lastRuns, ({ logs }) => undeliveredIn(logs)),
   /** When each node booted after a crash, newest first. */
   crashes: onlineOnly(
     audited('recent boots', 0, (context) => readCrashes(context.call, context.base.inventory, nodesInScope(context)), {

@@ -1,0 +1,96 @@
+/** A backup that ended OK with errors in its log, as each tool shows it. */
+
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { z } from 'zod';
+import { type Harness, openHarness } from '../../../test/support/harness.ts';
+
+const VM = 101;
+const THAW = `ERROR: VM ${VM} qga command 'guest-fsfreeze-thaw' failed - got timeout`;
+const FREEZE = `ERROR: VM ${VM} qga command 'guest-fsfreeze-freeze' failed - got timeout`;
+const UNSENT = 'ERROR: could not notify via target `chat`: refused';
+
+let h: Harness;
+let upid = '';
+let served = { status: 'OK', log: [''], total: 0, type: 'vzdump' };
+
+beforeAll(async () => {
+  h = await openHarness();
+  const serve = (match: RegExp, body: () => object) =>
+    h.demo.faults.add({ kind: 'changed', match, change: () => ({ status: 200, body: JSON.stringify(body()) }) });
+  const starttime = Math.floor(h.demo.now() / 1000) - 600;
+  const task = () => ({ upid, node: 'pve1', starttime, endtime: starttime + 60, status: served.status });
+  serve(/\/pve1\/tasks$/, () => ({ data: [task()] }));
+  serve(/00ABCDEF.*\/status/, () => ({ data: { ...task(), status: 'stopped', exitstatus: served.status } }));
+  serve(/00ABCDEF.*\/log/, () => ({
+    data: served.log.map((t, at) => ({ n: at + 1, t })),
+    total: served.total || served.log.length,
+  }));
+});
+afterAll(() => h.close());
+
+let runs = 0;
+function serveTask(log: readonly string[], more: Partial<typeof served> = {}): void {
+  served = { status: 'OK', log: [...log], total: 0, type: 'vzdump', ...more };
+  runs += 1;
+  upid = `UPID:pve1:${String(runs).padStart(8, '0')}:00ABCDEF:00000001:${served.type}:${served.type === 'vzdump' ? '' : VM}:root@pam:`;
+  h.session.clearCache();
+}
+
+const part = (vmid: number, ...lines: string[]) => [
+  `INFO: Starting Backup of VM ${vmid} (qemu)`,
+  ...lines,
+  ...['disks', 'mode', 'archive', 'speed', 'size'].map((what) => `INFO: about its ${what}`),
+  `INFO: Finished Backup of VM ${vmid} (00:01:00)`,
+];
+const ask = async (tool: string, args: Record<string, unknown>) =>
+  (await h.call(tool, args, { form: 'structured' })).structured ?? {};
+const rows = (value: unknown) => z.array(z.record(z.string(), z.unknown())).parse(value ?? []);
+const coverage = async () => rows((await ask('check_backup_coverage', { vmid: VM }))['guests'])[0];
+const health = async () => rows((await ask('check_health', { check: ['T05'], fields: ['severity', 'names'] }))['findings']);
+
+test('every tool shows a failed thaw, and only for its guest', async () => {
+  serveTask([...part(100), ...part(VM, FREEZE, THAW), ...part(102), 'TASK OK']);
+  expect(await ask('get_task', { upid })).toMatchObject({
+    summary: expect.stringContaining('guest-fsfreeze-thaw'),
+    task: { state: 'ok', logged_errors: 2 },
+    log_excerpt: expect.stringContaining(THAW),
+  });
+  expect(rows((await ask('get_task', { upid }))['guests']).map((row) => 'errors' in row)).toEqual([false, true, false]);
+  expect(await coverage()).toMatchObject({
+    state: 'doubtful',
+    issues: expect.arrayContaining([expect.stringContaining('thaw')]),
+  });
+  expect(await health()).toMatchObject([{ severity: 'warning', names: [String(VM)] }]);
+  const saysThaw = async (vmid: number) => String((await ask('get_guest', { vmid }))['summary']).includes('guest-fsfreeze-thaw');
+  expect([await saysThaw(VM), await saysThaw(100)]).toEqual([true, false]);
+});
+
+test('a failed notification is shown with its task, and changes no coverage', async () => {
+  serveTask(part(VM));
+  const clean = await coverage();
+  serveTask([...part(VM), UNSENT]);
+  expect(await coverage()).toEqual(clean);
+  expect(await health()).toEqual([]);
+  expect(await ask('get_task', { upid })).toMatchObject({ task: { logged_errors: 1 } });
+});
+
+test('get_guest shows a snapshot that left its guest frozen', async () => {
+  serveTask(['guest-fsfreeze-thaw problems - got timeout', 'TASK OK'], { type: 'qmsnapshot' });
+  expect((await ask('get_guest', { vmid: VM }))['summary']).toContain('guest-fsfreeze-thaw');
+});
+
+test('get_guest shows that a job of several guests failed on this one', async () => {
+  serveTask([...part(100), `ERROR: Backup of VM ${VM} failed - no such volume`], { status: 'job errors' });
+  expect((await ask('get_guest', { vmid: VM, sections: ['backups'] }))['summary']).toContain('no such volume');
+});
+
+test.each([
+  ['get_guest', { vmid: VM }, /only part of it was read/],
+  ['check_health', { check: ['T05'] }, /only part of it was read/],
+  ['check_backup_coverage', { vmid: VM }, /not searched for errors/],
+])('%s says when a log was not read whole', async (tool, args, words) => {
+  serveTask(part(100));
+  expect((await h.call(tool, args)).text).not.toMatch(words);
+  serveTask(part(100), { total: 30_000 });
+  expect((await h.call(tool, args)).text).toMatch(words);
+});

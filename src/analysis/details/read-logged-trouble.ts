@@ -1,0 +1,76 @@
+/** What went wrong for a guest that its own list of tasks doesn't show: in a backup of several guests, or under an OK. */
+
+import { formatDuration } from '../../answer/units.ts';
+import { attempt, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { errorsThatStand } from '../../pve/backups/read-backup-log.ts';
+import { readLastRuns } from '../../pve/backups/read-last-runs.ts';
+import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
+import { hasSucceeded, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
+import { describeError, isHarmful, type SurvivedError, survivedErrors } from '../../pve/tasks/survived-errors.ts';
+import { shortenError } from '../../tool/error-line.ts';
+import { UNKNOWN_SCHEDULE } from '../../tool/schedule.ts';
+
+/** Maximum number of logs that are read to find the guest's last backup among its node's. */
+const MAX_RUNS = 3;
+const QUOTED_CHARS = 140;
+
+/** Tasks that copy a guest's disks or move it, and that go on after an error. */
+const SURVIVES_ERRORS = /(?:migrate|restore|clone|move|move_volume|snapshot|rollback)$/;
+
+export interface LoggedTrouble {
+  readonly task: Task;
+  /** The most severe error under an OK. Undefined if the task failed on this guest. */
+  readonly error: SurvivedError | undefined;
+  readonly why: string;
+}
+
+/** Reads the logs of the guest's last backup on its node, and of its last other copy among `tasks`, if they are recent. */
+export async function readLoggedTrouble(
+  call: Call,
+  guest: Guest,
+  inventory: Inventory,
+  tasks: readonly Task[],
+): Promise<Reading<readonly LoggedTrouble[]>> {
+  if (!isOnline(inventory.nodes, guest.node)) return withGaps([]);
+  const now = call.now() / 1000;
+  const survived = (task: Task, errors: readonly SurvivedError[] | undefined): readonly LoggedTrouble[] =>
+    errorsThatStand({ task, errors }, guest, now)
+      .slice(0, 1)
+      .map((error) => ({ task, error, why: describeError(error, QUOTED_CHARS) }));
+  const copy = tasks.find(
+    (task) => SURVIVES_ERRORS.test(task.type) && hasSucceeded(task) && ranSince(task, now - UNKNOWN_SCHEDULE),
+  );
+  const [runs, log] = await Promise.all([
+    readLastRuns(call, inventory, { nodes: [guest.node], vmids: [guest.vmid], logs: MAX_RUNS }),
+    attempt({ node: guest.node }, async () => copy && readTaskLogForSearch(call, copy.node, copy.upid)),
+  ]);
+  const [run] = runs.data.byGuest.get(guest.vmid) ?? [];
+  // A backup of this guest alone is among its own tasks.
+  const isMissed = run?.ok === false && run.task.id === undefined;
+  const found = [
+    ...(isMissed ? [{ task: run.task, error: undefined, why: shortenError(run.why ?? 'not finished', QUOTED_CHARS) }] : []),
+    ...(run === undefined ? [] : survived(run.task, run.errors)),
+    ...(copy === undefined ? [] : survived(copy, survivedErrors(log.data?.lines ?? []))),
+  ];
+  const isCut = run === undefined && runs.data.logs.some(({ isWhole }) => !isWhole);
+  const cut = truncationGaps(isCut, `the log of the last backup on ${guest.node} is long, and only part of it was read`);
+  // The guest's own tasks and backups say what this token can't see.
+  return withGaps(
+    found,
+    { problems: runs.problems, coverage: runs.problems.length === 0 ? 'complete' : 'partial', hidden: [] },
+    log,
+    cut,
+  );
+}
+
+/** Whether it belongs in a headline. */
+export function isSerious({ error }: LoggedTrouble): boolean {
+  return error === undefined || isHarmful(error);
+}
+
+export function describeLogged({ task, error, why }: LoggedTrouble, nowMs: number): string {
+  const ago = task.start === undefined ? '' : ` ${formatDuration(Math.max(0, nowMs / 1000 - task.start))} ago`;
+  return error === undefined ? `its backup failed${ago}: ${why}` : `${task.type} logged an error${ago}: ${why}`;
+}

@@ -1,0 +1,98 @@
+/** What the logs of backup tasks say about each guest. The task list names neither a job's guests nor its storage. */
+
+import type { Call } from '../api/call.ts';
+import type { Guest } from '../inventory/read-inventory.ts';
+import { type LogLine, readTaskLogForSearch, readTaskLogPage } from '../tasks/read-task-log.ts';
+import { hasSucceeded, type Task, taskVmid } from '../tasks/read-tasks.ts';
+import { type SurvivedError, survivedErrors } from '../tasks/survived-errors.ts';
+import { backupOutcomes, type GuestOutcome } from '../tasks/task-failure.ts';
+
+const HEAD_LINES = 10;
+
+export interface BackupLog {
+  readonly task: Task;
+  /** Its first lines, which hold the command. */
+  readonly head: readonly LogLine[];
+  readonly guests: readonly GuestOutcome[];
+  readonly errors: readonly SurvivedError[];
+  readonly storage: string | undefined;
+  /** The directory that it wrote to instead of a storage. */
+  readonly directory: string | undefined;
+  readonly isWhole: boolean;
+}
+
+/** The result of a backup run for one guest. */
+export interface GuestRun {
+  readonly task: Task;
+  /** In seconds since the epoch. */
+  readonly time: number;
+  readonly ok: boolean;
+  readonly why: string | undefined;
+  /** The backup's storage, if the log was read and mentions it. */
+  readonly storage: string | undefined;
+  /** The directory that it was written to instead. */
+  readonly directory?: string | undefined;
+  /** Those in the guest's part of the log, most severe first; undefined if the log wasn't read. */
+  readonly errors?: readonly SurvivedError[] | undefined;
+}
+
+/** Each guest's runs, newest first, by vmid. */
+export type RunsByGuest = ReadonlyMap<number, readonly GuestRun[]>;
+
+/** Source: GET /nodes/{node}/tasks/{upid}/log; one request, and up to five for a job of hundreds of guests. */
+export async function readBackupLog(call: Call, task: Task): Promise<BackupLog> {
+  const { lines, total } = await readTaskLogForSearch(call, task.node, task.upid);
+  const isWhole = lines.length >= total;
+  // The search of a very long log leaves out its beginning, which the session has cached.
+  const head = (isWhole ? lines : (await readTaskLogPage(call, task.node, task.upid)).lines).slice(0, HEAD_LINES);
+  const option = (name: string) => new RegExp(` --${name} (\\S+)`).exec(commandIn(head))?.[1];
+  return {
+    task,
+    head,
+    // Where the reading stopped, a guest only seems unfinished.
+    guests: backupOutcomes(lines).filter(({ result }) => isWhole || result !== 'unfinished'),
+    errors: survivedErrors(lines),
+    storage: option('storage'),
+    directory: option('dumpdir'),
+    isWhole,
+  };
+}
+
+/** The line with a backup's command. A run that had to wait for another says so first. */
+export function commandIn(lines: readonly LogLine[]): string {
+  return lines.find(({ text }) => text.includes('starting new backup job'))?.text ?? '';
+}
+
+/** @param tasks ended backup tasks, newest first. One of several guests counts only if its log is among `logs` */
+export function runsByGuest(tasks: readonly Task[], logs: readonly BackupLog[]): RunsByGuest {
+  const byUpid = new Map(logs.map((log) => [log.task.upid, log]));
+  const byGuest = new Map<number, GuestRun[]>();
+  for (const task of tasks) {
+    const { start: time } = task;
+    if (time === undefined) continue;
+    const log = byUpid.get(task.upid);
+    for (const { vmid, ok, why } of resultsOf(task, log?.guests ?? [])) {
+      const errors = log?.errors.filter((error) => error.vmid === vmid);
+      const run = { task, time, ok, why, errors, storage: log?.storage, directory: log?.directory };
+      byGuest.set(vmid, [...(byGuest.get(vmid) ?? []), run]);
+    }
+  }
+  return byGuest;
+}
+
+/** The errors of a task that still bear on a guest. One that has been stopped or started since is no longer frozen. */
+export function errorsThatStand(
+  { task, errors = [] }: Pick<GuestRun, 'task' | 'errors'>,
+  { status, uptime }: Guest,
+  now: number,
+): readonly SurvivedError[] {
+  const hasRestarted = status === 'stopped' || (status === 'running' && uptime !== undefined && now - uptime > (task.end ?? now));
+  return errors.filter(({ bearsOn }) => bearsOn !== 'guest' || !hasRestarted);
+}
+
+function resultsOf(task: Task, guests: readonly GuestOutcome[]) {
+  const vmid = taskVmid(task);
+  if (vmid === undefined) return guests.map((guest) => ({ ...guest, ok: guest.result === 'ok' }));
+  if (hasSucceeded(task)) return [{ vmid, ok: true, why: undefined }];
+  return [{ vmid, ok: false, why: guests.find((guest) => guest.vmid === vmid)?.why ?? task.status }];
+}

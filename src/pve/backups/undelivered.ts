@@ -1,0 +1,23 @@
+import { groupBy } from '../../api/group-by.ts';
+import type { BackupLog } from './read-backup-log.ts';
+
+/** A notification that a node failed to hand to its target. */
+export interface Undelivered {
+  readonly node: string;
+  readonly target: string;
+  readonly error: string;
+}
+
+/**
+ * Finds the notifications that each node's latest backup could not send. Its log is the only place where the API shows this.
+ *
+ * @param logs newest first
+ */
+export function undeliveredIn(logs: readonly BackupLog[]): readonly Undelivered[] {
+  return [...groupBy(logs, ({ task }) => task.node)].flatMap(([node, [latest]]) =>
+    latest.errors.flatMap(({ line }) => {
+      const [, target, error] = /could not notify via target `([^`]+)`: (.+)/.exec(line.text) ?? [];
+      return target === undefined || error === undefined ? [] : [{ node, target, error }];
+    }),
+  );
+}

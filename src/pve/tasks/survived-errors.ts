@@ -1,0 +1,104 @@
+/** The one judge of the errors that a task logged and survived. Its status doesn't show them: it ends with OK all the same. */
+
+import { messageOf, shortenError, wordsOf } from '../../tool/error-line.ts';
+import type { LogLine } from './read-task-log.ts';
+import { MAX_STATUS_CHARS } from './read-tasks.ts';
+import { backupStepOf } from './task-failure.ts';
+
+/** What an error can harm: the running `guest`, the task's `result`, such as a backup, or `neither`. Most severe first. */
+const KINDS = {
+  thaw: { bearsOn: 'guest', means: 'file systems may still be frozen' },
+  freeze: { bearsOn: 'result', means: "file systems weren't frozen, so the copy is like a disk after a power cut" },
+  error: { bearsOn: 'result', means: 'a step failed' },
+  'no-freeze': { bearsOn: 'neither', means: "the guest agent doesn't allow freezing file systems" },
+  program: { bearsOn: 'neither', means: 'a script or another program reported an error' },
+  'clean-up': { bearsOn: 'neither', means: 'tidying up afterwards failed' },
+  vanished: { bearsOn: 'neither', means: 'files were deleted while they were being copied' },
+  notification: { bearsOn: 'neither', means: "a notification wasn't sent" },
+} as const;
+
+type Kind = keyof typeof KINDS;
+
+export interface SurvivedError {
+  readonly kind: Kind;
+  readonly bearsOn: (typeof KINDS)[Kind]['bearsOn'];
+  /** In our own words. */
+  readonly means: string;
+  /** Shortened to fit a table cell. */
+  readonly line: LogLine;
+  /** In a backup's log, the guest in whose part it stands. */
+  readonly vmid: number | undefined;
+}
+
+/** The mark of Proxmox VE's own errors. Migrations put the time before it. */
+const OWN_ERROR = /^(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d )?ERROR: /;
+
+/** Snapshots, clones and bulk starts log their errors without that mark. */
+const UNMARKED_ERROR =
+  /fsfreeze-\w+'? (?:failed|problems)|\bunable to (?:freeze|thaw) guest|\bfreezing guest fs failed|^Starting (?:VM|CT) \d+ failed/;
+
+/** The first match counts. */
+const BY_WORDS: readonly (readonly [RegExp, Kind])[] = [
+  [/^could not notify\b/, 'notification'],
+  [/fsfreeze.*(?:command is not allowed|disabled for this instance|has not been found)/, 'no-freeze'],
+  // Windows thaws by itself after ten seconds, and says so only when it is asked to thaw.
+  [/\bcouldn't hold writes\b/, 'freeze'],
+  [/fsfreeze-thaw|\bthaw guest\b/, 'thaw'],
+  [/fsfreeze-(?:freeze|status)|\bfreez(?:e|ing) guest\b/, 'freeze'],
+  [/\b(?:file|directory) has vanished\b|\bsome files vanished\b/, 'vanished'],
+  [/^prune |\b(?:umount|nbd-server-stop|backup-access-teardown|fstrim)\b|\badd notes\b|\bbackup task log\b/, 'clean-up'],
+];
+
+/** An error whose words don't say what failed belongs to the step that was announced last. */
+const BY_STEP: readonly (readonly [RegExp, Kind])[] = [
+  [/'fs-thaw' command/, 'thaw'],
+  [/'fs-freeze' command/, 'freeze'],
+  [/\bBackup job finished\b|\bnotified via\b/, 'notification'],
+];
+
+/**
+ * Returns the errors in the log of a task that did its work, most severe first. It also takes the log of a backup that failed on
+ * some guests; of their errors it returns only those that outlast the failure.
+ */
+export function survivedErrors(lines: readonly LogLine[]): readonly SurvivedError[] {
+  const found: SurvivedError[] = [];
+  let pending: SurvivedError[] = [];
+  let step = '';
+  for (const { n, text } of lines) {
+    const mark = backupStepOf(text);
+    if (mark !== undefined) {
+      const kept = mark.step === 'failed' ? pending.filter(({ bearsOn }) => bearsOn === 'guest') : pending;
+      for (const error of kept) found.push(mark.step === 'started' ? error : { ...error, vmid: mark.vmid });
+      pending = [];
+      step = text;
+      continue;
+    }
+    const kind = kindOf(text, step);
+    if (kind === undefined) step = text;
+    else pending.push({ kind, ...KINDS[kind], line: { n, text: shortenError(text, MAX_STATUS_CHARS) }, vmid: undefined });
+  }
+  const order = Object.keys(KINDS);
+  return [...found, ...pending].sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
+}
+
+function kindOf(line: string, step: string): Kind | undefined {
+  if (!OWN_ERROR.test(line) && !UNMARKED_ERROR.test(line)) return isProgramsError(line) ? 'program' : undefined;
+  const message = messageOf(line);
+  const match = BY_WORDS.find(([words]) => words.test(message)) ?? BY_STEP.find(([words]) => words.test(step));
+  return match?.[1] ?? 'error';
+}
+
+/** What a hook script or another program prints is logged as information, whatever it says. */
+function isProgramsError(line: string): boolean {
+  if (!line.includes('ERROR') || /^TASK |\b(?:VM|CT) Name: /.test(line)) return false;
+  return /\bERROR\b/.test(wordsOf(line));
+}
+
+export function isHarmful({ bearsOn }: SurvivedError): boolean {
+  return bearsOn !== 'neither';
+}
+
+/** What an error means, and its words. */
+export function describeError({ means, line }: SurvivedError, maxChars = MAX_STATUS_CHARS): string {
+  return `${means} (${shortenError(messageOf(line.text), maxChars)})`;
+}
