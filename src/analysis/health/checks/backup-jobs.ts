@@ -1,49 +1,56 @@
-import { isoTime, shareOf, shortList, wholePercent } from '../../../answer/units.ts';
+import { DAY } from '../../../answer/durations.ts';
+import { shareOf, shortList, wholePercent } from '../../../answer/units.ts';
 import { see } from '../../../api/words.ts';
-import { overSsh } from '../../../findings/advice.ts';
-import type { CheckId } from '../../../findings/check-ids.ts';
-import { type Cause, type Finding, onStorage } from '../../../findings/finding.ts';
+import { type Finding, onStorage } from '../../../findings/finding.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
-import type { FailedRuns } from '../../../pve/backups/read-failed-runs.ts';
-import { type BackupJob, selectionText, targetOf, targetsOf } from '../../../pve/backups/read-jobs.ts';
+import { type BackupJob, selectionText, targetsOf } from '../../../pve/backups/read-jobs.ts';
 import { keepsAll, retentionOf } from '../../../pve/backups/retention.ts';
 import type { Guest, Node } from '../../../pve/inventory/read-inventory.ts';
 import { isOnRoot } from '../../../pve/storage/file-systems.ts';
 import type { Storage } from '../../../pve/storage/read-storage.ts';
-import { describeFailedGuests, isVague } from '../../../pve/tasks/task-failure.ts';
-import { saysNoSpace } from '../../../tool/error-line.ts';
+import { allowedAge } from '../../../tool/schedule.ts';
 import type { GuestCoverage } from '../../backups/coverage.ts';
+import { MIN_AGE_WITHOUT_JOB } from '../../backups/former-schedule.ts';
+import { causedByFull, causedByJob } from './backup-causes.ts';
 import { unavailableTargetCheck } from './backup-targets.ts';
 import { type Check, defineCheck } from './define-check.ts';
-import { coverageByVmid, haveRecentBackups, onJob, TO_JUDGE } from './judged-backups.ts';
+import { failingJobCheck } from './failing-jobs.ts';
+import { usageOf } from './guest-intent.ts';
+import { coverageByVmid, onJob, TO_JUDGE } from './judged-backups.ts';
 
-/** After this many failed runs in a row, the finding is critical. */
-const CRITICAL_STREAK = 3;
+export { causedByJob };
 
-/** The checks that find the cause of a guest's failure, by what its log says. */
-const CAUSES: readonly { readonly says: RegExp; readonly check: CheckId }[] = [
-  { says: /\bis locked\b/, check: 'PVE-G01' },
-  { says: /\bowner check failed\b/, check: 'PBS-J04' },
-  { says: /\bvolume '.*' does not exist/, check: 'PVE-G30' },
-];
+/** How long a disabled job raises an alarm once its guests have missed a backup. One that stays off for longer is meant to. */
+const LOST_COPY_S = 30 * DAY;
 
 /** The health checks that cover backup jobs. */
 export const backupJobChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-B03',
     area: 'backups',
-    about: 'node',
-    severity: 'info',
+    severity: 'warning',
     what: 'Backup job disabled',
     why: "it is still listed but doesn't back anything up",
     command: 'pvesh get /cluster/backup/<name>',
     remark:
       "if it should run, enable it under Datacenter > Backup; each run then deletes the backups that its retention doesn't keep",
     needs: ['jobs'],
-    judge: ({ jobs }) =>
-      jobs.flatMap((j) =>
-        j.enabled ? [] : [{ on: onJob(j), evidence: [selectionText(j), j.schedule].filter((p) => p !== undefined).join(', ') }],
-      ),
+    uses: TO_JUDGE,
+    quotesNothing: true,
+    judge: (facts, by) =>
+      facts.jobs
+        .filter((job) => !job.enabled)
+        .map((job) => {
+          const evidence = [selectionText(job), job.schedule].filter((part) => part !== undefined).join(', ');
+          const lost = lostCopies(job, coverageByVmid(facts, by).values(), by.now).map(({ guest }) => guest);
+          const vmids = lost.filter((guest) => usageOf(guest, undefined) !== 'off').map(({ vmid }) => vmid);
+          // PVE-B01 and PVE-B02 report the guests that have no other job.
+          if (vmids.length === 0) return { on: onJob(job), evidence, severity: 'info' };
+          return {
+            on: { ...onJob(job), vmids },
+            evidence: `${evidence}; the second copy of ${shortList(vmids)} on ${job.storage} has stopped`,
+          };
+        }),
   }),
   unavailableTargetCheck,
   defineCheck({
@@ -135,41 +142,24 @@ export const backupJobChecks: readonly Check[] = [
           : [],
       ),
   }),
-  defineCheck({
-    id: 'PVE-B14',
-    area: 'backups',
-    severity: 'critical',
-    what: 'Backup job failing',
-    why: 'some of its guests get no new backups, or its errors hide the day when they stop',
-    needs: ['failedRuns'],
-    uses: [...TO_JUDGE, 'storages'],
-    judge: (facts, by) => {
-      const { failedRuns, guests, storages = [], nodes = [] } = facts;
-      const coverage = coverageByVmid(facts, by);
-      return failedRuns.flatMap((runs) => {
-        // A guest whose failure another check explains gets a finding of its own, or that would pass for the cause of all.
-        const explained = runs.guests.flatMap((guest) => {
-          const check = CAUSES.find(({ says }) => says.test(guest.why ?? ''))?.check;
-          return check === undefined ? [] : [{ guest, causedBy: [{ check, vmid: guest.vmid }] }];
-        });
-        const others = runs.guests.filter((one) => !explained.some(({ guest }) => guest === one));
-        const unexplained = { ...runs, guests: others };
-        const rest = failingJob(unexplained, coverage, guests);
-        const causedBy = [...(rest.causedBy ?? []), ...fullTarget(unexplained, storages, nodes)];
-        return [
-          ...(others.length > 0 || explained.length === 0 ? [{ ...rest, causedBy }] : []),
-          ...explained.map(({ guest, causedBy }) => ({
-            ...failingJob({ ...runs, guests: [guest] }, coverage, guests),
-            causedBy,
-          })),
-        ];
-      });
-    },
-  }),
+  failingJobCheck,
 ];
 
-export function causedByJob(job: BackupJob, ...checks: readonly CheckId[]): readonly Cause[] {
-  return checks.map((check) => ({ check, name: onJob(job).name }));
+/**
+ * The guests whose scheduled backups on a disabled job's storage have stopped lately. If their other job ran beside it, that job
+ * didn't take its place, so they have lost a copy.
+ */
+function lostCopies(job: BackupJob, coverage: Iterable<GuestCoverage>, now: number): readonly GuestCoverage[] {
+  const allowed = Math.max(MIN_AGE_WITHOUT_JOB, allowedAge(job));
+  return [...coverage].filter(({ guest, targets = [], good }) => {
+    if (targets.length === 0 || !jobSelects(job, guest) || targets.some(({ storage }) => storage === job.storage)) return false;
+    const [last, before] = good.filter(({ storage }) => storage === job.storage).flatMap(({ time }) => time ?? []);
+    if (last === undefined || before === undefined) return false;
+    const wasOnSchedule = last - before <= allowed;
+    const hasStoppedLately = now - last > allowed && now - last <= allowed + LOST_COPY_S;
+    const beside = good.filter(({ storage, time = now }) => time < last && targets.some((target) => target.storage === storage));
+    return wasOnSchedule && hasStoppedLately && beside.length > 1;
+  });
 }
 
 /** A local storage counts once for each node. */
@@ -183,54 +173,4 @@ function filling({ on, evidence }: Finding, part: Storage, nodes: readonly Node[
   const place = isOnRoot(part, nodes) ? `the root file system of ${part.nodes[0]}` : 'it';
   const share = wholePercent(shareOf(part.used, part.total) ?? 0);
   return { on, evidence: `${evidence} fills ${place}, now at ${share}`, causedBy: causedByFull(part, nodes) };
-}
-
-function causedByFull(part: Storage, nodes: readonly Node[]): readonly Cause[] {
-  const { storage, shared } = part;
-  const node = shared ? undefined : part.nodes[0];
-  const causedBy: Cause[] = [
-    { check: 'PVE-S03', storage, node },
-    { check: 'PVE-S08', storage, node },
-  ];
-  if (isOnRoot(part, nodes)) causedBy.push({ check: 'PVE-N02', node });
-  return causedBy;
-}
-
-/** A full storage explains a run only if all its failures were for lack of space. */
-function fullTarget({ job, last, guests }: FailedRuns, storages: readonly Storage[], nodes: readonly Node[]): readonly Cause[] {
-  const errors = guests.length === 0 ? [last.status] : guests.map(({ why }) => why);
-  const target = storages.find((s) => s.storage === targetOf(job, last.node) && s.nodes.includes(last.node));
-  return target !== undefined && errors.every(saysNoSpace) ? causedByFull(target, nodes) : [];
-}
-
-function failingJob(
-  { job, last, count, since, guests, isWhole }: FailedRuns,
-  coverage: ReadonlyMap<number, GuestCoverage>,
-  known: readonly Guest[] = [],
-): Finding {
-  const failures = count === 1 ? 'last run failed' : `${count} failures in a row since ${isoTime(since)?.slice(0, 10)}`;
-  const on = onJob(job, known);
-  // A run also fails on a guest that was deleted, and on pruning after the backup is made.
-  const isGone = (vmid: number): boolean => known.length > 0 && known.every((guest) => guest.vmid !== vmid);
-  const losesNothing = isWhole && guests.length > 0 && guests.every(({ vmid, isSaved }) => isSaved || isGone(vmid));
-  // If the log mentions no guests, the run failed before reaching the first one, so all of the job's guests are affected.
-  const vmids = guests.length === 0 ? on.vmids : guests.map(({ vmid }) => vmid);
-  const isMadeUpFor = isWhole && haveRecentBackups(vmids, coverage);
-  const isListOutdated = guests.length > 0 && guests.every(({ vmid }) => isGone(vmid));
-  return {
-    on: { ...on, node: last.node, vmids },
-    severity: count < CRITICAL_STREAK || losesNothing || isMadeUpFor ? 'warning' : 'critical',
-    causedBy: [
-      ...(guests.length === 0 ? causedByJob(job, 'PVE-B04') : []),
-      ...(isListOutdated ? causedByJob(job, 'PVE-B05') : []),
-    ],
-    evidence: [
-      `${failures} on ${last.node}`,
-      losesNothing && 'no existing guest missed its backup',
-      describeFailedGuests(guests, isWhole, known) ?? (isVague(last) ? undefined : last.status),
-    ]
-      .filter(Boolean)
-      .join('; '),
-    command: overSsh(last.node, 'pvenode', 'task', 'log', last.upid),
-  };
 }

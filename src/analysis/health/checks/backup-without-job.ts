@@ -3,13 +3,16 @@
 import { counted, formatDuration, shortList } from '../../../answer/units.ts';
 import { see } from '../../../api/words.ts';
 import { CLUSTER, type Finding, onGuest } from '../../../findings/finding.ts';
+import type { Severity } from '../../../findings/severity.ts';
 import { jobCoverage, jobSelects } from '../../../pve/backups/job-coverage.ts';
 import { type BackupJob, targetsOf } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import type { GuestCoverage } from '../../backups/coverage.ts';
 import { servesBackups } from '../../backups/exclusion-reasons.ts';
+import { recentDump } from '../../backups/former-schedule.ts';
 import { type Check, defineCheck } from './define-check.ts';
-import { coverageByVmid, isInUse } from './judged-backups.ts';
+import { usageOf } from './guest-intent.ts';
+import { coverageByVmid } from './judged-backups.ts';
 
 export const withoutJobChecks: readonly Check[] = [
   defineCheck({
@@ -18,10 +21,11 @@ export const withoutJobChecks: readonly Check[] = [
     severity: 'warning',
     what: 'Guest not in any backup job',
     why: 'nothing backs it up, unless another program does',
-    command: 'pvesh get /cluster/backup',
+    command: 'pvesh get /cluster/backup --output-format yaml',
     remark: "under Datacenter > Backup, add it to a job or its pool, or take it off a job's exclusions",
     needs: ['jobs', 'guests'],
-    uses: ['backups', 'nodes', 'definitions', 'allStorages', 'details'],
+    uses: ['backups', 'nodes', 'definitions', 'allStorages', 'details', 'unscheduledRuns', 'guestAddresses'],
+    quotesNothing: true,
     judge: (facts, by) => {
       const { jobs, guests, details, definitions = [] } = facts;
       if (!jobs.some((job) => job.enabled)) return [];
@@ -30,21 +34,26 @@ export const withoutJobChecks: readonly Check[] = [
       const targets = definitions.filter(({ storage }) => written.has(storage));
       return jobCoverage(jobs, guests).uncovered.map((guest) => {
         const backups = coverage.get(guest.vmid);
-        const isOff = !isInUse(guest, details);
+        const dump = recentDump(facts.unscheduledRuns?.get(guest.vmid) ?? [], by.now);
         const config = details?.get(guest.vmid)?.config;
+        const isOff = usageOf(guest, config) === 'off';
         // The jobs could only back such a guest up to itself.
         const isTarget =
-          config !== undefined && targets.length > 0 && targets.every((target) => servesBackups(guest, config, [target]));
+          config !== undefined &&
+          targets.length > 0 &&
+          targets.every((target) => servesBackups(guest, config, [target], facts.guestAddresses));
         const reasons = [
           isOff && 'switched off',
           isTarget && "it serves the jobs' storage",
           nearMiss(jobs, guest),
-          backups && lastBackupText(backups),
+          dump === undefined
+            ? backups && lastBackupText(backups)
+            : `saved outside the storages ${formatDuration(by.now - dump.time)} ago`,
         ];
         return {
           on: onGuest(guest),
           evidence: reasons.filter(Boolean).join('; ') || 'not selected by any enabled job',
-          severity: isOff || isTarget || backups?.isRecent ? 'info' : 'warning',
+          severity: isOff || isTarget || backups?.isRecent || dump !== undefined ? 'info' : 'warning',
         };
       });
     },
@@ -56,42 +65,60 @@ export const withoutJobChecks: readonly Check[] = [
     severity: 'critical',
     what: 'No backup job',
     why: 'no guest is backed up automatically, unless a script or another product does it',
-    command: 'pvesh get /cluster/backup',
+    command: 'pvesh get /cluster/backup --output-format yaml',
     next: see('check_backup_coverage', 'shows the last backup of each guest'),
     remark: 'add a job for all guests under Datacenter > Backup, with a storage on other disks than theirs',
     needs: ['jobs', 'guests'],
-    uses: ['backups', 'nodes', 'definitions', 'allStorages', 'details'],
+    uses: ['backups', 'nodes', 'definitions', 'allStorages', 'details', 'unscheduledRuns'],
+    quotesNothing: true,
     judge: (facts, by) => {
       const { jobs, details } = facts;
       const guests = facts.guests.filter(({ template }) => !template);
       if (guests.length === 0 || jobs.some((job) => job.enabled)) return [];
       const coverage = coverageByVmid(facts, by);
-      const unsaved = guests.filter(({ vmid }) => coverage.get(vmid)?.isRecent !== true);
-      const inUse = unsaved.filter((guest) => isInUse(guest, details));
+      const isSaved = ({ vmid }: Guest): boolean =>
+        coverage.get(vmid)?.isRecent === true || recentDump(facts.unscheduledRuns?.get(vmid) ?? [], by.now) !== undefined;
+      const unsaved = guests.filter((guest) => !isSaved(guest));
+      const inUse = unsaved.filter((guest) => usageOf(guest, details?.get(guest.vmid)?.config) !== 'off');
       const state = jobs.length === 0 ? 'none defined' : `${counted(jobs.length, 'job')}, all disabled`;
-      return [{ on: CLUSTER, ...withoutAnyJob(state, guests.length, unsaved, inUse) }];
+      const ages = [...coverage.values()].flatMap(({ age }) => age ?? []);
+      const newest =
+        ages.length === 0 || unsaved.length < guests.length
+          ? ''
+          : `; the newest backup is ${formatDuration(Math.min(...ages))} old`;
+      return withoutAnyJob(state + newest, guests.length, unsaved, inUse).map((finding) => ({ on: CLUSTER, ...finding }));
     },
   }),
 ];
 
-/** @param inUse those of the guests without a recent backup that run or start at boot */
+/**
+ * If something else saves some of the guests, each one that it misses is a fault of its own.
+ *
+ * @param inUse those of the guests without a recent backup that run or start at boot
+ */
 function withoutAnyJob(
   state: string,
   guests: number,
   unsaved: readonly Guest[],
   inUse: readonly Guest[],
-): Pick<Finding, 'severity' | 'evidence'> {
-  const vmids = (those: readonly Guest[]): string => shortList(those.map(({ vmid }) => vmid));
+): readonly Pick<Finding, 'fault' | 'severity' | 'evidence'>[] {
+  const ofAll = (severity: Severity, evidence: string) => [{ fault: 'all', severity, evidence }];
   const saved = `${state}, but ${guests - unsaved.length} of ${guests} guests have a recent backup`;
-  if (unsaved.length === 0) return { severity: 'info', evidence: `${state}, but every guest has a recent backup` };
-  if (unsaved.length === guests && inUse.length > 0) return { severity: 'critical', evidence: state };
-  if (unsaved.length === guests) return { severity: 'warning', evidence: `${state}; all guests are switched off` };
-  if (inUse.length > 0) return { severity: 'critical', evidence: `${saved}; in use without one: ${vmids(inUse)}` };
-  return { severity: 'info', evidence: `${saved}; switched off without one: ${vmids(unsaved)}` };
+  if (unsaved.length === 0) return ofAll('info', `${state}, but every guest has a recent backup`);
+  if (unsaved.length === guests && inUse.length > 0) return ofAll('critical', state);
+  if (unsaved.length === guests) return ofAll('warning', `${state}; all guests are switched off`);
+  if (inUse.length === 0)
+    return ofAll('info', `${saved}; switched off without one: ${shortList(unsaved.map(({ vmid }) => vmid))}`);
+  return inUse.map(({ vmid }) => ({
+    fault: String(vmid),
+    severity: 'critical',
+    evidence: `${saved}; in use without one: ${vmid}`,
+  }));
 }
 
-function lastBackupText({ good, age, others, isAllRead }: GuestCoverage): string {
-  if (good.length > 0) return age === undefined ? 'has a backup' : `last backup ${formatDuration(age)} old`;
+function lastBackupText({ good, age, allowed, isRecent, others, isAllRead }: GuestCoverage): string {
+  const overdue = isRecent || allowed === undefined ? '' : `, should be under ${formatDuration(allowed)} by its earlier schedule`;
+  if (good.length > 0) return age === undefined ? 'has a backup' : `last backup ${formatDuration(age)} old${overdue}`;
   const none = isAllRead ? 'has no backup' : 'no backup found';
   return others.length === 0 ? none : `${none}, only an earlier guest's`;
 }

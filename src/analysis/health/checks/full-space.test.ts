@@ -65,7 +65,8 @@ test.each([
 test.each([
   [['write error: No space left on device'], 'n1', true],
   [['write error: No space left on device'], 'n2', false],
-  [['write error: No space left on device', 'got timeout'], 'n1', false],
+  [['zfs error: out of space'], 'n1', true],
+  [['got timeout'], 'n1', false],
 ])('a job that fails on n1 with %j shares the row of its full storage on %s: %s', (errors, where, expected) => {
   const guests = errors.map((why, index) => ({ vmid: 100 + index, result: 'failed' as const, why }));
   const runs = { job: job('a', { storage: 's' }), last: task('vzdump'), count: 1, since: NOW, isWhole: true, guests };
