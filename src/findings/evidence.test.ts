@@ -28,7 +28,13 @@ test('brackets stay whole', () => {
   expect(worded(['n1', 'a (twice; full)'], ['n1', 'b (once; full)'])).toEqual([['n1', 'a (twice; full), b (once; full)']]);
 });
 
-test('many faults are counted', () => {
-  const many = Array.from({ length: 500 }, (_, index) => ['n1', `${index}; x`] as const);
-  expect(worded(...many)).toEqual([['n1', '0, 1, 2, 3, 4 and 495 more; x']]);
+test.each([
+  [38, 3],
+  [200, 3],
+  [10, 10],
+])('of many faults with %i characters each, %i are named and the others counted', (length, named) => {
+  const texts = Array.from({ length: 500 }, (_, index) => String(index).padStart(length, '0'));
+  expect(worded(...texts.map((text) => ['n1', `${text}; x`] as const))).toEqual([
+    ['n1', `${texts.slice(0, named).join(', ')} and ${500 - named} more; x`],
+  ]);
 });

@@ -3,8 +3,9 @@
 import { groupBy } from '../api/group-by.ts';
 import type { Finding, FindingTarget } from './finding.ts';
 
-/** Further faults of an object are only counted. */
-const MAX_FAULTS = 5;
+/** An object's faults are named while they fit in this many characters, and at least this many are. The others are counted. */
+const FAULT_CHARS = 120;
+const MIN_FAULTS = 3;
 
 export interface ObjectEvidence {
   readonly on: FindingTarget;
@@ -25,8 +26,19 @@ function joined(texts: readonly string[]): string {
   const beginning = sharedBeginning(rests);
   const parts = rests.map((text) => text.slice(beginning.length));
   const separator = parts.some((part) => part.includes(', ')) ? '; ' : ', ';
-  const more = parts.length > MAX_FAULTS ? ` and ${parts.length - MAX_FAULTS} more` : '';
-  return beginning + parts.slice(0, MAX_FAULTS).join(separator) + more + ending;
+  const named = firstThatFit(parts, FAULT_CHARS, MIN_FAULTS);
+  const more = named.length < parts.length ? ` and ${parts.length - named.length} more` : '';
+  return beginning + named.join(separator) + more + ending;
+}
+
+/** The first items that fit in a list of so many characters, but no fewer than `least`. */
+export function firstThatFit(items: readonly string[], chars: number, least: number): readonly string[] {
+  let length = 0;
+  const end = items.findIndex((item, index) => {
+    length += item.length + 2;
+    return index >= least && length > chars;
+  });
+  return end < 0 ? items : items.slice(0, end);
 }
 
 /** The words before a colon that all texts begin with, such as `DEGRADED: `. */

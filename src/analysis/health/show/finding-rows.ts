@@ -10,7 +10,7 @@ import { acceptLine } from '../../../findings/accept-text.ts';
 import { adviceFor, changeText } from '../../../findings/advice.ts';
 import type { Trouble } from '../../../findings/causes.ts';
 import { type Judged, shortId } from '../../../findings/check.ts';
-import { evidenceByObject } from '../../../findings/evidence.ts';
+import { evidenceByObject, firstThatFit } from '../../../findings/evidence.ts';
 import type { FindingTarget } from '../../../findings/finding.ts';
 import type { FindingGroup } from '../../../findings/groups.ts';
 import { SEVERITIES } from '../../../findings/severity.ts';
@@ -80,7 +80,7 @@ export function textRows(
     const consequences = group.members.flatMap(({ consequences }) => consequences);
     return {
       ...rowOf(group, context, cellChars),
-      caused_by: nonEmpty(firstThatFit(causeTexts(causes, context), cellChars)),
+      caused_by: nonEmpty(withinCell(causeTexts(causes, context), cellChars)),
       leads_to: nonEmpty(consequenceTexts(group.members, consequences, cellChars)),
     };
   });
@@ -150,7 +150,7 @@ function cellsOf(
   all: readonly { readonly name: string; readonly label: string; readonly evidence: string }[],
   cellChars: number,
 ) {
-  const on = firstThatFit(
+  const on = withinCell(
     all.map(({ label }) => label),
     cellChars,
   );
@@ -159,7 +159,7 @@ function cellsOf(
   const detailed = all.map(({ label, evidence }) => `${label} (${evidence})`);
   if (detailed.join(', ').length <= Math.min(cellChars, MAX_CELL_CHARS)) return { on: detailed, evidence: undefined };
   const evidence = byEvidence.map(([evidence, same]) => `${same.map(({ name }) => name).join(', ')}: ${evidence}`);
-  return { on, evidence: firstThatFit(evidence, cellChars).join('; ') };
+  return { on, evidence: withinCell(evidence, cellChars).join('; ') };
 }
 
 function causeTexts(causes: readonly Judged[], context: RowContext): readonly string[] {
@@ -194,17 +194,13 @@ function consequenceTexts(heads: readonly Judged[], consequences: readonly Judge
     described.map(({ title, where }) => title + where),
   ];
   const titles = described.map(({ title }) => title);
-  return forms.find((form) => form.join(', ').length <= cellChars) ?? firstThatFit(titles, Math.max(cellChars, MAX_CELL_CHARS));
+  return forms.find((form) => form.join(', ').length <= cellChars) ?? withinCell(titles, Math.max(cellChars, MAX_CELL_CHARS));
 }
 
 /** Keeps whole items, at least one, and counts the rest. */
-function firstThatFit(items: readonly string[], chars: number): readonly string[] {
-  let length = 0;
-  const end = items.findIndex((item, index) => {
-    length += item.length + 2;
-    return index > 0 && length > chars;
-  });
-  return end < 0 ? items : [...items.slice(0, end), `${items.length - end} more`];
+function withinCell(items: readonly string[], chars: number): readonly string[] {
+  const named = firstThatFit(items, chars, 1);
+  return named.length === items.length ? items : [...named, `${items.length - named.length} more`];
 }
 
 function unique<T>(items: readonly T[]): readonly T[] {
