@@ -14,19 +14,36 @@ const SHRUNK_BY = 10;
 /** Below this size in bytes, backups vary too much to compare. */
 const MIN_COMPARED = 2 ** 30;
 
+/** `empty`: too small to hold anything. `shrunk`: far smaller than the one before it, but still usable. */
+export type FlawKind = 'verification' | 'manifest' | 'unfinished' | 'empty' | 'future' | 'shrunk';
+
+/** One kind of flaw on one storage. */
+export interface Flaw {
+  readonly kind: FlawKind;
+  /** The newest backup that has it. */
+  readonly copy: BackupCopy;
+  /** Such as `newest backup is unusable: only 161 bytes (nas, 2026-11-29T02:00Z)`. */
+  readonly text: string;
+}
+
 /**
  * Returns why a backup can't be relied on, or undefined if it is fine. A field hidden from this token doesn't count as a flaw.
  *
  * @param now seconds since the epoch
  */
 export function flawOf(copy: BackupCopy, now: number): string | undefined {
-  if (copy.verification === 'failed') return 'failed verification';
-  if (copy.unfinished === true) return 'unfinished';
+  return defectOf(copy, now)?.why;
+}
+
+function defectOf(copy: BackupCopy, now: number): { readonly kind: FlawKind; readonly why: string } | undefined {
+  if (copy.verification === 'failed') return { kind: 'verification', why: 'failed verification' };
+  if (copy.hasDamagedManifest === true) return { kind: 'manifest', why: 'damaged manifest' };
+  if (copy.unfinished === true) return { kind: 'unfinished', why: 'unfinished' };
   // A backup server knows whether a backup is whole. Of a file, only the size tells.
   if (copy.unfinished === undefined && copy.size !== undefined && copy.size < MIN_BYTES[copy.type ?? 'qemu'])
-    return `only ${counted(copy.size, 'byte')}`;
+    return { kind: 'empty', why: `only ${counted(copy.size, 'byte')}` };
   // It would look fresh until that date. The margin is for file names, which are in their node's time zone.
-  return (copy.time ?? 0) > now + DAY ? 'dated in the future' : undefined;
+  return (copy.time ?? 0) > now + DAY ? { kind: 'future', why: 'dated in the future' } : undefined;
 }
 
 /** The newest finished backup on a storage of a backup server, if it failed verification. Expects the newest first. */
@@ -39,27 +56,34 @@ export function failedNewest(copies: readonly BackupCopy[]): BackupCopy | undefi
 /** Drops the backup that is being written right now, which looks like one that broke off. Expects the newest first. */
 function withoutRunning(copies: readonly BackupCopy[], lock: string | undefined, now: number): readonly BackupCopy[] {
   const [newest] = copies;
-  return lock === 'backup' && newest?.unfinished === true && now - (newest.time ?? 0) < DAY ? copies.slice(1) : copies;
+  if (lock !== 'backup' || newest?.unfinished !== true || newest.hasDamagedManifest === true) return copies;
+  return now - (newest.time ?? 0) < DAY ? copies.slice(1) : copies;
 }
 
-/**
- * One message per flaw and storage, such as `newest backup is unusable: only 161 bytes (nas, 2026-11-29T02:00Z)`. Expects one
- * guest's backups, newest first, and its lock.
- */
-export function flawsOf(all: readonly BackupCopy[], lock: string | undefined, now: number): readonly string[] {
+/** Expects one guest's backups, newest first, and its lock. */
+export function flawsIn(all: readonly BackupCopy[], lock: string | undefined, now: number): readonly Flaw[] {
   const copies = withoutRunning(all, lock, now);
-  const flawed = copies.filter((copy) => flawOf(copy, now) !== undefined);
-  const messages = [...groupBy(flawed, (copy) => `${flawOf(copy, now)}\n${copy.storage}`).values()].map(([first, ...more]) => {
-    const older = `${counted(more.length + 1, 'older backup')} ${more.length === 0 ? 'is' : 'are'}`;
-    return `${first === copies[0] ? 'newest backup is' : older} unusable: ${flawOf(first, now)} (${placeAndTime(first)})`;
+  const flawed = copies.flatMap((copy) => {
+    const defect = defectOf(copy, now);
+    return defect === undefined ? [] : [{ ...defect, copy }];
   });
-  return [...messages, ...shrinkOf(copies.filter((copy) => !flawed.includes(copy)))];
+  const alike = [...groupBy(flawed, ({ kind, copy }) => `${kind}\n${copy.storage}`).values()];
+  const flaws = alike.map(([{ kind, why, copy }, ...more]) => {
+    const older = `${counted(more.length + 1, 'older backup')} ${more.length === 0 ? 'is' : 'are'}`;
+    return { kind, copy, text: `${copy === copies[0] ? 'newest backup is' : older} unusable: ${why} (${placeAndTime(copy)})` };
+  });
+  return [...flaws, ...shrinkOf(copies.filter((copy) => defectOf(copy, now) === undefined))];
 }
 
-function shrinkOf([newest, ...older]: readonly BackupCopy[]): readonly string[] {
+export function flawsOf(all: readonly BackupCopy[], lock: string | undefined, now: number): readonly string[] {
+  return flawsIn(all, lock, now).map(({ text }) => text);
+}
+
+function shrinkOf([newest, ...older]: readonly BackupCopy[]): readonly Flaw[] {
   const before = older.find(({ storage }) => storage === newest?.storage)?.size ?? 0;
   if (newest?.size === undefined || before < MIN_COMPARED || newest.size * SHRUNK_BY > before) return [];
-  return [`newest backup has only ${formatBytes(newest.size)}, down from ${formatBytes(before)} (${placeAndTime(newest)})`];
+  const text = `newest backup has only ${formatBytes(newest.size)}, down from ${formatBytes(before)} (${placeAndTime(newest)})`;
+  return [{ kind: 'shrunk', copy: newest, text }];
 }
 
 function placeAndTime({ storage, time }: BackupCopy): string {

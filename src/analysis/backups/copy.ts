@@ -23,6 +23,8 @@ export interface BackupCopy {
   readonly size: number | undefined;
   /** True if it is still being written, or broke off. */
   readonly unfinished?: boolean | undefined;
+  /** True if the backup server can't read its manifest. It then counts as unfinished too. */
+  readonly hasDamagedManifest?: boolean | undefined;
   readonly protected: boolean | undefined;
   readonly encrypted: boolean | undefined;
   /** `ok`, `failed` or `none`; undefined if it is hidden, or if the storage can't verify. */
@@ -32,7 +34,7 @@ export interface BackupCopy {
   readonly verifyTask?: string | undefined;
   /** Set if only a backup server could show its verification: `silent` if one is configured, but didn't answer. */
   readonly server?: 'not-asked' | 'silent' | undefined;
-  /** True if it hasn't failed itself, but shares chunks with a backup that has, and hasn't passed verification since. */
+  /** True if it hasn't failed itself, but may need a chunk that was found bad or missing, and hasn't passed verification since. */
   readonly isDoubtful?: boolean | undefined;
   /** False if the result was synced from another copy; undefined if that can't be told. */
   readonly isVerifiedHere?: boolean | undefined;
