@@ -3,7 +3,7 @@ import { afterAll, expect, test } from 'vitest';
 import { openHarness } from '../../../test/support/harness.ts';
 import { tableOf } from '../../../test/support/read-answer.ts';
 import { DAY, HOUR } from '../../answer/durations.ts';
-import { hangText } from '../tasks/hung.ts';
+import { hangOf } from '../tasks/hung.ts';
 
 const h = await openHarness({ backupServer: {} });
 afterAll(() => h.close());
@@ -41,8 +41,8 @@ test("a datastore's failures include its tape jobs, and a task that has hung sin
 
 test('a long task whose log grows is not stuck', () => {
   const call = { now: () => now * 1000, session: h.session };
-  const reasonAfter = (silence: number) => hangText(call, hung, { lines: [], total: 0, lastWritten: now - silence });
-  expect([reasonAfter(HOUR), reasonAfter(2 * DAY)]).toEqual([undefined, expect.any(String)]);
+  const hangAfter = (silence: number) => hangOf(call, hung, { lines: [], total: 0, lastWritten: now - silence });
+  expect([hangAfter(HOUR), hangAfter(2 * DAY)?.silence?.duration]).toEqual([undefined, 2 * DAY]);
 });
 
 test('a list quotes the newest failure without its secrets, unless the settings forbid it', async () => {
@@ -58,6 +58,15 @@ test('one task shows its excerpt, and more of its log on request', async () => {
   expect((await linesOf({})).length).toBeLessThanOrEqual(12);
   expect(await linesOf({ lines: 100 })).toHaveLength(100);
   expect(await linesOf({ grep: 'eperm' })).toEqual([expect.stringMatching(/^82: /)]);
+});
+
+test('without excerpts, one task shows its reason, and its log only on request', async () => {
+  const quiet = async (args: Record<string, unknown>) =>
+    (await ask({ upid: newest.upid, ...args }, { form: 'structured', logExcerpts: false })).structured;
+  expect(await quiet({})).toMatchObject({ task: { reason: expect.stringContaining('EPERM') } });
+  expect(await quiet({})).not.toHaveProperty('log');
+  expect(await quiet({ lines: 1 })).toMatchObject({ log: expect.stringContaining(UNFINISHED) });
+  expect(await quiet({ grep: 'eperm' })).toMatchObject({ log: expect.stringMatching(/^82: /) });
 });
 
 test('an export has every failed run', async () => {

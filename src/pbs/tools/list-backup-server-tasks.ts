@@ -19,6 +19,7 @@ import { readLog, readLogs, reasonsOf, type TaskLog } from '../tasks/read-task-l
 import { groupOf, outcomeOf, readTasksOn, type Task, type TaskFilter } from '../tasks/read-tasks.ts';
 import { needsLog, reasonText, taskExcerpt } from '../tasks/reasons.ts';
 import { chosenServers, datastore, requireAnswer, server, vmid } from './selection.ts';
+import { ledBy, unansweredClauses } from './unanswered.ts';
 
 /** Each kind of task, with the part of its type that the server can filter by. Manual runs have types of their own. */
 const TYPES = {
@@ -115,8 +116,9 @@ export const listBackupServerTasks = defineToolFor(pbs, {
     );
     const period = since === undefined ? '' : ` since ${formatTime(since, context.now()) ?? 'the beginning'}`;
     const total = rows.reduce((sum, { times = 1 }) => sum + times, 0);
+    const headline = `${counted(total, `${visiblePrefix(gaps)}matching task`)}${period}${counts.length === 0 ? '' : `: ${counts.join(', ')}`}`;
     return {
-      headline: `${counted(total, `${visiblePrefix(gaps)}matching task`)}${period}${counts.length === 0 ? '' : `: ${counts.join(', ')}`}`,
+      headline: ledBy(unansweredClauses(gaps, several), headline),
       sections: { tasks: paged(rows), log_excerpt: newest?.excerpt },
       inExport: { tasks: paged(lists.flatMap(({ everyRun }) => everyRun)) },
       gaps,
@@ -242,9 +244,10 @@ async function showTask(servers: readonly ServerCall[], query: LogQuery, several
   const state = rawOf((await call.get('/nodes/localhost/tasks/{upid}/status', { upid })).data);
   const status = state['status'] === 'running' ? undefined : (textOf(state['exitstatus']) ?? 'unknown');
   const row = rowOf({ ...parts, upid, status, end: undefined }, call, log);
-  const { lines, what } = chosenLines(log, query, row.reason !== undefined);
+  const isQuiet = !call.logExcerpts && query.lines === undefined && query.grep === undefined;
+  const { lines, what } = isQuiet ? NO_LINES : chosenLines(log, query, row.reason !== undefined);
   const page = (shown: readonly LogLine[]) => ({
-    sections: { task: { ...row, server: several ? row.server : undefined }, log: numbered(shown) },
+    sections: { task: { ...row, server: several ? row.server : undefined }, log: isQuiet ? undefined : numbered(shown) },
     notes: shown.length === log.total ? [] : [`${shown.length} of ${log.total} lines: ${what}.`],
   });
   return {
@@ -263,6 +266,8 @@ async function showTask(servers: readonly ServerCall[], query: LogQuery, several
         : NO_GAPS,
   };
 }
+
+const NO_LINES = { lines: [], what: 'lines= and grep= show them' };
 
 function chosenLines(log: TaskLog, { lines, grep }: LogQuery, hasTrouble: boolean): { lines: readonly LogLine[]; what: string } {
   const count = lines ?? DEFAULT_LINES;
