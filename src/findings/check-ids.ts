@@ -24,6 +24,7 @@ export type CheckId =
   | 'PBS-S03'
   | 'PBS-S04'
   | 'PBS-S05'
+  | 'PBS-S06'
   | 'PBS-V01'
   | 'PBS-V02'
   | 'PBS-V03'

@@ -17,6 +17,8 @@ export interface GivenListing {
   /** The snapshots on the storage's datastore `main`, newest first. */
   readonly home: readonly Snapshot[];
   readonly owner?: string;
+  /** The VMs that have these snapshots; by default only 100. */
+  readonly vmids?: readonly number[];
   /** If set, the daily job `copy` syncs `main` to `second`, which holds these. */
   readonly mirror?: readonly Snapshot[];
   /** Changes that job. */
@@ -51,21 +53,14 @@ export function route(from: string, to: string, more: Partial<SyncJob> = {}): Co
 
 /** @param now seconds since the epoch */
 export function listingOf(given: GivenListing, now: number): ServerListing {
-  const { home, owner = 'pve@pbs', mirror, mirrorOwner = 'root@pam', job, routes = [], tapeJobs = [] } = given;
+  const { home, vmids = [100], owner = 'pve@pbs', mirror, mirrorOwner = 'root@pam', job, routes = [], tapeJobs = [] } = given;
   const snapshots = new Map<ServerGroup, readonly Snapshot[]>();
   const listedAt = (datastore: string, held: readonly Snapshot[], owner: string): ListedNamespace => {
     const place = { server: 'pbs', datastore, namespace: '' };
-    const group: ServerGroup = {
-      ...place,
-      type: 'vm',
-      id: '100',
-      count: held.length,
-      lastFinished: held[0]?.time,
-      owner,
-      comment: undefined,
-    };
-    if (held.length > 0) snapshots.set(group, held);
-    return { ...place, groups: new Map(held.length === 0 ? [] : [['vm/100', group]]) };
+    const common = { ...place, count: held.length, lastFinished: held[0]?.time, owner, comment: undefined };
+    const groups = (held.length === 0 ? [] : vmids).map((vmid): ServerGroup => ({ ...common, type: 'vm', id: String(vmid) }));
+    for (const group of groups) snapshots.set(group, held);
+    return { ...place, groups: new Map(groups.map((group) => [`vm/${group.id}`, group])) };
   };
   const [listed, second] = [listedAt('main', home, owner), listedAt('second', mirror ?? [], mirrorOwner)];
   const known = {

@@ -114,7 +114,7 @@ test.each<[string, GivenListing['job'], string]>([
   ['has run', {}, 'behind'],
   ['never ran', { last: undefined }, 'current'],
   ['has no schedule', { schedule: undefined }, 'manual'],
-  ['takes only verified backups', { verifiedOnly: true }, 'current'],
+  ['takes only verified backups', { verifiedOnly: true }, 'behind'],
   ['takes only encrypted backups', { encryptedOnly: true }, 'filtered'],
   ["has a filter that can't be evaluated", { filters: ['regex:[[:digit:]]'] }, 'current'],
 ])('without a copy of an old backup, a sync job that %s', (_, job, state) => {

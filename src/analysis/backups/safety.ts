@@ -1,6 +1,7 @@
 /** The judge of how safe a guest's backups are: whether they were verified and copied, and how far back they go. */
 
 import { placeText } from '../../pbs/datastores/place.ts';
+import type { ServerPlace } from '../../pbs/jobs/copy-routes.ts';
 import { filterVerdicts } from '../../pbs/jobs/group-filter.ts';
 import { isScheduled } from '../../pbs/jobs/job.ts';
 import type { SyncedCopy } from '../../pbs/survey/copies.ts';
@@ -15,6 +16,8 @@ export interface GuestMirror {
   readonly job: string;
   /** The server that runs the job. */
   readonly server: string;
+  /** The place that the guest is backed up to. */
+  readonly home: ServerPlace;
   /** Where it copies to: `second/office on pbs`, or `store2 on remote offsite` if that server isn't configured. */
   readonly label: string;
   /**
@@ -139,6 +142,7 @@ function copiesMadeOf(guest: GuestId, { listing, creationTimes }: SafetyFacts) {
     return {
       job: route.job.id,
       server: route.server,
+      home,
       label,
       state: stateOf(copy),
       isExcluded: copy.isFiltered && filterVerdicts(exclusions, [name]).get(name) === false,
@@ -151,12 +155,11 @@ function copiesMadeOf(guest: GuestId, { listing, creationTimes }: SafetyFacts) {
   return { mirrors, tapes: groups.flatMap((group) => listing.copiesOf(group).tapes).filter(({ last }) => last !== undefined) };
 }
 
-function stateOf({ state, isFiltered, route: { job } }: SyncedCopy): GuestMirror['state'] {
+function stateOf({ state, isFiltered, isOverdue, route: { job } }: SyncedCopy): GuestMirror['state'] {
   if (state === 'unseen') return state;
   if (!isScheduled(job)) return state === 'behind' && !isFiltered && job.last !== undefined ? 'behind' : 'manual';
   if (isFiltered) return 'filtered';
-  // A job that is new, or is running now, hasn't had its chance.
-  return (state === 'behind' || state === 'missing') && job.last?.status !== undefined ? 'behind' : 'current';
+  return isOverdue ? 'behind' : 'current';
 }
 
 /** The scheduled sync jobs that leave a guest out, unless another job copies it. */

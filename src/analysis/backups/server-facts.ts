@@ -3,7 +3,7 @@
 import { groupBy } from '../../api/group-by.ts';
 import type { Problem } from '../../api/reading.ts';
 import { parseUpid } from '../../pbs/api/upid.ts';
-import { doubtfulAmong } from '../../pbs/snapshots/verified.ts';
+import { doubtfulAmong } from '../../pbs/snapshots/damage.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import type { BackupCopy } from './copy.ts';
 import { type ServerListing, siteAt } from './servers/listing.ts';

@@ -85,10 +85,10 @@ export async function examineServers(
   if (first === undefined) throw new Error('the call has no backup server');
   const facts = await readServerFacts(servers, from);
   const { health } = first.session;
-  const { entries: ignore, fault: acceptedFault } = await entriesFor(health, undefined);
-  const by = checkContext(context.now(), health.thresholds, ignore);
+  const { entries: ignore, skipped, fault: acceptedFault } = await entriesFor(health, undefined);
+  const by = checkContext(context.now(), health.thresholds);
   const focus = { node: undefined, vmid: undefined };
-  const verdict = judgeHealth(checks, withOnly(facts), { by, focus, guests: [], ignore });
+  const verdict = judgeHealth(checks, withOnly(facts), { by, focus, guests: [], ignore, skipped });
   return {
     verdict,
     outages: [],

@@ -1,63 +1,27 @@
-import { shorten } from '../../answer/cut.ts';
 import { DAY, HOUR } from '../../answer/durations.ts';
-import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
+import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import { groupBy } from '../../api/group-by.ts';
 import { see } from '../../api/words.ts';
-import { rankOf, type Severity } from '../../findings/severity.ts';
+import type { Severity } from '../../findings/severity.ts';
 import { aclPathOf, covers, placeText } from '../datastores/place.ts';
-import { isScheduled } from '../jobs/job.ts';
-import { groupName, groupText } from '../snapshots/read-groups.ts';
+import { isScheduled, keptBy } from '../jobs/job.ts';
+import { groupName } from '../snapshots/read-groups.ts';
 import type { Verified } from '../snapshots/verified.ts';
 import type { GroupVerdict } from '../survey/group-verdict.ts';
 import type { DatastoreReport, ServerReport } from '../survey/read-reports.ts';
+import type { ServerGroup, ServerSurvey } from '../survey/read-survey.ts';
+import { REGULAR } from '../survey/rhythm.ts';
+import { LONG_HAUL } from '../tasks/hung.ts';
 import { reasonText } from '../tasks/reasons.ts';
+import { about, fallbackText } from './about-group.ts';
 import { ageText, causedBySpace, type Limits, type ServerCheck, type ServerFinding } from './check.ts';
-import { jobName } from './jobs.ts';
 
 /** Most backups take less than this. */
 const USUAL_BACKUP = 6 * HOUR;
-/** Damage to an older backup stops being an alarm this long after it was found, if the newest backup has passed since. */
-const DAMAGE_IS_NEWS = 30 * DAY;
 /** A new datastore has no verify job, and gets this long to be given one. */
 const SETTING_UP = 7 * DAY;
 
 export const backupChecks: readonly ServerCheck[] = [
-  {
-    id: 'PBS-V01',
-    severity: 'critical',
-    stake: 'copy',
-    what: 'Backup failed verification',
-    why: "it can't be restored in full, although Proxmox VE counts it as a backup",
-    remark:
-      "verify the whole group again without skipping verified snapshots, then make a new backup without pruning the older ones; check the backup server's disks and memory",
-    parts: ['backups'],
-    judge: ({ groups }, by) => groups.filter(({ failed }) => failed.length > 0).map((verdict) => damageFinding(verdict, by)),
-  },
-  {
-    id: 'PBS-V02',
-    severity: 'warning',
-    stake: 'copy',
-    what: 'Verify job reports OK over a failed backup',
-    why: 'it skips every snapshot that has a result, even a failed one',
-    remark: "go by the snapshots' own results, not by the job's",
-    next: see('list_backup_snapshots', 'state=failed'),
-    parts: ['jobs', 'backups'],
-    judge: ({ jobs }, by) =>
-      jobs.flatMap(({ job, state, damaged }) => {
-        if (state !== 'misleading-ok') return [];
-        const worstFirst = [...damaged].sort((a, b) => rankOf(damageSeverity(a, by)) - rankOf(damageSeverity(b, by)));
-        const names = worstFirst.map(({ group }) => groupText(group));
-        const isPast = damaged.every((verdict) => damageSeverity(verdict, by) === 'info');
-        return [
-          {
-            on: jobName(job),
-            evidence: `says OK, but ${shortList(names, 3)} failed`,
-            severity: isPast ? 'info' : 'warning',
-            causedBy: names.map((on) => ({ check: 'PBS-V01', on })),
-          },
-        ];
-      }),
-  },
   {
     id: 'PBS-V03',
     severity: 'warning',
@@ -66,6 +30,7 @@ export const backupChecks: readonly ServerCheck[] = [
     why: 'damage to them would be noticed only during a restore',
     remark: "add a verify job, or widen a job's namespace and depth",
     parts: ['backups', 'jobs'],
+    quotesNothing: true,
     judge: unverifiedFindings,
   },
   {
@@ -84,6 +49,7 @@ export const backupChecks: readonly ServerCheck[] = [
         ),
       ].map(([on, members]) => ({
         on,
+        place: members[0].group,
         evidence: `${counted(countMarks(members, 'outdated'), 'snapshot')} of ${namesOf(members)}`,
       })),
   },
@@ -96,15 +62,7 @@ export const backupChecks: readonly ServerCheck[] = [
     remark: 'read why it broke off, then run the backup again',
     next: see('list_backup_server_tasks', 'type=backup state=failed'),
     parts: ['backups'],
-    judge: ({ groups }, by) =>
-      groups.flatMap((verdict) =>
-        unfinishedFindings(verdict, by).map((finding) => ({
-          ...finding,
-          severity: by.retired(verdict.group) === 'gone' ? 'info' : finding.severity,
-          reason: verdict.failedTask?.status,
-          causedBy: causedBySpace(verdict.group.datastore, [verdict.failedTask?.status]),
-        })),
-      ),
+    judge: ({ groups }, by) => groups.flatMap((verdict) => unfinishedFindings(verdict, by)),
   },
   {
     id: 'PBS-B02',
@@ -115,7 +73,8 @@ export const backupChecks: readonly ServerCheck[] = [
     remark:
       "check the client's backup job; if the guest is gone, protect its last backup, or remove the group, which deletes all its backups",
     parts: ['backups'],
-    judge: ({ groups }, by) =>
+    quotesNothing: true,
+    judge: ({ groups, survey }, by) =>
       groups.flatMap((verdict) => {
         const { group, state, interval, hasOtherOwner, usable } = verdict;
         if (state !== 'stale' || isCopy(verdict) || by.retired(group) !== undefined) return [];
@@ -125,7 +84,8 @@ export const backupChecks: readonly ServerCheck[] = [
           ...(hasOtherOwner ? [`it has another owner (${group.owner}), so the namespace's clients would be refused`] : []),
         ];
         // A template or a guest that is backed up by hand has no next backup to miss.
-        const severity = interval === undefined && !hasOtherOwner ? 'info' : 'warning';
+        const isByHand = interval === undefined && !hasOtherOwner && !isPrunedShort(group, survey);
+        const severity = isByHand ? 'info' : 'warning';
         return [{ ...about(verdict, facts.join(', ')), severity, reason: hasOtherOwner ? 'another owner' : undefined }];
       }),
   },
@@ -154,6 +114,7 @@ export const backupChecks: readonly ServerCheck[] = [
     why: 'it makes the group look fresh, and the server refuses every backup with an earlier time',
     remark: "set the client's clock, then remove that snapshot, which deletes it for good",
     parts: ['backups'],
+    quotesNothing: true,
     judge: ({ groups }, by) =>
       groups.flatMap((verdict) => {
         const { lastFinished = 0 } = verdict.group;
@@ -164,10 +125,9 @@ export const backupChecks: readonly ServerCheck[] = [
   },
 ];
 
-function about({ group, name }: GroupVerdict, evidence: string): ServerFinding {
-  const which = group.type === 'host' ? `name=${group.id}` : `vmid=${group.id}`;
-  const next = see('list_backup_snapshots', `datastore=${group.datastore} namespace=${group.namespace || '/'} ${which}`);
-  return { on: groupText(group), group, evidence: name === undefined ? evidence : `${shorten(name, 40)}: ${evidence}`, next };
+/** Whether a prune job keeps too few backups for any schedule to show. */
+function isPrunedShort(group: ServerGroup, { pruneJobs = [] }: ServerSurvey): boolean {
+  return pruneJobs.some((job) => isScheduled(job) && covers(job, group) && keptBy(job) < REGULAR.backups);
 }
 
 /** A copy whose original can be seen. What is wrong with it is reported for the original or for the sync job. */
@@ -175,54 +135,56 @@ function isCopy({ copies }: GroupVerdict): boolean {
   return copies.origin?.group !== undefined;
 }
 
-function fallbackText({ usable, doubtful }: GroupVerdict, by: Limits): string {
-  if (usable === undefined) return 'there is no usable one';
-  const age = ageText(usable.time, by);
-  if (doubtful.has(usable)) return `the others (newest: ${age} old) are in doubt, as they share chunks and haven't passed since`;
-  return `the last usable one is ${age} old`;
-}
-
-function damageFinding(verdict: GroupVerdict, by: Limits): ServerFinding {
-  const { failed, state, usable, doubtful } = verdict;
-  const days = failed.map(({ time }) => isoTime(time)?.slice(0, 10) ?? '');
-  const which = `${state === 'failed' ? 'its newest backup' : 'an older backup'} (${shortList(days, 3)})`;
-  const isNewestSound = state !== 'failed' && usable !== undefined && !doubtful.has(usable);
-  const evidence = isNewestSound ? which : `${which}; ${fallbackText(verdict, by)}`;
-  return { ...about(verdict, evidence), severity: damageSeverity(verdict, by) };
-}
-
-function damageSeverity({ state, isOverdue, failed, usable, verified }: GroupVerdict, by: Limits): Severity {
-  if (state === 'failed') return isOverdue ? 'warning' : 'critical';
-  const isNews = failed.some(({ time, verification }) => by.now - (verification?.time ?? time) < DAMAGE_IS_NEWS);
-  const hasPassedSince = usable !== undefined && verified.get(usable) === 'ok';
-  return hasPassedSince && !isNews ? 'info' : 'warning';
-}
-
 function unfinishedFindings(verdict: GroupVerdict, by: Limits): readonly ServerFinding[] {
-  const { state, failedTask, longTask, writing, usable, snapshots } = verdict;
-  if (isCopy(verdict)) return [];
-  if (longTask !== undefined) {
-    const evidence = `its task has been running for ${ageText(longTask.start, by)}, and blocks the next backup`;
-    const remark = 'read its log; if it is stuck, stop the task on the backup server';
-    // A first backup sends all data, which can take days.
-    return [{ ...about(verdict, evidence), remark, severity: usable === undefined ? 'info' : 'warning' }];
-  }
-  const why = failedTask === undefined ? '' : ` (${reasonText(failedTask.status)})`;
-  // A group also stays when all of its snapshots are deleted by hand.
-  if (state === 'empty')
-    return [{ ...about(verdict, `the group is empty${why}`), severity: failedTask === undefined ? 'info' : 'warning' }];
-  if (state === 'unfinished' && writing?.maybe === true) {
-    if (by.now - writing.snapshot.time < USUAL_BACKUP) return [];
-    return [{ ...about(verdict, `unfinished, or still running; ${fallbackText(verdict, by)}`), severity: 'warning' }];
-  }
-  if (state === 'unfinished') {
-    const severity = usable === undefined ? 'critical' : 'warning';
-    return [{ ...about(verdict, `its newest snapshot is unfinished${why}; ${fallbackText(verdict, by)}`), severity }];
-  }
-  if (failedTask === undefined || snapshots === undefined || writing !== undefined) return [];
+  const breakage = isCopy(verdict) ? undefined : breakageOf(verdict, by);
+  if (breakage === undefined) return [];
+  const { group, longTask, failedTask } = verdict;
+  const { what, rest, severity, remark } = breakage;
+  const why = failedTask === undefined || longTask !== undefined ? '' : ` (${reasonText(failedTask.status)})`;
   return [
-    { ...about(verdict, `failed ${ageText(failedTask.start, by)} ago${why}; ${fallbackText(verdict, by)}`), severity: 'warning' },
+    {
+      ...about(verdict, what + why + rest),
+      figures: what + rest,
+      fault: longTask === undefined ? 'failed' : 'stuck',
+      severity: by.retired(group) === 'gone' ? 'info' : severity,
+      remark,
+      reason: failedTask?.status,
+      causedBy: [...causedBySpace(group.datastore, [failedTask?.status]), { check: 'PBS-D01', on: group.datastore }],
+    },
   ];
+}
+
+/** What happened to a group's last backup. The failed task's reason stands between `what` and `rest`. */
+interface Breakage {
+  readonly what: string;
+  readonly rest: string;
+  readonly severity: Severity;
+  readonly remark?: string;
+}
+
+function breakageOf(verdict: GroupVerdict, by: Limits): Breakage | undefined {
+  const { state, failedTask, longTask, writing, usable, snapshots } = verdict;
+  if (longTask !== undefined) {
+    // A first backup sends all data, which can take days.
+    const isFirst = usable === undefined && by.now - longTask.start < LONG_HAUL;
+    return {
+      what: `its task has been running for ${ageText(longTask.start, by)}`,
+      rest: ', and blocks the next backup',
+      severity: isFirst ? 'info' : 'warning',
+      remark: 'read its log; if it is stuck, stop the task on the backup server',
+    };
+  }
+  // A group also stays when all of its snapshots are deleted by hand.
+  if (state === 'empty') return { what: 'the group is empty', rest: '', severity: failedTask === undefined ? 'info' : 'warning' };
+  const rest = `; ${fallbackText(verdict, by)}`;
+  if (state === 'unfinished' && writing?.maybe === true) {
+    if (by.now - writing.snapshot.time < USUAL_BACKUP) return undefined;
+    return { what: 'unfinished, or still running', rest, severity: 'warning' };
+  }
+  if (state === 'unfinished')
+    return { what: 'its newest snapshot is unfinished', rest, severity: usable === undefined ? 'critical' : 'warning' };
+  if (failedTask === undefined || snapshots === undefined || writing !== undefined) return undefined;
+  return { what: `failed ${ageText(failedTask.start, by)} ago`, rest, severity: 'warning' };
 }
 
 function unverifiedFindings(report: ServerReport, by: Limits): readonly ServerFinding[] {
@@ -243,20 +205,20 @@ function unverifiedFindings(report: ServerReport, by: Limits): readonly ServerFi
     const { datastore } = store;
     const here = places.filter(([{ group }]) => group.datastore === datastore);
     if (here.length === 0) return [];
+    const finding = (members: readonly GroupVerdict[], where: string): ServerFinding => ({
+      on: datastore,
+      evidence: `never verified here: ${counted(countMarks(members, 'never', 'elsewhere'), 'snapshot')}${where}`,
+      severity: members.some((verdict) => isNobodyVerifying(verdict, by)) && !isNew(store, report, by) ? 'warning' : 'info',
+      next: see('list_backup_snapshots', `datastore=${datastore} state=unverified`),
+    });
     const hasJob = verifyJobs?.some((job) => job.datastore === datastore && isScheduled(job));
-    const where = hasJob
-      ? `in ${shortList(here.map(([{ group }]) => group.namespace || 'the root namespace'))}`
-      : 'and no scheduled verify job';
-    const evidence = `${counted(countMarks(here.flat(), 'never', 'elsewhere'), 'snapshot')} never verified here, ${where}`;
-    const isUrgent = here.flat().some((verdict) => isNobodyVerifying(verdict, by)) && !isNew(store, report, by);
-    return [
-      {
-        on: datastore,
-        evidence,
-        severity: isUrgent ? 'warning' : 'info',
-        next: see('list_backup_snapshots', `datastore=${datastore} state=unverified`),
-      },
-    ];
+    if (!hasJob)
+      return [{ ...finding(here.flat(), ', and no scheduled verify job'), fault: 'no-job', place: here[0]?.[0].group }];
+    return here.map((members) => {
+      const [{ group }] = members;
+      const where = ` in ${group.namespace || 'the root namespace'}`;
+      return { ...finding(members, where), fault: `/${group.namespace}`, place: group };
+    });
   });
 }
 

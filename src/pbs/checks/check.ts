@@ -5,8 +5,10 @@ import type { CheckContext, CheckInfo, CheckOn } from '../../findings/check.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import type { Cause, Finding } from '../../findings/finding.ts';
 import { saysNoSpace } from '../../tool/error-line.ts';
+import type { ServerPlace } from '../jobs/copy-routes.ts';
 import type { ReportPart, ServerReport, UnreadServer } from '../survey/read-reports.ts';
 import type { ServerGroup } from '../survey/read-survey.ts';
+import { placeName } from './sight.ts';
 
 export interface ServerCause {
   readonly check: CheckId;
@@ -20,6 +22,8 @@ export interface ServerFinding extends Omit<Finding, 'on' | 'causedBy'> {
   readonly causedBy?: readonly ServerCause[] | undefined;
   /** The group that it is about, if any. */
   readonly group?: ServerGroup | undefined;
+  /** The namespace whose backups it rests on, if it isn't about one group. */
+  readonly place?: ServerPlace | undefined;
 }
 
 /** What a cluster is waiting for from a backup server. */
@@ -64,9 +68,11 @@ export function onEveryServer({ parts: _, judge, thresholds = [], ...info }: Ser
   };
 }
 
-function named(server: string, { on, causedBy = [], group: _, ...rest }: ServerFinding, others: readonly Cause[] = []): Finding {
+function named(server: string, finding: ServerFinding, others: readonly Cause[] = []): Finding {
+  const { on, causedBy = [], group, place = group, ...rest } = finding;
+  const within = place && placeName(place);
   const own = causedBy.map((cause) => ({ check: cause.check, name: findingName(server, cause.on) }));
-  return { ...rest, on: { name: findingName(server, on), object: on, server }, causedBy: [...own, ...others] };
+  return { ...rest, on: { name: findingName(server, on), object: on, server, within }, causedBy: [...own, ...others] };
 }
 
 /** A finding's name in answers and among accepted findings. */

@@ -1,11 +1,12 @@
 import { DAY } from '../../answer/durations.ts';
-import { formatBytes, formatDuration } from '../../answer/units.ts';
+import { counted, formatBytes, formatDuration } from '../../answer/units.ts';
 import { see } from '../../api/words.ts';
 import type { Severity } from '../../findings/severity.ts';
 import { placeText } from '../datastores/place.ts';
 import { isReadable } from '../datastores/read-datastores.ts';
 import { isSameFileSystem, type Space } from '../datastores/read-space.ts';
 import { isScheduled } from '../jobs/job.ts';
+import { type Loss, lossIn, lossText } from '../survey/lost-backups.ts';
 import type { DatastoreReport, ServerReport } from '../survey/read-reports.ts';
 import type { ServerSurvey } from '../survey/read-survey.ts';
 import { ageText, type Limits, type ServerCause, type ServerCheck, type ServerFinding } from './check.ts';
@@ -19,16 +20,11 @@ export const datastoreChecks: readonly ServerCheck[] = [
     id: 'PBS-D01',
     severity: 'critical',
     stake: 'copy',
-    what: "Datastore can't be opened",
+    what: "Datastore can't be opened or has lost its backups",
     why: 'its backups can neither be restored nor added to',
     remark: "check on the backup server that the datastore's file system is mounted and responds",
-    parts: ['datastores'],
-    judge: ({ datastores }) =>
-      datastores.flatMap(({ datastore, state, isSilent, reason = state }): ServerFinding[] => {
-        if (state === 'error') return [{ on: datastore, evidence: reason, reason }];
-        // Disks that have to spin up look the same as a dead mount.
-        return isSilent ? [{ on: datastore, evidence: 'it did not respond in time', severity: 'warning' }] : [];
-      }),
+    parts: ['datastores', 'backups'],
+    judge: (report) => report.datastores.flatMap((store) => accessFindings(store, report)),
   },
   {
     id: 'PBS-D02',
@@ -55,6 +51,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
       'prune, which deletes older backups for good, then run garbage collection; it frees only what has been unused for 24 h 5 min',
     parts: ['datastores'],
     thresholds: ['storage-warning', 'storage-critical', 'forecast-warning', 'forecast-critical'],
+    quotesNothing: true,
     judge: (report, by) => report.datastores.flatMap((store) => fillFindings(store, report, by)),
   },
   {
@@ -65,6 +62,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
     why: 'pruning frees no space; only garbage collection does',
     remark: "give it a schedule under the datastore's Prune & GC Jobs",
     parts: ['datastores'],
+    quotesNothing: true,
     judge: ({ datastores, survey }, by) =>
       datastores.flatMap((store): ServerFinding[] => {
         const job = store.collection?.job;
@@ -78,6 +76,38 @@ export const datastoreChecks: readonly ServerCheck[] = [
       }),
   },
 ];
+
+const SILENT = 'it did not respond in time';
+
+function accessFindings(store: DatastoreReport, report: ServerReport): readonly ServerFinding[] {
+  const { datastore: on, state, isSilent, reason = state } = store;
+  if (state === 'error') return [{ on, fault: 'error', evidence: reason, figures: 'the server reports an error', reason }];
+  // Disks that have to spin up look the same as a dead mount.
+  if (isSilent) return [{ on, fault: 'silent', evidence: SILENT, figures: SILENT, severity: 'warning' }];
+  const loss = lossIn(store, report);
+  return loss === undefined ? [] : [lossFinding(store, loss)];
+}
+
+function lossFinding({ datastore, space, isS3, collection }: DatastoreReport, loss: Loss): ServerFinding {
+  const { onDisk = 0 } = collection?.job.figures ?? {};
+  // Removing backups frees no space until the next garbage collection, so this can't be their file system.
+  const isElsewhere = space !== undefined && !isS3 && space.used < onDisk / 2;
+  const now = loss.left === 0 ? '' : `, where about ${loss.left} are left`;
+  const facts = [
+    `it ${lossText(loss)}, but its last garbage collection counted ${counted(loss.counted, 'index file')}${now}`,
+    ...(isElsewhere ? [`their ${formatBytes(onDisk)} are not on its file system either`] : []),
+  ];
+  const evidence = `${facts.join(', and ')}; is it mounted?`;
+  return {
+    on: datastore,
+    fault: 'emptied',
+    evidence,
+    figures: evidence,
+    severity: isElsewhere ? 'critical' : 'warning',
+    remark:
+      'check on the backup server that its file systems are mounted, before a garbage collection deletes the data of the missing backups; if they were removed on purpose, the next one ends this finding',
+  };
+}
 
 function isEmpty({ datastore, namespaces }: DatastoreReport, { complete, groups }: ServerSurvey): boolean {
   const isListed = namespaces?.every((namespace) => complete.has(placeText({ datastore, namespace }))) === true;

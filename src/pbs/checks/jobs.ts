@@ -1,15 +1,17 @@
 import { shortList } from '../../answer/units.ts';
 import { groupBy } from '../../api/group-by.ts';
-import { see } from '../../api/words.ts';
+import { see, type Words } from '../../api/words.ts';
+import type { CheckId } from '../../findings/check-ids.ts';
 import { UNKNOWN_SCHEDULE } from '../../tool/schedule.ts';
 import { covers, placeText } from '../datastores/place.ts';
-import { isScheduled, type Job } from '../jobs/job.ts';
+import { isScheduled, type Job, keptBy } from '../jobs/job.ts';
 import { dueTimeOf, isBlocked } from '../jobs/job-state.ts';
 import { groupName, groupText } from '../snapshots/read-groups.ts';
 import type { SyncedCopy } from '../survey/copies.ts';
 import { isCurrent } from '../survey/group-verdict.ts';
 import type { JobVerdict, ServerReport } from '../survey/read-reports.ts';
-import { onlyUnfinished, reasonText } from '../tasks/reasons.ts';
+import { outcomeOf, seesAllTasks } from '../tasks/read-tasks.ts';
+import { failedGroupIn, onlyUnfinished, reasonText } from '../tasks/reasons.ts';
 import { ageText, causedBySpace, type Limits, type ServerCause, type ServerCheck, type ServerFinding } from './check.ts';
 
 export function jobName({ kind, id }: Job): string {
@@ -21,8 +23,13 @@ export function lackedSpace({ job, reasons }: JobVerdict): boolean {
   return causedBySpace(job.datastore, [job.last?.status, ...reasons]).length > 0;
 }
 
-function allJobs({ jobs, datastores }: ServerReport): readonly JobVerdict[] {
+export function allJobs({ jobs, datastores }: ServerReport): readonly JobVerdict[] {
   return [...jobs, ...datastores.flatMap(({ collection }) => collection ?? [])];
+}
+
+/** The call that shows a task's log, if the token can read it. */
+export function seeTask(upid: string | undefined, { survey }: ServerReport): Words | undefined {
+  return upid !== undefined && seesAllTasks(survey.rights) ? see('list_backup_server_tasks', `upid=${upid}`) : undefined;
 }
 
 export const jobChecks: readonly ServerCheck[] = [
@@ -45,6 +52,7 @@ export const jobChecks: readonly ServerCheck[] = [
     why: 'it leaves no task and keeps its last result, so it looks fine',
     remark: 'make its datastore usable again, or remove its schedule',
     parts: ['jobs', 'datastores'],
+    quotesNothing: true,
     judge: (report, by) =>
       allJobs(report).flatMap((verdict) => (verdict.state === 'cannot-start' ? stuckFindings(verdict.job, report, by) : [])),
   },
@@ -56,7 +64,7 @@ export const jobChecks: readonly ServerCheck[] = [
     why: 'the job reports OK, but no sync job gives these groups a second copy',
     remark: "change the job's group filter, or accept this finding if that is intended",
     parts: ['jobs', 'backups'],
-    judge: (report) => skippedFindings(report, ({ isFiltered, route }) => isFiltered && isScheduled(route.job), 'skips'),
+    judge: filterFindings,
   },
   {
     id: 'PBS-S04',
@@ -67,7 +75,8 @@ export const jobChecks: readonly ServerCheck[] = [
     remark:
       'run the job again and read its log, and give it a schedule if it has none; the user of a remote sees only the groups that it is allowed to',
     parts: ['jobs', 'backups'],
-    judge: (report) => skippedFindings(report, isLeftBehind, 'has no current copy of'),
+    quotesNothing: true,
+    judge: behindFindings,
   },
   {
     id: 'PBS-S05',
@@ -79,40 +88,53 @@ export const jobChecks: readonly ServerCheck[] = [
     parts: ['jobs'],
     judge: ({ jobs }) =>
       jobs.flatMap(({ job }) =>
-        job.kind === 'prune' && isScheduled(job) && job.keep.reduce((sum, [, count]) => sum + count, 0) === 1
+        job.kind === 'prune' && isScheduled(job) && keptBy(job) === 1
           ? [{ on: jobName(job), evidence: `keeps only one snapshot of each group in ${placeText(job)}` }]
           : [],
       ),
   },
 ];
 
-function failureFindings(
-  { job, state, reasons, damaged }: JobVerdict,
-  { groups, survey }: ServerReport,
-  by: Limits,
-): readonly ServerFinding[] {
+function failureFindings(verdict: JobVerdict, report: ServerReport, by: Limits): readonly ServerFinding[] {
+  const { job, state, reasons } = verdict;
   if (job.last === undefined || (state !== 'failed' && state !== 'warning')) return [];
   const { status, end, upid } = job.last;
-  const isNamed = (name: string): boolean => reasons.some((reason) => reason.includes(`${name}/`));
-  const unfinished =
-    onlyUnfinished(reasons) &&
-    groups.find(({ group, state: own }) => own === 'unfinished' && covers(job, group) && isNamed(groupName(group)));
-  const cause = unfinished ?? damaged.find(({ group }) => isNamed(groupName(group)));
-  const byGroup: ServerCause[] =
-    cause === undefined ? [] : [{ check: cause === unfinished ? 'PBS-B01' : 'PBS-V01', on: groupText(cause.group) }];
   const isPush = job.kind === 'sync' && job.target.remote !== undefined;
-  const ended = `${state === 'failed' ? 'failed' : 'warned'}${end === undefined ? '' : ` ${ageText(end, by)} ago`}`;
-  return [
-    {
-      on: jobName(job),
-      evidence: `${ended}: ${reasonText(status, reasons)}`,
-      reason: reasonText(status, reasons),
-      // The last result of a job that is only started by hand stays for ever.
-      severity: isScheduled(job) || by.now - (end ?? by.now) < UNKNOWN_SCHEDULE ? 'warning' : 'info',
-      causedBy: [...byGroup, ...causedBySpace(job.datastore, isPush ? [] : [status, ...reasons])],
-      next: survey.rights.has('Sys.Audit', '/system/tasks') ? upid && see('list_backup_server_tasks', `upid=${upid}`) : undefined,
-    },
-  ];
+  const bySpace = causedBySpace(job.datastore, isPush ? [] : [status, ...reasons]);
+  const outcome = state === 'failed' ? 'failed' : 'warned';
+  const ended = `${outcome}${end === undefined ? '' : ` ${ageText(end, by)} ago`}`;
+  const reason = reasonText(status, reasons);
+  const byGroup = groupCauseOf(verdict, report);
+  // A sync goes on after a group has failed, and no other check would name the next one.
+  const faults = job.kind === 'sync' && bySpace.length === 0 ? reasons.map((line) => failedGroupIn(line) ?? outcome) : [];
+  return (faults.length === 0 ? [outcome] : [...new Set(faults)]).map((fault, index) => ({
+    on: jobName(job),
+    fault,
+    place: byGroup?.group,
+    evidence: `${ended}: ${index === 0 ? reason : `also ${fault === outcome ? 'for other reasons' : `for ${fault}`}`}`,
+    figures: fault === outcome ? ended : `${ended}: ${fault}`,
+    reason,
+    // The last result of a job that is only started by hand stays for ever.
+    severity: isScheduled(job) || by.now - (end ?? by.now) < UNKNOWN_SCHEDULE ? 'warning' : 'info',
+    causedBy: [
+      ...(byGroup === undefined ? [] : [{ check: byGroup.check, on: groupText(byGroup.group) }]),
+      ...bySpace,
+      { check: 'PBS-D01', on: job.datastore },
+    ],
+    next: seeTask(upid, report),
+  }));
+}
+
+/** The group whose unfinished or damaged snapshot a job's log complains of. */
+function groupCauseOf({ job, reasons }: JobVerdict, { groups }: ServerReport) {
+  if (job.kind !== 'verify' && job.kind !== 'gc') return undefined;
+  const named = groups.filter(
+    ({ group }) => covers(job, group) && reasons.some((reason) => reason.includes(`${groupName(group)}/`)),
+  );
+  const unfinished = onlyUnfinished(reasons) && named.find(({ state }) => state === 'unfinished');
+  if (unfinished !== undefined) return { check: 'PBS-B01', group: unfinished.group } as const;
+  const damaged = named.find((verdict) => verdict.damaged.length > 0);
+  return damaged && ({ check: 'PBS-V01', group: damaged.group } as const);
 }
 
 function stuckFindings(job: Job, { datastores }: ServerReport, by: Limits): readonly ServerFinding[] {
@@ -134,35 +156,69 @@ function stuckFindings(job: Job, { datastores }: ServerReport, by: Limits): read
   return [{ ...finding, severity, causedBy: [{ check: 'PBS-D02', on: job.datastore }] }];
 }
 
-function isLeftBehind({ state, isFiltered, route: { job } }: SyncedCopy): boolean {
-  const isRunning = job.last !== undefined && job.last.status === undefined;
-  if (isFiltered || isRunning) return false;
+function isLeftBehind({ state, isFiltered, isOverdue, obstacle, route: { job } }: SyncedCopy): boolean {
+  // A filter is a choice. That a group's backups are no longer encrypted, after the job has copied some, is not.
+  if (isFiltered) return obstacle === 'unencrypted' && state === 'behind' && isScheduled(job);
   // A job that is started by hand promises no first copy, but one that it has made is taken for a backup.
-  if (!isScheduled(job)) return state === 'behind';
-  return (state === 'behind' || state === 'missing') && job.last?.status === 'OK';
+  if (!isScheduled(job)) return state === 'behind' && (isOverdue || job.last === undefined);
+  return isOverdue && ['ok', 'running'].includes(outcomeOf(job.last?.status));
 }
 
-/** Names, for each sync job, the groups in use that it leaves without a current copy, unless another job makes one. */
-function skippedFindings(
-  { groups, survey }: ServerReport,
-  isSkipped: (copy: SyncedCopy) => boolean,
-  verb: string,
-): readonly ServerFinding[] {
-  const skipped = groups
-    .filter(
-      (verdict) => isCurrent(verdict) && !verdict.copies.synced.some(({ state }) => state === 'current' || state === 'unseen'),
-    )
-    .flatMap(({ group, copies }) => copies.synced.filter(isSkipped).map(({ route }) => ({ group, route })));
-  return [...groupBy(skipped, ({ route }) => route)].map(([{ job, server }, members]) => ({
-    on: `${jobName(job)}${server === survey.server ? '' : ` of ${server}`}`,
-    evidence: `${isScheduled(job) ? '' : 'has no schedule, and '}${verb} ${shortList(
-      members.map(({ group }) => (group.namespace === job.source.namespace ? groupName(group) : groupText(group))),
+/** The groups in use that a sync job leaves without a current copy, unless another job makes one. */
+function skippedIn({ groups, survey }: ServerReport, isSkipped: (copy: SyncedCopy) => boolean) {
+  const uncopied = groups.filter(
+    (verdict) => isCurrent(verdict) && !verdict.copies.synced.some(({ state }) => state === 'current' || state === 'unseen'),
+  );
+  return uncopied.flatMap(({ group, copies }) =>
+    copies.synced.filter(isSkipped).map((copy) => {
+      const { job, server } = copy.route;
+      return {
+        group,
+        copy,
+        job,
+        on: `${jobName(job)}${server === survey.server ? '' : ` of ${server}`}`,
+        name: group.namespace === job.source.namespace ? groupName(group) : groupText(group),
+      };
+    }),
+  );
+}
+
+function filterFindings(report: ServerReport): readonly ServerFinding[] {
+  const skipped = skippedIn(report, (copy) => copy.isFiltered && isScheduled(copy.route.job) && !isLeftBehind(copy));
+  return [...groupBy(skipped, ({ on }) => on)].map(([on, members]) => ({
+    on,
+    place: members[0].group,
+    evidence: `skips ${shortList(
+      members.map(({ name }) => name),
       8,
     )}`,
-    causedBy: [
-      { check: 'PBS-S02', on: jobName(job) },
-      ...(isScheduled(job) ? [] : [{ check: 'PBS-S01', on: jobName(job) } as const]),
-    ],
+    causedBy: [{ check: 'PBS-S02', on: jobName(members[0].job) }],
     next: see('list_backup_snapshots', 'state=uncopied'),
   }));
+}
+
+const OBSTACLES = {
+  unverified: 'it copies only verified backups, and nothing verifies the new ones',
+  unencrypted: 'it copies only encrypted backups, and the new ones are not',
+};
+
+function behindFindings(report: ServerReport, by: Limits): readonly ServerFinding[] {
+  return skippedIn(report, isLeftBehind).map(({ group, copy: { newest, obstacle }, job, on, name }) => {
+    const facts = [
+      `no current copy: ${name}${newest === undefined ? '' : ` (${ageText(newest, by)} old)`}`,
+      ...(obstacle === undefined ? [] : [OBSTACLES[obstacle]]),
+      ...(isScheduled(job) ? [] : ['the job has no schedule']),
+    ];
+    const ofJob: readonly CheckId[] = ['PBS-S06', 'PBS-S02', 'PBS-S01'];
+    const unverified: readonly ServerCause[] = obstacle === 'unverified' ? [{ check: 'PBS-V03', on: group.datastore }] : [];
+    return {
+      on,
+      fault: name,
+      group,
+      evidence: facts.join('; '),
+      causedBy: [...ofJob.map((check) => ({ check, on: jobName(job) })), ...unverified],
+      remark: obstacle && "have the source's backups verified or encrypted again, or let the job copy them as they are",
+      next: see('list_backup_snapshots', 'state=uncopied'),
+    };
+  });
 }

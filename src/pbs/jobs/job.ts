@@ -73,6 +73,8 @@ export interface CollectionJob extends JobBase {
   readonly figures:
     | {
         readonly time: number | undefined;
+        /** A backup has one for each disk or archive. */
+        readonly indexFiles: number;
         /** The size of all backups before deduplication and compression. */
         readonly logical: number;
         readonly onDisk: number;
@@ -93,4 +95,9 @@ export function isScheduled(job: Job): boolean {
 /** A prune job without any keep option, as the dialog for a new datastore makes it, keeps everything and is never started. */
 export function isIdle(job: Job): boolean {
   return job.kind === 'prune' && job.keep.length === 0;
+}
+
+/** The most snapshots of a group that a prune job keeps. */
+export function keptBy({ keep }: PruneJob): number {
+  return keep.reduce((sum, [, count]) => sum + count, 0);
 }

@@ -76,6 +76,7 @@ export function collectionOf(
         ? undefined
         : {
             time: goodStart,
+            indexFiles: amount('index-file-count'),
             logical: amount('index-data-bytes'),
             onDisk: amount('disk-bytes'),
             removed: amount('removed-bytes'),

@@ -3,12 +3,13 @@ import { ApiError, outOfTimeError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { groupBy } from '../../api/group-by.ts';
 import { isRaw, numberOf, type Raw, rawOf, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
-import { type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { ServerCall } from '../api/call.ts';
 import { oncePerCall } from '../api/server-call.ts';
 import { parseUpid } from '../api/upid.ts';
 import { type Place, placeText } from '../datastores/place.ts';
 import { firstLine, type Group, type GroupName, groupName, groupNameOf, MANIFEST } from './read-groups.ts';
+import { type MissingChunks, readMissingChunks, snapshotKey } from './read-missing-chunks.ts';
 
 interface Verification {
   readonly state: 'ok' | 'failed';
@@ -22,8 +23,14 @@ interface Verification {
 export interface Snapshot extends GroupName {
   /** The time that the client gave, in seconds since the epoch. */
   readonly time: number;
-  /** False while it is being written, and after a crash. */
+  /** Where it lies; undefined if only a cluster lists it. */
+  readonly datastore?: string | undefined;
+  /** False while it is being written, after a crash, and if its manifest is damaged. */
   readonly finished: boolean;
+  /** True if it has a manifest that the server can't read. */
+  readonly hasDamagedManifest?: boolean | undefined;
+  /** When the last garbage collection began, if that missed one of its chunks. */
+  readonly missedChunkAt?: number | undefined;
   /** The size of the backed-up data before deduplication and compression. */
   readonly size: number | undefined;
   readonly protected: boolean;
@@ -39,6 +46,11 @@ export interface Snapshot extends GroupName {
 /** Whether a snapshot can be expected to restore. */
 export function isUsable({ finished, verification }: Pick<Snapshot, 'finished' | 'verification'>): boolean {
   return finished && verification?.state !== 'failed';
+}
+
+/** Whether a snapshot is still being written, or broke off. */
+export function isUnfinished({ finished, hasDamagedManifest }: Snapshot): boolean {
+  return !finished && hasDamagedManifest !== true;
 }
 
 /** How many snapshots one answer reads unless it was asked for more. The server opens a file for each. */
@@ -59,7 +71,7 @@ export const readSnapshots = oncePerCall(
     const shared: Shared = { archives: new Map(), verifications: new Map() };
     const snapshots: Snapshot[] = [];
     for (const row of data) {
-      const snapshot = isRaw(row) ? snapshotOf(row, shared) : undefined;
+      const snapshot = isRaw(row) ? snapshotOf(row, place, shared) : undefined;
       if (snapshot !== undefined) snapshots.push(snapshot);
     }
     return snapshots.sort((a, b) => b.time - a.time);
@@ -91,18 +103,29 @@ export async function readSnapshotsOf<G extends Group>(
     queues.set(place.datastore, queue);
     return queue(() => (call.remaining() > 0 ? readSnapshots(call, place, only) : Promise.reject(outOfTimeError())));
   };
-  const { results, gaps } = await fanOut(
-    call,
-    requestsFor(wanted, all),
-    ({ place }) => ({ datastore: placeText(place) }),
-    inTurn,
-  );
+  const requests = requestsFor(wanted, all);
+  const [missing, { results, gaps }] = await Promise.all([
+    requests.length === 0 ? NOT_ASKED : attemptReading(() => readMissingChunks(call)),
+    fanOut(call, requests, ({ place }) => ({ datastore: placeText(place) }), inTurn),
+  ]);
   const found = new Map<G, readonly Snapshot[]>(wanted.filter(({ count }) => count === 0).map((group) => [group, []]));
   for (const { item, data } of results) {
     const byName = groupBy(data, groupName);
-    for (const group of item.groups) found.set(group, byName.get(groupName(group)) ?? []);
+    for (const group of item.groups) found.set(group, withMissingChunks(group, byName.get(groupName(group)) ?? [], missing.data));
   }
-  return withGaps(found, gaps);
+  return withGaps(found, gaps, missing);
+}
+
+function withMissingChunks(
+  group: Group,
+  snapshots: readonly Snapshot[],
+  missing: MissingChunks | undefined,
+): readonly Snapshot[] {
+  if (missing === undefined || missing.size === 0) return snapshots;
+  return snapshots.map((snapshot) => ({
+    ...snapshot,
+    missedChunkAt: missing.get(snapshotKey(group, groupName(group), snapshot.time)),
+  }));
 }
 
 export function requestsFor<G extends Group>(wanted: readonly G[], all: readonly Group[]): readonly SnapshotRequest<G>[] {
@@ -143,7 +166,7 @@ interface Shared {
 /** The server names a snapshot by its date, with a year of four digits. */
 const LAST_TIME = Date.UTC(10_000, 0) / 1000;
 
-function snapshotOf(row: Raw, shared: Shared): Snapshot | undefined {
+function snapshotOf(row: Raw, { datastore }: Place, shared: Shared): Snapshot | undefined {
   const name = groupNameOf(row);
   const time = timeOf(row['backup-time']);
   if (name === undefined || time === undefined || time > LAST_TIME) return undefined;
@@ -151,13 +174,16 @@ function snapshotOf(row: Raw, shared: Shared): Snapshot | undefined {
   const data = files.filter(({ filename }) => isArchive(filename));
   const size = numberOf(row['size']);
   // A manifest that the server can't parse is listed, but gives no size.
-  const finished = size !== undefined && files.some(({ filename }) => filename === MANIFEST);
+  const hasManifest = files.some(({ filename }) => filename === MANIFEST);
+  const finished = hasManifest && size !== undefined;
   const archives = data.map(({ filename }) => String(filename));
   return {
     type: name.type,
     id: name.id,
     time,
+    datastore,
     finished,
+    hasDamagedManifest: hasManifest && !finished,
     size,
     protected: row['protected'] === true,
     encryption: finished ? encryptionOf(data.length > 0 ? data : files) : undefined,

@@ -2,10 +2,10 @@
 import { DAY } from '../../answer/durations.ts';
 import { longestPause, UNKNOWN_SCHEDULE } from '../../tool/schedule.ts';
 import { isScheduled, type VerifyJob } from '../jobs/job.ts';
-import { isUsable, type Snapshot } from './read-snapshots.ts';
+import type { Snapshot } from './read-snapshots.ts';
 
 /**
- * - `doubtful`: it passed, but another snapshot of its group has failed since, and they share chunks
+ * - `doubtful`: it passed, but may need a chunk that has been found bad since
  * - `elsewhere`: the mark came with a sync, and nobody has verified this copy
  * - `unclear`: it passed, but the mark doesn't tell this copy from the original
  * - `outdated`: older than its verify job allows
@@ -20,26 +20,6 @@ export interface Location {
   readonly node: string | undefined;
   /** True if it was synced from a datastore with the same name, on a host that may have the same name too. */
   readonly hasTwin: boolean;
-}
-
-/**
- * The snapshots of a group that a failure among them puts in doubt: those that existed when it was found, and haven't passed since.
- * They share chunks with the failed one, and a verify job skips whatever has a result.
- */
-export function doubtfulAmong<S extends Pick<Snapshot, 'time' | 'finished' | 'verification'>>(
-  snapshots: readonly S[],
-): ReadonlySet<S> {
-  const failures = snapshots.flatMap(({ time, verification }) =>
-    verification?.state === 'failed' ? [{ foundAt: verification.time ?? time, datastore: verification.datastore }] : [],
-  );
-  const isDoubtful = ({ time, verification }: S): boolean => {
-    if (verification === undefined) return failures.some(({ foundAt }) => time < foundAt);
-    // A failure that came with a sync says nothing against a copy that passed here.
-    return failures.some(
-      ({ foundAt, datastore }) => (verification.time ?? time) < foundAt && datastore === verification.datastore,
-    );
-  };
-  return new Set(snapshots.filter((snapshot) => isUsable(snapshot) && isDoubtful(snapshot)));
 }
 
 interface GroupFacts {

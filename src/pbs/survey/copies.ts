@@ -3,6 +3,7 @@
  * 100 in the same second.
  */
 
+import { DAY } from '../../answer/durations.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../tool/schedule.ts';
 import { covers, placeText } from '../datastores/place.ts';
 import { type CopyRoute, type RouteEnd, sourceOf, targetOf } from '../jobs/copy-routes.ts';
@@ -25,6 +26,10 @@ export interface SyncedCopy {
    */
   readonly state: 'current' | 'behind' | 'missing' | 'waiting' | 'filtered' | 'unseen';
   readonly isFiltered: boolean;
+  /** Whether it is behind or missing although the job has had its chance. One that is new, or has only just begun, hasn't. */
+  readonly isOverdue: boolean;
+  /** Set if the job takes only verified or encrypted backups, and the newest isn't. */
+  readonly obstacle: 'unverified' | 'unencrypted' | undefined;
   readonly group: ServerGroup | undefined;
   /** The time of its newest usable snapshot. */
   readonly newest: number | undefined;
@@ -87,8 +92,11 @@ export function createCopyFinder(
     return own === undefined ? group.lastFinished : own.find((snapshot) => isUsable(snapshot) && accepts(snapshot))?.time;
   }
 
-  function isPlain(group: ServerGroup): boolean {
-    return (snapshots.get(group)?.find(isUsable)?.encryption ?? 'encrypted') !== 'encrypted';
+  function obstacleOf({ encryptedOnly, verifiedOnly }: SyncJob, group: ServerGroup): SyncedCopy['obstacle'] {
+    const newest = snapshots.get(group)?.find(isUsable);
+    if (newest === undefined) return undefined;
+    if (encryptedOnly && newest.encryption !== 'encrypted') return 'unencrypted';
+    return verifiedOnly && newest.verification === undefined ? 'unverified' : undefined;
   }
 
   /** How long a backup can take to pass this job. If its source is a copy too, it has to get there first. */
@@ -99,12 +107,16 @@ export function createCopyFinder(
     return allowedAge(job) + Math.max(0, ...before.map((route) => allowedAge(route.job)));
   }
 
-  /** Whether a long outdated copy's successors were pruned before they fell due. With a short retention, none ever does. */
+  /** Whether a long outdated copy has successors that never fall due: a short retention prunes them first, or nothing verifies them. */
   function isLeftBehind(job: SyncJob, original: ServerGroup, copied: number): boolean {
-    const oldest = job.verifiedOnly ? undefined : snapshots.get(original)?.at(-1);
+    const own = snapshots.get(original) ?? [];
+    const isPruned = (own.at(-1)?.time ?? 0) > copied;
+    // One backup that waits may only be rarer than the verification.
+    const isPilingUp = job.verifiedOnly && own.filter((snapshot) => isUsable(snapshot) && snapshot.time > copied).length > 1;
+    const verifiedAt = job.verifiedOnly ? own.reduce((last, { verification }) => Math.max(last, verification?.time ?? 0), 0) : 0;
     // The delay of a job without a schedule is long already.
     const margin = isScheduled(job) ? UNKNOWN_SCHEDULE : UNKNOWN_SCHEDULE / 2;
-    return oldest !== undefined && oldest.time > copied && now - copied > delayOf(job, original) + margin;
+    return (isPruned || isPilingUp) && now - Math.max(copied, verifiedAt) > delayOf(job, original) + margin;
   }
 
   /** The time of the newest backup that the job should have copied by now. */
@@ -114,7 +126,8 @@ export function createCopyFinder(
     const before = now - delayOf(job, group);
     const isTaken = ({ time, verification, encryption }: Snapshot): boolean =>
       time < before &&
-      (!verifiedOnly || (verification?.time ?? before) < before) &&
+      // A backup gets as long to be verified as a weekly job would need.
+      (!verifiedOnly || (verification?.time ?? time + UNKNOWN_SCHEDULE) < before) &&
       (!encryptedOnly || encryption === 'encrypted');
     const newest = newestOf(group, isTaken);
     return newest !== undefined && newest < before ? newest : undefined;
@@ -131,14 +144,16 @@ export function createCopyFinder(
     });
   }
 
-  function copyBy(route: CopyRoute, place: RouteEnd, original: ServerGroup): SyncedCopy {
+  function copyBy(route: CopyRoute, place: RouteEnd, original: ServerGroup): Omit<SyncedCopy, 'isOverdue'> {
     const selected = selects(route.job, original);
-    const isFiltered = selected === false || (route.job.encryptedOnly && isPlain(original));
+    const obstacle = selected === false ? undefined : obstacleOf(route.job, original);
+    const isFiltered = selected === false || obstacle === 'unencrypted';
     const there = groupAt(place, original);
     const group = there !== undefined && isOthers(route, original, there) ? undefined : there;
-    const newest = group && newestOf(group);
+    // A job skips whatever is older than its copy, so one that is dated in the future stops it for good.
+    const newest = group && newestOf(group, ({ time }) => time <= now + DAY);
     const due = isFiltered ? newestOf(original) : dueOf(route.job, original);
-    const found = { route, place, isFiltered, group, newest };
+    const found = { route, place, isFiltered, obstacle, group, newest };
     if (newest !== undefined) {
       const isBehind = newest < (due ?? 0) || isLeftBehind(route.job, original, newest);
       if (!isBehind) return { ...found, state: 'current' };
@@ -167,11 +182,21 @@ export function createCopyFinder(
   return (group) => ({
     synced: routes.flatMap((route) => {
       const place = targetOf(route, group);
-      return place === undefined ? [] : [copyBy(route, place, group)];
+      if (place === undefined) return [];
+      const copy = copyBy(route, place, group);
+      return [{ ...copy, isOverdue: isOverdue(copy.state, route.job, now) }];
     }),
     tapes: (tapeJobs.get(group.server) ?? []).filter((job) => covers(job, group) && selects(job, group) !== false),
     origin: originOf(group),
   });
+}
+
+function isOverdue(state: SyncedCopy['state'], job: SyncJob, now: number): boolean {
+  if (job.last === undefined || (state !== 'behind' && state !== 'missing')) return false;
+  const { status, start = now } = job.last;
+  if (status !== undefined) return true;
+  // A first run can take weeks to reach every group.
+  return state === 'behind' && now - start > allowedAge(job);
 }
 
 /** `second/office`, with the server or remote in front if it isn't `from`. */

@@ -5,9 +5,10 @@ import { groupBy } from '../../api/group-by.ts';
 import { longestPause } from '../../tool/schedule.ts';
 import { covers, placeText } from '../datastores/place.ts';
 import { sourceOf } from '../jobs/copy-routes.ts';
-import { groupName } from '../snapshots/read-groups.ts';
-import { isUsable, type Snapshot } from '../snapshots/read-snapshots.ts';
-import { doubtfulAmong, type Location, type Verified, verifiedOf } from '../snapshots/verified.ts';
+import { damageOf, doubtfulAmong } from '../snapshots/damage.ts';
+import { type Group, groupName } from '../snapshots/read-groups.ts';
+import { isUnfinished, isUsable, type Snapshot } from '../snapshots/read-snapshots.ts';
+import { type Location, type Verified, verifiedOf } from '../snapshots/verified.ts';
 import { runsLong } from '../tasks/hung.ts';
 import { datastoreOf, groupOf, outcomeOf, seesAllTasks, type Task } from '../tasks/read-tasks.ts';
 import type { Copies } from './copies.ts';
@@ -15,12 +16,26 @@ import type { ServerGroup, ServerSurvey, Survey } from './read-survey.ts';
 import { rhythmOf } from './rhythm.ts';
 
 /**
- * - `failed`: its newest finished snapshot failed verification; `older-failed`: only an older one did
+ * - `failed`: its newest finished snapshot failed verification; `older-failed`: only an older one did, or is damaged
+ * - `damaged`: its newest snapshot's manifest is damaged
+ * - `doubtful`: none has failed verification, but its newest may need a chunk that garbage collection misses
  * - `unfinished`: its newest snapshot broke off
  * - `stale`: its next backup is overdue; `dormant`: by so long that the guest may be gone; `kept`: and it is kept on purpose
  * - `unread`: its snapshots weren't read
  */
-type GroupState = 'ok' | 'failed' | 'older-failed' | 'unfinished' | 'running' | 'empty' | 'stale' | 'dormant' | 'kept' | 'unread';
+type GroupState =
+  | 'ok'
+  | 'failed'
+  | 'older-failed'
+  | 'damaged'
+  | 'doubtful'
+  | 'unfinished'
+  | 'running'
+  | 'empty'
+  | 'stale'
+  | 'dormant'
+  | 'kept'
+  | 'unread';
 
 export interface GroupVerdict {
   readonly group: ServerGroup;
@@ -31,8 +46,12 @@ export interface GroupVerdict {
   readonly snapshots: readonly Snapshot[] | undefined;
   /** The newest snapshot that is finished and hasn't failed verification. */
   readonly usable: Snapshot | undefined;
+  /** The newest snapshot that was written to its end, whatever has become of it. The next backup builds on it. */
+  readonly newestWritten: Snapshot | undefined;
   readonly failed: readonly Snapshot[];
-  /** Those that may be damaged too, because they share chunks with a failed one. */
+  /** Those that failed verification, lack a chunk or have a damaged manifest. */
+  readonly damaged: readonly Snapshot[];
+  /** Those that may need a bad chunk. */
   readonly doubtful: ReadonlySet<Snapshot>;
   /** What each finished snapshot's verification is worth. */
   readonly verified: ReadonlyMap<Snapshot, Verified>;
@@ -58,6 +77,11 @@ const CURRENT_FOR = 2 * DAY;
 /** Whether a group still gets backups. */
 export function isCurrent({ isOverdue, group }: GroupVerdict): boolean {
   return !isOverdue && group.lastFinished !== undefined;
+}
+
+/** Whether a group may hold a finished backup. One that fails on an empty mount point still leaves a group there. */
+export function hasFinished({ lastFinished, mayHaveNewer }: Group): boolean {
+  return lastFinished !== undefined || mayHaveNewer === true;
 }
 
 export function createGroupJudge(
@@ -86,6 +110,8 @@ export function createGroupJudge(
       name: finished?.find(({ comment }) => comment !== undefined)?.comment ?? group.comment,
       snapshots,
       usable: snapshots?.find(isUsable),
+      newestWritten: snapshots?.find((snapshot) => !isUnfinished(snapshot)),
+      damaged: snapshots?.filter((snapshot) => damageOf(snapshot) !== undefined) ?? [],
       failed: finished?.filter(({ verification }) => verification?.state === 'failed') ?? [],
       doubtful,
       verified: new Map(finished?.map((snapshot) => [snapshot, verifiedOf(snapshot, { location, verifyJobs, doubtful }, now)])),
@@ -93,7 +119,7 @@ export function createGroupJudge(
       isOverdue,
       interval,
       hasOtherOwner: isOverdue && owners !== undefined && !owners.has(group.owner),
-      failedTask: tasks.find(({ status, start }) => outcomeOf(status) === 'failed' && start > (last ?? 0) + SAME_RUN),
+      failedTask: failedTaskOf(tasks, last, snapshots?.[0]),
       // A task names no namespace, so only its snapshot tells that it is this group's.
       longTask: tasks.find(
         (task) => runsLong(around.server.call, task) && snapshots?.some(({ time }) => Math.abs(task.start - time) < HOUR),
@@ -123,9 +149,16 @@ function locationOf(
 /** A backup's task starts within this many seconds of its snapshot's time. */
 export const SAME_RUN = 120;
 
+/** The newest failure that belongs to a later run than the last finished backup. */
+function failedTaskOf(tasks: readonly Task[], last = 0, newest: Snapshot | undefined): Task | undefined {
+  const nextRun = newest !== undefined && isUnfinished(newest) ? newest.time : Number.POSITIVE_INFINITY;
+  const after = last + Math.min(SAME_RUN, (nextRun - last) / 2);
+  return tasks.find(({ status, start }) => outcomeOf(status) === 'failed' && start > after);
+}
+
 /** The first case that applies decides. */
 function stateOf(
-  { group, snapshots, isOverdue, writing, failed }: Omit<GroupVerdict, 'state'>,
+  { group, snapshots, isOverdue, writing, failed, damaged, doubtful, newestWritten }: Omit<GroupVerdict, 'state'>,
   isSealed: boolean,
   now: number,
 ): GroupState {
@@ -135,6 +168,7 @@ function stateOf(
   const isOld = now - (newest?.time ?? group.lastFinished ?? now) > DORMANT_AFTER;
 
   if (group.count === 0) return 'empty';
+  if (newestWritten?.hasDamagedManifest === true) return 'damaged';
   if (newestFinished?.verification?.state === 'failed') return 'failed';
   if (newest?.finished === false && !isOld) return 'unfinished';
   if (isOverdue && (isSealed || newest?.protected === true)) return 'kept';
@@ -142,7 +176,8 @@ function stateOf(
   if (isOverdue) return 'stale';
   if (snapshots === undefined) return 'unread';
   if (isOld && newestFinished === undefined) return 'dormant';
-  if (failed.length > 0) return 'older-failed';
+  if (failed.length === 0 && newestFinished !== undefined && doubtful.has(newestFinished)) return 'doubtful';
+  if (damaged.length > 0) return 'older-failed';
   if (newest === undefined) return 'running';
   return 'ok';
 }
@@ -156,7 +191,7 @@ function writingOf(
   tasks: readonly Task[],
   now: number,
 ): GroupVerdict['writing'] {
-  if (newest === undefined || newest.finished) return undefined;
+  if (newest === undefined || !isUnfinished(newest)) return undefined;
   const isBackedUp = tasks.some(({ status, start }) => status === undefined && Math.abs(start - newest.time) < HOUR);
   const isSynced = survey.routes.some(
     (route) => route.job.last !== undefined && route.job.last.status === undefined && sourceOf(route, group) !== undefined,

@@ -3,7 +3,7 @@ import { DAY, HOUR } from '../../answer/durations.ts';
 import { UNKNOWN_SCHEDULE } from '../../tool/schedule.ts';
 
 /** It takes this many backups, spread over more than this time, to show a schedule. */
-const REGULAR = { backups: 3, span: 1.5 * DAY };
+export const REGULAR = { backups: 3, span: 1.5 * DAY };
 /** A backup is overdue after this many of the usual pauses, plus the time that a slow run can take. */
 const PAUSES_ALLOWED = 1.5;
 const SLOW_RUN = 12 * HOUR;

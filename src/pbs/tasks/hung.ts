@@ -1,6 +1,6 @@
 /** Tells a task that hangs from one that is only long. It never fails, so no list of failures would name it. */
 
-import { HOUR } from '../../answer/durations.ts';
+import { DAY, HOUR } from '../../answer/durations.ts';
 import { formatDuration } from '../../answer/units.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { shortenError } from '../../tool/error-line.ts';
@@ -9,6 +9,8 @@ import type { TaskLog } from './read-task-log.ts';
 import type { Task } from './read-tasks.ts';
 
 const MAX_LINE_CHARS = 120;
+/** Healthy work on a large datastore can take this long. */
+export const LONG_HAUL = 3 * DAY;
 
 type Clock = Pick<ServerCall, 'now' | 'session'>;
 type Run = Pick<Task, 'status' | 'start' | 'type'>;

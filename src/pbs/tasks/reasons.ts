@@ -49,6 +49,11 @@ export function onlyUnfinished(reasons: readonly string[]): readonly string[] | 
   return snapshots.length > 0 && snapshots.length === reasons.length ? snapshots : undefined;
 }
 
+/** The group that a line of a sync job's log gives up on, such as `vm/100`. */
+export function failedGroupIn(line: string): string | undefined {
+  return /\b(?:sync|push) group ((?:vm|ct|host)\/\S+) /.exec(line)?.[1];
+}
+
 /**
  * Says in one line why a task or job wasn't OK, in its own words.
  *

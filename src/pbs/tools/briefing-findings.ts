@@ -1,3 +1,4 @@
+import { nonEmpty } from '../../answer/non-empty.ts';
 import { list, long, table, text } from '../../answer/spec.ts';
 import { shortList } from '../../answer/units.ts';
 import { groupBy } from '../../api/group-by.ts';
@@ -5,6 +6,7 @@ import type { HealthSettings } from '../../config/settings.ts';
 import { entriesFor } from '../../findings/accepting.ts';
 import type { Trouble } from '../../findings/causes.ts';
 import { type CheckInfo, type CheckOn, checkContext } from '../../findings/check.ts';
+import { evidenceByObject } from '../../findings/evidence.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import { type Judgement, runChecks } from '../../findings/judge.ts';
 import { SEVERITIES } from '../../findings/severity.ts';
@@ -45,45 +47,45 @@ export async function judgeReports(
 const MAX_ALIKE = 6;
 const MAX_NAMES = 30;
 
-function reasonOf({ finding, cause, consequences }: Trouble): string {
-  const related = [cause, ...consequences].map((other) => other?.check.id);
-  return `${finding.reason} ${related}`;
+/** The troubles of one check and severity on one object. They make one row, and count once. */
+type OnObject = readonly [Trouble, ...Trouble[]];
+
+export function byObject(troubles: readonly Trouble[]): readonly OnObject[] {
+  return [...groupBy(troubles, ({ check, severity, finding }) => `${check.id} ${severity} ${finding.on.name}`).values()];
 }
 
-function withOwnRow(alike: readonly Trouble[]): readonly Trouble[] {
+function reasonOf([{ finding, cause, consequences }]: OnObject): string {
+  const related = new Set([cause, ...consequences].map((other) => other?.check.id));
+  return `${finding.reason} ${[...related]}`;
+}
+
+function withOwnRow(alike: readonly OnObject[]): readonly OnObject[] {
   if (alike.length <= MAX_ALIKE) return alike;
   const firsts = new Set([...groupBy(alike, reasonOf).values()].map(([first]) => first));
-  return alike.filter((trouble, index) => index < MAX_ALIKE - 1 || firsts.has(trouble));
+  return alike.filter((object, index) => index < MAX_ALIKE - 1 || firsts.has(object));
 }
 
 /** @param label names a consequence's check: by its id for programs, in words for readers */
 export function findingRows(troubles: readonly Trouble[], several: boolean, label: (check: CheckInfo) => string) {
-  return groupsOf(troubles).flatMap(({ check, severity, members: alike }) => {
+  return groupsOf(troubles).flatMap(({ check, severity, members }) => {
     const common = { severity, id: check.id, what: check.what };
+    const alike = byObject(members);
     const shown = withOwnRow(alike);
-    const rest = alike.filter((trouble) => !shown.includes(trouble));
-    return [
-      ...shown.map(({ finding: { on, evidence }, cause, consequences }) => ({
-        ...common,
-        server: several ? on.server : undefined,
-        on: on.object || 'host',
-        evidence,
-        caused_by: cause && `${cause.check.what}: ${cause.finding.on.object} (${cause.finding.evidence})`,
-        leads_to:
-          consequences.length === 0 ? undefined : consequences.map((one) => `${label(one.check)} ${one.finding.on.object}`),
-      })),
-      ...(rest.length === 0
-        ? []
-        : [
-            {
-              ...common,
-              on: `${rest.length} more`,
-              evidence: shortList(
-                rest.map(({ finding }) => finding.on.object ?? ''),
-                MAX_NAMES,
-              ),
-            },
-          ]),
-    ];
+    const rest = alike.filter((object) => !shown.includes(object)).map(([{ finding }]) => finding.on.object ?? '');
+    const rows = shown.map((object) => ({ ...common, ...cellsOf(object, several, label) }));
+    return rest.length === 0 ? rows : [...rows, { ...common, on: `${rest.length} more`, evidence: shortList(rest, MAX_NAMES) }];
   });
+}
+
+function cellsOf(troubles: OnObject, several: boolean, label: (check: CheckInfo) => string) {
+  const { on } = troubles[0].finding;
+  const cause = troubles.find((trouble) => trouble.cause !== undefined)?.cause;
+  const consequences = troubles.flatMap((trouble) => trouble.consequences);
+  return {
+    server: several ? on.server : undefined,
+    on: on.object || 'host',
+    evidence: evidenceByObject(troubles.map(({ finding }) => finding))[0]?.evidence,
+    caused_by: cause && `${cause.check.what}: ${cause.finding.on.object} (${cause.finding.evidence})`,
+    leads_to: nonEmpty([...new Set(consequences.map(({ check, finding }) => `${label(check)} ${finding.on.object}`))]),
+  };
 }

@@ -9,7 +9,11 @@ import { keepText } from '../jobs/retention.ts';
 import { groupName } from '../snapshots/read-groups.ts';
 import { countOf } from '../snapshots/read-snapshots.ts';
 import type { GroupVerdict } from '../survey/group-verdict.ts';
+import { lossIn } from '../survey/lost-backups.ts';
 import type { JobVerdict, ServerReport } from '../survey/read-reports.ts';
+import type { ServerSurvey } from '../survey/read-survey.ts';
+import { hangOfJob } from '../survey/stuck-jobs.ts';
+import { hangText } from '../tasks/hung.ts';
 import { reasonText } from '../tasks/reasons.ts';
 
 const server = text('if there are several');
@@ -17,9 +21,9 @@ const server = text('if there are several');
 export const datastoresTable = table({
   server,
   datastore: text(),
-  state: text('available, read-only, offline, unplugged, error or unknown'),
+  state: text('available, read-only, offline, unplugged, emptied (its backups have vanished), error or unknown'),
   used: percent('of its file system, other files included; for S3, of its cache'),
-  free: bytes(),
+  free: bytes('for S3, in its cache'),
   total: bytes(),
   full_in: duration('if it keeps growing as in the last 30 days'),
   snapshots: int(),
@@ -34,17 +38,16 @@ export const datastoresTable = table({
   largest: list('groups by the size of their newest backup, before deduplication'),
 });
 
-export function datastoreRows(
-  { datastores, groups, survey }: ServerReport,
-  now: number,
-): RowOf<typeof datastoresTable.columns>[] {
-  return datastores.map(({ datastore, state, space, collection, namespaces }) => {
+export function datastoreRows(report: ServerReport, now: number): RowOf<typeof datastoresTable.columns>[] {
+  const { datastores, groups, survey } = report;
+  return datastores.map((store) => {
+    const { datastore, state, space, collection, namespaces } = store;
     const held = groups.filter(({ group }) => group.datastore === datastore);
     const isListed = namespaces?.some((namespace) => survey.listed.has(placeText({ datastore, namespace }))) === true;
     const { figures, last, nextRun, schedule } = collection?.job ?? {};
     return {
       datastore,
-      state,
+      state: lossIn(store, report)?.left === 0 ? 'emptied' : state,
       used: shareOf(space?.used, space?.total),
       free: space?.free,
       total: space?.total,
@@ -53,7 +56,7 @@ export function datastoreRows(
       unverified: isListed ? unverifiedIn(held) : undefined,
       dedup: shareOf(figures?.logical, figures?.onDisk),
       backup_data: figures?.onDisk,
-      gc: collection?.state === 'never-ran' && schedule === undefined ? 'no-schedule' : collection?.state,
+      gc: collection?.state === 'never-ran' && schedule === undefined ? 'no-schedule' : collection && stateOf(collection, survey),
       gc_last: last?.end ?? figures?.time,
       gc_next: nextRun,
       gc_freed: figures?.removed,
@@ -61,6 +64,10 @@ export function datastoreRows(
       largest: isListed ? largestOf(held, 2, true) : undefined,
     };
   });
+}
+
+function stateOf({ job, state }: JobVerdict, survey: ServerSurvey): string {
+  return hangOfJob(job, survey)?.silence === undefined ? state : 'stuck';
 }
 
 /** Undefined unless all snapshots were read. */
@@ -117,7 +124,7 @@ export const jobsTable = table({
   job: text(),
   on: text('datastore/namespace; for a sync job, source > target'),
   state: text(
-    'ok, misleading-ok (it skips a failed snapshot), warning, failed, running, cannot-start, never-ran, disabled or idle (it keeps everything)',
+    'ok, misleading-ok (it skips a failed snapshot), warning, failed, running, stuck (it runs, but logs nothing), cannot-start, never-ran, disabled or idle (it keeps everything)',
   ),
   last_run: time(),
   next_run: time('in the past if it cannot start'),
@@ -126,24 +133,25 @@ export const jobsTable = table({
   reason: text(),
 });
 
-export function jobRows({ jobs, groups }: ServerReport): RowOf<typeof jobsTable.columns>[] {
+export function jobRows({ jobs, groups, survey }: ServerReport): RowOf<typeof jobsTable.columns>[] {
   // If the table is cut, it loses the jobs that are in order.
   const isQuiet = ({ state }: JobVerdict): number => Number(state === 'ok');
   return [...jobs]
     .sort((a, b) => isQuiet(a) - isQuiet(b))
     .map((verdict) => {
-      const { job, state } = verdict;
+      const { job } = verdict;
+      const hang = hangOfJob(job, survey);
       const endText = (end: SyncEnd): string => `${end.remote === undefined ? '' : `${end.remote}:`}${placeText(end)}`;
       return {
         kind: job.kind,
         job: job.id,
         on: job.kind === 'sync' ? `${endText(job.source)} > ${endText(job.target)}` : placeText(job),
-        state,
+        state: stateOf(verdict, survey),
         last_run: job.last?.end ?? job.last?.start,
         next_run: isScheduled(job) ? job.nextRun : undefined,
         schedule: job.schedule ?? 'none',
         settings: [...(job.maxDepth === undefined ? [] : [`depth ${job.maxDepth}`]), ...settingsOf(job)],
-        reason: remarkOn(verdict, groups),
+        reason: hang === undefined ? remarkOn(verdict, groups) : hangText(hang),
       };
     });
 }

@@ -3,8 +3,9 @@ import { compareSortKeys } from '../../answer/sort-key.ts';
 import type { Paged, SortKey } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
+import { damageOf } from '../snapshots/damage.ts';
 import { groupName } from '../snapshots/read-groups.ts';
-import { countOf, SNAPSHOT_BUDGET, type Snapshot, withinBudget } from '../snapshots/read-snapshots.ts';
+import { countOf, isUnfinished, SNAPSHOT_BUDGET, type Snapshot, withinBudget } from '../snapshots/read-snapshots.ts';
 import { createCopyFinder, knownGroupsOf, secondCopyOf } from '../survey/copies.ts';
 import type { GroupVerdict } from '../survey/group-verdict.ts';
 import { groupSortKey, type ServerGroup, type Survey } from '../survey/read-survey.ts';
@@ -29,8 +30,8 @@ export interface FoundBackups extends Verdicts {
 }
 
 const SNAPSHOT_FILTERS: Partial<Record<State, (snapshot: Snapshot, verdict: GroupVerdict) => boolean>> = {
-  failed: ({ verification }) => verification?.state === 'failed',
-  unfinished: ({ finished }) => !finished,
+  failed: (snapshot) => damageOf(snapshot) !== undefined,
+  unfinished: isUnfinished,
   unverified: (snapshot, { verified }) =>
     snapshot.finished && verified.get(snapshot) !== 'ok' && verified.get(snapshot) !== 'failed',
   protected: (snapshot) => snapshot.protected,

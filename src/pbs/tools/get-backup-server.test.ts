@@ -102,6 +102,37 @@ test('a failed backup that left no snapshot is found until one succeeds', async 
   expect((await askWith(failed(DAY))).found).toEqual([]);
 });
 
+test('a backup that broke off right after a good one has its own reason', async () => {
+  const { briefing } = await askWith((world, one) => {
+    const time = NOW - 10 * HOUR + 60;
+    one.snapshots.push(snapshot(NOW - time, { size: undefined, verification: undefined }));
+    world.tasks.push(serverTask('backup', 'bulk:vm/100', time, { status: 'Connection refused', user: OWNER }));
+  });
+  expect(briefing.findings[0].evidence).toContain('Connection refused');
+});
+
+test.each([
+  [2, 'info'],
+  [9, 'warning'],
+])('a first backup that has been running for %i days is a %s', async (days, severity) => {
+  const { graded } = await askWith((world, one) => {
+    one.snapshots = [snapshot(days * DAY, { size: undefined, verification: undefined })];
+    world.tasks.push(serverTask('backup', 'bulk:vm/100', NOW - days * DAY, { status: null, user: OWNER }));
+  });
+  expect(graded).toEqual([`${severity} PBS-B01 bulk vm/100`]);
+});
+
+test.each([
+  [2, 'warning'],
+  [9, 'info'],
+])('two old backups, where a prune job keeps %i, are a %s', async (keep, severity) => {
+  const { graded } = await askWith((world, one) => {
+    one.snapshots = nightly(10, 11);
+    world.jobs.push({ kind: 'prune', config: { id: 'daily', store: 'bulk', 'keep-last': keep }, schedule: 'daily' });
+  });
+  expect(graded).toEqual([`${severity} PBS-B02 bulk vm/100`]);
+});
+
 describe('a second copy', () => {
   const copy = (...days: number[]) => group(nightly(...days), 'root@pam');
   function byHand(world: ServerWorld, daysAgo: number): void {

@@ -1,16 +1,15 @@
 import { counted, inSentence } from '../../answer/units.ts';
 import { groupBy } from '../../api/group-by.ts';
-import { gapFrom, mergeGaps, visiblePrefix, withGaps } from '../../api/reading.ts';
-import { asClause } from '../../api/words.ts';
-import { type Trouble, troublesIn } from '../../findings/causes.ts';
+import { gapFrom, mergeGaps, withGaps } from '../../api/reading.ts';
+import { troublesIn } from '../../findings/causes.ts';
 import { groupsOf } from '../../findings/groups.ts';
-import { SEVERITIES } from '../../findings/severity.ts';
 import { defineToolFor, type Tool } from '../../tool/define-tool.ts';
 import { backupServersOf } from '../api/call.ts';
 import { pbs } from '../api/product.ts';
-import { countOf } from '../snapshots/read-snapshots.ts';
-import { type ReportPart, type Reports, readReports, type ServerReport } from '../survey/read-reports.ts';
+import { withLosses } from '../survey/lost-backups.ts';
+import { readReports, type ServerReport } from '../survey/read-reports.ts';
 import { findingRows, findingsTable, judgeReports } from './briefing-findings.ts';
+import { headlineOf } from './briefing-headline.ts';
 import {
   datastoreRows,
   datastoresTable,
@@ -24,6 +23,7 @@ import {
 import type { ClaimsOn, ReadClaims } from './claims.ts';
 import { withoutInText } from './narrow-table.ts';
 import { chosenServers, datastore, noRightsNotes, readFailureNotes, requireSelected, selectionOf, server } from './selection.ts';
+import { sharedChunkNotes } from './shared-chunks.ts';
 
 const withDetails = {
   findings: findingsTable,
@@ -53,7 +53,7 @@ export function getBackupServer(readClaims: ReadClaims): Tool {
     async run(args, context) {
       const chosen = chosenServers(context, args.server);
       const selection = selectionOf(args);
-      const read = await readReports(backupServersOf(context), selection);
+      const read = withLosses(await readReports(backupServersOf(context), selection));
       const { survey, reports } = read;
       requireSelected(survey, selection);
       const { now } = survey;
@@ -88,6 +88,8 @@ export function getBackupServer(readClaims: ReadClaims): Tool {
           ...(accepted === 0
             ? []
             : [`${counted(accepted, 'finding')} accepted in the configuration file ${accepted === 1 ? 'is' : 'are'} left out.`]),
+          ...sharedChunkNotes(reports.flatMap(({ groups }) => groups)),
+          ...s3Notes(reports),
           ...(isCollected
             ? ['Pruning frees no space. Garbage collection does, by default for data that has been unused for 24 h 5 min.']
             : []),
@@ -108,32 +110,8 @@ export function getBackupServer(readClaims: ReadClaims): Tool {
   });
 }
 
-const PART_NAMES: readonly (readonly [ReportPart, string])[] = [
-  ['backups', 'backups'],
-  ['datastores', 'datastores'],
-  ['jobs', 'jobs'],
-  ['host', 'host data'],
-];
-
-function headlineOf({ survey, reports, unread, gaps }: Reports, found: readonly Trouble[]): string {
-  const unreadText = unread.map(({ server: name, reason }) => `${name} could not be read (${asClause(reason)})`).join('; ');
-  const isUnread = ({ survey: { server: name } }: ServerReport): boolean => unread.some((one) => one.server === name);
-  if (reports.every(isUnread)) return `Backup server ${unreadText}, so no backup was checked`;
-  const counts = SEVERITIES.flatMap((severity) => {
-    const count = found.filter((one) => one.severity === severity).length;
-    return count === 0 ? [] : [`${count} ${severity}`];
-  });
-  const stores = reports.flatMap(({ datastores }) => datastores).length;
-  const lacking = PART_NAMES.flatMap(([part, name]) => (gaps[part].coverage === 'partial' ? [name] : []));
-  const isBlind = stores === 0 && gaps.datastores.coverage !== 'complete';
-  const clean = isBlind ? 'no datastore is visible, so no backup was checked' : 'nothing found';
-  const size = `${counted(stores, `${visiblePrefix(gaps.datastores)}datastore`)}, ${counted(countOf(survey.groups), 'snapshot')} listed`;
-  return [
-    `Backup server ${inSentence(reports.map((report) => report.survey.server))}: ${counts.join(', ') || clean}`,
-    !isBlind && size,
-    unread.length > 0 && unreadText,
-    !isBlind && lacking.length > 0 && `not looked at: some ${inSentence(lacking)}`,
-  ]
-    .filter((part) => part !== false)
-    .join('; ');
+function s3Notes(reports: readonly ServerReport[]): readonly string[] {
+  const names = reports.flatMap(({ datastores }) => datastores.filter(({ isS3 }) => isS3).map(({ datastore: name }) => name));
+  if (names.length === 0) return [];
+  return [`The state and space of ${inSentence(names)} are those of the local cache; the S3 bucket itself is not asked.`];
 }

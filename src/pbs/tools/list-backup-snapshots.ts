@@ -8,6 +8,7 @@ import { backupServersOf, onServer } from '../api/call.ts';
 import { pbs } from '../api/product.ts';
 import { secondCopyOf } from '../survey/copies.ts';
 import type { GroupVerdict } from '../survey/group-verdict.ts';
+import { readLossGaps } from '../survey/lost-backups.ts';
 import { groupSortKey, readSurvey, type Survey } from '../survey/read-survey.ts';
 import { readExcerpt } from '../tasks/read-task-log.ts';
 import type { ReadClaims } from './claims.ts';
@@ -25,7 +26,9 @@ import {
   server,
   vmid,
 } from './selection.ts';
+import { sharedChunkNotes } from './shared-chunks.ts';
 import { groupRow, groupsTable, type RowContext, snapshotRow, snapshotsTable } from './snapshot-tables.ts';
+import { ledBy, unansweredClauses } from './unanswered.ts';
 
 /** Up to this many groups are summed up above their snapshots. */
 const MAX_SUMMARIES = 12;
@@ -44,10 +47,7 @@ export function listBackupSnapshots(readClaims: ReadClaims): Tool {
       server,
       datastore,
       namespace: z.string().min(1).max(256).optional(),
-      state: z
-        .enum(STATES)
-        .describe('failed: in verification; stale, uncopied: one row per guest; any: every snapshot')
-        .optional(),
+      state: z.enum(STATES).describe('failed: or damaged; stale, uncopied: one row per guest; any: every snapshot').optional(),
     },
     paged: true,
     output: tablesFor({}, false),
@@ -74,11 +74,13 @@ export function listBackupSnapshots(readClaims: ReadClaims): Tool {
       const paged = <R extends { readonly key: SortKey }>(rows: readonly R[]) => ({ rows, key: (row: R) => row.key, unfinished });
       const hasOwnNotes = matches?.some(({ verdict, snapshot: { comment = verdict.name } }) => comment !== verdict.name) === true;
       const isSummedUp = after === undefined && fields === undefined && groups.length > 0 && groups.length <= MAX_SUMMARIES;
-      const backupGaps = mergeGaps(survey.gaps.servers, survey.gaps.datastores, survey.gaps.groups, snapshotGaps);
+      const losses = await Promise.all([...survey.servers.values()].map(readLossGaps));
+      const backupGaps = mergeGaps(survey.gaps.servers, survey.gaps.datastores, survey.gaps.groups, snapshotGaps, ...losses);
+      const unanswered = unansweredClauses(backupGaps, survey.identities.length > 1);
       const excerpt = await readTrouble(survey, isOneGuest(args) && after === undefined ? verdicts : []);
       return {
         output: tablesFor(args, hasOwnNotes),
-        headline: noRightsHeadline(survey, selection) ?? headlineOf(found, args, backupGaps),
+        headline: noRightsHeadline(survey, selection) ?? ledBy(unanswered, headlineOf(found, args, backupGaps)),
         sections:
           snapshots === undefined
             ? { groups: paged(groups), log_excerpt: excerpt.data }
@@ -131,9 +133,9 @@ function headlineOf({ verdicts, matches, partOf }: FoundBackups, { state = 'any'
       ? counted(verdicts.length, `${kind}backup group`)
       : counted(matches.length, `${kind}snapshot`) + inGroups;
   const unread = gaps.problems.length > 0 ? ' where they could be read' : '';
-  const scope = partOf === undefined ? unread : ` in this part of ${partOf} snapshots`;
+  const part = partOf === undefined ? '' : `In this part of ${partOf} snapshots: `;
   const states = [...groupBy(verdicts, (verdict) => verdict.state)].map(([name, members]) => `${members.length} ${name}`);
-  return `${found}${scope}${state === 'any' && states.length > 0 ? `${matches === undefined ? '' : '; groups'}: ${states.join(', ')}` : ''}`;
+  return `${part}${found}${unread}${state === 'any' && states.length > 0 ? `${matches === undefined ? '' : '; groups'}: ${states.join(', ')}` : ''}`;
 }
 
 function notesOn(verdicts: readonly GroupVerdict[], { survey, claimsOn }: RowContext): readonly string[] {
@@ -149,7 +151,8 @@ function notesOn(verdicts: readonly GroupVerdict[], { survey, claimsOn }: RowCon
     verdicts.some(({ copies }) => secondCopyOf(copies, survey) === 'none') &&
       "second_copy=none means that no job here makes one. A server that pulls from this one can't be seen unless it is configured too, and a cluster's other storages aren't counted.",
     verdicts.some(({ doubtful }) => doubtful.size > 0) &&
-      'doubtful: it passed before another snapshot of its group failed, and they share chunks. Verify the group again without skipping verified snapshots.',
+      "doubtful: it may need a chunk that was found bad or missing, and hasn't passed verification since.",
+    ...sharedChunkNotes(verdicts),
     verdicts.some(({ usable, verified }) => usable !== undefined && verified.get(usable) === 'elsewhere') &&
       'elsewhere: the result came with a sync; nobody has verified this copy.',
   ].filter((note) => note !== false);

@@ -5,8 +5,9 @@ import { formatDuration, isoTime, shortList } from '../../answer/units.ts';
 import { covers } from '../datastores/place.ts';
 import { isScheduled } from '../jobs/job.ts';
 import { keepText } from '../jobs/retention.ts';
+import { damageOf } from '../snapshots/damage.ts';
 import { groupName } from '../snapshots/read-groups.ts';
-import { isUsable, type Snapshot } from '../snapshots/read-snapshots.ts';
+import { isUnfinished, isUsable, type Snapshot } from '../snapshots/read-snapshots.ts';
 import { endText, type SyncedCopy, secondCopyOf } from '../survey/copies.ts';
 import type { GroupVerdict } from '../survey/group-verdict.ts';
 import type { ServerGroup, Survey } from '../survey/read-survey.ts';
@@ -24,7 +25,7 @@ const identity = {
 };
 const size = bytes('before deduplication, so not the space that it takes');
 const verified = text(
-  'ok, failed, doubtful (another of its group has failed since), outdated, elsewhere (the result came with a sync), unclear (it may have), not-yet (a job will get to it) or never',
+  'ok, failed, damaged (its manifest is), doubtful (it may need a chunk that was found bad or missing), outdated, elsewhere (the result came with a sync), unclear (it may have), not-yet (a job will get to it) or never',
 );
 const encryption = text('encrypted, signed (not encrypted) or none');
 
@@ -32,7 +33,7 @@ export const groupsTable = table({
   ...identity,
   guest: list('the configured clusters that back up here as its owner, each with its guest of that id; ids get reused'),
   state: text(
-    'ok; failed or older-failed (verification); unfinished; running; empty; stale; dormant (for over 30 days); kept (old, but protected or read-only); unread',
+    'ok; failed or older-failed (verification); damaged (its newest manifest); doubtful (a chunk is missing); unfinished; running; empty; stale; dormant (for over 30 days); kept (old, but protected or read-only); unread',
   ),
   last_usable: time('the newest snapshot that is finished and has not failed verification'),
   usable_verified: verified,
@@ -53,7 +54,7 @@ export const groupsTable = table({
 export const snapshotsTable = table({
   ...identity,
   time: time(),
-  state: text('finished, unfinished or running'),
+  state: text('finished, unfinished, running or damaged'),
   verified,
   verified_at: time(),
   encryption,
@@ -96,7 +97,7 @@ export function groupRow(verdict: GroupVerdict, context: RowContext): RowOf<type
     guest: claims.length === 0 ? undefined : claims.map(claimText),
     state,
     last_usable: usable?.time,
-    usable_verified: usable && verdict.verified.get(usable),
+    usable_verified: usable && markOf(usable, verdict),
     snapshots: group.count,
     restorable_days: oldest && Math.floor((context.survey.now - oldest) / DAY),
     size: usable?.size,
@@ -111,17 +112,24 @@ export function groupRow(verdict: GroupVerdict, context: RowContext): RowOf<type
   };
 }
 
+/** Damage and doubt say more about a snapshot than that nobody has verified it here. */
+function markOf(snapshot: Snapshot, { doubtful, verified: marks }: GroupVerdict): string | undefined {
+  if (snapshot.hasDamagedManifest) return 'damaged';
+  return doubtful.has(snapshot) ? 'doubtful' : marks.get(snapshot);
+}
+
 function lastVerified({ snapshots, verified: marks }: GroupVerdict): Snapshot | undefined {
   return snapshots?.find((snapshot) => marks.get(snapshot) === 'ok' || marks.get(snapshot) === 'outdated');
 }
 
 function copiesOf({ group, copies: { synced, tapes, origin } }: GroupVerdict, now: number): readonly string[] {
   const result = (status: string | undefined, ran: boolean): string => (ran ? `job ${outcomeOf(status)}` : 'job never ran');
-  const describe = ({ route: { job }, place, state, newest, isFiltered }: SyncedCopy): readonly string[] => {
+  const describe = ({ route: { job }, place, state, newest, isFiltered, obstacle }: SyncedCopy): readonly string[] => {
     const where = endText(place, group.server);
     if (state === 'current') return [where];
-    if (state === 'behind')
-      return [`${where} (${formatDuration(now - (newest ?? now))} old${isFiltered ? `, now skipped by ${job.id}` : ''})`];
+    const skipped = isFiltered ? `, now skipped by ${job.id}` : '';
+    const why = obstacle === undefined ? skipped : `, as ${job.id} skips ${obstacle} backups`;
+    if (state === 'behind') return [`${where} (${formatDuration(now - (newest ?? now))} old${why})`];
     if (state === 'unseen') return [`${where} (unseen, ${result(job.last?.status, job.last !== undefined)})`];
     if (!isScheduled(job)) return [];
     if (state === 'filtered') return [`${where} (skipped by the filter of ${job.id})`];
@@ -135,18 +143,26 @@ function copiesOf({ group, copies: { synced, tapes, origin } }: GroupVerdict, no
 }
 
 function remarksOn(verdict: GroupVerdict, now: number): readonly string[] {
-  const { group, snapshots, failed, writing, hasOtherOwner, failedTask, longTask, usable } = verdict;
+  const { group, snapshots, failed, damaged, newestWritten, writing, hasOtherOwner, failedTask, longTask, usable } = verdict;
   const days = (some: readonly Snapshot[]): string =>
     shortList(
       some.map((snapshot) => isoTime(snapshot.time)?.slice(0, 10) ?? ''),
       3,
     );
-  const broken = snapshots?.filter((snapshot) => !snapshot.finished && snapshot !== writing?.snapshot) ?? [];
+  const broken = snapshots?.filter((snapshot) => isUnfinished(snapshot) && snapshot !== writing?.snapshot) ?? [];
+  const lacking = damaged.filter((snapshot) => damageOf(snapshot) === 'chunk');
+  const unreadable = damaged.filter((snapshot) => damageOf(snapshot) === 'manifest');
   const kept = snapshots?.filter((snapshot) => snapshot.protected) ?? [];
   const checked = lastVerified(verdict);
   return [
     failed.length > 0 && `failed verification: ${days(failed)}`,
-    usable !== undefined && verdict.doubtful.has(usable) && 'the others share its chunks, so they are in doubt',
+    lacking.length > 0 && `garbage collection misses a chunk: ${days(lacking)}`,
+    unreadable.length > 0 && `damaged manifest: ${days(unreadable)}`,
+    newestWritten?.hasDamagedManifest === true && 'backups are refused until that snapshot is removed',
+    usable !== undefined &&
+      verdict.doubtful.has(usable) &&
+      !damaged.includes(usable) &&
+      'the others share its chunks, so they are in doubt',
     broken.length > 0 && `unfinished: ${days(broken)}`,
     writing !== undefined && (writing.maybe ? 'its newest is unfinished or still running' : 'a backup is running'),
     longTask !== undefined && `may be stuck: its task has been running for ${formatDuration(now - longTask.start)}`,
@@ -169,20 +185,25 @@ export function snapshotRow(
   snapshot: Snapshot,
   context: RowContext,
 ): RowOf<typeof snapshotsTable.columns> {
-  const isRunning = snapshot === verdict.writing?.snapshot && !verdict.writing.maybe;
   const copies = snapshot.finished ? sameSnapshotIn(verdict, snapshot, context) : [];
   return {
     ...snapshot,
     ...identityOf(verdict, context),
     name: snapshot.comment ?? verdict.name,
-    state: snapshot.finished ? 'finished' : isRunning ? 'running' : 'unfinished',
-    verified: verdict.verified.get(snapshot),
+    state: snapshotStateOf(snapshot, verdict),
+    verified: markOf(snapshot, verdict),
     verified_at: snapshot.verification?.time,
     retention: context.retention.get(snapshot),
     duration: context.durations.get(snapshot),
     // An empty list says that there is none.
     copies: copies.length > 0 || context.survey.showsAllCopyJobs ? copies : undefined,
   };
+}
+
+function snapshotStateOf(snapshot: Snapshot, { writing }: GroupVerdict): string {
+  if (snapshot.finished) return 'finished';
+  if (snapshot.hasDamagedManifest) return 'damaged';
+  return snapshot === writing?.snapshot && !writing.maybe ? 'running' : 'unfinished';
 }
 
 function sameSnapshotIn(

@@ -75,10 +75,10 @@ describe('the jobs', () => {
     expect(job(id).reason).toMatch(reason);
   });
 
-  test('garbage collection quotes the truncated index and the missing chunk', () => {
+  test('garbage collection quotes the truncated index, and its missing chunk belongs to the damaged backup', () => {
     const found = findingsIn(briefing);
     expect(found.get('PBS-S01 garbage collection of partner').evidence).toMatch(/vm\/100\/2026-12-16\S+ index too small/);
-    expect(found.get('PBS-S01 garbage collection of main').evidence).toMatch(/non-existent chunk/);
+    expect(found.get('PBS-V01 main/customers/acme vm/300').leads_to).toContain('PBS-S01 garbage collection of main');
   });
 });
 

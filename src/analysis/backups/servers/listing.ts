@@ -3,9 +3,9 @@
 import type { Gaps } from '../../../api/reading.ts';
 import { parseUpid } from '../../../pbs/api/upid.ts';
 import type { ServerPlace } from '../../../pbs/jobs/copy-routes.ts';
+import { doubtfulAmong } from '../../../pbs/snapshots/damage.ts';
 import type { Group } from '../../../pbs/snapshots/read-groups.ts';
 import type { Snapshot } from '../../../pbs/snapshots/read-snapshots.ts';
-import { doubtfulAmong } from '../../../pbs/snapshots/verified.ts';
 import { type Copies, type CopyFinder, createCopyFinder, type KnownGroups } from '../../../pbs/survey/copies.ts';
 import type { ServerGroup } from '../../../pbs/survey/read-survey.ts';
 import type { BackupCopy, GuestId } from '../copy.ts';
@@ -133,6 +133,7 @@ export function copiesIn(
     time: snapshot.time,
     size: snapshot.size,
     unfinished: !snapshot.finished,
+    hasDamagedManifest: snapshot.hasDamagedManifest,
     protected: snapshot.protected,
     encrypted: snapshot.encryption && snapshot.encryption === 'encrypted',
     isDoubtful: doubtful.has(snapshot),

@@ -98,5 +98,9 @@ function inCluster(id: string, { on, group }: ServerFinding, listing: ServerList
   if (group === undefined) return checks.map((check) => ({ check, name: on }));
   const joined = listing?.joined.find(({ listed }) => listed.server === group.server && placeText(listed) === placeText(group));
   if (joined === undefined || group.type === 'host') return [];
-  return checks.map((check) => (check === 'PVE-B12' ? { check, storage: joined.storage } : { check, vmid: Number(group.id) }));
+  // PBS-J03 is about one guest in one sync job.
+  const name = id === 'PBS-S04' ? on : undefined;
+  return checks.map((check) =>
+    check === 'PVE-B12' ? { check, storage: joined.storage } : { check, name, vmid: Number(group.id) },
+  );
 }

@@ -5,6 +5,7 @@ import { requirementText } from '../../../api/requirement.ts';
 import { asClause } from '../../../api/words.ts';
 import { backupServersOf, type ServerCall, withDeadline } from '../../../pbs/api/call.ts';
 import { readUrgentFirst, sampleOf } from '../../../pbs/survey/choose-groups.ts';
+import { withLosses } from '../../../pbs/survey/lost-backups.ts';
 import {
   type ReportPart,
   type Reports,
@@ -66,7 +67,7 @@ async function readAll(context: ReadContext): Promise<ServerReading> {
     const what = `the backup server's ${unopenedText(whole, opened)}`;
     const omission: Omission = { what, why: 'check_health reads them all', skipped: 'spared' };
     return {
-      ...(await readReportsOn(whole, opened)),
+      ...withLosses(await readReportsOn(whole, opened)),
       spared: opened.length < whole.groups.length ? [omission] : [],
       stoppedAt: undefined,
     };
@@ -78,7 +79,7 @@ async function readAll(context: ReadContext): Promise<ServerReading> {
 async function readPage(whole: Survey, position: number): Promise<ServerReading> {
   const from = Math.max(0, position - GROUP_PAGES);
   const survey = { ...whole, groups: whole.groups.slice(from) };
-  const read = await readReportsOn(survey, from === 0 ? await readUrgentFirst(survey) : survey.groups);
+  const read = withLosses(await readReportsOn(survey, from === 0 ? await readUrgentFirst(survey) : survey.groups));
   const late = new Set(read.reports.flatMap(lateGroupsOf));
   // The first group is passed over, so that every page gets further.
   const firstLate = survey.groups.findIndex((group, index) => index > 0 && late.has(group));
@@ -110,9 +111,10 @@ function partOf({ reports, gaps, spared }: ServerReading, part: ReportPart): Fac
 /** A backup server's troubles are never the cluster's, so none counts as an outage or as a privilege of the cluster's token. */
 export function serverOmissions({ problems, hidden, why = [] }: Gaps): readonly Omission[] {
   return [
-    ...problems.map(({ where: { server, datastore }, kind, message }) => ({
-      why: `backup server ${server}${datastore === undefined ? '' : `, datastore ${datastore}`}: ${asClause(message)}`,
+    ...problems.map(({ where, kind, message }) => ({
+      why: `backup server ${where.server}${where.datastore === undefined ? '' : `, datastore ${where.datastore}`}: ${asClause(message)}`,
       kind,
+      places: [where],
     })),
     ...hidden.map(({ what, ...needs }) => ({ why: `reading ${what} needs ${requirementText(needs)} there` })),
     ...why.map((clause) => ({ why: clause })),

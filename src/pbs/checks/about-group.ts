@@ -1,0 +1,22 @@
+/** The parts that all findings about a backup group share. */
+import { shorten } from '../../answer/cut.ts';
+import { see } from '../../api/words.ts';
+import { groupText } from '../snapshots/read-groups.ts';
+import { isUsable } from '../snapshots/read-snapshots.ts';
+import type { GroupVerdict } from '../survey/group-verdict.ts';
+import { ageText, type Limits, type ServerFinding } from './check.ts';
+
+export function about({ group, name }: GroupVerdict, evidence: string): ServerFinding {
+  const which = group.type === 'host' ? `name=${group.id}` : `vmid=${group.id}`;
+  const next = see('list_backup_snapshots', `datastore=${group.datastore} namespace=${group.namespace || '/'} ${which}`);
+  return { on: groupText(group), group, evidence: name === undefined ? evidence : `${shorten(name, 40)}: ${evidence}`, next };
+}
+
+/** What is left to restore from. */
+export function fallbackText({ snapshots, damaged, doubtful }: GroupVerdict, by: Limits): string {
+  const other = snapshots?.find((snapshot) => isUsable(snapshot) && !damaged.includes(snapshot));
+  if (other === undefined) return 'there is no usable one';
+  const age = ageText(other.time, by);
+  if (doubtful.has(other)) return `the others (newest: ${age} old) are in doubt, as they share chunks and haven't passed since`;
+  return `the last usable one is ${age} old`;
+}

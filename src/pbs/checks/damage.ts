@@ -1,0 +1,100 @@
+import { DAY } from '../../answer/durations.ts';
+import { isoTime, shortList } from '../../answer/units.ts';
+import { see } from '../../api/words.ts';
+import { rankOf, type Severity } from '../../findings/severity.ts';
+import { damageOf } from '../snapshots/damage.ts';
+import { groupText } from '../snapshots/read-groups.ts';
+import type { Snapshot } from '../snapshots/read-snapshots.ts';
+import type { GroupVerdict } from '../survey/group-verdict.ts';
+import { about, fallbackText } from './about-group.ts';
+import type { Limits, ServerCheck, ServerFinding } from './check.ts';
+import { jobName } from './jobs.ts';
+
+/** Damage to an older backup stops being an alarm this long after it was found, if the newest backup has passed since. */
+const DAMAGE_IS_NEWS = 30 * DAY;
+
+export const damageChecks: readonly ServerCheck[] = [
+  {
+    id: 'PBS-V01',
+    severity: 'critical',
+    stake: 'copy',
+    what: 'Backup failed verification or is damaged',
+    why: "it can't be restored in full, although Proxmox VE counts it as a backup",
+    remark:
+      "all groups share chunks, so verify the whole datastore without skipping verified snapshots; make a new backup of each group that fails, without pruning, and verify it all once more; check the backup server's disks and memory",
+    parts: ['backups'],
+    quotesNothing: true,
+    judge: ({ groups }, by) => groups.flatMap((verdict) => damageFindings(verdict, by)),
+  },
+  {
+    id: 'PBS-V02',
+    severity: 'warning',
+    stake: 'copy',
+    what: 'Verify job reports OK over a failed backup',
+    why: 'it skips every snapshot that has a result, even a failed one',
+    remark: "go by the snapshots' own results, not by the job's",
+    next: see('list_backup_snapshots', 'state=failed'),
+    parts: ['jobs', 'backups'],
+    quotesNothing: true,
+    judge: ({ jobs }, by) =>
+      jobs.flatMap(({ job, state, damaged }) => {
+        if (state !== 'misleading-ok') return [];
+        const worstFirst = [...damaged].sort((a, b) => rankOf(damageSeverity(a, by)) - rankOf(damageSeverity(b, by)));
+        const names = worstFirst.map(({ group }) => groupText(group));
+        const isPast = damaged.every((verdict) => damageSeverity(verdict, by) === 'info');
+        return [
+          {
+            on: jobName(job),
+            place: worstFirst[0]?.group,
+            evidence: `says OK, but ${shortList(names, 3)} failed`,
+            severity: isPast ? 'info' : 'warning',
+            causedBy: names.map((on) => ({ check: 'PBS-V01', on })),
+          },
+        ];
+      }),
+  },
+];
+
+/** Each snapshot is a fault of its own, so that accepting old damage doesn't hide new. All have the severity of their group. */
+function damageFindings(verdict: GroupVerdict, by: Limits): readonly ServerFinding[] {
+  const { damaged, usable, doubtful } = verdict;
+  if (damaged.length === 0) return [];
+  const isNewestSound = !isNewestDamaged(verdict) && usable !== undefined && !doubtful.has(usable);
+  const fallback = isNewestSound ? '' : `; ${fallbackText(verdict, by)}`;
+  const severity = damageSeverity(verdict, by);
+  return damaged.map((snapshot) => ({
+    ...about(verdict, damageText(snapshot, verdict) + fallback),
+    // This is the snapshot's name on the server.
+    fault: isoTime(snapshot.time),
+    severity,
+    remark: snapshot.hasDamagedManifest
+      ? "check the permissions of its index.json.blob; if the file itself is broken, remove the snapshot, which deletes it for good, and back up again; check the backup server's disks"
+      : undefined,
+  }));
+}
+
+function damageText(snapshot: Snapshot, { newestWritten }: GroupVerdict): string {
+  const isNewest = snapshot === newestWritten;
+  const which = `${isNewest ? 'its newest backup' : 'an older backup'} (${isoTime(snapshot.time)?.slice(0, 10)})`;
+  const damage = damageOf(snapshot);
+  if (damage === 'chunk') return `garbage collection misses a chunk of ${which}`;
+  if (damage !== 'manifest') return which;
+  return `the manifest of ${which} is damaged${isNewest ? ', so backups are refused until that snapshot is removed' : ''}`;
+}
+
+function isNewestDamaged({ damaged, newestWritten }: GroupVerdict): boolean {
+  return newestWritten !== undefined && damaged.includes(newestWritten);
+}
+
+function damageSeverity(verdict: GroupVerdict, by: Limits): Severity {
+  const { group, damaged, usable, verified } = verdict;
+  if (isNewestDamaged(verdict)) return by.retired(group) === 'gone' ? 'warning' : 'critical';
+  const isNews = damaged.some((snapshot) => by.now - foundAt(snapshot, by.now) < DAMAGE_IS_NEWS);
+  const hasPassedSince = usable !== undefined && verified.get(usable) === 'ok';
+  return hasPassedSince && !isNews ? 'info' : 'warning';
+}
+
+/** Only a verification dates its damage. */
+function foundAt({ time, verification }: Snapshot, now: number): number {
+  return verification?.state === 'failed' ? (verification.time ?? time) : now;
+}

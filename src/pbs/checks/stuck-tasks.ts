@@ -1,0 +1,60 @@
+import { formatDuration } from '../../answer/units.ts';
+import { groupBy } from '../../api/group-by.ts';
+import { see } from '../../api/words.ts';
+import type { ServerReport } from '../survey/read-reports.ts';
+import { hangOfJob } from '../survey/stuck-jobs.ts';
+import { type Hang, hangText, LONG_HAUL } from '../tasks/hung.ts';
+import { datastoreOf, groupOf, type Task } from '../tasks/read-tasks.ts';
+import type { ServerCheck, ServerFinding } from './check.ts';
+import { allJobs, jobName, seeTask } from './jobs.ts';
+
+export const stuckTaskCheck: ServerCheck = {
+  id: 'PBS-S06',
+  severity: 'warning',
+  stake: 'copy',
+  what: 'Job or restore hangs on the backup server',
+  why: 'it never fails, so nobody is told; a job starts no further run, and a restore keeps its snapshot locked',
+  remark: 'read its log and check the disks, tape or remote that it waits for; stopping the task breaks off its work',
+  next: see('list_backup_server_tasks', 'state=running'),
+  parts: ['jobs', 'datastores'],
+  judge: (report) => [...stuckJobs(report), ...stuckTasks(report)],
+};
+
+function stuckJobs(report: ServerReport): readonly ServerFinding[] {
+  return allJobs(report).flatMap(({ job }) => {
+    const hang = hangOfJob(job, report.survey);
+    return hang === undefined
+      ? []
+      : [{ ...findingOf(hang, job.datastore), on: jobName(job), next: seeTask(job.last?.upid, report) }];
+  });
+}
+
+/** The tasks that belong to no job. A backup that hangs is PBS-B01's, which knows its group. */
+function stuckTasks(report: ServerReport): readonly ServerFinding[] {
+  const { survey, datastores } = report;
+  const ofJobs = new Set(allJobs(report).map(({ job }) => job.last?.upid));
+  const unselected = survey.datastores.filter((name) => datastores.every(({ datastore }) => datastore !== name));
+  const findings = survey.troubles.flatMap((task): ServerFinding[] => {
+    const { hang, type, upid } = task;
+    const datastore = datastoreOf(task) ?? '';
+    if (hang === undefined || type === 'backup' || ofJobs.has(upid) || unselected.includes(datastore)) return [];
+    return [{ ...findingOf(hang, datastore), on: taskName(task), next: seeTask(upid, report) }];
+  });
+  // A guest's restore reads each disk in a task of its own.
+  return [...groupBy(findings, ({ on }) => on).values()].map(([first]) => first);
+}
+
+function taskName(task: Task): string {
+  return task.type === 'reader' ? `restore of ${datastoreOf(task)} ${groupOf(task)}` : `task ${task.type} ${task.id}`.trim();
+}
+
+function findingOf(hang: Hang, datastore: string): Omit<ServerFinding, 'on'> {
+  const { runningFor, silence } = hang;
+  const running = `running for ${formatDuration(runningFor)}`;
+  return {
+    evidence: `${running}; ${hangText(hang)}`,
+    figures: silence === undefined ? running : `${running}, nothing logged for ${formatDuration(silence.duration)}`,
+    severity: silence === undefined && runningFor < LONG_HAUL ? 'info' : 'warning',
+    causedBy: [{ check: 'PBS-D01', on: datastore }],
+  };
+}
