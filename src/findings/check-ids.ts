@@ -214,6 +214,7 @@ export type CheckId =
   | 'PVE-T02'
   | 'PVE-T03'
   | 'PVE-T04'
+  | 'PVE-T05'
   | 'PVE-U01'
   | 'PVE-U02'
   | 'PVE-U03'
