@@ -7,7 +7,7 @@ import { type ApiRequest, createEntryNodes } from './entry-nodes.ts';
 import { ApiError, cancelledError } from './errors.ts';
 import { createSender, type OpenSender } from './http-client.ts';
 import { createLimits } from './limits.ts';
-import type { HostResponse, Product } from './product.ts';
+import type { HostResponse, Product, Route } from './product.ts';
 import { TransportError, timeoutError } from './transport-error.ts';
 import { createUrlBackoff } from './url-backoff.ts';
 import { TIMED_OUT, withTimeout } from './with-timeout.ts';
@@ -79,7 +79,7 @@ export function createConnection(
 
   async function sendQueued(request: SessionRequest): Promise<HostResponse> {
     const route = product.routeOf(request.path, request.params);
-    return limits.run(route.node, async () => {
+    return limits.run(laneOf(route), async () => {
       if (request.signal.aborted) throw cancelledError();
       request.throwIfRefused();
       // Check the breaker after queueing, not before, because a request ahead of this one may have just timed out.
@@ -89,7 +89,7 @@ export function createConnection(
       // Let the trial request finish in the background, so that even a slow response resets the circuit breaker.
       const quick = await withTimeout(PROBE_MS, response);
       if (quick !== TIMED_OUT) return quick;
-      limits.linger(route.node, response);
+      limits.linger(laneOf(route), response);
       throw new ApiError('timeout', phrase`${probed.label} is still not responding.`, { broken: probed.outage });
     });
   }
@@ -114,7 +114,7 @@ export function createConnection(
     if (!(response instanceof Error)) lastResponseAt = performance.now();
     if (blame === 'nobody') {
       breaker.reset(route);
-      limits.warm(route.node);
+      limits.warm(laneOf(route));
     } else {
       breaker.releaseProbe(route);
       const isRefused = blame === 'entry' && !(response instanceof Error) && response.status === 401;
@@ -123,7 +123,7 @@ export function createConnection(
       // A request gives up early on a node that a recent check found silent, but that node hangs all the same.
       const isSlow = waited() >= slowMs || (blame === 'node' && response instanceof TransportError);
       if (isGoodToken && !isRefused && isSlow) breaker.trip(route, silent);
-      if (isGoodToken && blame !== 'entry') limits.cold(route.node);
+      if (isGoodToken && blame !== 'entry') limits.cold(laneOf(route));
     }
     const failedNode = blame === 'node' ? nodeIn(product, route) : undefined;
     if (response instanceof TransportError) throw silentError(failedNode ?? { label: route.part }, response);
@@ -142,4 +142,8 @@ export function createConnection(
   }
 
   return { product, name, address: { urls, fingerprints: tls.fingerprints }, secrets, now, send, close: () => sender.close() };
+}
+
+function laneOf({ node, lane }: Route): string | undefined {
+  return node ?? lane;
 }

@@ -44,6 +44,8 @@ export interface HostResponse extends RawResponse {
 export interface Route {
   /** The name of the node to which the request is relayed, if it is. */
   readonly node?: string | undefined;
+  /** Gives the request a queue of its own, as a node has, so that a part that hangs doesn't take the slots of the others. */
+  readonly lane?: string | undefined;
   /** Parts that tend to hang together, as in a sentence: `the storages of node pve1`. */
   readonly group?: Words | undefined;
   /** The request's target, as in a sentence: `storage nfs on node pve1`. It can hang even if its host is healthy. */

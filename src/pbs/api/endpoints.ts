@@ -5,8 +5,11 @@ export type Privilege = 'Datastore.Audit' | 'Datastore.Backup' | 'Remote.Audit' 
 export interface BackupServerEndpoint extends Endpoint {
   /** The privilege and ACL path that the server demands. Without this, it filters the response by privilege instead. */
   readonly needs?: readonly [Privilege, string];
-  /** Set if its handler opens a datastore on one of the server's few worker threads: see worker-guard.ts. */
-  readonly blocks?: 'on-its-datastore' | 'on-any-datastore';
+  /**
+   * Whether its handler opens a datastore, and where. The server has few worker threads, and a dead mount keeps one for good: see
+   * worker-guard.ts.
+   */
+  readonly opens: 'no-datastore' | 'off-the-workers' | 'on-a-worker' | 'all-on-a-worker';
 }
 
 /** Lets the readers of one call, and of calls that follow each other closely, share a response. */
@@ -15,40 +18,54 @@ const SHORT = 2_000;
 /**
  * Every request that can be sent to a Proxmox Backup Server. This list is the security boundary: on this product a GET can also
  * delete a tape, contact another host, or return a backup's content or a password. Before adding a route, read its handler,
- * also for whether it `blocks`.
+ * also for what it `opens`.
  */
 export const endpoints = {
-  '/version': { cacheMs: 300_000 },
-  '/access/permissions': { cacheMs: SHORT },
-  '/access/acl': { cacheMs: 10_000 },
+  '/ping': { opens: 'no-datastore' },
+  '/version': { opens: 'no-datastore', cacheMs: 300_000 },
+  '/access/permissions': { opens: 'no-datastore', cacheMs: SHORT },
+  '/access/acl': { opens: 'no-datastore', cacheMs: 10_000 },
 
-  '/admin/datastore': { cacheMs: SHORT },
+  '/admin/datastore': { opens: 'no-datastore', cacheMs: SHORT },
   '/admin/datastore/{store}/namespace': {
-    blocks: 'on-its-datastore',
+    opens: 'on-a-worker',
     cacheMs: SHORT,
     needs: ['Datastore.Audit', '/datastore/{store}'],
   },
-  '/admin/datastore/{store}/status': { blocks: 'on-its-datastore', needs: ['Datastore.Audit', '/datastore/{store}'] },
-  '/admin/datastore/{store}/groups': { blocks: 'on-its-datastore', query: { ns: 'text' }, cacheMs: SHORT },
-  '/admin/datastore/{store}/snapshots': { query: { ns: 'text', 'backup-type': ['vm', 'ct', 'host'], 'backup-id': 'text' } },
-  '/status/datastore-usage': { blocks: 'on-any-datastore' },
-  '/config/datastore': {},
+  '/admin/datastore/{store}/status': {
+    opens: 'on-a-worker',
+    query: { verbose: 'bool' },
+    needs: ['Datastore.Audit', '/datastore/{store}'],
+  },
+  '/admin/datastore/{store}/groups': { opens: 'on-a-worker', query: { ns: 'text' }, cacheMs: SHORT },
+  '/admin/datastore/{store}/snapshots': {
+    opens: 'off-the-workers',
+    query: { ns: 'text', 'backup-type': ['vm', 'ct', 'host'], 'backup-id': 'text' },
+  },
+  '/admin/datastore/{store}/active-operations': { opens: 'no-datastore', needs: ['Datastore.Audit', '/datastore/{store}'] },
+  '/status/datastore-usage': { opens: 'all-on-a-worker' },
+  '/config/datastore': { opens: 'no-datastore' },
 
-  '/admin/gc': { blocks: 'on-its-datastore', query: { store: { type: 'text', required: true } }, since: '3.2' },
-  '/admin/verify': { cacheMs: SHORT },
-  '/admin/prune': { cacheMs: SHORT },
-  '/admin/sync': { query: { 'sync-direction': { type: ['all'], since: '3.3' } }, cacheMs: SHORT },
-  '/config/remote': { cacheMs: SHORT },
-  '/tape/backup': { cacheMs: SHORT },
+  '/admin/gc': { opens: 'on-a-worker', query: { store: { type: 'text', required: true } }, since: '3.2', cacheMs: SHORT },
+  '/admin/verify': { opens: 'no-datastore', cacheMs: SHORT },
+  '/admin/prune': { opens: 'no-datastore', cacheMs: SHORT },
+  '/admin/sync': { opens: 'no-datastore', query: { 'sync-direction': { type: ['all'], since: '3.3' } }, cacheMs: SHORT },
+  '/config/remote': { opens: 'no-datastore', cacheMs: SHORT },
+  '/tape/backup': { opens: 'no-datastore', cacheMs: SHORT },
 
   // The server ignores the node's name, and only root@pam can ask for it.
-  '/nodes/localhost/status': { cacheMs: SHORT, needs: ['Sys.Audit', '/system/status'] },
-  '/nodes/localhost/time': { cacheMs: 300_000 },
-  '/nodes/localhost/services': { needs: ['Sys.Audit', '/system/services'] },
-  '/nodes/localhost/disks/zfs': { needs: ['Sys.Audit', '/system/disks'] },
+  '/nodes/localhost/status': { opens: 'no-datastore', cacheMs: SHORT, needs: ['Sys.Audit', '/system/status'] },
+  '/nodes/localhost/time': { opens: 'no-datastore', cacheMs: 300_000 },
+  '/nodes/localhost/services': { opens: 'no-datastore', needs: ['Sys.Audit', '/system/services'] },
+  '/nodes/localhost/disks/zfs': { opens: 'no-datastore', needs: ['Sys.Audit', '/system/disks'] },
   '/nodes/localhost/tasks': {
+    opens: 'no-datastore',
     query: { limit: 'int', since: 'int', until: 'int', errors: 'bool', running: 'bool', store: 'text', typefilter: 'text' },
   },
-  '/nodes/localhost/tasks/{upid}/status': { needs: ['Sys.Audit', '/system/tasks'] },
-  '/nodes/localhost/tasks/{upid}/log': { query: { start: 'int', limit: 'int' }, needs: ['Sys.Audit', '/system/tasks'] },
+  '/nodes/localhost/tasks/{upid}/status': { opens: 'no-datastore', needs: ['Sys.Audit', '/system/tasks'] },
+  '/nodes/localhost/tasks/{upid}/log': {
+    opens: 'no-datastore',
+    query: { start: 'int', limit: 'int' },
+    needs: ['Sys.Audit', '/system/tasks'],
+  },
 } as const satisfies Readonly<Record<string, BackupServerEndpoint>>;

@@ -20,7 +20,8 @@ export const pbs: Product<typeof endpoints> = {
   connectMs: 3_000,
   authorization: (tokenId, secret) => `PBSAPIToken=${tokenId}:${secret}`,
   toError: errorFromResponse,
-  routeOf: (path, { store }) => ({ part: store === undefined ? withoutPlaceholders(path) : `datastore ${store}` }),
+  routeOf: (path, { store }) =>
+    store === undefined ? { part: withoutPlaceholders(path) } : { part: `datastore ${store}`, lane: String(store) },
   help: {
     prefix: BACKUP_SERVER.prefix,
     port: BACKUP_SERVER.port,

@@ -1,4 +1,5 @@
 /** What a token can see. The server filters its lists silently, so an empty list proves nothing without this. */
+import { ApiError } from '../../api/errors.ts';
 import { boolOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, type Gaps, type Hidden, NO_GAPS } from '../../api/reading.ts';
 import type { Privilege } from './endpoints.ts';
@@ -87,6 +88,13 @@ const ACL_UNKNOWN: Gaps = {
 
 export function hiddenGaps(hidden: readonly Hidden[]): Gaps {
   return { problems: [], coverage: 'partial', hidden };
+}
+
+/** The error for a request that isn't sent, because the token can't open the datastores at `path`. */
+export function needsAudit(path: string): ApiError {
+  return new ApiError('forbidden', 'This token is not permitted to read that.', {
+    needs: { privilege: 'Datastore.Audit', path },
+  });
 }
 
 /** A path and those above it, nearest first. */

@@ -1,4 +1,5 @@
 import type { Call } from '../../api/call.ts';
+import type { Session } from '../../api/session.ts';
 import type { endpoints } from './endpoints.ts';
 
 /** A tool call's part on one backup server, before the guard. Only `backupServersOf` handles these. */
@@ -8,6 +9,24 @@ export type UnguardedCall = Call<typeof endpoints>;
 export interface ServerCall extends UnguardedCall {
   /** What `oncePerCall` has started. Copies of the call with another deadline share it. */
   readonly started: Map<unknown, Map<string, unknown>>;
+  readonly silence: Silence;
+}
+
+/** What has failed to respond in a call so far. A request that the call had no time left for shows nothing. */
+export interface Silence {
+  isSilent(datastore: string): boolean;
+  /** Whether the server responded at first, and then not even to a ping. */
+  hasStopped(): Promise<boolean>;
+}
+
+/** Keeps one value for each server. All tokens share it, as they share the server's threads, so no answer may show it. */
+export function perServer<T>(create: () => T): (call: UnguardedCall) => T {
+  const values = new WeakMap<Session['address'], T>();
+  return ({ session: { address } }) => {
+    const value = values.get(address) ?? create();
+    values.set(address, value);
+    return value;
+  };
 }
 
 /**

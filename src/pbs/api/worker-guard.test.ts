@@ -1,84 +1,388 @@
 import { readFileSync } from 'node:fs';
 import { createLocalBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
-import type { ServerRole } from 'fake-proxmox/pbs/types.ts';
+import { serverTask } from 'fake-proxmox/pbs/tasks.ts';
+import type { Manner, ServerDatastore, ServerRole } from 'fake-proxmox/pbs/types.ts';
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { assert, expect, test } from 'vitest';
-import { dataOf, WHOLE } from '../../../test/recorded/pbs/answers.ts';
+import { assert, describe, expect, test } from 'vitest';
+import { type Data, dataOf, findingsIn, WHOLE } from '../../../test/recorded/pbs/answers.ts';
 import { openRecordedServer, PBS_AT } from '../../../test/recorded/pbs/replay.ts';
 import { inProcess } from '../../../test/support/in-process.ts';
 import { toolNamed } from '../../../test/support/tool-named.ts';
 import { listRepoFiles } from '../../../test/support/tree.ts';
 import { createCallContext } from '../../api/call.ts';
 import { createConnection } from '../../api/connection.ts';
-import { createSession } from '../../api/session.ts';
+import { createSession, type Session } from '../../api/session.ts';
 import { timeoutError } from '../../api/transport-error.ts';
 import { runTool } from '../../tool/run-tool.ts';
-import { backupServersOf } from './call.ts';
+import { backupServersOf, type ServerCall } from './call.ts';
+import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
 import { pbs } from './product.ts';
 
 const demo = await createLocalCluster({ frozenClock: true });
 const NAMESPACES = '/admin/datastore/{store}/namespace';
+const GROUPS = '/admin/datastore/{store}/groups';
+const SECONDS = Math.floor(demo.now() / 1000);
+/** Longer than a proof lasts, and than the first pause. */
+const LATER_MS = 20_000;
 
-/** The demo's server, whose datastore `second` hangs. Each session is like a new process: it remembers nothing. */
-function hangingServer() {
+/** The demo's server with its healthy datastores `main` and `second`, and `nas1` and `nas2` on one mount. */
+function serverWithNas() {
   const server = createLocalBackupServer(demo);
-  const second = server.world.datastores.find(({ name }) => name === 'second');
-  assert(second);
-  second.trouble = 'hangs';
-  function newSession(role: ServerRole = 'auditor') {
+  const { world } = server;
+  const snapshots = [{ time: SECONDS - 3_600, size: 1e9, archives: ['drive-scsi0.img.fidx'], cryptMode: 'none' as const }];
+  const groups = ['100', '101'].map((id) => ({ type: 'vm' as const, id, owner: 'pve@pbs!nas', snapshots }));
+  const onNas = (name: string): ServerDatastore => ({
+    name,
+    namespaces: new Map([
+      ['', []],
+      ['site', groups],
+    ]),
+    total: 1e12,
+    used: 1e9,
+    growthPerDay: 0,
+    gc: { schedule: 'daily', last: serverTask('garbage_collection', name, SECONDS - 3_600) },
+  });
+  const nas = [onNas('nas1'), onNas('nas2')] as const;
+  world.datastores.push(...nas);
+  // They would only make each answer slower.
+  for (const list of [world.tasks, world.jobs]) list.length = 0;
+  const clock = { now: demo.now() };
+  const hooks = { before: (_target: string): unknown => undefined };
+
+  /** Like a new process: it remembers nothing. The time limit is simulated, so that a busy machine makes no healthy request late. */
+  function newProcess() {
     const settings = {
       name: 'pbs',
       urls: ['https://pbs.demo.example:8007'],
       tls: { verify: true, fingerprints: [] },
-      timeoutMs: 100,
+      timeoutMs: 10_000,
     };
-    const { id, secret } = server.token(role);
-    return createSession(createConnection(pbs, settings, demo.now, inProcess(server)), id, secret);
+    const open = inProcess({
+      async get(target, authorization, { signal }) {
+        await hooks.before(target);
+        return server.get(target, authorization, { signal, timeoutMs: 5 });
+      },
+    });
+    const connection = createConnection(pbs, settings, () => clock.now, open);
+    return (role: ServerRole = 'auditor'): Session => createSession(connection, server.token(role).id, server.token(role).secret);
   }
-  const get = (target: string) => {
+
+  const hang = (manner: Manner = {}, stores: readonly ServerDatastore[] = nas): void => {
+    for (const store of stores) Object.assign(store, { trouble: 'hangs', manner });
+  };
+  /** The mount dies just as the server gets the first such request. */
+  const hangAt = (part: string, manner?: Manner): void => {
+    hooks.before = (target) => target.includes(part) && hang(manner);
+  };
+  const sendRaw = (target: string) => {
     const { id, secret } = server.token('auditor');
     return server.get(`/api2/json${target}`, `PBSAPIToken=${id}:${secret}`, {
       timeoutMs: 5,
       signal: new AbortController().signal,
     });
   };
-  return { world: server.world, newSession, get };
+  return {
+    ...server,
+    nas,
+    clock,
+    hooks,
+    newProcess,
+    newSession: (role?: ServerRole) => newProcess()(role),
+    hang,
+    hangAt,
+    sendRaw,
+  };
 }
 
+async function ask(session: Session, tool = 'get_backup_server', args: object = {}): Promise<Data> {
+  return dataOf(await runTool(toolNamed(tool), args, session, WHOLE));
+}
+
+function readerOn(session: Session, signal?: AbortSignal): ServerCall {
+  const [call] = backupServersOf(createCallContext([session], { signal }));
+  assert(call);
+  return call;
+}
+
+const silenceIn = (data: Data): readonly string[] =>
+  [...findingsIn(data).keys()].filter((key) => /^PBS-(?:D01|H05)/.test(key)).sort();
+const statesIn = ({ datastores }: Data) => Object.fromEntries(datastores.map(({ datastore, state }) => [datastore, state]));
+const BOTH_SILENT = ['PBS-D01 nas1', 'PBS-D01 nas2'];
+
 test('the simulated server freezes after two requests that open a dead mount on a worker', async () => {
-  const { get } = hangingServer();
-  await get('/admin/datastore/second/snapshots');
-  await get('/admin/datastore/second/namespace');
-  expect(await get('/ping')).toMatchObject({ status: 200 });
-  await get('/admin/gc');
-  expect(await get('/ping')).toBeUndefined();
+  const { hang, sendRaw } = serverWithNas();
+  hang({ on: 'open' });
+  expect(await sendRaw('/admin/datastore/nas1/snapshots?ns=nosuch')).toMatchObject({ status: 400 });
+  await sendRaw('/admin/datastore/nas1/snapshots');
+  await sendRaw('/admin/datastore/nas1/namespace');
+  expect(await sendRaw('/ping')).toMatchObject({ status: 200 });
+  await sendRaw('/admin/datastore/nas2/groups');
+  expect(await sendRaw('/ping')).toBeUndefined();
+});
+
+test.each(Object.entries<BackupServerEndpoint>(endpoints))(
+  '%s opens what its entry says',
+  async (path, { opens, query = {} }) => {
+    const { world, nas, hang, sendRaw } = serverWithNas();
+    hang();
+    nas[0].isUnloaded = true;
+    const response = await sendRaw(path.replace('{store}', 'nas1') + ('store' in query ? '?store=nas1' : ''));
+    const onWorker = path.includes('{store}') || 'store' in query ? 'on-a-worker' : 'all-on-a-worker';
+    const hung = world.blockedWorkers === 0 ? 'off-the-workers' : onWorker;
+    expect(response?.status).not.toBe(404);
+    expect(response === undefined ? hung : 'no-datastore').toBe(opens);
+  },
+);
+
+describe.each<[string, Manner]>([
+  ['everything blocks', {}],
+  ['a cache answers for names and free space', { on: 'open' }],
+  ['only files block', { on: 'files' }],
+  ['one namespace blocks', { only: 'site' }],
+  ['one group blocks', { only: 'site/vm/101' }],
+])('two datastores on a mount where %s', (_, manner) => {
+  test('take no worker from processes in a row or at once, and both are reported', async () => {
+    const { world, hang, newSession } = serverWithNas();
+    hang(manner);
+    const answers = [await ask(newSession()), ...(await Promise.all([ask(newSession()), ask(newSession())]))];
+    expect(world.blockedWorkers).toBe(0);
+    for (const answer of answers) {
+      expect(silenceIn(answer)).toEqual(BOTH_SILENT);
+      expect(statesIn(answer)).toEqual({ main: 'available', second: 'available', nas1: 'unknown', nas2: 'unknown' });
+    }
+  });
+
+  test('take no worker from a process that knew them healthy', async () => {
+    const { world, clock, hang, newSession } = serverWithNas();
+    const session = newSession();
+    expect(silenceIn(await ask(session))).toEqual([]);
+    hang(manner);
+    for (let call = 0; call < 2; call += 1) {
+      clock.now += LATER_MS;
+      expect(silenceIn(await ask(session))).toEqual(BOTH_SILENT);
+    }
+    expect(world.blockedWorkers).toBe(0);
+  });
 });
 
 test.each<[string, object, ServerRole]>([
-  ['get_backup_server', {}, 'auditor'],
   ['get_backup_server', { datastore: 'main' }, 'auditor'],
   ['get_backup_server', {}, 'namespace'],
   ['get_backup_server', {}, 'owner'],
   ['list_backup_snapshots', {}, 'auditor'],
 ])('%s %j with the token %s blocks no worker, and reads the healthy datastore', async (tool, args, role) => {
-  const { world, newSession } = hangingServer();
-  const { datastores, groups } = dataOf(await runTool(toolNamed(tool), args, newSession(role), WHOLE));
+  const { world, hang, newSession } = serverWithNas();
+  hang({ on: 'open' });
+  const { datastores, groups } = await ask(newSession(role), tool, args);
   expect(world.blockedWorkers).toBe(0);
   expect(datastores ?? groups).toContainEqual(expect.objectContaining({ datastore: 'main' }));
 });
 
-test('a datastore that dies right after its probe takes one worker, however many requests are waiting', async () => {
-  const { world, newSession } = hangingServer();
-  const [call] = backupServersOf(createCallContext([newSession()]));
-  const [main] = world.datastores;
-  assert(call && main);
-  await call.get(NAMESPACES, { store: 'main' });
-  main.trouble = 'hangs';
-  await Promise.allSettled(
-    ['', 'prod', 'prod/pve'].map((ns) => call.get('/admin/datastore/{store}/groups', { store: 'main' }, { ns })),
-  );
-  expect(world.blockedWorkers).toBe(1);
+test.each(['namespace', 'owner'] as const)('the token %s blocks no worker on its own datastore', async (role) => {
+  const { world, hang, newSession } = serverWithNas();
+  hang({ on: 'files' }, world.datastores);
+  expect(silenceIn(await ask(newSession(role)))).toEqual(['PBS-D01 main']);
+  expect(world.blockedWorkers).toBe(0);
 });
+
+test('an empty datastore is read while it responds, and takes no worker when it hangs', async () => {
+  const { world, nas, hang, newSession } = serverWithNas();
+  for (const store of nas) store.namespaces = new Map([['', []]]);
+  expect(statesIn(await ask(newSession()))).toMatchObject({ nas1: 'available' });
+  hang({ on: 'open' });
+  expect([silenceIn(await ask(newSession())), world.blockedWorkers]).toEqual([BOTH_SILENT, 0]);
+});
+
+test('a datastore that the server has yet to load takes the lock, but no worker', async () => {
+  const { world, nas, requests, hang, newSession } = serverWithNas();
+  hang();
+  nas[0].isUnloaded = true;
+  await ask(newSession());
+  requests.length = 0;
+  await ask(newSession());
+  expect(world).toMatchObject({ isLocked: true, blockedWorkers: 0 });
+  // Each other request for a datastore would wait for the lock on a worker.
+  expect(requests.filter(({ target }) => /\/(?:namespace|groups|gc|datastore-usage)\b|verbose/.test(target))).toEqual([]);
+});
+
+test.each([1, 3, 4, 5, 7, 9])('a mount that dies after %i requests takes one worker at most', async (after) => {
+  const { world, clock, hang, newSession } = serverWithNas();
+  hang({ on: 'open', after });
+  const session = newSession();
+  await ask(session);
+  clock.now += LATER_MS;
+  const later = [await ask(session), await ask(newSession())];
+  expect(world.blockedWorkers).toBeLessThanOrEqual(1);
+  expect(later.map(silenceIn)).toEqual([BOTH_SILENT, BOTH_SILENT]);
+});
+
+test('a proof that has expired in the queue is made again', async () => {
+  const { world, nas, clock, hooks, hang, newSession } = serverWithNas();
+  const call = readerOn(newSession());
+  await Promise.all(['main', 'nas1'].map((store) => call.get(NAMESPACES, { store })));
+  hooks.before = (target) => {
+    if (!target.endsWith('/main/status')) return;
+    clock.now += 6_000;
+    hang({}, nas);
+  };
+  const status = (store: string) => call.get('/admin/datastore/{store}/status', { store });
+  await Promise.allSettled([status('main'), call.get(NAMESPACES, { store: 'nas1' })]);
+  expect([call.silence.isSilent('nas1'), world.blockedWorkers]).toEqual([true, 0]);
+});
+
+describe('after a request has taken a worker', () => {
+  async function afterLoss() {
+    const server = serverWithNas();
+    const as = server.newProcess();
+    const session = as();
+    const healthy = await ask(session, 'list_backup_snapshots', { datastore: 'main' });
+    server.clock.now += LATER_MS;
+    server.hangAt('/nas1/groups');
+    await expect(readerOn(session).get(GROUPS, { store: 'nas1' }, { ns: 'site' })).rejects.toMatchObject({ kind: 'timeout' });
+    expect(server.world.blockedWorkers).toBe(1);
+    server.hooks.before = () => undefined;
+    server.clock.now += LATER_MS;
+    server.requests.length = 0;
+    const readMain = (asker = session) => readerOn(asker).get(NAMESPACES, { store: 'main' });
+    return { ...server, as, session, healthy, readMain };
+  }
+
+  test('no other is sent that could, and a healthy datastore is read without them', async () => {
+    const { session, healthy, requests } = await afterLoss();
+    const held = await ask(session, 'list_backup_snapshots', { datastore: 'main' });
+    const essence = ({ groups }: Data) =>
+      groups.map(({ namespace, group, state, snapshots }) => [namespace, group, state, snapshots]);
+    expect(essence(held)).toEqual(essence(healthy));
+    expect(held.coverage).toBe('partial');
+    expect(silenceIn(await ask(session))).toEqual(BOTH_SILENT);
+    expect(requests.filter(({ target }) => /\/(?:namespace|groups|gc|datastore-usage)\b/.test(target))).toEqual([]);
+  });
+
+  test.each<[string, (store: ServerDatastore, all: ServerDatastore[]) => unknown, 'fulfilled' | 'rejected']>([
+    ['responds again', (store) => Object.assign(store, { trouble: undefined }), 'fulfilled'],
+    ['is removed', (store, all) => all.splice(all.indexOf(store), 1), 'fulfilled'],
+    ['is offline', (store) => Object.assign(store, { maintenance: 'offline' }), 'fulfilled'],
+    ['is read-only', (store) => Object.assign(store, { maintenance: 'read-only' }), 'rejected'],
+    ['responds but for the part in question', (store) => Object.assign(store, { manner: { on: 'files' } }), 'rejected'],
+  ])('whether the next one is sent if its datastore %s', async (_, change, status) => {
+    const { world, nas, readMain } = await afterLoss();
+    change(nas[0], world.datastores);
+    expect(await Promise.allSettled([readMain()])).toMatchObject([{ status }]);
+  });
+
+  test("a token that can't see the datastore doesn't take it for removed", async () => {
+    const { as, readMain } = await afterLoss();
+    await expect(readMain(as('namespace'))).rejects.toMatchObject({ kind: 'timeout' });
+  });
+});
+
+describe('large datastores', () => {
+  function largeNas() {
+    const server = serverWithNas();
+    for (const store of server.nas) store.collectedFiles = 20_000;
+    const addBackupTasks = (): void => {
+      for (const { name } of server.nas) {
+        const log = [`backup to ${name} begins: "ns/site/vm/100/2026-01-01T00:00:00Z"`];
+        server.world.tasks.push(serverTask('backup', `${name}:vm/100`, SECONDS - 3_600, { log }));
+      }
+    };
+    const walks = () => server.requests.filter(({ target }) => /nas\d\/status\?verbose/.test(target));
+    return { ...server, addBackupTasks, walks };
+  }
+
+  test('are not walked, even while a job reads them', async () => {
+    const { world, newSession, walks } = largeNas();
+    world.tasks.push(serverTask('verificationjob', 'nas1:daily', SECONDS - 60, { status: null }));
+    expect(statesIn(await ask(newSession()))).toMatchObject({ nas1: 'available', nas2: 'available' });
+    expect(walks()).toEqual([]);
+  });
+
+  test('take no worker from a new process, which finds a group in the last backup task', async () => {
+    const { world, hang, newSession, addBackupTasks } = largeNas();
+    addBackupTasks();
+    hang({ on: 'open' });
+    expect([silenceIn(await ask(newSession())), world.blockedWorkers]).toEqual([BOTH_SILENT, 0]);
+  });
+
+  test('take no worker from a process that has seen a group', async () => {
+    const { world, clock, hang, newSession } = largeNas();
+    const session = newSession();
+    await ask(session);
+    hang({ on: 'open' });
+    clock.now += LATER_MS;
+    expect([silenceIn(await ask(session)), world.blockedWorkers]).toEqual([BOTH_SILENT, 0]);
+  });
+
+  test('take one worker if no group is known, because the next process sees the lost request', async () => {
+    const { world, hang, newSession } = largeNas();
+    hang({ on: 'open' });
+    await ask(newSession());
+    expect([silenceIn(await ask(newSession())), world.blockedWorkers]).toEqual([BOTH_SILENT, 1]);
+  });
+
+  test('take one worker if a part hangs that the sample misses', async () => {
+    const { world, hang, newSession, addBackupTasks } = largeNas();
+    addBackupTasks();
+    hang({ only: 'site/vm/101' });
+    await ask(newSession());
+    expect([silenceIn(await ask(newSession())), world.blockedWorkers]).toEqual([BOTH_SILENT, 1]);
+  });
+});
+
+test('a caller who disconnects pauses nothing, and the request keeps its turn until it is answered', async () => {
+  const { clock, hooks, newSession } = serverWithNas();
+  const [session, leaving, order] = [newSession(), new AbortController(), [] as string[]];
+  const [mine, others] = [readerOn(session, leaving.signal), readerOn(session)];
+  await others.get(NAMESPACES, { store: 'second' });
+  let next: Promise<unknown> | undefined;
+  hooks.before = async (target) => {
+    if (target.endsWith('/second/status')) order.push('next sent');
+    if (!target.endsWith('/main/namespace')) return;
+    clock.now += 4_000;
+    leaving.abort();
+    next ??= others.get('/admin/datastore/{store}/status', { store: 'second' });
+    await others.get('/nodes/localhost/time', {});
+    order.push('answered');
+  };
+  await expect(mine.get(NAMESPACES, { store: 'main' })).rejects.toMatchObject({ kind: 'cancelled' });
+  await next;
+  expect(order).toEqual(['answered', 'next sent']);
+  hooks.before = () => undefined;
+  expect(silenceIn(await ask(session))).toEqual([]);
+});
+
+test('a request that hangs after its caller has left still holds the others back', async () => {
+  const { hooks, hang, newSession } = serverWithNas();
+  const [session, leaving] = [newSession(), new AbortController()];
+  hooks.before = (target) => target.endsWith('/nas1/namespace') && [leaving.abort(), hang()];
+  await expect(readerOn(session, leaving.signal).get(NAMESPACES, { store: 'nas1' })).rejects.toMatchObject({ kind: 'cancelled' });
+  await expect(readerOn(session).get(NAMESPACES, { store: 'main' })).rejects.toMatchObject({ kind: 'timeout' });
+});
+
+test.each(['/nas1/namespace', '/nas1/groups', '/nas1/snapshots?ns=site', 'gc?store=nas1'])(
+  'a datastore that dies at %s is reported in that very call',
+  async (part) => {
+    const { hangAt, newSession } = serverWithNas();
+    hangAt(part);
+    const answer = await ask(newSession());
+    expect(silenceIn(answer)).toContain('PBS-D01 nas1');
+    expect(statesIn(answer)).toMatchObject({ main: 'available', nas1: 'unknown' });
+  },
+);
+
+test.each(['freezes', 'is switched off'])(
+  'a server that %s during a call is reported, and no datastore is blamed',
+  async (how) => {
+    const { world, hooks, setPower, hang, newSession } = serverWithNas();
+    hooks.before = (target) => {
+      if (!target.includes('/groups')) return;
+      if (how === 'is switched off') return setPower('off');
+      hang();
+      world.blockedWorkers = 2;
+    };
+    expect(silenceIn(await ask(newSession()))).toEqual([expect.stringMatching(/^PBS-H05/)]);
+  },
+);
 
 test('a datastore that keeps hanging is probed ever more rarely, and is read again once it answers', async () => {
   let [now, hangs] = [PBS_AT * 1000, true];
@@ -95,7 +399,8 @@ test('a datastore that keeps hanging is probed ever more rarely, and is read aga
     now += 60_000;
   }
   const sent = server.requests.filter((path) => path.startsWith('/admin/datastore/main/'));
-  expect(sent).toEqual(Array(12).fill('/admin/datastore/main/snapshots?backup-type=host&ns=mcp-proxmox-probe'));
+  expect(sent).toEqual(Array(12).fill(expect.stringContaining('/snapshots?backup-id=mcp-proxmox-probe-')));
+  expect(new Set(sent).size).toBe(12);
   [now, hangs] = [now + 3_600_000, false];
   expect((await server.reader().get(NAMESPACES, { store: 'main' })).data).toContainEqual({ ns: 'office' });
 });

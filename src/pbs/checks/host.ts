@@ -14,6 +14,7 @@ export const hostChecks: readonly ServerCheck[] = [
     command: 'zpool status -v',
     remark: 'run the command on the backup server',
     parts: ['host'],
+    quotesNothing: true,
     judge: ({ host }) =>
       (host?.zfsPools ?? []).flatMap(({ name, health }) =>
         health === 'ONLINE' || health === 'unknown' ? [] : [{ on: `pool ${name}`, evidence: health }],
@@ -28,6 +29,7 @@ export const hostChecks: readonly ServerCheck[] = [
     command: 'du -xsh /var/log /var/cache',
     remark: 'run the command on the backup server; look for logs, and for a datastore whose own file system is not mounted',
     parts: ['host'],
+    quotesNothing: true,
     thresholds: ['root-warning', 'root-critical'],
     judge: ({ host, datastores }, by) => {
       const { used, free, total = 0 } = host?.status?.root ?? {};
@@ -55,6 +57,7 @@ export const hostChecks: readonly ServerCheck[] = [
     why: 'the server runs without it',
     remark: 'run the command on the backup server',
     parts: ['host'],
+    quotesNothing: true,
     judge: ({ host }) =>
       (host?.services ?? []).flatMap(({ name, state, isDown }) =>
         isDown ? [{ on: `service ${name}`, evidence: state, command: `systemctl status ${shellWord(name)}` }] : [],
@@ -68,6 +71,7 @@ export const hostChecks: readonly ServerCheck[] = [
     why: 'clients that verify it by its authority, not by its fingerprint, will refuse to back up',
     remark: 'renew it, then update the fingerprint in every storage and remote that pins it',
     parts: ['host'],
+    quotesNothing: true,
     thresholds: ['certificate-warning'],
     judge: ({ host }, by) => {
       const left = (host?.certificateExpires ?? Number.POSITIVE_INFINITY) - by.now;

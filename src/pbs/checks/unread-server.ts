@@ -20,13 +20,13 @@ export const unreadServerCheck: CheckOn<Pick<ServerFacts, 'unread' | 'awaited'>>
 };
 
 function findingOn({ server, kind, reason }: UnreadServer, awaited: Awaited = { storages: [], overdue: [] }): Finding {
-  const on = { name: server, object: '', server };
   const evidence = asClause(reason).toString();
-  if (kind === 'unauthenticated') return { on, evidence, severity: 'critical' };
-  if (kind === 'forbidden') return { on, evidence, severity: 'warning' };
+  const finding = { on: { name: server, object: '', server }, evidence, figures: kind };
+  if (kind === 'unauthenticated') return { ...finding, severity: 'critical' };
+  if (kind === 'forbidden') return { ...finding, severity: 'warning' };
   const causedBy = awaited.storages.map((storage) => ({ check: 'PVE-S01' as const, storage }));
   // Some servers are switched on only for the night's backups.
-  if (awaited.overdue.length === 0) return { on, evidence, severity: 'warning', causedBy };
+  if (awaited.overdue.length === 0) return { ...finding, severity: 'warning', causedBy };
   const overdue = `backups of ${shortList(awaited.overdue)} to it are overdue`;
-  return { on, evidence: `${evidence}; ${overdue}`, severity: 'critical', causedBy };
+  return { ...finding, evidence: `${evidence}; ${overdue}`, figures: `${kind}; ${overdue}`, severity: 'critical', causedBy };
 }

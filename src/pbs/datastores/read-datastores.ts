@@ -1,40 +1,36 @@
+import { createCallerMemory } from '../../api/caller-memory.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { byText, listOf, type Raw, textOf } from '../../api/lenient.ts';
-import { type Gaps, mergeGaps, type Problem, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
-import { decodePercent } from '../../redact/encodings.ts';
+import { byText, listOf, textOf } from '../../api/lenient.ts';
+import { type Gaps, gapFrom, mergeGaps, type Problem, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { type ServerCall, withDeadline } from '../api/call.ts';
+import { isReadable, type ListedDatastore, readListedDatastores } from '../api/listed-datastores.ts';
 import { hiddenGaps, type Rights } from '../api/rights.ts';
 import { oncePerCall } from '../api/server-call.ts';
+import { HeldBack } from '../api/worker-guard.ts';
 import { aclPathOf, type Place } from './place.ts';
 
-/**
- * - `read-only`, `offline`: in maintenance
- * - `unplugged`: a removable datastore that isn't mounted, which is normal
- * - `error`: the server can't open it
- * - `unknown`: it did not respond, or this token can't open it
- */
-export type DatastoreState = 'available' | 'read-only' | 'offline' | 'unplugged' | 'error' | 'unknown';
+export { isReadable };
 
-export interface Datastore {
-  readonly datastore: string;
+/** `error`: the server can't open it. `unknown`: it did not respond, or this token can't open it. */
+export type DatastoreState = ListedDatastore['state'] | 'error' | 'unknown';
+
+export interface Datastore extends Omit<ListedDatastore, 'state'> {
   readonly state: DatastoreState;
   /** The maintenance message, or the server's error. */
   readonly reason: string | undefined;
-  readonly comment: string | undefined;
   /** True if it was asked, and did not respond in time. */
   readonly isSilent: boolean;
   /** The namespaces that this token can see, sorted; the root is empty. Undefined if they can't be listed. */
   readonly namespaces: readonly string[] | undefined;
+  /** If the list of namespaces was held back: those that it had when last listed, or else the root. */
+  readonly likelyNamespaces?: readonly string[] | undefined;
 }
 
-/** The datastores as configured. This doesn't touch their disks, so one whose disk is gone looks available. */
-const readListed = oncePerCall(async (call: ServerCall): Promise<readonly Datastore[]> => {
-  const rows = listOf((await call.get('/admin/datastore', {})).data, 'the datastores');
-  return rows.flatMap(listedDatastore).sort((a, b) => byText(a.datastore, b.datastore));
-});
+/** By datastore. */
+const lastNamespaces = createCallerMemory<Map<string, readonly string[]>>();
 
 export async function readDatastoreNames(call: ServerCall): Promise<readonly string[]> {
-  return (await readListed(call)).map(({ datastore }) => datastore);
+  return (await readListedDatastores(call)).map(({ datastore }) => datastore);
 }
 
 /**
@@ -43,29 +39,39 @@ export async function readDatastoreNames(call: ServerCall): Promise<readonly str
  * @param only limits the read, so that an unrelated dead datastore costs nothing
  */
 export async function readDatastores(call: ServerCall, only?: readonly string[]): Promise<Reading<readonly Datastore[]>> {
-  const listed = (await readListed(call)).filter(({ datastore }) => only?.includes(datastore) ?? true);
+  const listed = (await readListedDatastores(call)).filter(({ datastore }) => only?.includes(datastore) ?? true);
   const opened = await fanOut(
     call,
     listed.filter(isReadable),
     ({ datastore }) => ({ datastore }),
     ({ datastore }) => readNamespaces(call, datastore),
   );
-  const namespaces = new Map(opened.results.map(({ item, data }) => [item, data]));
+  const found = new Map(opened.results.map(({ item, data }) => [item, data]));
   const datastores = listed.map((store): Datastore => {
-    if (!isReadable(store) || namespaces.has(store)) return { ...store, namespaces: namespaces.get(store) };
+    const known = { ...store, isSilent: false, namespaces: undefined };
+    if (!isReadable(store) || found.has(store)) return { ...known, ...found.get(store)?.data };
     const problem = opened.gaps.problems.find(({ where }) => where.datastore === store.datastore);
-    const state = problem?.kind === 'upstream' ? 'error' : 'unknown';
-    return { ...store, state, isSilent: problem?.kind === 'timeout', reason: problem?.message.toString() };
+    const isSilent = call.silence.isSilent(store.datastore);
+    const state = problem?.kind === 'upstream' && !isSilent ? 'error' : 'unknown';
+    return { ...known, state, isSilent, reason: problem?.message.toString() };
   });
-  return withGaps(datastores, opened.gaps, closedGaps(listed));
+  return withGaps(datastores, opened.gaps, ...found.values(), closedGaps(listed));
 }
 
-export function isReadable({ state }: Pick<Datastore, 'state'>): boolean {
-  return state === 'available' || state === 'read-only';
+/**
+ * Brings a datastore's state up to date at the end of a call: any of the requests after the first may have gone unanswered.
+ *
+ * @param hasServerStopped if so, a silence is no evidence against the datastore
+ */
+export function withSilence<D extends Datastore>(store: D, call: ServerCall, hasServerStopped: boolean): D {
+  if (!store.isSilent && !call.silence.isSilent(store.datastore)) return store;
+  return { ...store, state: 'unknown', isSilent: !hasServerStopped };
 }
 
 export function placesOf(datastores: readonly Datastore[]): readonly Place[] {
-  return datastores.flatMap(({ datastore, namespaces = [] }) => namespaces.map((namespace) => ({ datastore, namespace })));
+  return datastores.flatMap(({ datastore, likelyNamespaces = [], namespaces = likelyNamespaces }) =>
+    namespaces.map((namespace) => ({ datastore, namespace })),
+  );
 }
 
 /** Which groups of a place the token can list: all, silently only those that it owns, or none. */
@@ -94,37 +100,26 @@ export function sightGaps(rights: Rights, place: Place): Gaps {
   return hiddenGaps([{ what, privilege: 'Datastore.Audit', path: aclPathOf(place) }]);
 }
 
-const readNamespaces = oncePerCall(async (call, store: string): Promise<readonly string[]> => {
-  // This is the first request that opens the datastore. If it hangs, the others need the rest of the time.
-  const { data } = await withDeadline(call, call.remaining() / 2).get('/admin/datastore/{store}/namespace', { store });
-  return listOf(data, 'the namespaces')
-    .map((row) => textOf(row['ns']) ?? '')
-    .sort(byText);
-}, String);
+const readNamespaces = oncePerCall(
+  async (call, store: string): Promise<Reading<Pick<Datastore, 'namespaces' | 'likelyNamespaces'>>> => {
+    try {
+      // This is the first request that opens the datastore. If it hangs, the others need the rest of the time.
+      const { data } = await withDeadline(call, call.remaining() / 2).get('/admin/datastore/{store}/namespace', { store });
+      const namespaces = listOf(data, 'the namespaces')
+        .map((row) => textOf(row['ns']) ?? '')
+        .sort(byText);
+      lastNamespaces.set(call, (lastNamespaces.get(call) ?? new Map<string, readonly string[]>()).set(store, namespaces));
+      return withGaps({ namespaces });
+    } catch (thrown) {
+      if (!(thrown instanceof HeldBack)) throw thrown;
+      const likelyNamespaces = lastNamespaces.get(call)?.get(store) ?? [''];
+      return withGaps({ namespaces: undefined, likelyNamespaces }, gapFrom(thrown, { datastore: store }));
+    }
+  },
+  String,
+);
 
-function listedDatastore(row: Raw): Datastore[] {
-  const datastore = textOf(row['store']);
-  if (datastore === undefined) return [];
-  const maintenance = parseMaintenance(textOf(row['maintenance']));
-  const state = row['mount-status'] === 'notmounted' ? 'unplugged' : (maintenance?.state ?? 'available');
-  return [
-    { datastore, state, reason: maintenance?.message, comment: textOf(row['comment']), isSilent: false, namespaces: undefined },
-  ];
-}
-
-/** Parses `read-only,message=Sealed%20for...`. Every other type, such as `delete` or `s3-refresh`, blocks reading too. */
-function parseMaintenance(text: string | undefined): { state: DatastoreState; message: string | undefined } | undefined {
-  if (text === undefined) return undefined;
-  const quotedOrNot = /(?:^|,)message=(?:"((?:[^"\\]|\\.)*)"|([^,]*))/;
-  const [, quoted, plain] = quotedOrNot.exec(text) ?? [];
-  const type = text.replace(quotedOrNot, '').replace(/type=|,/g, '');
-  const message = textOf(decodePercent(quoted ?? plain ?? ''));
-  return type === 'read-only'
-    ? { state: type, message }
-    : { state: 'offline', message: message ?? (type === 'offline' ? undefined : type) };
-}
-
-function closedGaps(datastores: readonly Datastore[]): Gaps {
+function closedGaps(datastores: readonly ListedDatastore[]): Gaps {
   return mergeGaps(
     ...datastores.map(({ datastore, state }): Gaps => {
       if (state !== 'offline')

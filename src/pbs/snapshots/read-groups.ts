@@ -1,10 +1,12 @@
 import { fanOut } from '../../api/fan-out.ts';
-import { commaList, intOf, listOf, type Raw, textOf, timeOf } from '../../api/lenient.ts';
+import { groupBy } from '../../api/group-by.ts';
+import { commaList, intOf, listOf, type Raw, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { ServerCall } from '../api/call.ts';
 import { readRights } from '../api/rights.ts';
 import { oncePerCall } from '../api/server-call.ts';
+import { HeldBack } from '../api/worker-guard.ts';
 import { type Place, placeText } from '../datastores/place.ts';
 import { visibleGroupsAt } from '../datastores/read-datastores.ts';
 
@@ -57,12 +59,9 @@ export function firstLine(value: unknown): string | undefined {
 
 /** Lists one place's groups. The server reads no snapshot's manifest for this, though before 4.0.17 it opens each one's directory. */
 const readGroups = oncePerCall(async (call, { datastore, namespace }: Place): Promise<readonly Group[]> => {
-  const [{ data }, release] = await Promise.all([
-    call.get('/admin/datastore/{store}/groups', { store: datastore }, { ns: textOf(namespace) }),
-    call.release(),
-  ]);
+  const [rows, release] = await Promise.all([readGroupRows(call, { datastore, namespace }), call.release()]);
   const isExact = release === undefined || atLeast(release, '4.1');
-  return listOf(data, 'the backup groups').flatMap((row): Group[] => {
+  return rows.flatMap((row): Group[] => {
     const name = groupNameOf(row);
     if (name === undefined) return [];
     const count = intOf(row['backup-count']) ?? 0;
@@ -81,6 +80,31 @@ const readGroups = oncePerCall(async (call, { datastore, namespace }: Place): Pr
     ];
   });
 }, placeText);
+
+async function readGroupRows(call: ServerCall, { datastore, namespace }: Place): Promise<readonly Raw[]> {
+  try {
+    const { data } = await call.get('/admin/datastore/{store}/groups', { store: datastore }, { ns: textOf(namespace) });
+    return listOf(data, 'the backup groups');
+  } catch (thrown) {
+    if (!(thrown instanceof HeldBack) || thrown.snapshots === undefined) throw thrown;
+    return groupRowsFrom(listOf(thrown.snapshots.data, 'the snapshots'));
+  }
+}
+
+/** The list of groups that a list of snapshots implies. It lacks only empty groups, and the groups' notes. */
+function groupRowsFrom(snapshots: readonly Raw[]): readonly Raw[] {
+  const rows = snapshots.map((row) => ({
+    ...groupNameOf(row),
+    row,
+    time: timeOf(row['backup-time']) ?? 0,
+    files: rowsOf(row['files']).map(({ filename }) => filename),
+  }));
+  const newestFirst = rows.sort((a, b) => b.time - a.time);
+  return [...groupBy(newestFirst, ({ type, id }) => `${type}/${id}`).values()].map((own) => {
+    const { row, time, files } = own.find((one) => one.files.includes(MANIFEST)) ?? own[0];
+    return { ...row, comment: undefined, 'backup-count': own.length, 'last-backup': time, files };
+  });
+}
 
 export interface GroupListing {
   readonly groups: readonly Group[];

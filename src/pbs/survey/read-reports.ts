@@ -7,7 +7,7 @@ import { complete, type Gaps, mergeGaps, type Reading, truncationGaps, withGaps 
 import { onlyWith, textFor, type Words } from '../../api/words.ts';
 import { onServer, type ServerCall } from '../api/call.ts';
 import { covers } from '../datastores/place.ts';
-import type { Datastore } from '../datastores/read-datastores.ts';
+import { type Datastore, withSilence } from '../datastores/read-datastores.ts';
 import { readSpace, type Space } from '../datastores/read-space.ts';
 import { type Host, readHost } from '../host/read-host.ts';
 import type { Identity } from '../host/read-identity.ts';
@@ -52,7 +52,7 @@ export interface ServerReport {
 /** The parts of a report, each of which can be incomplete without the others. */
 export type ReportPart = 'datastores' | 'jobs' | 'backups' | 'host';
 
-/** A configured server that showed nothing. */
+/** A configured server that showed nothing, or stopped responding partway. */
 export interface UnreadServer extends Identity {
   /** `forbidden` if it accepts the token, which has no privileges. */
   readonly kind: ErrorKind;
@@ -91,14 +91,15 @@ export async function readReportsOn(survey: Survey, opened: readonly ServerGroup
   const parts = await Promise.all(servers.map((server) => readParts(server, selection, now)));
   const { data, ...snapshotGaps } = await readVerdicts(survey, survey.groups, opened);
   const verdicts = groupBy(data.verdicts, ({ group }) => group.server);
+  const stopped = await readStopped(servers);
   return {
     survey,
-    unread: unreadServersOf(survey).filter(({ server }) => server === (selection.server ?? server)),
+    unread: unreadServersOf(survey, stopped).filter(({ server }) => server === (selection.server ?? server)),
     reports: parts.map(({ server, datastores, jobs, host }): ServerReport => {
       const groups = verdicts.get(server.server) ?? [];
       return {
         survey: server,
-        datastores: datastores.data ?? [],
+        datastores: (datastores.data ?? []).map((store) => withSilence(store, server.call, stopped.has(server.server))),
         jobs: (jobs.data ?? []).map((job) => withDamage(job, groups)),
         groups,
         host: host.data,
@@ -115,10 +116,19 @@ export async function readReportsOn(survey: Survey, opened: readonly ServerGroup
 
 const NO_PRIVILEGES = 'the token has no privileges; both it and its user need the role Audit';
 
-function unreadServersOf({ identities, gaps, servers }: Survey): readonly UnreadServer[] {
+const STOPPED = 'it stopped responding while it was being read';
+
+/** The names of the servers that responded only at first. */
+async function readStopped(servers: readonly ServerSurvey[]): Promise<ReadonlySet<string>> {
+  const names = await Promise.all(servers.map(async ({ server, call }) => ((await call.silence.hasStopped()) ? [server] : [])));
+  return new Set(names.flat());
+}
+
+function unreadServersOf({ identities, gaps, servers }: Survey, stopped: ReadonlySet<string>): readonly UnreadServer[] {
   return identities.flatMap((identity): UnreadServer[] => {
     const problem = gaps.servers.problems.find(({ where }) => where.server === identity.server);
     if (problem !== undefined) return [{ ...identity, kind: problem.kind, reason: problem.message }];
+    if (stopped.has(identity.server)) return [{ ...identity, kind: 'timeout', reason: STOPPED }];
     const isBlind = servers.get(identity.server)?.rights.granted.size === 0;
     return isBlind ? [{ ...identity, kind: 'forbidden', reason: NO_PRIVILEGES }] : [];
   });

@@ -59,6 +59,8 @@ test('one group is asked for by itself, many with their whole namespace', async 
   expect([...data].filter(([group, snapshots]) => group.count !== snapshots.length)).toEqual([]);
   expect(server.requests.filter((path) => /snapshots.*ns=office/.test(path)).sort()).toEqual([
     '/admin/datastore/main/snapshots?backup-id=100&backup-type=vm&ns=office',
+    // The guard lists each namespace before its groups, and a reader that wants it whole gets that list.
+    '/admin/datastore/main/snapshots?ns=office',
     '/admin/datastore/second/snapshots?ns=office',
   ]);
 });

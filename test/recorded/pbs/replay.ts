@@ -72,7 +72,9 @@ function reply(token: PbsToken, path: string, query: URLSearchParams): Reply {
   if (token === 'expired' || token === 'disabled') return { status: 401, error: 'authentication failed' };
   if (path.startsWith(TASKS)) return taskReply(token, path, query);
   // Every namespace that doesn't exist gets the response that was recorded for one.
-  if (query.get('ns')?.endsWith('mcp-proxmox-probe')) return recorded('audit', '/admin/datastore/main/snapshots?ns=nosuch') ?? {};
+  if (query.get('ns')?.includes('mcp-proxmox-probe')) return recorded('audit', '/admin/datastore/main/snapshots?ns=nosuch') ?? {};
+  if (path.endsWith('/active-operations')) return { data: { read: 0, write: 0 } };
+  if (path === '/ping') return { data: { pong: true } };
   const found = recorded(token, query.has('ns') ? `${path}?ns=${query.get('ns')}` : path);
   if (found === undefined) throw new Error(`not recorded: ${path}?${query}`);
   if (!Array.isArray(found.data)) return found;

@@ -1,7 +1,7 @@
 import { DAY } from '../world/units.ts';
+import { type Access, groupPath, load, type Thread, touch } from './hanging.ts';
 import { datastorePath } from './rights.ts';
 import {
-  Hang,
   isAtLeast,
   type ServerDatastore,
   ServerError,
@@ -42,25 +42,38 @@ export const datastoreRoutes: ServerRoutes = {
     handle: (request) => {
       const visible = visibleStores(request);
       // It opens even the datastores that the token can't see, to look for a namespace that it can.
-      for (const store of request.world.datastores) closedBecause(store);
+      for (const store of request.world.datastores.filter(({ name }) => !request.may(datastorePath(name), AUDIT, BACKUP)))
+        if (load(request.world, store, 'worker') === undefined) touch(store, 'worker', namespaceAccesses(store));
       // An unplugged datastore is shown to every token.
       const stores = request.world.datastores.filter((store) => store.trouble === 'unplugged' || visible.includes(store));
       return { data: stores.map((store) => ({ store: store.name, ...mountOf(request, store), ...usageOf(request, store) })) };
     },
   },
   '/admin/datastore/{store}/status': {
+    query: { verbose: '3.1' },
     handle: (request) => {
-      const { name, total, used } = openStore(request);
-      return {
-        data: request.may(datastorePath(name), AUDIT, BACKUP)
-          ? { total, used, avail: total - used }
-          : { total: 0, used: 0, avail: 0 },
-      };
+      const store = openStore(request, 'worker');
+      const { name, total, used } = store;
+      const isVerbose = request.values['verbose'] === '1';
+      touch(store, 'own', [...(isVerbose ? walkAccesses(store) : []), { kind: 'space', path: '' }]);
+      const mayAudit = request.may(datastorePath(name), AUDIT, BACKUP);
+      const space = mayAudit ? { total, used, avail: total - used } : { total: 0, used: 0, avail: 0 };
+      return { data: { ...space, counts: isVerbose ? countsOf(request, store) : undefined } };
+    },
+  },
+  '/admin/datastore/{store}/active-operations': {
+    handle: ({ world, values: { store = '' }, may }) => {
+      if (!may(datastorePath(store), AUDIT)) throw new ServerError(403, 'permission check failed');
+      const readers = world.tasks.filter(
+        ({ type, id, status }) => status === undefined && /^(?:verif|reader)/.test(type) && id.split(':')[0] === store,
+      );
+      return { data: { read: readers.length + (world.datastores.find(({ name }) => name === store)?.stuck ?? 0), write: 0 } };
     },
   },
   '/admin/datastore/{store}/namespace': {
     handle: (request) => {
-      const store = openStore(request);
+      const store = openStore(request, 'worker');
+      touch(store, 'worker', namespaceAccesses(store));
       return { data: visibleNamespaces(request, store).map((ns) => ({ ns })) };
     },
   },
@@ -69,7 +82,7 @@ export const datastoreRoutes: ServerRoutes = {
     handle: (request) => {
       const isRecent = isAtLeast(request.world, '4.2');
       return {
-        data: groupsOf(request)
+        data: groupsOf(request, 'worker')
           .filter(({ snapshots }) => isRecent || snapshots.length > 0)
           .map((group) => {
             const newest = [...group.snapshots].sort((a, b) => b.time - a.time);
@@ -88,12 +101,9 @@ export const datastoreRoutes: ServerRoutes = {
   },
   '/admin/datastore/{store}/snapshots': {
     query: { ns: '3.1', 'backup-type': '3.1', 'backup-id': '3.1' },
-    offWorkers: true,
-    handle: (request) => {
-      const { 'backup-type': type, 'backup-id': id } = request.values;
-      const groups = groupsOf(request).filter((group) => group.id === (id ?? group.id) && group.type === (type ?? group.type));
-      return { data: groups.flatMap((group) => group.snapshots.map((snapshot) => snapshotRow(group, snapshot))) };
-    },
+    handle: (request) => ({
+      data: groupsOf(request, 'own').flatMap((group) => group.snapshots.map((snapshot) => snapshotRow(group, snapshot))),
+    }),
   },
 };
 
@@ -105,32 +115,48 @@ function visibleNamespaces({ may }: ServerRequest, { name, namespaces }: ServerD
   return [...namespaces.keys()].filter((namespace) => may(datastorePath(name, namespace), AUDIT, BACKUP));
 }
 
-/** Returns why the server can't open a datastore, if it can't. */
-export function closedBecause({ name, trouble, maintenance }: ServerDatastore): string | undefined {
-  if (maintenance?.startsWith('offline')) return `datastore '${name}' is unavailable: offline maintenance mode`;
-  if (trouble === 'hangs') throw new Hang();
-  if (trouble === 'unplugged') return `datastore '${name}' is not mounted`;
-  if (trouble === undefined) return undefined;
-  return `unable to open chunk store at "/mnt/datastore/${name}/.chunks" - No such file or directory (os error 2)`;
+function namespaceAccesses({ namespaces }: ServerDatastore): readonly Access[] {
+  return [...namespaces.keys()].map((path) => ({ kind: 'directory', path }));
 }
 
-export function openStore(request: ServerRequest): ServerDatastore {
+function walkAccesses(store: ServerDatastore): readonly Access[] {
+  const paths = [...store.namespaces].flatMap(([ns, groups]) => groups.map((group) => groupPath(ns, group)));
+  return [...namespaceAccesses(store), ...paths.map((path): Access => ({ kind: 'directory', path }))];
+}
+
+function countsOf(request: ServerRequest, store: ServerDatastore): Record<string, unknown> {
+  const all = visibleNamespaces(request, store).flatMap((ns) => store.namespaces.get(ns) ?? []);
+  return Object.fromEntries(
+    ['vm', 'ct', 'host'].map((type) => {
+      const groups = all.filter((group) => group.type === type);
+      return [type, { groups: groups.length, snapshots: groups.flatMap(({ snapshots }) => snapshots).length }];
+    }),
+  );
+}
+
+export function openStore(request: ServerRequest, thread: Thread): ServerDatastore {
   const name = request.values['store'];
   const store = request.world.datastores.find((one) => one.name === name);
   if (store === undefined) throw new ServerError(400, `no such datastore '${name}'`);
   if (visibleNamespaces(request, store).length === 0) throw new ServerError(403, 'permission check failed');
-  const reason = closedBecause(store);
+  const reason = load(request.world, store, thread);
   if (reason !== undefined) throw new ServerError(400, reason);
   return store;
 }
 
-function groupsOf(request: ServerRequest): readonly ServerGroup[] {
-  const { store = '', ns = '' } = request.values;
+function groupsOf(request: ServerRequest, thread: Thread): readonly ServerGroup[] {
+  const { store = '', ns = '', 'backup-type': type, 'backup-id': id } = request.values;
   const path = datastorePath(store, ns);
   if (!request.may(path, AUDIT, BACKUP))
     throw new ServerError(403, `permission check failed - missing ${AUDIT}|${BACKUP} on ${path}`);
-  const groups = openStore(request).namespaces.get(ns);
-  if (groups === undefined) throw new ServerError(400, 'ENOENT: No such file or directory');
+  const opened = openStore(request, thread);
+  const all = opened.namespaces.get(ns);
+  const groups = (all ?? []).filter((group) => group.id === (id ?? group.id) && group.type === (type ?? group.type));
+  const isWhole = all !== undefined && type === undefined && id === undefined;
+  const files = groups.map((group): Access => ({ kind: 'file', path: groupPath(ns, group) }));
+  touch(opened, thread, [{ kind: isWhole ? 'directory' : 'name', path: ns }, ...files]);
+  // A group that is asked for by its id is only looked for, and no directory is listed.
+  if (all === undefined && id === undefined) throw new ServerError(400, 'ENOENT: No such file or directory');
   return request.may(path, AUDIT) ? groups : groups.filter(({ owner }) => owner === request.identity);
 }
 
@@ -144,8 +170,9 @@ function mountOf({ world }: ServerRequest, { trouble }: ServerDatastore): Record
 function usageOf({ world, may, now }: ServerRequest, store: ServerDatastore): Record<string, unknown> {
   const unknown = isAtLeast(world, '3.4') ? {} : { total: -1, used: -1, avail: -1 };
   if (store.trouble === 'unplugged' || !may(datastorePath(store.name), AUDIT, BACKUP)) return unknown;
-  const error = closedBecause(store);
+  const error = load(world, store, 'worker');
   if (error !== undefined) return { ...unknown, error };
+  touch(store, 'own', [{ kind: 'space', path: '' }]);
   const { total, used, growthPerDay } = store;
   return {
     total,

@@ -1,5 +1,6 @@
 import { DAY } from '../world/units.ts';
-import { closedBecause, collectionFigures, openStore, visibleStores } from './datastore-routes.ts';
+import { collectionFigures, openStore, visibleStores } from './datastore-routes.ts';
+import { load } from './hanging.ts';
 import { datastorePath } from './rights.ts';
 import type { Schedule, ServerJob, ServerRequest, ServerRoutes } from './types.ts';
 
@@ -31,8 +32,8 @@ export const jobRoutes: ServerRoutes = {
       // A datastore that can't be opened is left out without a word.
       const stores =
         request.values['store'] === undefined
-          ? visibleStores(request).filter((store) => closedBecause(store) === undefined)
-          : [openStore(request)];
+          ? visibleStores(request).filter((store) => load(request.world, store, 'worker') === undefined)
+          : [openStore(request, 'worker')];
       return {
         data: stores.map((store) => ({ store: store.name, ...collectionFigures(store), ...statusOf(store.gc, request.now) })),
       };

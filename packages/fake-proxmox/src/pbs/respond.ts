@@ -1,10 +1,11 @@
 /** Answers a request the way Proxmox Backup Server does: errors are plain text, and nearly all have status 400. */
 import { unescape as decodeLeniently } from 'node:querystring';
 import { datastoreRoutes } from './datastore-routes.ts';
+import { Hang, releaseThreads } from './hanging.ts';
 import { jobRoutes } from './job-routes.ts';
 import { nodeRoutes } from './node-routes.ts';
 import { privilegesAt } from './rights.ts';
-import { Hang, isAtLeast, ServerError, type ServerOptions, type ServerWorld } from './types.ts';
+import { isAtLeast, ServerError, type ServerOptions, type ServerWorld } from './types.ts';
 
 const ROUTES = Object.entries({ ...datastoreRoutes, ...jobRoutes, ...nodeRoutes }).map(([template, route]) => ({
   ...route,
@@ -35,7 +36,7 @@ export function respond(world: ServerWorld, request: IncomingRequest, now: numbe
   const reply = { status: 200, contentType: 'application/json;charset=UTF-8', delayMs: latencyMs };
   const never = { ...reply, body: '', delayMs: Number.POSITIVE_INFINITY };
   const [path = ''] = request.target.split('?');
-  if (!world.datastores.some(({ trouble }) => trouble === 'hangs')) world.blockedWorkers = 0;
+  releaseThreads(world);
   if (world.blockedWorkers >= WORKERS) return never;
   if (path === '/api2/json/ping') return { ...reply, body: JSON.stringify({ data: { pong: true } }) };
   const identity = authenticate(world, request.authorization);
@@ -43,11 +44,12 @@ export function respond(world: ServerWorld, request: IncomingRequest, now: numbe
   try {
     const body = handle(world, request, identity, now);
     const listed = path.endsWith('/snapshots') && Array.isArray(body.data) ? body.data.length : 0;
-    return { ...reply, body: JSON.stringify(body), delayMs: latencyMs + listed * snapshotMs };
+    const slowMs = world.datastores.find(({ name }) => path.includes(`/admin/datastore/${name}/`))?.delayMs ?? 0;
+    return { ...reply, body: JSON.stringify(body), delayMs: latencyMs + slowMs + listed * snapshotMs };
   } catch (thrown) {
     if (thrown instanceof Hang) {
       // The server never cancels a request, so the worker stays blocked after the client has gone.
-      if (ROUTES.find(({ pattern }) => pattern.test(path))?.offWorkers !== true) world.blockedWorkers += 1;
+      if (thrown.thread === 'worker') world.blockedWorkers += 1;
       return never;
     }
     if (thrown instanceof ServerError) return { ...reply, status: thrown.status, body: thrown.message };

@@ -34,6 +34,20 @@ export interface ServerGroup {
   snapshots: ServerSnapshot[];
 }
 
+/** How a file system hangs. Datastores on one mount share one of these. */
+export interface Manner {
+  /**
+   * - `everything`, the default
+   * - `open`: a cache still answers for free space and for names that don't exist
+   * - `files`: it answers for directories too
+   */
+  readonly on?: 'everything' | 'open' | 'files';
+  /** Only this namespace hangs, or only this group: `prod`, `prod/vm/100`. */
+  readonly only?: string;
+  /** How many more requests it answers before it dies. */
+  after?: number;
+}
+
 export interface ServerDatastore {
   name: string;
   /** Groups by namespace; the root is empty. */
@@ -50,6 +64,13 @@ export interface ServerDatastore {
   maintenance?: string | undefined;
   /** `gone`: its directory is missing. `hangs`: its file system doesn't respond. */
   trouble?: 'unplugged' | 'gone' | 'hangs' | undefined;
+  manner?: Manner | undefined;
+  /** Set if the server has yet to load it, as after a restart. It does that under the configuration lock. */
+  isUnloaded?: boolean | undefined;
+  /** How many requests hang in it. */
+  stuck?: number | undefined;
+  /** A delay for each request that names it in its path. */
+  delayMs?: number | undefined;
   gc: Schedule;
   /** How many index files its last garbage collection counted. Defaults to 0. */
   collectedFiles?: number | undefined;
@@ -90,6 +111,8 @@ export interface ServerWorld {
   uptime: number;
   /** How many of its two worker threads wait for a datastore that hangs. Without a free one, it answers nothing. */
   blockedWorkers: number;
+  /** Set while a request hangs with the configuration lock. No datastore can then be opened. */
+  isLocked?: boolean | undefined;
   readonly datastores: ServerDatastore[];
   readonly jobs: ServerJob[];
   readonly remotes: Record<string, unknown>[];
@@ -136,8 +159,6 @@ interface ServerRoute {
   readonly since?: ServerRelease;
   /** The path on which its rule demands Sys.Audit. */
   readonly audit?: string;
-  /** Set if it opens the datastore on a thread of its own, so that it can't block a worker. */
-  readonly offWorkers?: true;
   /** Returns the response's body. */
   handle(request: ServerRequest): { readonly data: unknown; readonly total?: number };
 }
@@ -152,9 +173,6 @@ export class ServerError extends Error {
     this.status = status;
   }
 }
-
-/** Thrown by a handler that would wait for ever. */
-export class Hang extends Error {}
 
 export function isAtLeast({ release }: ServerWorld, wanted: ServerRelease): boolean {
   return Number(release) >= Number(wanted);

@@ -1,0 +1,144 @@
+/** Notices that a datastore, or the whole server, has stopped responding. */
+import { formatDuration } from '../../answer/units.ts';
+import { ApiError, toApiError } from '../../api/errors.ts';
+import type { ApiResponse } from '../../api/response.ts';
+import { withTimeout } from '../../api/with-timeout.ts';
+import { perServer, type Silence, type UnguardedCall } from './server-call.ts';
+
+/**
+ * A shorter wait, as at the end of a call, is no silence. An opened datastore may be busy with a long list, and a server that has
+ * lost a worker can take 3 s to notice a request.
+ */
+const FAIR_WAIT_MS = { unopened: 3_000, opened: 8_000, server: 5_000 };
+/** When a request has waited this long, the server is asked whether it still responds at all. */
+const PING_AFTER_MS = 2_000;
+/** How long a silent datastore is left alone. The pause doubles each time, because every lost request keeps one of some hundred threads. */
+const PAUSE_MS = { first: 8_000, longest: 3_600_000 };
+/** Timers can end a request a little before the call's deadline. */
+const EARLY_MS = 50;
+/** Stands for the server itself. No datastore can have this name. */
+const SERVER = '';
+
+interface Wait {
+  /** A datastore, or `SERVER` for a ping. */
+  readonly part: string;
+  readonly since: number;
+}
+
+const sharedBy = perServer(() => ({
+  pauses: new Map<string, { readonly ms: number; readonly until: number }>(),
+  waits: new Set<Wait>(),
+}));
+
+export interface Watch extends Silence {
+  /** Passes a response on, and notes if it doesn't come. `store` is the datastore that the request opens, if any. */
+  over(store: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse>;
+  /** Throws if the datastore was silent in this call, or shortly before. */
+  throwIfSilent(store: string): void;
+  /** Notes that a datastore has been opened on a worker. Its next pause is a short one again. */
+  noteOpened(store: string): void;
+  /** How many requests for the datastore this process is waiting for. */
+  countWaiting(store: string): number;
+}
+
+export function createWatch(call: UnguardedCall): Watch {
+  const { pauses, waits } = sharedBy(call);
+  const silent = new Map<string, ApiError>();
+  const answeredAt = new Map<string, number>();
+  const ownWaits = new Set<Wait>();
+  const opened = new Set<string>();
+  let ping: Promise<unknown> | undefined;
+
+  async function over(part: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse> {
+    const timer = setTimeout(sendPing, PING_AFTER_MS).unref();
+    try {
+      const answer = await (part === undefined ? response : waitFor({ part, since: call.now() }, response));
+      answeredAt.set(SERVER, call.now());
+      return answer;
+    } catch (thrown) {
+      if (isUnanswered(toApiError(thrown))) sendPing();
+      throw thrown;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  async function waitFor(wait: Wait, response: Promise<ApiResponse>): Promise<ApiResponse> {
+    for (const set of [waits, ownWaits]) set.add(wait);
+    try {
+      const answer = await response;
+      answeredAt.set(wait.part, call.now());
+      return answer;
+    } catch (thrown) {
+      const error = toApiError(thrown);
+      if (showsSilence(wait, error)) noteSilence(wait.part, error);
+      throw error;
+    } finally {
+      for (const set of [waits, ownWaits]) set.delete(wait);
+    }
+  }
+
+  function showsSilence(wait: Wait, error: ApiError): boolean {
+    if (!isUnanswered(error)) return false;
+    if (call.remaining() <= EARLY_MS) return isOverdue(wait);
+    // A connection that fails says something about the server, and nothing about a datastore.
+    const isConnectionFailure = error.kind !== 'timeout' && error.status === undefined;
+    return wait.part === SERVER || !isConnectionFailure;
+  }
+
+  /** A part that answers other requests meanwhile is only busy. */
+  function isOverdue({ part, since }: Wait): boolean {
+    const waited = call.now() - Math.max(since, answeredAt.get(part) ?? since);
+    if (part === SERVER) return waited >= FAIR_WAIT_MS.server;
+    return waited >= (opened.has(part) ? FAIR_WAIT_MS.opened : FAIR_WAIT_MS.unopened);
+  }
+
+  function noteSilence(part: string, error: ApiError): void {
+    if (silent.has(part)) return;
+    silent.set(part, error);
+    const ms = Math.min(PAUSE_MS.longest, Math.max(PAUSE_MS.first, 2 * (pauses.get(part)?.ms ?? 0)));
+    pauses.set(part, { ms, until: call.now() + ms });
+  }
+
+  /** A server that has answered nothing is known to be off without this. */
+  function sendPing(): void {
+    if (ping !== undefined || !answeredAt.has(SERVER) || silent.has(SERVER)) return;
+    // `waitFor` notes the outcome.
+    ping = Promise.allSettled([waitFor({ part: SERVER, since: call.now() }, call.get('/ping', {}))]).then(() => {
+      ping = undefined;
+    });
+  }
+
+  function isSilent(part: string): boolean {
+    return silent.has(part) || [...ownWaits].some((wait) => wait.part === part && isOverdue(wait));
+  }
+
+  return {
+    over,
+    isSilent,
+    async hasStopped() {
+      if (ping !== undefined && !isSilent(SERVER)) await withTimeout(Math.min(call.remaining(), FAIR_WAIT_MS.server), ping);
+      return isSilent(SERVER);
+    },
+    throwIfSilent(store) {
+      const left = (pauses.get(store)?.until ?? 0) - call.now();
+      if (left > 0 && !silent.has(store))
+        silent.set(store, new ApiError('timeout', `It did not respond earlier; next retry in ${formatDuration(left / 1000)}.`));
+      const error = silent.get(store);
+      if (error !== undefined) throw error;
+    },
+    noteOpened(store) {
+      opened.add(store);
+      pauses.delete(store);
+    },
+    countWaiting: (store) => [...waits].filter(({ part }) => part === store).length,
+  };
+}
+
+/**
+ * Whether the server may still be working on the request, or never got it. A status above 500 is a proxy's, which may have given up
+ * waiting. The lock is the configuration's: the server gives up on it when another request hangs while holding it.
+ */
+export function isUnanswered({ kind, status = 0, reason = '' }: ApiError): boolean {
+  return kind === 'timeout' || kind === 'unreachable' || status > 500 || reason.includes('Unable to acquire lock');
+}
