@@ -4,6 +4,7 @@ import type { HealthIgnore } from '../../config/settings.ts';
 import type { KnownGuest, Surroundings } from '../../findings/accepting.ts';
 import { type FindingTarget, vmidsOf } from '../../findings/finding.ts';
 import { type Circumstances, type Judgement, runChecks } from '../../findings/judge.ts';
+import { sightOfServers } from '../../pbs/checks/sight.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { creationTimeOf } from '../backups/read-creation-times.ts';
 import { healthChecks } from './checks/catalog.ts';
@@ -22,6 +23,8 @@ export interface Focus {
 export interface HealthVerdict extends Omit<Judgement<Check>, 'failed'> {
   readonly unchecked: readonly Unchecked[];
   readonly around: Surroundings;
+  /** What the backup servers listed, for the report to tell a finding that is resolved from one that vanished with its mount. */
+  readonly servers: ReturnType<typeof sightOfServers>;
   /** Number of checks that should have run. */
   readonly total: number;
 }
@@ -78,7 +81,8 @@ export function judgeHealth(
   const cutShort = new Set(unchecked.filter(({ skipped }) => skipped === 'budget').map(({ check }) => check.id));
   const isWhole = focus.node === undefined && focus.vmid === undefined;
   const certain = lapsed.filter(({ entry, lapse }) => isWhole && (lapse !== 'unmatched' || !cutShort.has(entry.id)));
-  return { ...judgement, lapsed: certain, around, unchecked, total: checks.length };
+  const servers = sightOfServers(facts.serverDatastores.data ?? facts.serverSnapshots.data ?? []);
+  return { ...judgement, lapsed: certain, around, servers, unchecked, total: checks.length };
 }
 
 function surroundingsIn({ details, nodes, storages }: HealthFacts, guests: readonly Guest[]): Surroundings {
