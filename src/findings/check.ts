@@ -81,11 +81,7 @@ export interface CheckContext {
   threshold(name: ThresholdName): number;
 }
 
-export function checkContext(
-  nowMs: number,
-  thresholds: HealthSettings['thresholds'],
-  _ignore?: HealthSettings['ignore'],
-): CheckContext {
+export function checkContext(nowMs: number, thresholds: HealthSettings['thresholds']): CheckContext {
   return {
     now: nowMs / 1000,
     threshold: (name) => thresholdOf(thresholds, name),
