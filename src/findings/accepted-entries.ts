@@ -3,7 +3,7 @@
 import type { HealthIgnore, SkippedEntry } from '../config/settings.ts';
 import { hasExpired, type Sorted } from './accepting.ts';
 import type { Found } from './check.ts';
-import { CLUSTER } from './finding.ts';
+import { CLUSTER, type FindingTarget } from './finding.ts';
 import { FINDS_SEVERAL_FAULTS } from './several-faults.ts';
 
 export interface EntryInForce {
@@ -25,8 +25,6 @@ export interface EntryStates {
   readonly skipped: readonly SkippedEntry[];
 }
 
-export const NO_ENTRIES: EntryStates = { inForce: [], broad: [], skipped: [] };
-
 /** What an entry of one cluster is about. */
 export function entryKey({ id, on, exact, fault, tag, server, cause }: HealthIgnore): string {
   return JSON.stringify([id, on, exact === true, fault, tag?.toLowerCase(), server, cause && [cause.id, cause.on, cause.fault]]);
@@ -41,14 +39,15 @@ export function statesOf(entries: readonly HealthIgnore[], { covered }: Sorted, 
 
 export function isBroad({ entry, covers }: Omit<BroadEntry, 'key'>): boolean {
   if (entry.fault !== undefined) return false;
-  return (
-    FINDS_SEVERAL_FAULTS.has(entry.id) || covers.some((found) => found.finding.fault !== undefined || isOneOfMany(found, entry))
-  );
+  if (FINDS_SEVERAL_FAULTS.has(entry.id) || covers.some(({ finding }) => finding.fault !== undefined)) return true;
+  // A tag is meant to cover many guests.
+  if (entry.tag !== undefined) return false;
+  const { on: named } = entry;
+  if (named === undefined) return covers.length === 0 || covers.some(({ finding }) => finding.on.name !== CLUSTER.name);
+  return covers.some(({ finding }) => isOneOfMany(finding.on, named));
 }
 
-/** True if the entry names no object, or one that holds the finding's. A tag is meant to cover many guests. */
-function isOneOfMany({ finding: { on } }: Found, entry: HealthIgnore): boolean {
-  if (entry.tag !== undefined || entry.on === on.name) return false;
-  if (entry.on === undefined) return on.name !== CLUSTER.name;
-  return [on.node, on.storage, ...(on.formerNames ?? [])].includes(entry.on);
+/** True if the name stands for something that holds the object, and can hold others. */
+function isOneOfMany({ name, node, storage, formerNames = [] }: FindingTarget, named: string): boolean {
+  return name !== named && [node, storage, ...formerNames].includes(named);
 }

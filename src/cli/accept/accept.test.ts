@@ -229,6 +229,20 @@ describe('an entry of an earlier release', () => {
     expect(await stored()).toEqual(['G03 pve1', 'G03 truenas']);
   });
 
+  test("for one guest with a tag isn't narrowed to all that have the tag", async () => {
+    checks = [disks(vm(100, 'scsi0'), vm(101, 'scsi0'))];
+    store({ id: 'PVE-B13', on: '100', tag: 'ai' });
+    await run([], { narrow: true });
+    expect(await open()).toEqual(['B13 101:scsi0']);
+  });
+
+  test.each([{}, { on: 'pve1' }])('%j is broad because it covers later objects', async (entry) => {
+    checks = [finds('G03', 'guests', 'warning', vm(100))];
+    store({ id: 'PVE-G03', ...entry });
+    await run([], { narrow: true });
+    expect(await stored()).toEqual(['G03 100']);
+  });
+
   test('in health.ignore gets narrow ones in the file, and is named for removal', async () => {
     checks = [tasks('aptupdate')];
     configured = [{ id: 'PVE-T01', on: 'pve1', reason: 'old' }];

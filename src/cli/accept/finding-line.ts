@@ -1,3 +1,4 @@
+import { shellWord } from '../../answer/shell-word.ts';
 import { faultName } from '../../findings/accept-text.ts';
 import { guestOf, type Surroundings } from '../../findings/accepting.ts';
 import { type Found, shortId } from '../../findings/check.ts';
@@ -9,6 +10,6 @@ export function nameOf({ finding: { on, fault } }: Found): string {
 
 export function findingLine(found: Found, around: Surroundings): string {
   const { check, finding, severity } = found;
-  const label = [nameOf(found), guestOf(finding.on, around)?.name].filter(Boolean).join(' ');
+  const label = [shellWord(nameOf(found)), guestOf(finding.on, around)?.name].filter(Boolean).join(' ');
   return `${severity}  ${shortId(check)}  ${check.what}: ${label} (${finding.evidence})`;
 }
