@@ -8,7 +8,9 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   src: ['cli', 'server', 'view', 'catalog.ts', 'analysis', 'pve pbs', 'findings', 'tool', 'answer', 'api', 'config', 'redact'],
   'src/analysis': ['details search timeline', 'health', 'backups placement'],
   'src/pve': [
-    'backups firewall ha access metrics hardware sdn maintenance',
+    'backups ha access metrics hardware maintenance',
+    'firewall',
+    'sdn',
     'storage-map',
     'guests storage nodes ceph logs tasks',
     'inventory',

@@ -7,6 +7,8 @@ export interface AccessFinding extends Pick<Advice, 'command' | 'change'> {
   /** Stable name of the rule. */
   readonly code: string;
   readonly subject: string;
+  /** Which one it is, if a subject can have several of this code. */
+  readonly fault?: string;
   readonly what: string;
   /** The specifics of this finding, without the general explanation of the rule. */
   readonly evidence: string;

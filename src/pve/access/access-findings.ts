@@ -1,6 +1,6 @@
 import { DAY } from '../../answer/durations.ts';
 import { shellQuoted, shellWord } from '../../answer/shell-word.ts';
-import { counted, formatDuration } from '../../answer/units.ts';
+import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import type { Change } from '../../findings/finding.ts';
 import type { AccessFinding } from './access-finding.ts';
 import { describeUseLevel, isRelevant, LEVEL_RANK, type Level, levelOf } from './access-verbs.ts';
@@ -222,6 +222,27 @@ export function groupsText({ groups }: AccessUser): string {
   return `${groups.length === 1 ? 'group' : 'groups'} ${groups.join(', ')}`;
 }
 
+export const PASSWORD_ONLY = 'admin-without-second-factor';
+
+export function passwordOnlyAdministrators(findings: readonly AccessFinding[]): readonly string[] {
+  return findings.filter(({ code }) => code === PASSWORD_ONLY).map(({ subject }) => subject);
+}
+
+/**
+ * A password alone may be a choice behind a router or a firewall, but not where anyone can try it.
+ *
+ * @param addresses the public addresses on which the web interface is open to everyone
+ */
+export function withOpenLogins(findings: readonly AccessFinding[], addresses: readonly string[]): readonly AccessFinding[] {
+  if (addresses.length === 0) return findings;
+  const exposure = `; the login faces the internet at ${shortList(addresses, 2)}`;
+  return findings.map((finding) =>
+    finding.code === PASSWORD_ONLY
+      ? { ...finding, severity: 'warning', what: finding.what + exposure, evidence: finding.evidence + exposure }
+      : finding,
+  );
+}
+
 const SERVICE_LOGIN = 'no second factor, but may have only tokens and no password';
 
 function factorFindings(
@@ -240,7 +261,7 @@ function factorFindings(
     findings.push({
       // Every installation starts out like this, and one with a single owner often stays so.
       severity: isRootAlone || isService ? 'info' : 'warning',
-      code: 'admin-without-second-factor',
+      code: PASSWORD_ONLY,
       subject: user.user,
       what: `is an administrator, and ${isService ? `has ${SERVICE_LOGIN}` : 'can log in with just a password'}${who}`,
       evidence: `${isService ? SERVICE_LOGIN : 'password only'}${who}`,

@@ -271,11 +271,11 @@ describe('review_access', () => {
     expect(text).toMatch(/^Hidden: guests at \/vms\/\d+/m);
   });
 
-  test('sends at most 12 requests to a large cluster, and reveals no secret', async () => {
+  test('sends at most 12 requests and one per node to a large cluster, and reveals no secret', async () => {
     const big = await openHarness({ nodes: 5, guests: 500 });
     try {
       const { stats, text } = await big.call('review_access');
-      expect(stats.requests).toBeLessThanOrEqual(12);
+      expect(stats.requests).toBeLessThanOrEqual(12 + 5);
       expect((await big.call('review_access', { on: '/vms/100' })).stats.requests).toBeLessThanOrEqual(12);
       for (const canary of big.demo.canaries) expect(text).not.toContain(canary);
     } finally {

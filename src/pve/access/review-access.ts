@@ -3,15 +3,23 @@ import { nonEmpty } from '../../answer/non-empty.ts';
 import { bool, extra, int, list, record, table, text, whole } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import { attemptReading, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { attemptReading, complete, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { see } from '../../api/words.ts';
 import { changeText } from '../../findings/advice.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import type { Call } from '../api/call.ts';
+import { readOpenLogins } from '../firewall/read-open-logins.ts';
 import { labelOf } from '../inventory/guest-names.ts';
 import { type Inventory, readInventory } from '../inventory/read-inventory.ts';
 import { defineTool } from '../tool/define-tool.ts';
-import { accessFindings, administrators, factorOf, groupsText } from './access-findings.ts';
+import {
+  accessFindings,
+  administrators,
+  factorOf,
+  groupsText,
+  passwordOnlyAdministrators,
+  withOpenLogins,
+} from './access-findings.ts';
 import {
   ACCESS_LISTS,
   ACCESS_TABLES,
@@ -219,7 +227,9 @@ async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inven
     return { headline: `Access can't be reviewed: this token can't read ${lacking(data)}`, sections: {}, gaps };
   }
   const { data: known, ...unread } = await knownObjects(call, inventory);
-  const findings = accessFindings(facts, known);
+  const found = accessFindings(facts, known);
+  const logins = passwordOnlyAdministrators(found).length === 0 ? complete([]) : await readOpenLogins(call, inventory);
+  const findings = withOpenLogins(found, logins.data);
   const warnings = findings.filter((f) => f.severity === 'warning').length;
   const unjudged = facts.users === undefined ? '; users, tokens and second factors could not be checked' : '';
   return {
@@ -246,7 +256,7 @@ async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inven
         }) => [row.severity === 'warning' ? 0 : 1, TOP_PRIORITY.has(row.code ?? '') ? 0 : 1, row.code ?? '', row.subject ?? ''],
       },
     },
-    gaps: mergeGaps(gaps, unread),
+    gaps: mergeGaps(gaps, unread, logins),
     notes: reviewNotes(facts, known),
     next: [
       ...inventory.guests

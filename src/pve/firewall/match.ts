@@ -52,8 +52,8 @@ export function matchRule(
   if (off !== undefined) return off;
   const found = [
     trafficOf(rule, packet),
-    addressOf('source', rule.source, packet, names),
-    addressOf('dest', rule.dest, packet, names),
+    matchAddress('source', rule.source, packet, names),
+    matchAddress('dest', rule.dest, packet, names),
   ];
   const ignored = found.find((f) => f.result === 'ignored');
   const no = found.find((f) => f.result === 'no-match');
@@ -134,7 +134,7 @@ function icmpRelation(type: string): Relation {
   return /^\d+(?:\/\d+)?$/.test(type) || /^[a-z-]+$/.test(type) ? 'outside' : 'partly';
 }
 
-function addressOf(side: 'source' | 'dest', spec: string | undefined, packet: Packet, names: FirewallNames): RuleMatch {
+export function matchAddress(side: 'source' | 'dest', spec: string | undefined, packet: Packet, names: FirewallNames): RuleMatch {
   if (spec === undefined) return MATCH;
   const word = side === 'source' ? 'source' : 'destination';
   const target = resolve(spec, names);
@@ -220,7 +220,7 @@ export function sourceInSet(
 ): 'yes' | 'no' | 'unknown' | 'missing' {
   const set = names.set(scope, name);
   if (set === 'missing') return 'missing';
-  const found = addressOf('source', `+${scope}/${name}`, packet, names);
+  const found = matchAddress('source', `+${scope}/${name}`, packet, names);
   if (found.result === 'match') return 'yes';
   return found.result === 'unknown' || found.result === 'partly' ? 'unknown' : 'no';
 }

@@ -1,7 +1,7 @@
 import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { boolOf, listOf, textOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, gapFrom, mergeGaps, type Reading } from '../../api/reading.ts';
+import { attempt, type Gaps, gapFrom, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import {
   type FirewallRule,
@@ -77,6 +77,23 @@ export async function readSets(call: Call, level: SetLevel, names: readonly stri
     data: new Map(opened.results.map((r) => [r.item, r.data])),
     ...mergeGaps(opened.gaps, limitGaps(names.length, MAX_OPENED, 'IP sets')),
   };
+}
+
+/** Maximum number of IP sets whose entries `readDatacenterNames` reads. */
+export const MAX_DATACENTER_SETS = 12;
+
+/** The datacenter's aliases and IP sets. The sets that `rules` use are read first. */
+export async function readDatacenterNames(call: Call, rules: readonly FirewallRule[]): Promise<Reading<LoadedNames>> {
+  const level = { scope: 'cluster' } as const;
+  const listed = await readAliasesAndSets(call, level);
+  const { sets = new Set<string>() } = listed.data;
+  // The blacklist opens nothing, and can be huge.
+  const wanted = [...new Set([MANAGEMENT, ...referredSets(rules).dc, ...sets])].filter(
+    (name) => sets.has(name) && name !== 'blacklist',
+  );
+  const opened = await readSets(call, level, wanted.slice(0, MAX_DATACENTER_SETS));
+  const limit = limitGaps(wanted.length, MAX_DATACENTER_SETS, 'IP sets');
+  return withGaps({ ...listed.data, contents: opened.data }, listed, opened, limit);
 }
 
 export function parseSetEntries(data: unknown): readonly RawSetEntry[] {

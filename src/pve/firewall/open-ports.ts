@@ -1,13 +1,16 @@
-/** Finds the rules that open a port for remote access or a database to everyone. */
+/** What the rules open to everyone, above all the ports for remote access and databases. */
 
+import { groupBy } from '../../api/group-by.ts';
 import { type Family, parseIpRange } from '../inventory/ip-ranges.ts';
-import { matchRule, type Packet, sourceInSet } from './match.ts';
+import { matchAddress, matchRule, type Packet, sourceInSet } from './match.ts';
 import { type FirewallNames, MANAGEMENT } from './names.ts';
-import type { FirewallRule } from './read-rules.ts';
+import type { PublicUplink } from './reach.ts';
+import type { FirewallRule, SecurityGroup } from './read-rules.ts';
 
 export const SSH_PORT = 22;
+export const WEB_PORT = 8006;
 const ADMIN_PORTS = [
-  ...[SSH_PORT, 23, 445, 623, 3128, 3306, 3389, 5432, 5900, 6379, 8006, 27017].map((port) => ({ proto: 'tcp', port })),
+  ...[SSH_PORT, 23, 445, 623, 3128, 3306, 3389, 5432, 5900, 6379, WEB_PORT, 27017].map((port) => ({ proto: 'tcp', port })),
   ...[623, 3389].map((port) => ({ proto: 'udp', port })),
 ];
 type Service = (typeof ADMIN_PORTS)[number];
@@ -21,7 +24,7 @@ const STRANGERS: readonly { readonly family: Family; readonly addresses: readonl
 export interface Opening {
   readonly rule: FirewallRule;
   readonly ports: readonly number[];
-  /** For example, `SSH`, `port 8006` or `everything`. */
+  /** For example, `port 8006` or `everything`. */
   readonly what: string;
   /** Whether an earlier rule keeps some sources out, which shows that all the others are meant. */
   readonly hasExceptions: boolean;
@@ -29,24 +32,64 @@ export interface Opening {
   readonly undoesLimit: boolean;
 }
 
+/** One opening for each port that a rule names, or one for a rule that names none. */
 export function openingsIn(rules: readonly FirewallRule[], names: FirewallNames): readonly Opening[] {
   const inbound = rules.filter(({ enabled, type }) => enabled && type === 'in');
   return inbound.flatMap((rule, index): Opening[] => {
     if (rule.action !== 'ACCEPT') return [];
-    const services = ADMIN_PORTS.filter((service) => takesEveryone(rule, service, names));
-    if (services.length === 0) return [];
-    const concerns = (other: FirewallRule): boolean =>
-      services.some((s) => takesEveryone({ ...other, source: undefined }, s, names));
-    const blocking = inbound.slice(0, index).filter((other) => other.action !== 'ACCEPT' && concerns(other));
-    const isBlocked = (service: Service): boolean =>
-      blocking.some((other) => other.iface === undefined && other.dest === undefined && takesEveryone(other, service, names));
-    if (services.every(isBlocked)) return [];
-    const isLimit = (other: FirewallRule): boolean =>
-      other.action === 'ACCEPT' && other.source !== undefined && other !== rule && (other.dport ?? other.macro) !== undefined;
-    const ports = [...new Set(services.map(({ port }) => port))];
-    const undoesLimit = inbound.some((other) => isLimit(other) && concerns(other));
-    return [{ rule, ports, what: describe(rule, ports), hasExceptions: blocking.length > 0, undoesLimit }];
+    const open = ADMIN_PORTS.filter((service) => takesEveryone(rule, service, names));
+    const namesPorts = (rule.dport ?? rule.macro) !== undefined;
+    return [...groupBy(open, ({ port }) => (namesPorts ? `port ${port}` : allOf(rule)))].flatMap(
+      ([what, services]): Opening[] => {
+        const concerns = (other: FirewallRule): boolean => services.some((service) => coversService(other, service, names));
+        const blocking = inbound.slice(0, index).filter((other) => other.action !== 'ACCEPT' && concerns(other));
+        const isBlocked = (service: Service): boolean =>
+          blocking.some((other) => other.iface === undefined && other.dest === undefined && takesEveryone(other, service, names));
+        if (services.every(isBlocked)) return [];
+        const isLimit = (other: FirewallRule): boolean =>
+          other.action === 'ACCEPT' && other.source !== undefined && other !== rule && (other.dport ?? other.macro) !== undefined;
+        const ports = [...new Set(services.map(({ port }) => port))];
+        const undoesLimit = inbound.some((other) => isLimit(other) && concerns(other));
+        return [{ rule, ports, what, hasExceptions: blocking.length > 0, undoesLimit }];
+      },
+    );
   });
+}
+
+/** The inbound rules that are in force, with each group's rules in its place. A group that wasn't read has none. */
+export function inboundRules(rules: readonly FirewallRule[], groups: readonly SecurityGroup[] = []): readonly FirewallRule[] {
+  const isInForce = ({ enabled, errors }: FirewallRule): boolean => enabled && errors === undefined;
+  const inserted = ({ action, iface }: FirewallRule): readonly FirewallRule[] =>
+    groups.find(({ name }) => name === action)?.rules?.map((rule) => ({ ...rule, iface })) ?? [];
+  return rules
+    .filter(isInForce)
+    .flatMap((rule) => (rule.type === 'group' ? inserted(rule) : [rule]))
+    .filter((rule) => isInForce(rule) && rule.type === 'in');
+}
+
+/** The first rule that takes everyone's connections to a TCP port of this uplink. */
+export function ruleForStrangers(
+  rules: readonly FirewallRule[],
+  names: FirewallNames,
+  { iface, address }: PublicUplink,
+  port: number,
+): FirewallRule | undefined {
+  const dest = [address].flatMap((own) => parseIpRange(own) ?? []);
+  const packets = packetsFor({ proto: 'tcp', port }).filter(({ family }) => family === dest[0]?.family);
+  return rules
+    .filter((rule) => rule.iface === undefined || [iface.name, ...iface.altNames].includes(rule.iface))
+    .find((rule) => packets.some((packet) => matchRule(rule, { ...packet, dest }, names, 'in', undefined).result === 'match'));
+}
+
+/** Whether a rule's source is the whole IPv4 internet, whatever traffic it is for. */
+export function isFromEveryone({ source }: FirewallRule, names: FirewallNames): boolean {
+  const packets = packetsFor({ proto: 'tcp', port: SSH_PORT }).filter(({ family }) => family === 4);
+  return packets.every((packet) => matchAddress('source', source, packet, names).result === 'match');
+}
+
+/** Whether a rule is for this service, whatever its source. */
+export function coversService(rule: FirewallRule, service: Service, names: FirewallNames): boolean {
+  return takesEveryone({ ...rule, source: undefined }, service, names);
 }
 
 /** Nodes always accept SSH and the web interface from the IP set `management`. */
@@ -68,8 +111,6 @@ function takesEveryone(rule: FirewallRule, service: Service, names: FirewallName
   return packetsFor(service).some((packet) => matchRule(anyTarget, packet, names, 'in', undefined).result === 'match');
 }
 
-function describe({ macro, dport, proto }: FirewallRule, ports: readonly number[]): string {
-  if (macro !== undefined) return macro;
-  if (dport !== undefined) return `port ${ports.join(', ')}`;
+function allOf({ proto }: FirewallRule): string {
   return proto === undefined ? 'everything' : `all ${proto} ports`;
 }

@@ -33,10 +33,14 @@ const people = (part: Parameters<typeof access>[0]): { access: FactData['access'
   users: part.users ?? [],
 });
 
+const ADMINS = [entry('a@pve', 'Administrator'), entry('b@pve', 'Administrator')];
+const twoTokens = (part: Parameters<typeof token>[2]) => ['t', 'u'].map((name) => token('a@pve', name, part));
+
 export const cases: Cases = {
   'PVE-A01': {
     fires: people({ users: [user('a@pve')], acl: [entry('a@pve', 'Administrator')] }),
     on: ['a@pve'],
+    second: people({ users: [user('a@pve'), user('b@pve')], acl: ADMINS }),
     near: [
       people({ users: [user('a@pve')], acl: [entry('a@pve', 'Administrator')], tfa: [totp('a@pve')] }),
       people({ users: [user('a@pve')], acl: [entry('a@pve', 'PVEAuditor')] }),
@@ -51,6 +55,18 @@ export const cases: Cases = {
       ],
     }),
     on: ['root@pam!t', 'root@pam!reads:info'],
+    second: people({
+      users: [
+        user('root@pam', {
+          realm: 'pam',
+          tokens: [token('root@pam', 't'), token('root@pam', 'reads'), token('root@pam', 'u', { privsep: false })],
+        }),
+      ],
+      acl: [
+        entry('root@pam!t', 'PVEVMAdmin', '/', { type: 'token' }),
+        entry('root@pam!reads', 'PVEAuditor', '/', { type: 'token' }),
+      ],
+    }),
     near: [
       people({
         users: [user('a@pve', { tokens: [token('a@pve', 't')] })],
@@ -64,6 +80,7 @@ export const cases: Cases = {
       acl: [entry('a@pve', 'Administrator')],
     }),
     on: ['a@pve!t'],
+    second: people({ users: [user('a@pve', { name: 'Ada', tokens: twoTokens({ privsep: false }) })], acl: ADMINS }),
     near: [people({ users: [user('a@pve', { tokens: [token('a@pve', 't')] })], acl: [entry('a@pve', 'Administrator')] })],
   },
   'PVE-A04': {
@@ -72,6 +89,7 @@ export const cases: Cases = {
       acl: [entry('a@pve', 'Administrator')],
     }),
     on: ['a@pve!t'],
+    second: people({ users: [user('a@pve', { tokens: twoTokens({ expires: 'never', privsep: false }) })], acl: ADMINS }),
     near: [
       people({
         users: [user('a@pve', { tokens: [token('a@pve', 't', { privsep: false })] })],
@@ -95,6 +113,11 @@ export const cases: Cases = {
       tfa: [{ user: 'a@pve', enabled: ['recovery'], disabled: [] }],
     }),
     on: ['a@pve'],
+    second: people({
+      users: [user('a@pve'), user('b@pve')],
+      acl: ADMINS,
+      tfa: ['a@pve', 'b@pve'].map((name) => ({ user: name, enabled: ['recovery'], disabled: [] })),
+    }),
     near: [
       people({
         users: [user('a@pve')],
@@ -121,6 +144,14 @@ export const cases: Cases = {
   'PVE-A10': {
     fires: people({ users: [user('a@pve')], acl: [entry('gone@pve', 'Administrator'), entry('left@pve', 'PVEVMAdmin', '/vms')] }),
     on: ['gone@pve', 'left@pve:info'],
+    second: people({
+      users: [user('a@pve')],
+      acl: [
+        entry('gone@pve', 'Administrator'),
+        entry('gone@pve', 'Administrator', '/nodes'),
+        entry('left@pve', 'PVEVMAdmin', '/vms'),
+      ],
+    }),
     near: [people({ users: [user('a@pve')], acl: [entry('a@pve', 'PVEVMAdmin', '/vms')] })],
   },
   'PVE-A11': {
@@ -183,6 +214,12 @@ export const cases: Cases = {
       ],
     }),
     on: ['a@pve!own', 'b@pve!users'],
+    second: people({
+      users: [
+        user('a@pve', { tokens: ['own', 'other'].map((name) => token('a@pve', name, { expires: NOW + 6 * DAY })) }),
+        user('b@pve', { expires: NOW + DAY, tokens: [token('b@pve', 'users', { expires: 'never' })] }),
+      ],
+    }),
     near: [
       people({ users: [user('a@pve', { tokens: [token('a@pve', 'later'), token('a@pve', 'never', { expires: 'never' })] })] }),
       people({ users: [user('a@pve', { tokens: [token('a@pve', 'past', { expires: NOW - DAY })] })] }),

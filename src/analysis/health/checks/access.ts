@@ -4,8 +4,10 @@ import { byText } from '../../../api/lenient.ts';
 import type { CheckId } from '../../../findings/check-ids.ts';
 import { type Change, type Finding, onObject } from '../../../findings/finding.ts';
 import type { AccessFinding } from '../../../pve/access/access-finding.ts';
+import { PASSWORD_ONLY, withOpenLogins } from '../../../pve/access/access-findings.ts';
 import { aclArguments } from '../../../pve/access/dangling-entries.ts';
 import type { AclRow } from '../../../pve/api/rights.ts';
+import { openLogins } from '../../../pve/firewall/open-logins.ts';
 import { type Check, defineCheck } from './define-check.ts';
 
 interface AccessCheck {
@@ -20,16 +22,8 @@ interface AccessCheck {
 
 const API_TOKENS = 'web interface: Datacenter, Permissions, API Tokens';
 
-/** One check per rule of the access review (review_access has the details). */
+/** With A01, one check per rule of the access review (review_access has the details). */
 const RULES: readonly AccessCheck[] = [
-  {
-    id: 'PVE-A01',
-    code: 'admin-without-second-factor',
-    severity: 'warning',
-    what: 'Administrator without a second factor',
-    why: 'one stolen password gives full control of the cluster',
-    remark: 'web interface: Datacenter, Permissions, Two Factor',
-  },
   {
     id: 'PVE-A02',
     code: 'root-token',
@@ -150,6 +144,21 @@ const LEAF =
 
 /** The health checks that cover users, tokens, two-factor authentication and permissions. */
 export const accessChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-A01',
+    area: 'access',
+    severity: 'warning',
+    what: 'Administrator without a second factor',
+    why: 'one stolen password gives full control of the cluster',
+    command: 'pveum acl list',
+    remark: 'web interface: Datacenter, Permissions, Two Factor',
+    needs: ['access', 'users'],
+    uses: ['networks', 'clusterFirewall', 'nodeFirewalls', 'securityGroups', 'firewallNames'],
+    judge: ({ access, ...defences }) =>
+      withOpenLogins(access.findings, openLogins(defences))
+        .filter(({ code }) => code === PASSWORD_ONLY)
+        .map((finding) => found(finding, access.findings)),
+  }),
   ...RULES.map(({ code, ...rule }) =>
     defineCheck({
       ...rule,
@@ -241,9 +250,9 @@ const TOKEN_FAULTS: ReadonlyMap<string, CheckId> = new Map([
 ]);
 
 function found(finding: AccessFinding, all: readonly AccessFinding[]): Finding {
-  const { code, subject, severity, evidence, command, change } = finding;
+  const { code, subject, fault, severity, evidence, command, change } = finding;
   const faults = TOKEN_FAULTS.has(code) ? all.filter((f) => f.subject === subject && TOKEN_FAULTS.has(f.code)) : [];
   const head = faults.find((f) => f.severity === 'warning') ?? faults[0];
   const check = head === finding ? undefined : TOKEN_FAULTS.get(head?.code ?? '');
-  return { on: onObject(subject), evidence, severity, command, change, causedBy: check && [{ check, name: subject }] };
+  return { on: onObject(subject), fault, evidence, severity, command, change, causedBy: check && [{ check, name: subject }] };
 }

@@ -1,17 +1,16 @@
 /** Checks for ports that the firewall opens to everyone. */
 
+import { groupBy } from '../../../api/group-by.ts';
 import { see } from '../../../api/words.ts';
-import { CLUSTER, type Finding, type FindingTarget, onGuest, onNode, onObject } from '../../../findings/finding.ts';
+import { CLUSTER, type Finding, type FindingTarget, onNode, onObject } from '../../../findings/finding.ts';
 import { allHaveSecondFactor } from '../../../pve/access/access-findings.ts';
 import { type FirewallNames, MANAGEMENT, namesOf, UNREAD_NAMES } from '../../../pve/firewall/names.ts';
-import { isManagedByEveryone, type Opening, openingsIn, SSH_PORT } from '../../../pve/firewall/open-ports.ts';
+import { isManagedByEveryone, type Opening, openingsIn, SSH_PORT, WEB_PORT } from '../../../pve/firewall/open-ports.ts';
+import { mayBePublic, type Reach, reachOf } from '../../../pve/firewall/reach.ts';
 import { type FirewallRule, levelEnabled } from '../../../pve/firewall/read-rules.ts';
-import type { GuestNic } from '../../../pve/guests/guest-nics.ts';
-import { isPublic } from '../../../pve/inventory/ip-ranges.ts';
-import type { NodeNetwork } from '../../../pve/nodes/read-node-network.ts';
 import type { FactData } from '../facts/catalog.ts';
 import { type Check, defineCheck } from './define-check.ts';
-import { guestOn, isInEffect } from './firewall-state.ts';
+import { eachGuest, guestOn } from './firewall-state.ts';
 
 export const exposureChecks: readonly Check[] = [
   defineCheck({
@@ -30,16 +29,20 @@ export const exposureChecks: readonly Check[] = [
       const names = namesOf(firewallNames, undefined);
       const guarded = { names, networks, hasSecondFactors: access !== undefined && allHaveSecondFactor(access.facts) };
       const lists: readonly RuleList[] = [
-        { on: CLUSTER, command: 'pvesh get /cluster/firewall/rules', rules: clusterFirewall.rules },
+        { on: CLUSTER, command: 'pvesh get /cluster/firewall/rules --output-format yaml', rules: clusterFirewall.rules },
         ...[...(nodeFirewalls ?? [])]
           .filter(([, { options }]) => levelEnabled('node', options))
-          .map(([node, { rules }]) => ({ on: onNode(node), command: 'pvesh get /nodes/<node>/firewall/rules', rules })),
+          .map(([node, { rules }]) => ({
+            on: onNode(node),
+            command: 'pvesh get /nodes/<node>/firewall/rules --output-format yaml',
+            rules,
+          })),
       ];
       const used = lists.flatMap(({ rules }) => rules);
       const groups = securityGroups.map(
         (group): RuleList => ({
           on: { name: `group ${group.name}`, object: group.name },
-          command: 'pvesh get /cluster/firewall/groups/<name>',
+          command: 'pvesh get /cluster/firewall/groups/<name> --output-format yaml',
           rules: rulesOfGroup(group, used),
         }),
       );
@@ -55,40 +58,33 @@ export const exposureChecks: readonly Check[] = [
     severity: 'warning',
     what: 'Guest exposes a remote access or database port to any source',
     why: 'anyone who can reach the guest can attack it',
-    command: 'pvesh get /nodes/<node>/<type>/<vmid>/firewall/rules',
+    command: 'pvesh get /nodes/<node>/<type>/<vmid>/firewall/rules --output-format yaml',
     remark: 'limit the source to the addresses that need it',
     needs: ['guestFirewalls'],
     uses: ['clusterFirewall', 'securityGroups', 'firewallNames', 'networks', 'details'],
-    judge: ({ guestFirewalls, clusterFirewall, securityGroups = [], firewallNames = UNREAD_NAMES, networks, details }) => {
-      const nics = [...(details?.values() ?? [])].flatMap(({ config }) => config?.nics ?? []);
-      const publicNics = nics.filter(({ ip = '', ip6 = '' }) => isPublic(ip) || isPublic(ip6));
-      return [...guestFirewalls.values()].filter(guestOn).flatMap((detail): Finding[] => {
-        const { guest } = detail;
+    judge: ({ guestFirewalls, securityGroups = [], firewallNames = UNREAD_NAMES, ...facts }) =>
+      eachGuest(guestFirewalls, facts, (detail, reach) => {
+        if (!guestOn(detail)) return [];
         const own = detail.firewall?.rules ?? [];
         const openings = [
           ...openingsIn(own, namesOf(firewallNames, UNREAD_NAMES)),
           ...securityGroups.flatMap((group) => openingsIn(rulesOfGroup(group, own), namesOf(firewallNames, undefined))),
         ];
-        if (openings.length === 0) return [];
         // SSH is made to face the internet, and on a private network the guest is no more open than without a firewall.
-        const isRisky = openings.some(({ ports }) => ports.some((port) => port !== SSH_PORT));
-        const isExposed =
-          isRisky && mayFaceInternet(details?.get(guest.vmid)?.config?.nics, networks?.get(guest.node), publicNics);
-        const isAlarming = isExposed || openings.some(({ undoesLimit }) => undoesLimit);
-        const severity = isAlarming && isInEffect(guest, clusterFirewall) ? 'warning' : 'info';
-        return [{ on: onGuest(guest), evidence: openText(openings), severity }];
-      });
-    },
+        const isAlarming = ({ ports, undoesLimit }: Opening): boolean =>
+          undoesLimit || (mayBePublic(reach) && ports.some((port) => port !== SSH_PORT));
+        return faultsIn(openings).map(({ same, ...fault }) => ({ ...fault, isChoice: !same.some(isAlarming) }));
+      }),
   }),
 ];
 
 /** SSH, the web interface and its SPICE proxy. An owner's care for logins does nothing for any other port. */
-const LOGIN_PORTS: readonly number[] = [SSH_PORT, 8006, 3128];
+const LOGIN_PORTS: readonly number[] = [SSH_PORT, WEB_PORT, 3128];
 
 const OPEN_MANAGEMENT: Finding = {
   on: onObject(`IP set ${MANAGEMENT}`),
   evidence: 'holds every address, and nodes always accept SSH and port 8006 from it',
-  command: `pvesh get /cluster/firewall/ipset/${MANAGEMENT}`,
+  command: `pvesh get /cluster/firewall/ipset/${MANAGEMENT} --output-format yaml`,
 };
 
 interface RuleList {
@@ -119,61 +115,29 @@ function onNodes({ on, command, rules }: RuleList, { names, networks, hasSecondF
   const reaches = ({ rule: { iface } }: Opening): readonly Reach[] =>
     nodes.length === 0 ? [reachOf(undefined, iface)] : nodes.map(([, network]) => reachOf(network, iface));
   const openings = openingsIn(rules, names).filter((opening) => reaches(opening).some((reach) => reach !== 'inner'));
-  const [first] = openings;
-  if (first === undefined) return [];
   const limitsManagement = Array.isArray(names.set('dc', MANAGEMENT));
   const isAlarming = (opening: Opening): boolean => {
     if (opening.hasExceptions && hasSecondFactors && opening.ports.every((port) => LOGIN_PORTS.includes(port))) return false;
     // On a private network, the node is no more open than by default, unless the owner has tried to limit it.
-    return reaches(opening).includes('public') || opening.undoesLimit || limitsManagement;
+    return reaches(opening).some(mayBePublic) || opening.undoesLimit || limitsManagement;
   };
   const node = on.node ?? nodes[0]?.[0];
-  return [
-    {
-      on,
-      evidence: openText(openings),
-      severity: openings.some(isAlarming) ? 'warning' : 'info',
-      command,
-      next: node && see('explain_firewall_path', `node=${node} source=any port=${first.ports[0]} names the rule that decides`),
-    },
-  ];
-}
-
-/**
- * Who can send packets to a node, or to one of its interfaces.
- * - `public`: the internet, or it can't be ruled out
- * - `private`: the network behind its gateway
- * - `inner`: only a VPN or a network without a gateway
- */
-type Reach = 'public' | 'private' | 'inner';
-
-function reachOf(network: NodeNetwork | undefined, iface?: string): Reach {
-  if (network === undefined || network.hidesBridges === true) return iface === undefined ? 'public' : 'private';
-  const own = network.interfaces.filter(({ name, altNames }) => iface === undefined || [name, ...altNames].includes(iface));
-  if (own.some(({ addresses, method }) => addresses.some(isPublic) || method === 'dhcp')) return 'public';
-  return iface === undefined || own.some(({ gateways }) => gateways.length > 0) ? 'private' : 'inner';
-}
-
-/** @param publicNics the NICs of all guests that have a public address, which give away the network that they are on */
-function mayFaceInternet(
-  nics: readonly GuestNic[] = [],
-  network: NodeNetwork | undefined,
-  publicNics: readonly GuestNic[],
-): boolean {
-  const isNodePublic = reachOf(network) === 'public';
-  if (nics.length === 0) return isNodePublic;
-  return nics.some(({ bridge, vlan }) => {
-    if (publicNics.some((other) => other.bridge === bridge && other.vlan === vlan)) return true;
-    // A bridge without ports lies behind the node, as with NAT on a rented server.
-    const isBehindNode = network?.interfaces.some(({ name, ports }) => name === bridge && ports.length === 0) === true;
-    return isBehindNode ? reachOf(network, bridge) === 'public' : isNodePublic;
+  return faultsIn(openings).map(({ same, ...fault }): Finding => {
+    const next =
+      node && see('explain_firewall_path', `node=${node} source=any port=${same[0].ports[0]} names the rule that decides`);
+    if (same.some(isAlarming)) return { on, ...fault, severity: 'warning', command, next };
+    // Under the policy ACCEPT, these ports are the least of what is open.
+    return { on, ...fault, severity: 'info', command, next, causedBy: [{ check: 'PVE-F07' }] };
   });
 }
 
-function openText(openings: readonly Opening[]): string {
-  const words = openings.map(({ what, rule: { iface, source } }) => {
+/** Several rules can open the same port. */
+function faultsIn(openings: readonly Opening[]) {
+  const where = ({ rule: { iface } }: Opening): string => (iface === undefined ? '' : ` on ${iface}`);
+  return [...groupBy(openings, (opening) => opening.what + where(opening))].map(([fault, same]) => {
+    const [first] = same;
+    const { macro = first.what, source } = first.rule;
     const set = source?.startsWith('+') ? ` through ${source}` : '';
-    return `${what}${iface === undefined ? '' : ` on ${iface}`}${set}`;
+    return { fault, same, evidence: `${macro}${where(first)}${set} from anywhere` };
   });
-  return `${[...new Set(words)].join(', ')} from anywhere`;
 }

@@ -1,7 +1,10 @@
-/** Whether a guest's firewall does anything. */
+/** Whether a guest's firewall does anything, and what its faults weigh. */
 
+import { type Finding, onGuest } from '../../../findings/finding.ts';
+import { guestReach, publicNicsAmong, type Reach } from '../../../pve/firewall/reach.ts';
 import { type LevelRules, levelEnabled } from '../../../pve/firewall/read-rules.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { FactData } from '../facts/catalog.ts';
 import type { GuestDetail } from '../read/guest-detail.ts';
 
 export function guestOn({ firewall }: GuestDetail): boolean {
@@ -13,6 +16,30 @@ export function isOff({ status, template }: Guest): boolean {
 }
 
 /** Whether a fault in the guest's firewall matters today. A datacenter firewall that can't be read may be on. */
-export function isInEffect(guest: Guest, datacenter: LevelRules | undefined): boolean {
+function isInEffect(guest: Guest, datacenter: LevelRules | undefined): boolean {
   return !isOff(guest) && (datacenter === undefined || levelEnabled('cluster', datacenter.options));
+}
+
+interface GuestFault extends Pick<Finding, 'fault' | 'evidence'> {
+  /** True if the evidence shows that it is meant, or that nothing relies on the rules. */
+  readonly isChoice: boolean;
+}
+
+type Surroundings = { readonly [K in 'clusterFirewall' | 'networks' | 'details']?: FactData[K] | undefined };
+
+/** Grades the faults of each guest's firewall. */
+export function eachGuest(
+  guests: FactData['details'],
+  { clusterFirewall, networks, details }: Surroundings,
+  faultsOf: (detail: GuestDetail, reach: Reach) => readonly GuestFault[],
+): readonly Finding[] {
+  const publicNics = publicNicsAmong([...(details?.values() ?? [])].flatMap(({ config }) => config?.nics ?? []));
+  return [...guests.values()].flatMap((detail) => {
+    const { guest } = detail;
+    const reach = guestReach(details?.get(guest.vmid)?.config?.nics ?? [], networks?.get(guest.node), publicNics);
+    return faultsOf(detail, reach).map(({ isChoice, ...fault }): Finding => {
+      const severity = !isChoice && isInEffect(guest, clusterFirewall) ? 'warning' : 'info';
+      return { on: onGuest(guest), ...fault, severity };
+    });
+  });
 }

@@ -1,25 +1,20 @@
-import { shellWord } from '../../../answer/shell-word.ts';
 import { counted, shortList } from '../../../answer/units.ts';
+import { groupBy } from '../../../api/group-by.ts';
 import { boolOf, byText } from '../../../api/lenient.ts';
 import { see } from '../../../api/words.ts';
-import { type Change, CLUSTER, type Finding, type FindingTarget, onGuest, onNode, onObject } from '../../../findings/finding.ts';
-import { type FirewallRule, levelEnabled, policies } from '../../../pve/firewall/read-rules.ts';
-import type { FactData } from '../facts/catalog.ts';
-import type { GuestDetail } from '../read/guest-detail.ts';
+import { CLUSTER, type Finding, type FindingTarget, onNode, onObject } from '../../../findings/finding.ts';
+import { passwordOnlyAdministrators } from '../../../pve/access/access-findings.ts';
+import { ruleText } from '../../../pve/firewall/chain.ts';
+import { openLogins } from '../../../pve/firewall/open-logins.ts';
+import { publicUplinks } from '../../../pve/firewall/reach.ts';
+import { type FirewallRule, levelEnabled } from '../../../pve/firewall/read-rules.ts';
 import { type Check, defineCheck } from './define-check.ts';
+import { GUEST_OPTIONS, GUEST_RULES, LOCKS_OUT, STARTS_FILTERING, SWITCH_ON, switchToNftables } from './firewall-advice.ts';
 import { exposureChecks } from './firewall-exposure.ts';
-import { guestOn, isInEffect, isOff } from './firewall-state.ts';
+import { policyChecks } from './firewall-policy.ts';
+import { eachGuest, guestOn, isOff } from './firewall-state.ts';
 
-const LOCKS_OUT =
-  "This can lock you out and stop Ceph: only corosync, and management from the nodes' own subnet, stay allowed. First add rules for your address and for all else that nodes serve";
-const CUTS_OFF_GUEST = 'This cuts off every connection that no rule allows, so first add rules for all that the guest serves';
-const GUEST_OPTIONS = '/nodes/<node>/<type>/<vmid>/firewall/options';
-const GUEST_RULES = see('get_firewall_rules', 'vmid=<vmid> shows its rules');
-
-const SWITCH_ON: Change = {
-  steps: ['pvesh set /cluster/firewall/options --enable 1'],
-  risk: `${LOCKS_OUT}. Guests whose own firewall is on are filtered from then on, too`,
-};
+const ON_PUBLIC_NETWORK = ', on a public network';
 
 /** Checks for disabled firewalls, ineffective rules and groups, and overly permissive rules. */
 export const firewallChecks: readonly Check[] = [
@@ -59,11 +54,12 @@ export const firewallChecks: readonly Check[] = [
     severity: 'warning',
     what: 'Node firewall off, but rules are defined',
     why: "the rules don't apply, so anyone who can reach the node can reach all its services",
-    command: 'pvesh get /nodes/<node>/firewall/rules',
+    command: 'pvesh get /nodes/<node>/firewall/rules --output-format yaml',
     change: { steps: ['pvesh set /nodes/<node>/firewall/options --enable 1'], risk: LOCKS_OUT },
     needs: ['nodeFirewalls'],
     also: ['clusterFirewall'],
-    judge: ({ nodeFirewalls, clusterFirewall }) =>
+    uses: ['networks'],
+    judge: ({ nodeFirewalls, clusterFirewall, networks }) =>
       [...nodeFirewalls].flatMap(([node, f]): Finding[] => {
         if (levelEnabled('node', f.options)) return [];
         const own = active(f.rules).length;
@@ -75,8 +71,11 @@ export const firewallChecks: readonly Check[] = [
         ];
         if (rules.length === 0) return [];
         // Without any rule for nodes, the firewall is there for the guests alone.
-        const isMissed = datacenterOn !== false && own + active(clusterFirewall?.rules ?? []).length > 0;
-        return [{ on: onNode(node), evidence: `not applied: ${rules.join(', plus ')}`, severity: isMissed ? 'warning' : 'info' }];
+        const hasRules = own + active(clusterFirewall?.rules ?? []).length > 0;
+        const [uplink] = publicUplinks(networks?.get(node));
+        const isMissed = datacenterOn !== false && (hasRules || uplink !== undefined);
+        const evidence = `not applied: ${rules.join(', plus ')}${uplink === undefined ? '' : `; public address ${uplink.address}`}`;
+        return [{ on: onNode(node), evidence, severity: isMissed ? 'warning' : 'info' }];
       }),
   }),
   defineCheck({
@@ -86,16 +85,18 @@ export const firewallChecks: readonly Check[] = [
     what: 'Guest firewall off, but rules are defined',
     why: "the rules don't apply",
     next: GUEST_RULES,
-    change: { steps: [`pvesh set ${GUEST_OPTIONS} --enable 1`], risk: CUTS_OFF_GUEST },
+    change: { steps: [`pvesh set ${GUEST_OPTIONS} --enable 1`], risk: STARTS_FILTERING },
     needs: ['guestFirewalls'],
-    uses: ['clusterFirewall'],
-    judge: ({ guestFirewalls, clusterFirewall }) =>
-      eachGuest(guestFirewalls, clusterFirewall, (d) => {
+    uses: ['clusterFirewall', 'networks', 'details'],
+    judge: ({ guestFirewalls, ...facts }) =>
+      eachGuest(guestFirewalls, facts, (d, reach) => {
         const rules = active(d.firewall?.rules ?? []).length;
-        if (guestOn(d) || rules === 0) return undefined;
-        // Off is the default. The option is there only if somebody has switched the firewall off.
-        const isChoice = d.firewall?.options['enable'] !== undefined;
-        return { evidence: `${counted(rules, 'rule')}, ${isChoice ? 'switched off' : 'never switched on'}`, isChoice };
+        if (guestOn(d) || rules === 0) return [];
+        // Off is the default, so the option shows that somebody switched it off: for good, or for a test.
+        const isSwitchedOff = d.firewall?.options['enable'] !== undefined;
+        const state = isSwitchedOff ? 'switched off' : 'never switched on';
+        const evidence = `${counted(rules, 'rule')}, ${state}${reach === 'public' ? ON_PUBLIC_NETWORK : ''}`;
+        return [{ evidence, isChoice: isSwitchedOff && reach !== 'public' }];
       }),
   }),
   defineCheck({
@@ -105,17 +106,15 @@ export const firewallChecks: readonly Check[] = [
     what: 'Guest firewall on, but disabled on every NIC',
     why: 'the rules look active but filter nothing',
     next: GUEST_RULES,
-    remark: `tick Firewall on the guest's network device. ${CUTS_OFF_GUEST}`,
+    remark: `tick Firewall on the guest's network device. ${STARTS_FILTERING}`,
     needs: ['details', 'guestFirewalls'],
-    uses: ['clusterFirewall'],
-    judge: ({ details, clusterFirewall }) =>
-      eachGuest(details, clusterFirewall, (d) => {
+    uses: ['clusterFirewall', 'networks'],
+    judge: (facts) =>
+      eachGuest(facts.details, facts, (d, reach) => {
         const nics = d.config?.nics ?? [];
-        if (!guestOn(d) || nics.length === 0 || nics.some((n) => n.firewall)) return undefined;
-        return {
-          evidence: `firewall=0 on ${shortList(nics.map((n) => n.key))}`,
-          isChoice: active(d.firewall?.rules ?? []).length === 0,
-        };
+        if (!guestOn(d) || nics.length === 0 || nics.some((n) => n.firewall)) return [];
+        const evidence = `firewall=0 on ${shortList(nics.map((n) => n.key))}${reach === 'public' ? ON_PUBLIC_NETWORK : ''}`;
+        return [{ evidence, isChoice: active(d.firewall?.rules ?? []).length === 0 && reach !== 'public' }];
       }),
   }),
   defineCheck({
@@ -123,56 +122,32 @@ export const firewallChecks: readonly Check[] = [
     area: 'firewall',
     about: 'node',
     severity: 'warning',
-    what: 'VNet rules not enforced on any node',
+    what: 'VNet rules not enforced',
     why: 'they need the nftables firewall, which is off',
     needs: ['vnetFirewalls', 'nodeFirewalls', 'everyNode'],
-    judge: ({ vnetFirewalls, nodeFirewalls }) => {
-      const [first] = nodeFirewalls.keys();
-      if (first === undefined || [...nodeFirewalls.values()].some((f) => boolOf(f.options['nftables']) === true)) return [];
-      const change: Change = {
-        steps: [`pvesh set ${shellWord(`/nodes/${first}/firewall/options`)} --nftables 1`],
-        risk: "This replaces the node's whole firewall with proxmox-firewall, a technology preview that must be installed first, and its running guests need a restart. Try it on one node before the others",
-      };
-      return [...vnetFirewalls].flatMap(([vnet, f]): Finding[] => {
+    uses: ['details'],
+    judge: ({ vnetFirewalls, nodeFirewalls, details }) => {
+      const without = [...nodeFirewalls].filter(([, f]) => boolOf(f.options['nftables']) !== true).map(([node]) => node);
+      // Once some nodes have switched, the others matter where they have a guest on the VNet.
+      const mayUse = (node: string, vnet: string): boolean =>
+        details === undefined ||
+        [...details.values()].some(
+          ({ guest, config }) => guest.node === node && (config?.nics.some(({ bridge }) => bridge === vnet) ?? true),
+        );
+      return [...vnetFirewalls].flatMap(([vnet, f]) => {
         const rules = active(f.rules).length;
-        const evidence = `${counted(rules, 'rule')}, nftables off on ${shortList([...nodeFirewalls.keys()])}`;
-        const next = see('get_firewall_rules', `vnet=${vnet} shows them`);
-        return rules === 0 ? [] : [{ on: onObject(`VNet ${vnet}`), evidence, next, change }];
+        if (rules === 0) return [];
+        return without.map(
+          (node): Finding => ({
+            on: onObject(`VNet ${vnet}`),
+            fault: node,
+            evidence: `nftables off: ${node}; ${counted(rules, 'rule')}`,
+            severity: without.length === nodeFirewalls.size || mayUse(node, vnet) ? 'warning' : 'info',
+            next: see('get_firewall_rules', `vnet=${vnet} shows them`),
+            change: switchToNftables(node),
+          }),
+        );
       });
-    },
-  }),
-  defineCheck({
-    id: 'PVE-F06',
-    area: 'firewall',
-    severity: 'warning',
-    what: 'Guest firewall allows all inbound traffic',
-    why: 'the policy is ACCEPT, and no rule drops anything',
-    next: GUEST_RULES,
-    change: { steps: [`pvesh set ${GUEST_OPTIONS} --policy_in DROP`], risk: CUTS_OFF_GUEST },
-    needs: ['guestFirewalls'],
-    uses: ['clusterFirewall'],
-    judge: ({ guestFirewalls, clusterFirewall }) =>
-      eachGuest(guestFirewalls, clusterFirewall, (d) => {
-        if (d.firewall === undefined || !guestOn(d) || policies('guest', d.firewall.options).in !== 'ACCEPT') return undefined;
-        return acceptsAll(d.firewall.rules);
-      }),
-  }),
-  defineCheck({
-    id: 'PVE-F07',
-    area: 'firewall',
-    about: 'cluster',
-    severity: 'warning',
-    what: 'Datacenter firewall allows all inbound traffic',
-    why: 'nodes are open to anyone who can reach them',
-    command: 'pvesh get /cluster/firewall/rules',
-    change: { steps: ['pvesh set /cluster/firewall/options --policy_in DROP'], risk: LOCKS_OUT },
-    needs: ['clusterFirewall'],
-    judge: ({ clusterFirewall: { options, rules } }) => {
-      if (!levelEnabled('cluster', options) || policies('cluster', options).in !== 'ACCEPT') return [];
-      const fault = acceptsAll(rules);
-      return fault === undefined
-        ? []
-        : [{ on: CLUSTER, evidence: fault.evidence, severity: fault.isChoice ? 'info' : 'warning' }];
     },
   }),
   defineCheck({
@@ -189,10 +164,9 @@ export const firewallChecks: readonly Check[] = [
     judge: ({ clusterFirewall, nodeFirewalls, securityGroups = [] }) => {
       const severity = levelEnabled('cluster', clusterFirewall.options) ? 'warning' : 'info';
       const broken = (on: FindingTarget, rules: readonly FirewallRule[] = []): readonly Finding[] => {
-        const evidence = errorsIn(rules);
         // A node compiles only the datacenter's rules, its own and those of its guests.
         const command = on.node === undefined ? undefined : 'ssh <node> pve-firewall compile';
-        return evidence === undefined ? [] : [{ on, evidence, severity, command }];
+        return brokenRules(rules).map((rule) => ({ on, ...rule, severity, command }));
       };
       return [
         ...broken(CLUSTER, clusterFirewall.rules),
@@ -208,7 +182,7 @@ export const firewallChecks: readonly Check[] = [
     severity: 'info',
     what: 'Unused security group',
     why: 'it appears to provide protection but has no effect',
-    command: 'pvesh get /cluster/firewall/groups/<name>',
+    command: 'pvesh get /cluster/firewall/groups/<name> --output-format yaml',
     remark: 'web interface: Datacenter, Firewall, Security Group',
     needs: ['securityGroups', 'clusterFirewall', 'nodes', 'nodeFirewalls', 'vnetFirewalls', 'guestFirewalls', 'everyFirewall'],
     judge: ({ securityGroups, clusterFirewall, nodes, nodeFirewalls, vnetFirewalls, guestFirewalls, everyFirewall }) => {
@@ -235,16 +209,25 @@ export const firewallChecks: readonly Check[] = [
     id: 'PVE-F11',
     area: 'firewall',
     about: 'cluster',
-    severity: 'info',
+    severity: 'warning',
     what: 'Firewall not in use',
     why: 'anyone on the management network can reach every node and guest',
     command: 'pve-firewall status',
     change: SWITCH_ON,
     needs: ['clusterFirewall'],
-    judge: ({ clusterFirewall: { options, rules } }) =>
-      !levelEnabled('cluster', options) && active(rules).length === 0
-        ? [{ on: CLUSTER, evidence: 'off, no datacenter rules' }]
-        : [],
+    uses: ['networks', 'access'],
+    judge: ({ clusterFirewall, networks, access }) => {
+      if (levelEnabled('cluster', clusterFirewall.options) || active(clusterFirewall.rules).length > 0) return [];
+      const addresses = openLogins({ clusterFirewall, networks });
+      // Second factors show an owner who has thought about it, and the provider may have a firewall of its own.
+      const weak = addresses.length === 0 ? [] : passwordOnlyAdministrators(access?.findings ?? []);
+      const evidence = [
+        'off, no datacenter rules',
+        ...(addresses.length === 0 ? [] : [`public address ${shortList(addresses, 2)}`]),
+        ...(weak.length === 0 ? [] : [`no second factor for ${shortList(weak, 2)}`]),
+      ].join('; ');
+      return [{ on: CLUSTER, evidence, severity: weak.length > 0 ? 'warning' : 'info' }];
+    },
   }),
   defineCheck({
     id: 'PVE-F13',
@@ -256,51 +239,24 @@ export const firewallChecks: readonly Check[] = [
     remark: 'this shows the broken rules',
     needs: ['guestFirewalls'],
     uses: ['clusterFirewall'],
-    judge: ({ guestFirewalls, clusterFirewall }) =>
-      eachGuest(guestFirewalls, clusterFirewall, (d) => {
-        const evidence = errorsIn(d.firewall?.rules ?? []);
-        return evidence === undefined ? undefined : { evidence, isChoice: !guestOn(d) };
-      }),
+    judge: ({ guestFirewalls, ...facts }) =>
+      eachGuest(guestFirewalls, facts, (d) =>
+        brokenRules(d.firewall?.rules ?? []).map((rule) => ({ ...rule, isChoice: !guestOn(d) })),
+      ),
   }),
+  ...policyChecks,
   ...exposureChecks,
 ].sort((a, b) => byText(a.id, b.id));
-
-interface Fault {
-  readonly evidence: string;
-  /** True if it is plainly meant, or nothing relies on the rules. */
-  readonly isChoice: boolean;
-}
 
 function active(rules: readonly FirewallRule[]): readonly FirewallRule[] {
   return rules.filter((r) => r.enabled);
 }
 
-function eachGuest(
-  details: FactData['details'],
-  datacenter: FactData['clusterFirewall'] | undefined,
-  faultOf: (detail: GuestDetail) => Fault | undefined,
-): readonly Finding[] {
-  return [...details.values()].flatMap((detail): Finding[] => {
-    const fault = faultOf(detail);
-    if (fault === undefined) return [];
-    const severity = !fault.isChoice && isInEffect(detail.guest, datacenter) ? 'warning' : 'info';
-    return [{ on: onGuest(detail.guest), evidence: fault.evidence, severity }];
-  });
-}
-
-function errorsIn(rules: readonly FirewallRule[]): string | undefined {
-  const found = active(rules).flatMap(({ pos, errors }) => (errors === undefined ? [] : [`rule ${pos}: ${errors}`]));
-  return found.length === 0 ? undefined : found.join(', ');
-}
-
-/**
- * Judges the policy ACCEPT, which is fine if any rule blocks incoming traffic. It is never the default, so it is an accident only
- * beside rules that allow something, as if the rest were blocked.
- */
-function acceptsAll(rules: readonly FirewallRule[]): Fault | undefined {
-  const inbound = active(rules).filter((r) => r.type === 'in');
-  if (inbound.some((r) => r.action !== 'ACCEPT')) return undefined;
-  const groups = active(rules).flatMap((r) => (r.type === 'group' ? [r.action] : []));
-  const evidence = `policy_in ACCEPT${groups.length === 0 ? '' : `, except for what group ${groups.join(' or ')} drops`}`;
-  return { evidence, isChoice: inbound.length === 0 };
+/** A rule is known by what it says, because its position changes with every rule that is added above it. */
+function brokenRules(rules: readonly FirewallRule[]): readonly Pick<Finding, 'fault' | 'evidence'>[] {
+  const broken = active(rules).filter(({ errors }) => errors !== undefined);
+  return [...groupBy(broken, (rule) => `${rule.type} ${ruleText(rule)}`)].map(([fault, same]) => ({
+    fault,
+    evidence: `rule ${same.map(({ pos }) => pos).join(' and ')}: ${same[0].errors}`,
+  }));
 }

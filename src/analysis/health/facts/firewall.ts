@@ -1,21 +1,13 @@
 /** Facts about firewalls. */
 
 import { fanOut } from '../../../api/fan-out.ts';
-import { complete, mergeGaps, type Reading, truncationGaps, withGaps } from '../../../api/reading.ts';
+import { complete, mergeGaps, type Reading, truncationGaps } from '../../../api/reading.ts';
 import { atLeast } from '../../../api/release.ts';
 import type { Call } from '../../../pve/api/call.ts';
-import {
-  type LoadedNames,
-  MANAGEMENT,
-  readAliasesAndSets,
-  readSets,
-  referredSets,
-  UNREAD_NAMES,
-} from '../../../pve/firewall/names.ts';
+import { type LoadedNames, MAX_DATACENTER_SETS, readDatacenterNames, UNREAD_NAMES } from '../../../pve/firewall/names.ts';
 import {
   type LevelRules,
   levelEnabled,
-  limitGaps,
   readFirewallOptions,
   readFirewallRules,
   readLevelRules,
@@ -28,8 +20,6 @@ import { guestFact, readEveryFirewall } from '../read/read-guests.ts';
 
 /** Maximum number of VNets whose firewall is read. */
 const MAX_VNETS = 24;
-/** Maximum number of IP sets whose entries are read. */
-const MAX_SETS = 12;
 
 const clusterFirewall = audited("the datacenter's firewall", 2, async ({ call }) =>
   complete(await readLevelRules(call, { scope: 'cluster' })),
@@ -42,7 +32,7 @@ export const firewallFacts = {
   vnetFirewalls: clusterFact('VNet firewalls', 25, readVnetFirewalls),
   securityGroups: audited('security groups', 31, ({ call }) => readSecurityGroups(call)),
   /** The datacenter's aliases and IP sets. */
-  firewallNames: audited("the datacenter's IP sets", 2 + MAX_SETS, readNames, { from: [clusterFirewall] }),
+  firewallNames: audited("the datacenter's IP sets", 2 + MAX_DATACENTER_SETS, readNames, { from: [clusterFirewall] }),
   guestFirewalls,
   /**
    * Available only if the firewall settings of all guests on online nodes were read. The value lists the guests that were skipped
@@ -77,18 +67,10 @@ async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<PerNode
   return { data: new Map(out.results.map((r) => [r.item, r.data])), ...mergeGaps(gaps, out.gaps, more) };
 }
 
-/** Reads nothing while the firewall is off. The sets that the datacenter's own rules use come first. */
+/** Reads nothing while the firewall is off. */
 async function readNames({ call, once }: ReadContext): Promise<Reading<LoadedNames>> {
-  const level = { scope: 'cluster' } as const;
   const { data: datacenter } = await once(clusterFirewall.read);
   // If it can't be read, the checks that need these names don't run, and say why.
   if (datacenter === undefined || !levelEnabled('cluster', datacenter.options)) return complete(UNREAD_NAMES);
-  const listed = await readAliasesAndSets(call, level);
-  const { sets = new Set<string>() } = listed.data;
-  // The blacklist opens nothing, and can be huge.
-  const wanted = [...new Set([MANAGEMENT, ...referredSets(datacenter.rules).dc, ...sets])].filter(
-    (name) => sets.has(name) && name !== 'blacklist',
-  );
-  const opened = await readSets(call, level, wanted.slice(0, MAX_SETS));
-  return withGaps({ ...listed.data, contents: opened.data }, listed, opened, limitGaps(wanted.length, MAX_SETS, 'IP sets'));
+  return readDatacenterNames(call, datacenter.rules);
 }

@@ -1,0 +1,49 @@
+/** What the rules make of the inbound policy ACCEPT. */
+
+import { macroPatterns } from './macros.ts';
+import type { FirewallNames } from './names.ts';
+import { coversService, isFromEveryone } from './open-ports.ts';
+import { protoName } from './ports.ts';
+import type { FirewallRule } from './read-rules.ts';
+
+/**
+ * - `closed`: a rule drops all the rest, so the policy doesn't matter
+ * - `mistaken`: a rule allows something that nothing would drop, as if the rest were closed
+ * - `selective`: some ports or interfaces are closed to everyone, which shows that the rest is meant to be open
+ * - `open`: at most a block list is kept out
+ */
+export type PolicyUse = 'closed' | 'mistaken' | 'selective' | 'open';
+
+/**
+ * @param rules the inbound rules in their order, with those of groups
+ * @param entrances the interfaces that strangers can reach, each with all its names; empty if they are not known
+ */
+export function useOfAcceptPolicy(
+  rules: readonly FirewallRule[],
+  names: FirewallNames,
+  entrances: readonly (readonly string[])[],
+): PolicyUse {
+  const closing = rules.filter((rule) => rule.action !== 'ACCEPT' && isFromEveryone(rule, names));
+  const closed = closing.filter(isForAllTraffic).map(({ iface }) => iface);
+  if (closed.includes(undefined)) return 'closed';
+  if (entrances.length > 0 && entrances.every((own) => own.some((name) => closed.includes(name)))) return 'closed';
+  const isPointless = (rule: FirewallRule, index: number): boolean => {
+    const later = rules.slice(index + 1).filter(({ action }) => action !== 'ACCEPT');
+    // A rule for all of a source's traffic can exempt it from a block list.
+    if (isForAllTraffic(rule) && rule.source !== undefined) return later.length === 0;
+    return !later.some((drop) => closing.includes(drop) && overlaps(rule, drop, names));
+  };
+  if (rules.some((rule, index) => rule.action === 'ACCEPT' && isPointless(rule, index))) return 'mistaken';
+  return closing.length > 0 ? 'selective' : 'open';
+}
+
+function isForAllTraffic({ macro, proto, dport, sport, dest }: FirewallRule): boolean {
+  return [macro, proto, dport, sport, dest].every((limit) => limit === undefined);
+}
+
+/** Goes by the first port that `accept` names. Without one, the two are taken to overlap. */
+function overlaps(accept: FirewallRule, drop: FirewallRule, names: FirewallNames): boolean {
+  const { proto, dport } = (accept.macro === undefined ? accept : macroPatterns(accept.macro, 4)?.[0]) ?? {};
+  const port = Number.parseInt(dport ?? '', 10);
+  return proto === undefined || Number.isNaN(port) || coversService(drop, { proto: protoName(proto), port }, names);
+}
