@@ -115,8 +115,8 @@ describe('parseRepositories', () => {
     ]);
     expect(JSON.stringify(repositories)).not.toContain('s3cr3tpass');
     expect(remarks).toEqual([
-      { remark: 'line 3: unknown key (/etc/apt/broken)', isMinor: false },
-      { remark: 'old suite!', isMinor: false },
+      { about: 'broken', remark: 'line 3: unknown key (/etc/apt/broken)', isMinor: false },
+      { about: 'sources', remark: 'old suite!', isMinor: false },
     ]);
   });
 

@@ -86,6 +86,8 @@ export interface Repository {
 }
 
 interface RepositoryRemark {
+  /** What it concerns, such as `debian.sources entry 2`. */
+  readonly about: string;
   readonly remark: string;
   /** True if it is only a recommendation, or concerns a repository that is disabled, or that is neither Debian's nor Proxmox's. */
   readonly isMinor: boolean;
@@ -119,10 +121,10 @@ export function parseRepositories(data: unknown): Repositories {
     entries.some(({ infos, vendor }) => infos.includes(info) && vendor === undefined);
   const remarks = [
     ...mixedReleases(entries),
-    ...rowsOf(root['errors']).map((row) => ({ remark: remark(row['error'], row['path']), isMinor: false })),
+    ...rowsOf(root['errors']).map((row) => ({ about: placeOf(row), remark: remark(row['error'], row['path']), isMinor: false })),
     ...infos
       .filter(({ kind }) => kind === 'warning')
-      .map((row) => ({ remark: remark(row['message'], row['path']), isMinor: isMinor(row) })),
+      .map((row) => ({ about: placeOf(row), remark: remark(row['message'], row['path']), isMinor: isMinor(row) })),
   ];
   return { repositories: entries.map(({ repository }) => repository), remarks: remarks.filter((r) => r.remark !== '') };
 }
@@ -157,7 +159,13 @@ function mixedReleases(entries: readonly Entry[]): readonly RepositoryRemark[] {
   );
   return parts.length < 2
     ? []
-    : [{ remark: `releases are mixed, so an upgrade can break the node: ${parts.join(' and ')}`, isMinor: false }];
+    : [
+        {
+          about: 'mixed releases',
+          remark: `releases are mixed, so an upgrade can break the node: ${parts.join(' and ')}`,
+          isMinor: false,
+        },
+      ];
 }
 
 function parseRepository(row: Raw, file: string | undefined): Repository {
@@ -174,6 +182,12 @@ function parseRepository(row: Raw, file: string | undefined): Repository {
 function texts(value: unknown): readonly string[] {
   if (Array.isArray(value)) return value.flatMap((v) => cleaned(v) ?? []);
   return isRaw(value) ? [] : [cleaned(value)].filter((v) => v !== undefined);
+}
+
+function placeOf(row: Raw): string {
+  const file = cleaned(row['path'])?.split('/').at(-1) ?? 'sources';
+  const index = intOf(row['index']);
+  return index === undefined ? file : `${file} entry ${index + 1}`;
 }
 
 function remark(message: unknown, path: unknown): string {

@@ -6,11 +6,16 @@ import type { NodeInterface, NodeNetwork } from './read-node-network.ts';
 /** `missing`: the node has no NIC of that name, often because it was renamed. `down`: it isn't switched on. */
 type Trouble = 'missing' | 'down';
 
+export interface LostNic {
+  readonly name: string;
+  readonly trouble: Trouble;
+}
+
 export interface NetworkFault {
   readonly iface: NodeInterface;
   /** `members` and `ports`: a bond or a bridge lost some of its NICs. */
   readonly kind: Trouble | 'members' | 'ports';
-  readonly lost: readonly { readonly name: string; readonly trouble: Trouble }[];
+  readonly lost: readonly LostNic[];
   /** Whether the interface has no way out of the node left. */
   readonly isCutOff: boolean;
 }
@@ -22,6 +27,11 @@ const NIC_TYPES: ReadonlySet<string> = new Set(['eth', 'OVSPort', 'unknown']);
 
 export function isBridge({ type }: NodeInterface): boolean {
   return type === 'bridge' || type === 'OVSBridge';
+}
+
+/** The API doesn't list an address that comes from DHCP. */
+export function hasAddresses({ addresses, method }: NodeInterface): boolean {
+  return addresses.length > 0 || method === 'dhcp';
 }
 
 function isBond({ type }: NodeInterface): boolean {
@@ -49,7 +59,7 @@ export function networkFaults({ interfaces, pending }: NodeNetwork): readonly Ne
     if (iface.active || unapplied.has(iface.name)) return [];
     // A bond of Open vSwitch has no device in the kernel, so it is never active.
     if (isBridge(iface) || iface.type === 'bond') return [{ iface, kind: 'down', lost, isCutOff: true }];
-    if (iface.addresses.length === 0 || iface.type === 'alias') return [];
+    if (!hasAddresses(iface) || iface.type === 'alias') return [];
     const kind = NIC_TYPES.has(iface.type) ? troubleOf(iface.name) : 'down';
     return kind === undefined ? [] : [{ iface, kind, lost, isCutOff: true }];
   });
@@ -70,13 +80,17 @@ function nicTrouble(port: string, interfaces: readonly NodeInterface[]): Trouble
   return nic.altNames.length > 0 ? undefined : 'down';
 }
 
-/** Describes a fault without naming its interface, e.g. `member nic0 doesn't exist; nic1 is left`. */
-export function faultText({ iface, kind, lost, isCutOff }: NetworkFault): string {
+/**
+ * Describes a fault without naming its interface, e.g. `member nic0 doesn't exist; left: nic1`.
+ *
+ * @param shown the lost NICs to name
+ */
+export function faultText({ iface, kind, lost, isCutOff }: NetworkFault, shown: readonly LostNic[] = lost): string {
   const words = { missing: "doesn't exist", down: 'is down' };
   if (kind === 'missing' || kind === 'down') return words[kind];
   const part = kind === 'members' ? 'member' : 'port';
   const left = iface.ports.filter((port) => !lost.some(({ name }) => name === port));
-  const gone = shortList(lost.map(({ name, trouble }) => `${part} ${name} ${words[trouble]}`));
+  const gone = shortList(shown.map(({ name, trouble }) => `${part} ${name} ${words[trouble]}`));
   return `${gone}; ${isCutOff ? `no ${part} is left` : `left: ${shortList(left)}`}`;
 }
 

@@ -20,14 +20,14 @@ const absent = (name: string) => iface(name, 'eth', { active: false, exists: und
 const guestOn = (bridge: string) => ({
   details: details(detail(guest(100), { net0: `virtio=BC:24:11:00:00:01,bridge=${bridge}` })),
 });
-/** Two nodes that answer at 10.0.0.1 and 10.0.0.2, each with one more interface. */
+/** Nodes that answer at 10.0.0.1, 10.0.0.2 and so on, each with one more interface. */
 const pair = (...second: ReturnType<typeof iface>[]): Pick<FactData, 'everyNode' | 'membership' | 'networks'> => ({
   everyNode: true,
   membership: {
     clustered: true,
     name: 'c',
     quorate: true,
-    members: [1, 2].map((n) => ({ node: `n${n}`, online: true, local: n === 1, ip: `10.0.0.${n}`, nodeId: n })),
+    members: second.map((_, i) => ({ node: `n${i + 1}`, online: true, local: i === 0, ip: `10.0.0.${i + 1}`, nodeId: i + 1 })),
   },
   networks: new Map(
     second.map((own, i) => [
@@ -57,6 +57,7 @@ export const cases: Cases = {
   'PVE-W03': {
     fires: { zones: [zone('error')], nodes: [node('n1')] },
     on: ['zone lab on n1'],
+    second: { zones: [zone('error'), zone('error', 'n2')], nodes: [node('n1'), node('n2')] },
     near: [
       {
         zones: [zone('available'), zone('pending'), zone('error', 'n2')],
@@ -67,6 +68,7 @@ export const cases: Cases = {
   'PVE-W04': {
     fires: network([iface('vmbr0', 'bridge', { active: false })]),
     on: ['n1'],
+    second: network(['vmbr0', 'vmbr1'].map((name) => iface(name, 'bridge', { active: false }))),
     near: [
       network([
         iface('vmbr0', 'bridge'),
@@ -91,6 +93,18 @@ export const cases: Cases = {
     },
     // Nothing uses bond0.
     on: ['n1 bond0:warning', 'n1 bond1'],
+    second: {
+      ...network([
+        iface('bond0', 'bond', { ports: ['a', 'b'] }),
+        iface('bond1', 'bond', { ports: ['c', 'd'] }),
+        iface('vmbr0', 'bridge', { ports: ['bond1'] }),
+        iface('a', 'eth'),
+        iface('b', 'eth', { active: false }),
+        absent('c'),
+        absent('d'),
+      ]),
+      ...guestOn('vmbr0'),
+    },
     near: [
       network([iface('bond0', 'bond', { ports: ['a', 'b'] }), iface('a', 'eth'), iface('b', 'eth')]),
       network([iface('bond0', 'bond', { ports: ['b'], active: false, autostart: false }), absent('b')]),
@@ -106,11 +120,19 @@ export const cases: Cases = {
       ...guestOn('vmbr0'),
     },
     on: ['n1 vmbr0', 'n1 vmbr1:warning'],
+    second: {
+      ...network([iface('vmbr0', 'bridge', { ports: ['enp4s0', 'enp5s0'] }), iface('vmbr1', 'bridge', { ports: ['enp9s0.20'] })]),
+      ...guestOn('vmbr0'),
+    },
     near: [network([iface('vmbr0', 'bridge', { ports: ['eno1.20', 'vxlan5'] }), iface('eno1', 'eth'), nat(), absent('enp4s0')])],
   },
   'PVE-W07': {
     fires: network([iface('vmbr0', 'bridge', { gateways: ['10.0.0.1'] }), iface('vmbr1', 'bridge', { gateways: ['10.0.7.1'] })]),
     on: ['n1'],
+    second: network([
+      iface('vmbr0', 'bridge', { gateways: ['10.0.0.1', 'fd00::1'] }),
+      iface('vmbr1', 'bridge', { gateways: ['10.0.7.1', 'fd07::1'] }),
+    ]),
     near: [
       network([
         iface('vmbr0', 'bridge', { gateways: ['10.0.0.1'] }),
@@ -122,6 +144,9 @@ export const cases: Cases = {
   'PVE-W10': {
     fires: network([iface('vmbr0', 'bridge', { addresses: ['192.168.100.2/24'], gateways: ['192.168.1.1'] })]),
     on: ['n1 vmbr0'],
+    second: network(
+      ['vmbr0', 'vmbr1'].map((name) => iface(name, 'bridge', { addresses: ['192.168.100.2/24'], gateways: ['192.168.1.1'] })),
+    ),
     near: [
       network([iface('vmbr0', 'bridge', { addresses: ['192.168.1.2/24'], gateways: ['192.168.1.1', 'fe80::1'] })]),
       network([iface('eth0', 'eth', { addresses: ['198.51.100.7/32'], gateways: ['172.31.1.1'] })]),
@@ -131,6 +156,12 @@ export const cases: Cases = {
   'PVE-W11': {
     fires: twoBridges('10.0.0.2/24'),
     on: ['n1'],
+    second: network(
+      ['10.0.0.1', '10.0.0.2', '10.0.1.1', '10.0.1.2'].flatMap((address, i) => [
+        iface(`eno${i}`, 'eth'),
+        iface(`vmbr${i}`, 'bridge', { ports: [`eno${i}`], addresses: [`${address}/24`] }),
+      ]),
+    ),
     near: [
       twoBridges('10.0.1.2/24'),
       twoBridges('10.0.0.2/24', { ports: [] }),
@@ -140,11 +171,18 @@ export const cases: Cases = {
   'PVE-W08': {
     fires: pair(storageNic('10.0.5.1/24'), storageNic('10.0.5.1/24')),
     on: ['10.0.5.1'],
+    second: pair(...[1, 2].map(() => iface('eno2', 'eth', { addresses: ['10.0.5.1/24', 'fd05::1/64'] }))),
     near: [pair(storageNic('10.0.5.1/24'), storageNic('10.0.5.2/24')), pair(nat(), nat())],
   },
   'PVE-W09': {
     fires: pair(storageNic('10.0.5.1/24'), storageNic('10.0.5.2/24', 9000)),
     on: ['n1 eno2'],
+    second: pair(
+      storageNic('10.0.5.1/24'),
+      storageNic('10.0.5.2/24', 9000),
+      storageNic('10.0.5.3/24'),
+      storageNic('10.0.5.4/24', 9000),
+    ),
     near: [
       pair(storageNic('10.0.5.1/24'), storageNic('10.0.5.2/24', 1500)),
       pair(storageNic('10.0.5.1/24'), storageNic('10.0.6.2/24', 9000)),

@@ -25,16 +25,19 @@ export const cases: Cases = {
   'PVE-M01': {
     fires: notifications([target('a', false)], matcher('m', ['a'])),
     on: ['matcher m'],
+    second: notifications([target('a', false), target('b', false)], matcher('m', ['a', 'b'])),
     near: [notifications([target('a'), target('b', false)], matcher('m', ['a']), matcher('off', ['b'], false))],
   },
   'PVE-M02': {
     fires: notifications([target('a')], matcher('m', ['gone'])),
     on: ['matcher m'],
+    second: notifications([target('a')], matcher('m', ['gone', 'lost'])),
     near: [notifications([target('a')], matcher('m', ['a']), matcher('off', ['gone'], false))],
   },
   'PVE-M03': {
     fires: notifications([target('a', false)], matcher('m', ['a'])),
     on: ['cluster'],
+    second: 'either something gets through, or nothing does',
     near: [notifications([target('a')], matcher('m', ['a']))],
   },
   'PVE-M04': {
@@ -50,6 +53,7 @@ export const cases: Cases = {
   'PVE-M06': {
     fires: { ...only('field exact:type=vzdump', 'field exact:type=replication'), jobs: [job('nightly')] },
     on: ['cluster'],
+    second: { ...only('field exact:type=vzdump', 'field exact:type=replication'), ...replicated, jobs: [job('nightly')] },
     near: [
       { ...only('severity warning,error'), ...replicated, jobs: [job('nightly')], guests: [guest(100, { haState: 'started' })] },
       { ...only('field exact:type=vzdump'), jobs: [job('nightly')], guests: [guest(100)] },
@@ -60,6 +64,13 @@ export const cases: Cases = {
   'PVE-M07': {
     fires: { ...only(), jobs: [job('mute', { notifies: 'legacy-sendmail' }), job('mails', { mailto: 'it@example.com' })] },
     on: ['mails:info', 'mute'],
+    second: {
+      ...only(),
+      jobs: [
+        ...['mute', 'quiet'].map((id) => job(id, { notifies: 'legacy-sendmail' })),
+        job('mails', { mailto: 'it@example.com' }),
+      ],
+    },
     near: [
       { ...only(), jobs: [job('auto'), job('new', { notifies: 'notification-system', mailto: 'it@example.com' })] },
       { ...notifications([target('mail-to-root')]), jobs: [job('mails', { mailto: 'it@example.com' })] },
@@ -68,6 +79,7 @@ export const cases: Cases = {
   'PVE-M08': {
     fires: { undelivered: ['n1', 'n2'].map((node) => ({ node, target: 'chat', error: 'http status: 400' })) },
     on: ['target chat'],
+    second: { undelivered: ['chat', 'mail'].map((target) => ({ node: 'n1', target, error: 'http status: 400' })) },
     near: [{ undelivered: [] }],
   },
 };

@@ -22,7 +22,13 @@ const subscription = (status: string, message?: string) => ({
 });
 const repository = (source: string, enabled = true) => ({ source, enabled, file: undefined, comment: undefined });
 const repositories = (remarks: readonly string[], ...list: ReturnType<typeof repository>[]) => ({
-  repositories: new Map([['n1', { remarks: remarks.map((remark) => ({ remark, isMinor: false })), repositories: list }]]),
+  repositories: new Map([
+    ['n1', { remarks: remarks.map((remark) => ({ about: remark, remark, isMinor: false })), repositories: list }],
+  ]),
+});
+/** The same repositories on two nodes. */
+const twice = (...list: ReturnType<typeof repository>[]) => ({
+  repositories: new Map(['n1', 'n2'].map((name) => [name, { remarks: [], repositories: list }])),
 });
 const PVE = 'http://download.proxmox.com/debian/pve trixie pve-no-subscription';
 const DEBIAN = 'http://deb.debian.org/debian trixie main';
@@ -41,6 +47,15 @@ export const cases: Cases = {
     },
     // n2 has just been installed, and n3 is kept up to date.
     on: ['n1', 'n2:info', 'n3:info'],
+    second: {
+      updates: new Map([
+        ['n1', many],
+        ['n2', many],
+        ['n3', [update('openssl')]],
+        ['n4', many],
+      ]),
+      nodes: [node('n2'), ...['n1', 'n3', 'n4'].map((name) => node(name, { uptime: 90 * DAY }))],
+    },
     near: [{ updates: new Map([['n1', [update('pve-manager', 'Proxmox')]]]) }],
   },
   'PVE-U02': {
@@ -72,6 +87,7 @@ export const cases: Cases = {
   'PVE-U05': {
     fires: { subscriptions: new Map([['n1', subscription('expired', 'x')]]) },
     on: ['n1'],
+    second: { subscriptions: new Map(['n1', 'n2'].map((name) => [name, subscription('expired', 'x')])) },
     near: [
       {
         subscriptions: new Map([
@@ -81,10 +97,23 @@ export const cases: Cases = {
       },
     ],
   },
-  'PVE-U06': { fires: repositories(['line 4: unknown key']), on: ['n1'], near: [repositories([], repository(PVE))] },
+  'PVE-U06': {
+    fires: repositories(['line 4: unknown key']),
+    on: ['n1'],
+    second: repositories(['line 4: unknown key', 'old suite']),
+    near: [repositories([], repository(PVE))],
+  },
   'PVE-U07': {
     fires: { ...repositories([], repository(ENTERPRISE)), subscriptions: new Map([['n1', subscription('notfound')]]) },
     on: ['n1'],
+    second: {
+      ...repositories(
+        [],
+        repository(ENTERPRISE),
+        repository('https://enterprise.proxmox.com/debian/ceph-squid trixie enterprise'),
+      ),
+      subscriptions: new Map([['n1', subscription('notfound')]]),
+    },
     near: [
       { ...repositories([], repository(ENTERPRISE)), subscriptions: new Map([['n1', subscription('active')]]) },
       { ...repositories([], repository(ENTERPRISE)), subscriptions: new Map([['n1', subscription('unknown')]]) },
@@ -94,6 +123,7 @@ export const cases: Cases = {
   'PVE-U08': {
     fires: repositories([], repository('http://deb.debian.org trixie main'), repository(PVE, false)),
     on: ['n1'],
+    second: twice(repository(DEBIAN)),
     near: [repositories([], repository(PVE)), repositories([])],
   },
   'PVE-U09': {
@@ -104,6 +134,7 @@ export const cases: Cases = {
   'PVE-U10': {
     fires: repositories([], repository(DEBIAN), repository(SECURITY, false), repository(PVE)),
     on: ['n1'],
+    second: twice(repository(DEBIAN)),
     near: [
       repositories([], repository(DEBIAN), repository(SECURITY)),
       repositories([], repository('http://mirror.example/all trixie main')),

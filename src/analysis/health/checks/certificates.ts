@@ -100,7 +100,8 @@ function expiryFindings(node: string, certificate: Certificate, by: CheckContext
   if (notAfter === undefined) return [];
   const left = notAfter - by.now;
   if (left > by.threshold('certificate-warning') * DAY || (isBuiltIn(certificate) && left > RENEWED_BY)) return [];
-  return [{ on: onNode(node), severity: severityOf(certificate, left, by), evidence: `${file} ${expiryText(notAfter, by)}` }];
+  const evidence = `${file} ${expiryText(notAfter, by)}`;
+  return [{ on: onNode(node), fault: file, severity: severityOf(certificate, left, by), evidence }];
 }
 
 /** @param left seconds until it expires */

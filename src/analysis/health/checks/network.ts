@@ -1,9 +1,12 @@
 import { counted, shortList } from '../../../answer/units.ts';
+import { groupBy } from '../../../api/group-by.ts';
 import { type Finding, onNode, onObject, onPart } from '../../../findings/finding.ts';
 import type { Severity } from '../../../findings/severity.ts';
 import { isOnline } from '../../../pve/inventory/read-inventory.ts';
 import {
   faultText,
+  hasAddresses,
+  type LostNic,
   type NetworkFault,
   networkFaults,
   rivalGateways,
@@ -44,7 +47,8 @@ export const networkChecks: readonly Check[] = [
     severity: 'info',
     what: 'SDN changes not applied',
     why: 'the running network differs from the configuration',
-    command: 'pvesh get /cluster/sdn/zones --pending 1; pvesh get /cluster/sdn/vnets --pending 1',
+    command:
+      'pvesh get /cluster/sdn/zones --pending 1 --output-format yaml; pvesh get /cluster/sdn/vnets --pending 1 --output-format yaml',
     change: {
       steps: ['pvesh set /cluster/sdn'],
       risk: "This applies all pending SDN changes and reloads the network on every node, which also applies a node's own pending changes. A mistake cuts off nodes and guests, and with HA resets them; first read both",
@@ -58,7 +62,7 @@ export const networkChecks: readonly Check[] = [
     severity: 'warning',
     what: 'SDN zone error on a node',
     why: "guests on that node can't use the zone's VNets",
-    command: 'pvesh get /nodes/<node>/sdn/zones',
+    command: 'pvesh get /nodes/<node>/sdn/zones --output-format yaml',
     needs: ['zones', 'nodes'],
     judge: ({ zones, nodes }) =>
       zones.flatMap((z) =>
@@ -76,11 +80,11 @@ export const networkChecks: readonly Check[] = [
     command: 'ssh <node> ip link show',
     needs: ['networks'],
     judge: ({ networks }) =>
-      [...networks].flatMap(([node, network]) => {
-        const faults = networkFaults(network).filter(({ kind }) => kind === 'down' || kind === 'missing');
-        const evidence = faults.map((fault) => `${fault.iface.name} ${faultText(fault)}`).join(', ');
-        return faults.length === 0 ? [] : [{ on: onNode(node), evidence }];
-      }),
+      [...networks].flatMap(([node, network]) =>
+        networkFaults(network)
+          .filter(({ kind }) => kind === 'down' || kind === 'missing')
+          .map((fault) => ({ on: onNode(node), fault: fault.iface.name, evidence: `${fault.iface.name} ${faultText(fault)}` })),
+      ),
   }),
   defineCheck({
     id: 'PVE-W05',
@@ -113,10 +117,15 @@ export const networkChecks: readonly Check[] = [
     command: 'ssh <node> ip route show',
     needs: ['networks'],
     judge: ({ networks }) =>
-      [...networks].flatMap(([node, network]) => {
-        const rivals = rivalGateways(network).map(({ name, gateway }) => `${gateway} on ${name}`);
-        return rivals.length === 0 ? [] : [{ on: onNode(node), evidence: shortList(rivals) }];
-      }),
+      [...networks].flatMap(([node, network]) =>
+        [...groupBy(rivalGateways(network), ({ gateway }) => (gateway.includes(':') ? 'IPv6' : 'IPv4'))].map(
+          ([family, rivals]) => ({
+            on: onNode(node),
+            fault: `${family} ${rivals.map(({ name }) => name).join(' ')}`,
+            evidence: shortList(rivals.map(({ name, gateway }) => `${gateway} on ${name}`)),
+          }),
+        ),
+      ),
   }),
 ];
 
@@ -129,7 +138,7 @@ function lostNics({ networks, details, allGuests }: NicFacts, kind: NetworkFault
   return [...networks].flatMap(([node, network]) =>
     networkFaults(network)
       .filter((fault) => fault.kind === kind)
-      .map((fault): Finding => {
+      .flatMap((fault): Finding[] => {
         const stackBelow = (name: string | undefined) => stackOf(name ?? '', network.interfaces);
         const carries = (name: string | undefined) => stackBelow(name).includes(fault.iface);
         const nicsOf = (vmid: number) => details?.get(vmid)?.config?.nics;
@@ -138,33 +147,39 @@ function lostNics({ networks, details, allGuests }: NicFacts, kind: NetworkFault
           .flatMap(({ guest: { vmid } }) => (nicsOf(vmid)?.some(({ bridge }) => carries(bridge)) ? [vmid] : []));
         // If the guests' configurations weren't read, any of them may use it.
         const isInUse =
-          details === undefined || vmids.length > 0 || network.interfaces.some((i) => i.addresses.length > 0 && carries(i.name));
+          details === undefined || vmids.length > 0 || network.interfaces.some((i) => hasAddresses(i) && carries(i.name));
         // A bridge that the node doesn't list is a VNet, which may lie on this one.
         const isElsewhere = (bridge: string | undefined) => stackBelow(bridge).length > 0 && !carries(bridge);
-        const isSpare = allGuests?.every((g) => g.node !== node || nicsOf(g.vmid)?.every(({ bridge }) => isElsewhere(bridge)));
-        return {
+        // A node that was emptied for an upgrade gets its guests back.
+        const isSpare = allGuests?.every((g) =>
+          g.node === node
+            ? nicsOf(g.vmid)?.every(({ bridge }) => isElsewhere(bridge))
+            : !nicsOf(g.vmid)?.some(({ bridge }) => carries(bridge)),
+        );
+        return fault.lost.map((nic) => ({
           on: onPart(node, fault.iface.name),
+          fault: nic.name,
           severity: lossSeverity(fault, isInUse, isSpare === true),
           stake: fault.isCutOff ? 'service' : 'redundancy',
-          evidence: lossText(fault, network, vmids),
+          evidence: lossText(fault, nic, network, vmids),
           // The kernel has no file for a bond of Open vSwitch.
           command: fault.iface.type === 'OVSBond' ? 'ssh <node> ip link show' : undefined,
-        };
+        }));
       }),
   );
 }
 
-/** @param isSpare whether it is certain that no guest has an interface on it, not even one that is off */
+/** @param isSpare whether it is certain that no guest has an interface on it, not even one that is off or on another node */
 function lossSeverity({ kind, iface, lost, isCutOff }: NetworkFault, isInUse: boolean, isSpare: boolean): Severity {
   if (!isInUse) return isSpare ? 'info' : 'warning';
   const isLastMember = kind === 'members' && iface.ports.length - lost.length === 1;
   return isCutOff || isLastMember ? 'critical' : 'warning';
 }
 
-function lossText(fault: NetworkFault, network: NodeNetwork, vmids: readonly number[]): string {
+function lossText(fault: NetworkFault, nic: LostNic, network: NodeNetwork, vmids: readonly number[]): string {
   const unused = fault.lost.some(({ trouble }) => trouble === 'missing') ? unusedNics(network) : [];
   return [
-    faultText(fault),
+    faultText(fault, [nic]),
     ...(fault.isCutOff && vmids.length > 0 ? [`cuts off ${shortList(vmids)}`] : []),
     ...(unused.length === 0 ? [] : [`unused NICs: ${unused.join(', ')}`]),
   ].join('; ');

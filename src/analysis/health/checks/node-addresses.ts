@@ -30,14 +30,19 @@ export const nodeAddressChecks: readonly Check[] = [
       const addresses = runningAddresses(networks, membership.members);
       return quorum.nodes.flatMap(({ node, links }) => {
         const network = networks.get(node);
-        const stale = [...links].flatMap(([link, address]) => {
+        return [...links].flatMap(([link, address]) => {
           // Without another address in its subnet, the link may run over a VPN or a fabric, which the list doesn't show.
           const actual = neighbourOf(address, node, addresses);
           return network !== undefined && actual !== undefined && hasAddress(network, address) === false
-            ? [`link ${link} is ${address}, but ${actual.iface} has ${actual.address}`]
+            ? [
+                {
+                  on: onNode(node),
+                  fault: `link ${link}`,
+                  evidence: `link ${link} is ${address}, but ${actual.iface} has ${actual.address}`,
+                },
+              ]
             : [];
         });
-        return stale.length === 0 ? [] : [{ on: onNode(node), evidence: stale.join(', ') }];
       });
     },
   }),
@@ -57,8 +62,9 @@ export const nodeAddressChecks: readonly Check[] = [
         if (network === undefined || ip === undefined || hasAddress(network, ip) !== false) return [];
         const own = network.interfaces.flatMap((i) => i.addresses);
         const evidence = `it resolves to ${ip}; its interfaces have ${shortList(own, 2)}`;
-        // The API doesn't list the interface of a VPN such as Tailscale.
-        const severity = isWithin(ip, [SHARED_ADDRESSES]) ? 'info' : 'warning';
+        // The API doesn't list the interface of a VPN such as Tailscale. Some providers number their own networks from that range.
+        const isShared = (address: string): boolean => isWithin(address, [SHARED_ADDRESSES]);
+        const severity = isShared(ip) && !own.some(isShared) ? 'info' : 'warning';
         return own.length === 0 ? [] : [{ on: onNode(node), evidence, severity }];
       }),
   }),
@@ -73,6 +79,7 @@ export const nodeAddressChecks: readonly Check[] = [
     judge: ({ membership, networks }) =>
       duplicateAddresses(runningAddresses(networks, membership.members)).map((same) => ({
         on: { name: same[0].address, nodes: same.map(({ node }) => node) },
+        fault: [...new Set(same.map(({ node }) => node))].sort().join(' '),
         evidence: shortList(same.map(placeOf)),
       })),
   }),
@@ -84,13 +91,19 @@ export const nodeAddressChecks: readonly Check[] = [
     why: 'large packets can be dropped, so storage traffic and migrations hang although ping works',
     command: 'ssh <node> ip link show <name>',
     needs: ['membership', 'networks', 'everyNode'],
-    judge: ({ membership, networks }) =>
-      mixedMtus(runningAddresses(networks, membership.members)).map((subnet) => {
+    judge: ({ membership, networks }) => {
+      const findings = mixedMtus(runningAddresses(networks, membership.members)).flatMap((subnet) => {
         const rarestFirst = [...groupBy(subnet, ({ mtu }) => mtu).values()].sort((a, b) => a.length - b.length);
-        const [odd] = rarestFirst[0] ?? subnet;
-        const evidence = rarestFirst.map((same) => `MTU ${same[0].mtu} on ${shortList(same.map(placeOf))}`).join('; ');
-        return { on: onPart(odd.node, odd.iface), evidence };
-      }),
+        const usual = rarestFirst.at(-1) ?? subnet;
+        const others = `MTU ${usual[0].mtu} on ${shortList(usual.map(placeOf))}`;
+        return rarestFirst
+          .slice(0, -1)
+          .flat()
+          .map((odd) => ({ on: onPart(odd.node, odd.iface), evidence: `MTU ${odd.mtu} on ${placeOf(odd)}; ${others}` }));
+      });
+      // An interface with addresses of both families is in two subnets.
+      return [...groupBy(findings, ({ on }) => on.name).values()].map(([first]) => first);
+    },
   }),
   defineCheck({
     id: 'PVE-W10',
@@ -124,11 +137,10 @@ export const nodeAddressChecks: readonly Check[] = [
         sharedSubnets(node, network).flatMap((same): Finding[] => {
           const own = network.interfaces.filter(({ name }) => same.some(({ iface }) => iface === name));
           if (own.some(({ options }) => options.some((line) => /\b(?:vrf|ip (?:rule|route))\b/.test(line)))) return [];
-          // Multipath iSCSI and meshes put plain NICs in one subnet on purpose.
-          const severity = own.every(isBridge) ? 'warning' : 'info';
-          return [
-            { on: onNode(node), evidence: shortList(same.map(({ iface, address }) => `${address} on ${iface}`)), severity },
-          ];
+          // Multipath iSCSI and meshes put plain NICs in one subnet on purpose, but not in the one that has the gateway.
+          const severity = own.every(isBridge) || own.some(({ gateways }) => gateways.length > 0) ? 'warning' : 'info';
+          const evidence = shortList(same.map(({ iface, address }) => `${address} on ${iface}`));
+          return [{ on: onNode(node), fault: own.map(({ name }) => name).join(' '), evidence, severity }];
         }),
       ),
   }),

@@ -33,13 +33,11 @@ export const nodeServiceChecks: readonly Check[] = [
     needs: ['services'],
     uses: ['nodes', 'membership', 'ha'],
     judge: ({ services, ...cluster }) =>
-      [...services].flatMap(([node, list]): Finding[] => {
-        const failed = list.filter((s) => serviceVerdict(s) === 'failed');
-        if (failed.length === 0) return [];
-        const names = failed.map((s) => s.service);
-        const severity = failureSeverity(failed, list, setUpOf(cluster));
-        return [{ on: onNode(node), severity, evidence: names.join(', '), command: statusOf(node, names) }];
-      }),
+      [...services].flatMap(([node, list]) =>
+        list
+          .filter((s) => serviceVerdict(s) === 'failed')
+          .map((s) => ({ ...about(node, s), severity: failureSeverity(s, list, setUpOf(cluster)), evidence: s.service })),
+      ),
   }),
   defineCheck({
     id: 'PVE-N09',
@@ -52,19 +50,13 @@ export const nodeServiceChecks: readonly Check[] = [
     uses: ['membership'],
     judge: ({ services, ...cluster }) => {
       const setUp = setUpOf(cluster);
-      return [...services].flatMap(([node, list]): Finding[] => {
-        const stopped = stoppedCoreServices(list, { ...setUp, usesHa: setUp.usesHa === true });
-        if (stopped.length === 0) return [];
-        const names = stopped.map((s) => s.service);
-        return [
-          {
-            on: onNode(node),
-            severity: stopSeverity(names, setUp),
-            evidence: stopped.map((s) => `${s.service}: ${s.state}`).join(', '),
-            command: statusOf(node, names),
-          },
-        ];
-      });
+      return [...services].flatMap(([node, list]) =>
+        stoppedCoreServices(list, { ...setUp, usesHa: setUp.usesHa === true }).map((s) => ({
+          ...about(node, s),
+          severity: stopSeverity(s, setUp),
+          evidence: `${s.service}: ${s.state}`,
+        })),
+      );
     },
   }),
   defineCheck({
@@ -88,7 +80,7 @@ export const nodeServiceChecks: readonly Check[] = [
           {
             on: onNode(node),
             evidence: `${installed.service}: ${installed.state}`,
-            causedBy: serviceVerdict(installed) === 'failed' ? [{ check: 'PVE-N08', node }] : undefined,
+            causedBy: serviceVerdict(installed) === 'failed' ? [{ check: 'PVE-N08', node, fault: installed.service }] : undefined,
             change: {
               steps: [overSsh(node, 'systemctl', 'enable', '--now', installed.service)],
               risk: 'The clock jumps if it is far off, which can disturb the cluster, Ceph and scheduled jobs',
@@ -109,25 +101,22 @@ function setUpOf({ nodes, membership, ha }: { readonly [K in 'nodes' | 'membersh
   return { isClustered: membership?.clustered ?? nodes?.length !== 1, usesHa: ha && ha.status.resources.length > 0 };
 }
 
-function failureSeverity(failed: readonly Service[], all: readonly Service[], { isClustered, usesHa }: SetUp): Severity {
-  const isSpare = ({ service }: Service): boolean => {
-    if (service === 'corosync') return !isClustered;
-    if (HA_SERVICES.has(service)) return usesHa === false;
-    return TIME_SERVICES.has(service) && syncsTime(all);
-  };
-  const needed = failed.filter((service) => !isSpare(service));
-  if (needed.some(({ service }) => CORE_SERVICES.has(service))) return 'critical';
+function about(node: string, { service }: Service): Pick<Finding, 'on' | 'fault' | 'command'> {
+  return { on: onNode(node), fault: service, command: overSsh(node, 'systemctl', 'status', service) };
+}
+
+function failureSeverity({ service, unit }: Service, all: readonly Service[], { isClustered, usesHa }: SetUp): Severity {
+  if (service === 'corosync' && !isClustered) return 'info';
+  if (HA_SERVICES.has(service) && usesHa === false) return 'info';
+  if (TIME_SERVICES.has(service) && syncsTime(all)) return 'info';
+  if (CORE_SERVICES.has(service)) return 'critical';
   // A service that was switched off can keep the state of its last failure.
-  return needed.some(({ unit }) => unit !== 'masked' && unit !== 'disabled') ? 'warning' : 'info';
+  return unit === 'masked' || unit === 'disabled' ? 'info' : 'warning';
 }
 
-function stopSeverity(stopped: readonly string[], { usesHa }: SetUp): Severity {
-  if (usesHa === true || stopped.some((service) => !HA_SERVICES.has(service))) return 'critical';
+function stopSeverity({ service }: Service, { usesHa }: SetUp): Severity {
+  if (usesHa === true || !HA_SERVICES.has(service)) return 'critical';
   return usesHa === undefined ? 'warning' : 'info';
-}
-
-function statusOf(node: string, services: readonly string[]): string {
-  return overSsh(node, 'systemctl', 'status', ...services);
 }
 
 function syncsTime(services: readonly Service[]): boolean {

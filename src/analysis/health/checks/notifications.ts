@@ -20,28 +20,18 @@ export const notificationChecks: readonly Check[] = [
     severity: 'warning',
     what: 'Notifications sent to a disabled target',
     why: 'they are silently dropped',
-    command: 'pvesh get /cluster/notifications/targets',
+    command: 'pvesh get /cluster/notifications/targets --output-format yaml',
     needs: ['notifications'],
     judge: ({ notifications }) =>
-      notifications.matchers.flatMap((m): Finding[] => {
+      notifications.matchers.flatMap((m) => {
         const off = m.enabled ? notifications.targets.filter((t) => !t.enabled && m.targets.includes(t.name)) : [];
-        const [first] = off;
-        if (first === undefined) return [];
-        const path = shellWord(`/cluster/notifications/endpoints/${first.type}/${first.name}`);
-        const change: Change = {
-          steps: [`pvesh set ${path} --disable 0`],
-          risk: 'The target gets notifications again; first make sure that they still reach the right people',
-        };
-        return [
-          {
-            ...lostTargets(
-              m,
-              off.map((t) => t.name),
-              notifications,
-            ),
-            change,
-          },
-        ];
+        return off.map(({ type, name }): Finding => {
+          const change: Change = {
+            steps: [`pvesh set ${shellWord(`/cluster/notifications/endpoints/${type}/${name}`)} --disable 0`],
+            risk: 'The target gets notifications again; first make sure that they still reach the right people',
+          };
+          return { ...lostTarget(m, name, notifications), change };
+        });
       }),
   }),
   defineCheck({
@@ -57,7 +47,7 @@ export const notificationChecks: readonly Check[] = [
       const known = new Set(notifications.targets.map((t) => t.name));
       return notifications.matchers.flatMap((m) => {
         const gone = m.enabled ? m.targets.filter((t) => !known.has(t)) : [];
-        return gone.length === 0 ? [] : [lostTargets(m, gone, notifications)];
+        return gone.map((target) => lostTarget(m, target, notifications));
       });
     },
   }),
@@ -109,7 +99,7 @@ export const notificationChecks: readonly Check[] = [
     severity: 'info',
     what: 'Metric server disabled',
     why: 'no metrics are sent to it',
-    command: 'pvesh get /cluster/metrics/server',
+    command: 'pvesh get /cluster/metrics/server --output-format yaml',
     remark: 'web interface: Datacenter, Metric Server',
     needs: ['metricServers'],
     judge: ({ metricServers }) =>
@@ -126,26 +116,20 @@ export const notificationChecks: readonly Check[] = [
     remark: 'web interface: Datacenter, Notifications',
     needs: ['notifications'],
     also: ['jobs', 'replication', 'guests'],
+    quotesNothing: true,
     judge: ({ notifications, jobs = [], replication, guests = [] }) => {
       // PVE-M03 reports that nothing at all gets through.
       if (workingMatchers(notifications).length === 0) return [];
       const unheard = (type: string, id?: string): boolean => isUnheard({ type, id }, notifications);
       const backups = jobs.filter((job) => job.enabled && !mailsDirectly(job) && unheard('vzdump', job.id));
       const events = [
-        ...(backups.length === 0
-          ? []
-          : [
-              `backup ${shortList(
-                backups.map(({ id }) => id),
-                2,
-              )}`,
-            ]),
+        ...backups.map(({ id }) => `backup ${id}`),
         ...(replication?.jobs.some(({ job }) => !job.disabled && unheard('replication', job.id)) ? ['replication'] : []),
         ...(guests.some(({ haState }) => haState !== undefined) && unheard('fencing') ? ['fencing'] : []),
       ];
-      if (events.length === 0) return [];
-      const evidence = `${events.join(', ')}: ${describeMatchers(notifications)}`;
-      return [{ on: CLUSTER, evidence, causedBy: strandedMatchers(notifications) }];
+      const matchers = describeMatchers(notifications);
+      const causedBy = strandedMatchers(notifications);
+      return events.map((event) => ({ on: CLUSTER, fault: event, evidence: `${event}; ${matchers}`, causedBy }));
     },
   }),
   defineCheck({
@@ -161,17 +145,19 @@ export const notificationChecks: readonly Check[] = [
     },
     needs: ['notifications', 'jobs'],
     uses: ['failedRuns'],
+    quotesNothing: true,
     judge: ({ notifications, jobs, failedRuns }) =>
       jobs
         .filter((job) => job.enabled && mailsDirectly(job))
         .flatMap(({ id, mailto }): Finding[] => {
-          if (mailto === undefined) return [{ on: onObject(id), evidence: 'has no address, so it mails nobody' }];
+          if (mailto === undefined)
+            return [{ on: onObject(id), fault: 'no address', evidence: 'has no address, so it mails nobody' }];
           // Its own mail is the usual way, until someone sets up a target and expects to hear of backups there.
           const isSetUp = notifications.targets.some(({ name }) => name !== 'mail-to-root');
           if (!isSetUp) return [];
           return failedRuns?.some(({ job }) => job.id === id)
-            ? [{ on: onObject(id), evidence: `is failing, and mails only ${mailto}` }]
-            : [{ on: onObject(id), evidence: `mails only ${mailto}`, severity: 'info' }];
+            ? [{ on: onObject(id), fault: 'own mail', evidence: `is failing, and mails only ${mailto}` }]
+            : [{ on: onObject(id), fault: 'own mail', evidence: `mails only ${mailto}`, severity: 'info' }];
         }),
   }),
   defineCheck({
@@ -183,22 +169,20 @@ export const notificationChecks: readonly Check[] = [
     remark: 'web interface: Datacenter, Notifications, Test',
     needs: ['undelivered'],
     judge: ({ undelivered }) =>
-      [...groupBy(undelivered, ({ target }) => target)].map(([target, failures]) => ({
-        on: { name: `target ${target}`, object: target },
-        evidence: `from ${shortList(
-          failures.map(({ node }) => node),
-          2,
-        )}: ${shortenError(failures[0].error, 100)}`,
-      })),
+      [...groupBy(undelivered, ({ target }) => target)].map(([target, failures]) => {
+        const nodes = failures.map(({ node }) => node);
+        const figures = `from ${shortList(nodes, 2)}`;
+        const evidence = `${figures}: ${shortenError(failures[0].error, 100)}`;
+        return { on: { name: `target ${target}`, object: target }, evidence, figures };
+      }),
   }),
 ];
 
 /** Nothing is lost while the matcher has another target, or another matcher passes on everything. */
-function lostTargets(matcher: NotificationMatcher, lost: readonly string[], notifications: Notifications): Finding {
-  const on = onMatcher(matcher);
-  const evidence = `target ${shortList(lost)}`;
+function lostTarget(matcher: NotificationMatcher, target: string, notifications: Notifications): Finding {
+  const finding = { on: onMatcher(matcher), fault: target, evidence: `target ${target}` };
   const isDelivered = workingMatchers(notifications).some((m) => m === matcher || m.conditions.length === 0);
-  return isDelivered ? { on, evidence: `${evidence}; another target gets them`, severity: 'info' } : { on, evidence };
+  return isDelivered ? { ...finding, evidence: `${finding.evidence}; another target gets them`, severity: 'info' } : finding;
 }
 
 /** The findings about the enabled matchers that have no working target. */

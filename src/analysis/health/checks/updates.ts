@@ -1,4 +1,5 @@
 import { counted, shortList } from '../../../answer/units.ts';
+import { groupBy } from '../../../api/group-by.ts';
 import { type Cause, type Finding, onNode } from '../../../findings/finding.ts';
 import { coreUpdates, isDebianFix, type Repository } from '../../../pve/maintenance/read-updates.ts';
 import { type Check, defineCheck } from './define-check.ts';
@@ -8,6 +9,9 @@ import { isPastFirstMaintenance, overdueUptime, upgradeOf } from './upgrading.ts
 const BACKLOG = 10;
 /** This many show that a node goes without updates, however often it is rebooted. */
 const NEGLECTED = 50;
+
+/** Its suite, such as `trixie-security`, or its host. A third party's address can have the word in it too. */
+const DEBIAN_SECURITY = / [a-z]+-security\b|\/\/security\.debian\.org\b/;
 
 /** Updates, subscriptions and package sources. */
 export const updateChecks: readonly Check[] = [
@@ -103,8 +107,12 @@ export const updateChecks: readonly Check[] = [
     judge: ({ repositories }) =>
       [...repositories].flatMap(([node, { remarks }]): Finding[] => {
         const serious = remarks.filter(({ isMinor }) => !isMinor);
-        const evidence = [...new Set((serious.length > 0 ? serious : remarks).map(({ remark }) => remark))].join('; ');
-        return remarks.length === 0 ? [] : [{ on: onNode(node), evidence, severity: serious.length > 0 ? 'warning' : 'info' }];
+        return [...groupBy(serious.length > 0 ? serious : remarks, ({ about }) => about)].map(([fault, same]) => ({
+          on: onNode(node),
+          fault,
+          evidence: [...new Set(same.map(({ remark }) => remark))].join('; '),
+          severity: serious.length > 0 ? 'warning' : 'info',
+        }));
       }),
   }),
   defineCheck({
@@ -119,10 +127,15 @@ export const updateChecks: readonly Check[] = [
       [...repositories].flatMap(([node, r]) => {
         const status = subscriptions.get(node)?.status;
         const enterprise = enterpriseSources(r.repositories);
-        if (enterprise.length === 0 || status === undefined || status === 'active' || status === 'unknown') return [];
+        if (status === undefined || status === 'active' || status === 'unknown') return [];
         const subscription = status === 'notfound' ? 'no subscription' : `subscription ${status}`;
         const causedBy: readonly Cause[] = [{ check: 'PVE-U05', node }];
-        return [{ on: onNode(node), evidence: `${enterprise.join(', ')}: ${subscription}, so apt update fails`, causedBy }];
+        return [...new Set(enterprise)].map((source) => ({
+          on: onNode(node),
+          fault: source,
+          evidence: `${source}; ${subscription}, so apt update fails`,
+          causedBy,
+        }));
       }),
   }),
   defineCheck({
@@ -168,7 +181,7 @@ export const updateChecks: readonly Check[] = [
       [...repositories].flatMap(([node, r]) => {
         const sources = enabled(r.repositories).map((x) => x.source);
         // A private mirror can merge the security updates into any suite.
-        return sources.some((source) => /\.debian\.org\//.test(source)) && !sources.some((source) => /security/.test(source))
+        return sources.some((source) => /\.debian\.org\//.test(source)) && !sources.some((source) => DEBIAN_SECURITY.test(source))
           ? [{ on: onNode(node), evidence: `none of ${counted(sources.length, 'enabled source')}` }]
           : [];
       }),

@@ -21,10 +21,13 @@ export function isPastFirstMaintenance(certificates: readonly Certificate[] = []
   return certificates.some(({ use, notBefore = now }) => use === 'ca' && now - notBefore > MAINTENANCE_INTERVAL);
 }
 
+export const KEEP_CONNECTED =
+  'A dropped SSH connection interrupts dpkg halfway, so rather run it at the console, or in tmux on the node';
+
 export function upgradeOf(node: string): Change {
   return {
     // Packages ask their questions on a terminal.
     steps: [overSsh(node, 'apt', 'update'), `ssh -t ${shellWord(node)} apt dist-upgrade`],
-    risk: 'This restarts services, so upgrade one node at a time. Answer no if apt wants to remove proxmox-ve, or if the repositories name another Debian release',
+    risk: `This restarts services, so upgrade one node at a time. ${KEEP_CONNECTED}. Answer no if apt wants to remove proxmox-ve, or if the repositories name another Debian release`,
   };
 }

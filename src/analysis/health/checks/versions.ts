@@ -5,7 +5,7 @@ import { CLUSTER, type Finding, onNode, onObject } from '../../../findings/findi
 import { type Drift, findDrift } from '../../../pve/maintenance/read-updates.ts';
 import { kernelPending } from '../../../pve/nodes/read-node-versions.ts';
 import { type Check, defineCheck } from './define-check.ts';
-import { overdueUptime, upgradeOf } from './upgrading.ts';
+import { KEEP_CONNECTED, overdueUptime, upgradeOf } from './upgrading.ts';
 
 /** End-of-support date of each major release, in seconds since the epoch. */
 const END_OF_SUPPORT: Readonly<Record<number, number>> = {
@@ -25,7 +25,7 @@ export const versionChecks: readonly Check[] = [
     judge: ({ versions }) =>
       driftOf(versions)
         .filter((d) => d.name === 'pve-manager')
-        .map((d) => ({ on: onObject(d.name), evidence: driftText(d), ...catchingUp(d) })),
+        .flatMap(laggingNodes),
   }),
   defineCheck({
     id: 'PVE-V02',
@@ -72,6 +72,7 @@ export const versionChecks: readonly Check[] = [
         ? [
             {
               on: CLUSTER,
+              fault: `release ${release.major}`,
               evidence: `Proxmox VE ${release.text}, support ended ${new Date(end * 1000).toISOString().slice(0, 7)}`,
               command: `pve${release.major}to${release.major + 1} --full`,
             },
@@ -105,7 +106,7 @@ export const versionChecks: readonly Check[] = [
     command: 'ssh <node> dpkg --audit',
     change: {
       steps: ['ssh -t <node> dpkg --configure -a', 'ssh -t <node> apt --fix-broken install'],
-      risk: 'First make sure that no upgrade is still running. This restarts services; answer no if apt wants to remove proxmox-ve',
+      risk: `First make sure that no upgrade is still running. This restarts services; answer no if apt wants to remove proxmox-ve. ${KEEP_CONNECTED}`,
     },
     needs: ['versions'],
     judge: ({ versions }) =>
@@ -120,16 +121,28 @@ function driftOf(versions: ReadonlyMap<string, Parameters<typeof findDrift>[0][n
   return findDrift([...versions].map(([node, v]) => ({ node, versions: v })));
 }
 
-/** How far apart the nodes are, and how the oldest catches up. */
-function catchingUp({ versions }: Drift): Omit<Finding, 'on' | 'evidence'> {
-  const kinds = (pattern: RegExp): number => new Set([...versions.keys()].map((version) => pattern.exec(version)?.[0])).size;
+/** One finding for each node that is behind the newest. */
+function laggingNodes({ name, versions }: Drift): readonly Finding[] {
   const oldestFirst = [...versions].sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
-  const [node = ''] = oldestFirst.flatMap(([, nodes]) => nodes);
+  const [newest = '', leaders = []] = oldestFirst.at(-1) ?? [];
+  return oldestFirst.slice(0, -1).flatMap(([version, nodes]) =>
+    nodes.map((node) => ({
+      on: onObject(name),
+      fault: node,
+      evidence: `${version} on ${node}; ${newest} on ${shortList(leaders, 3)}`,
+      ...catchingUp(node, version, newest),
+    })),
+  );
+}
+
+/** How far a node is behind, and how it catches up. */
+function catchingUp(node: string, version: string, newest: string): Omit<Finding, 'on' | 'evidence'> {
+  const differsIn = (part: RegExp): boolean => part.exec(version)?.[0] !== part.exec(newest)?.[0];
   const command = overSsh(node, 'pveversion');
-  if (kinds(/^\d+/) > 1)
+  if (differsIn(/^\d+/))
     return { command, remark: "follow Proxmox's upgrade guide: apt alone doesn't lead to the next major release" };
   // Nodes are updated one after the other, so patch levels such as 9.2.10 and 9.2.11 differ all the time.
-  return { command, change: upgradeOf(node), severity: kinds(/^\d+\.\d+/) > 1 ? 'warning' : 'info' };
+  return { command, change: upgradeOf(node), severity: differsIn(/^\d+\.\d+/) ? 'warning' : 'info' };
 }
 
 function driftText(drift: Drift): string {
