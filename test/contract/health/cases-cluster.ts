@@ -126,11 +126,13 @@ export const cases: Cases = {
     fires: addressed(['10.0.1.22/24']),
     on: ['n1'],
     // In the second, link 1 may run over a VPN.
+    second: { ...addressed(['10.0.1.22/24', '10.0.2.22/24']), quorum: quorum([corosync('n1', { links: links(0, 1, 2) })]) },
     near: [addressed(['10.0.1.1/24']), addressed([]), addressed(['10.0.1.22/24', '10.0.1.1/24'])],
   },
   'PVE-Q12': {
     fires: addressed([], '192.168.1.5'),
     on: ['n1'],
+    second: 'only the node that answers can be judged, and it has one name',
     near: [
       addressed([]),
       addressed([], '192.168.1.5', { method: 'dhcp' }),

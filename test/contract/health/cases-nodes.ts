@@ -157,6 +157,12 @@ export const cases: Cases = {
       ]),
     },
     on: ['n1', 'n2:warning'],
+    second: {
+      services: new Map([
+        ['n1', [service('corosync', 'failed'), service('pvestatd', 'failed')]],
+        ['n2', [service('postfix', 'dead', { active: 'failed' })]],
+      ]),
+    },
     near: [services(service('postfix', 'exited'), service('syslog', 'dead', { active: 'inactive', unit: 'not-found' }))],
   },
   'PVE-N09': {
@@ -169,6 +175,14 @@ export const cases: Cases = {
       ha: ha({ 'vm:100': 'started' }),
     },
     on: ['n1', 'n2'],
+    second: {
+      services: new Map([
+        ['n1', [dead('pvescheduler'), dead('pvestatd')]],
+        ['n2', [dead('pve-ha-lrm', 'disabled')]],
+      ]),
+      nodes: pair,
+      ha: ha({ 'vm:100': 'started' }),
+    },
     near: [
       { ...services(dead('ksmtuned'), dead('pvestatd', 'not-found')), nodes: pair },
       { ...services(dead('corosync')), nodes: [node('n1')] },
@@ -181,6 +195,7 @@ export const cases: Cases = {
       service('systemd-timesyncd', 'dead', { active: 'inactive', unit: 'not-found' }),
     ),
     on: ['n1'],
+    second: { services: new Map(['n1', 'n2'].map((name) => [name, [dead('chrony')]])) },
     near: [
       services(service('chrony', 'dead', { active: 'inactive', unit: 'not-found' }), service('systemd-timesyncd', 'running')),
       services(service('cron', 'running')),
@@ -269,6 +284,10 @@ export const cases: Cases = {
       ]),
     },
     on: ['pve-manager'],
+    second: {
+      everyNode: true,
+      versions: new Map(['9.1.1', '9.2.1', '9.1.1'].map((release, i) => [`n${i + 1}`, versions(release, '6.8.1-1-pve')])),
+    },
     near: [
       {
         everyNode: true,
@@ -306,6 +325,10 @@ export const cases: Cases = {
       nodes: [node('n1', { uptime: 90 * DAY }), node('n2')],
     },
     on: ['n1', 'n2:info'],
+    second: {
+      versions: new Map(['n1', 'n2', 'n3'].map((name) => [name, versions('9', '6.8.1-1-pve', '6.14.1-1-pve')])),
+      nodes: [node('n1', { uptime: 90 * DAY }), node('n2'), node('n3', { uptime: 90 * DAY })],
+    },
     near: [
       { versions: new Map([['n1', versions('9', '6.14.1-1-pve', '6.14.1-1-pve')]]) },
       { versions: new Map([['n1', versions('9', '6.14.1-2-pve', '6.14.1-1-pve')]]) },
@@ -314,6 +337,7 @@ export const cases: Cases = {
   'PVE-V04': {
     fires: { release: { major: 7, minor: 4, text: '7.4' } },
     on: ['cluster'],
+    second: 'the cluster answers with one release',
     near: [{ release: { major: 9, minor: 0, text: '9.0' } }],
   },
   'PVE-V05': {
@@ -349,6 +373,13 @@ export const cases: Cases = {
       ]),
     },
     on: ['n1:warning', 'n2'],
+    second: {
+      certificates: new Map([
+        ['n1', [certificate('pveproxy-ssl.pem', 'web', NOW + 20 * DAY)]],
+        ['n2', [certificate('pve-ssl.pem', 'web', NOW - DAY)]],
+        ['n3', [certificate('pve-ssl.pem', 'web', NOW - DAY)]],
+      ]),
+    },
     near: [
       {
         certificates: new Map([['n1', [certificate('pveproxy-ssl.pem', 'web', NOW + 29.5 * DAY)]]]),
@@ -366,6 +397,7 @@ export const cases: Cases = {
   'PVE-C02': {
     fires: { certificates: new Map([['n1', [certificate('pve-ssl.pem', 'node', NOW + DAY)]]]) },
     on: ['n1'],
+    second: { certificates: new Map(['n1', 'n2'].map((name) => [name, [certificate('pve-ssl.pem', 'node', NOW + DAY)]])) },
     near: [
       { certificates: new Map([['n1', [certificate('pve-ssl.pem', 'node', NOW + 10 * DAY), certificate('x.pem', 'web', NOW)]]]) },
     ],
@@ -403,6 +435,11 @@ export const cases: Cases = {
   'PVE-V06': {
     fires: packageIn('HalfConfigured'),
     on: ['n1'],
+    second: {
+      versions: new Map(
+        [...packageIn('HalfConfigured').versions.values()].flatMap((one) => ['n1', 'n2'].map((name) => [name, one] as const)),
+      ),
+    },
     near: ['Installed', 'NotInstalled', 'ConfigFiles'].map(packageIn),
   },
 };
