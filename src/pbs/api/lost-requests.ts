@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { intOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
-import { readRights } from './rights.ts';
+import { type Rights, readRights } from './rights.ts';
 import type { ServerCall } from './server-call.ts';
 import type { Watch } from './silence.ts';
 import { parseUpid } from './upid.ts';
@@ -13,9 +13,13 @@ const READING_TASK = /^(?:verif|reader|syncjob|tape-backup)/;
 const LOOKS = 3;
 const BETWEEN_LOOKS_MS = 400;
 
+export function seesReaders(rights: Rights, store: string): boolean {
+  return rights.has('Datastore.Audit', `/datastore/${store}`);
+}
+
 /** Whether a datastore has more readers than tasks and this process explain. Undefined if the count can't be read. */
 export async function hasLostRequests(call: ServerCall, watch: Watch, store: string): Promise<boolean | undefined> {
-  if (!(await readRights(call)).has('Datastore.Audit', `/datastore/${store}`)) return undefined;
+  if (!seesReaders(await readRights(call), store)) return undefined;
   const { data } = await attempt({}, async () => {
     for (let look = 0; look < LOOKS; look += 1) {
       if (look > 0) await sleep(BETWEEN_LOOKS_MS);

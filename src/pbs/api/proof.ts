@@ -9,7 +9,7 @@ import { toApiError } from '../../api/errors.ts';
 import { intOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import type { ApiResponse } from '../../api/response.ts';
 import { readListedDatastores } from './listed-datastores.ts';
-import { hasLostRequests } from './lost-requests.ts';
+import { hasLostRequests, seesReaders } from './lost-requests.ts';
 import { needsAudit, type Rights, readRights } from './rights.ts';
 import { findSampleGroup } from './sample-group.ts';
 import { oncePerCall, perServer, type ServerCall } from './server-call.ts';
@@ -84,7 +84,7 @@ export function createProofs(call: ServerCall, watch: Watch, requests: ProofRequ
     const ns = textOf(listableNamespace(await readRights(call), store));
     await answerTo(call.get(SNAPSHOTS, { store }, { ns, 'backup-id': unusedName() }));
     if (!large.has(store)) await measure(call, store);
-    if (!large.has(store) || (await isInDoubt(call))) await walk(store);
+    if (!large.has(store) || !(await isSampleEnough(store))) await walk(store);
     if (large.has(store)) await sample(store);
   }
 
@@ -115,6 +115,12 @@ export function createProofs(call: ServerCall, watch: Watch, requests: ProofRequ
     const top = listableNamespace(await readRights(call), store);
     const below = top === '' ? [unusedName()] : [...top.split('/'), unusedName()];
     if (below.length <= MAX_NAMESPACE_DEPTH) await answerTo(call.get(SNAPSHOTS, { store }, { ns: below.join('/') }));
+  }
+
+  /** A sample without a real group is weak. It will do only if the next process could see that it has failed. */
+  async function isSampleEnough(store: string): Promise<boolean> {
+    if (await isInDoubt(call)) return false;
+    return seesReaders(await readRights(call), store) || (await findSampleGroup(call, store)) !== undefined;
   }
 
   /** Whether an earlier process may have been misled by a sample, and have cost the server a worker on any of its datastores. */

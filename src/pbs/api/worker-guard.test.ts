@@ -313,6 +313,13 @@ describe('large datastores', () => {
     expect([silenceIn(await ask(session)), world.blockedWorkers]).toEqual([BOTH_SILENT, 0]);
   });
 
+  test('take no worker from a token that can see neither a task nor the count of readers', async () => {
+    const { world, hang, newSession } = largeNas();
+    for (const store of world.datastores) store.collectedFiles = 20_000;
+    hang({ on: 'open' }, world.datastores);
+    expect([silenceIn(await ask(newSession('namespace'))), world.blockedWorkers]).toEqual([['PBS-D01 main'], 0]);
+  });
+
   test('take one worker if no group is known, because the next process sees the lost request', async () => {
     const { world, hang, newSession } = largeNas();
     hang({ on: 'open' });
