@@ -25,6 +25,7 @@ export interface ProblemGroup {
 export interface HiddenGroup {
   readonly what: string;
   readonly privilege: string;
+  readonly allowsChanges?: boolean | undefined;
   readonly cluster?: string | undefined;
   /** ACL paths, in sorted order. */
   readonly paths: readonly string[];
@@ -66,23 +67,14 @@ export function groupProblems(problems: readonly Problem[]): ProblemGroup[] {
 
 /** Merges entries that differ only in their ACL path. The result is sorted, so it doesn't depend on the input order. */
 export function groupHidden(hidden: readonly Hidden[]): HiddenGroup[] {
-  const groups = new Map<string, { what: string; privilege: string; cluster: string | undefined; paths: Set<string> }>();
-  for (const each of hidden) {
-    const { what, path, cluster } = each;
-    const privilege = privilegesText(each);
-    const key = JSON.stringify([what, privilege, cluster]);
-    const group = groups.get(key) ?? { what, privilege, cluster, paths: new Set<string>() };
-    group.paths.add(path);
-    groups.set(key, group);
-  }
+  const groups = groupBy(hidden, (each) => JSON.stringify([each.what, privilegesText(each), each.cluster]));
   return [...groups.entries()]
     .sort(([a], [b]) => byText(a, b))
-    .map(([, { what, privilege, cluster, paths }]) => ({
-      what,
-      privilege,
-      ...(cluster === undefined ? {} : { cluster }),
-      paths: [...paths].sort(compareNatural),
-    }));
+    .map(([, same]) => {
+      const [{ what, cluster, allowsChanges }] = same;
+      const paths = [...new Set(same.map(({ path }) => path))].sort(compareNatural);
+      return { what, privilege: privilegesText(same[0]), allowsChanges, cluster, paths };
+    });
 }
 
 /** Formats a location: `pve2`, `pve2/local`, `storage nfs` or `guest 100 on pve2`. Empty for the cluster itself. */
@@ -132,8 +124,9 @@ export function problemLine(group: ProblemGroup, max: number, withCluster: boole
 /** Describes hidden data on one line of up to roughly `max` characters: `backups of guests: needs PRIVILEGE on PATH`. */
 export function hiddenText(group: HiddenGroup, max: number): string {
   const paths = group.paths.map((path) => oneLine(path, NAME_CHARS));
+  const risk = group.allowsChanges === true ? ' (also allows changes)' : '';
   const where = group.cluster === undefined ? '' : ` (cluster ${oneLine(group.cluster, NAME_CHARS)})`;
-  return `${oneLine(group.what, Math.floor(max / 2))}${where}: needs ${oneLine(group.privilege, NAME_CHARS)} on ${truncatedList(paths, Math.floor(max / 3))}`;
+  return `${oneLine(group.what, Math.floor(max / 2))}${where}: needs ${oneLine(group.privilege, NAME_CHARS)} on ${truncatedList(paths, Math.floor(max / 3))}${risk}`;
 }
 
 /** Counts the problems by kind, most frequent first: `timeout 30, forbidden 7`. */

@@ -66,7 +66,10 @@ export function renderWhole<O extends OutputSpec>(
     coverage: answer.gaps.coverage,
     ...(why === undefined ? {} : { coverage_why: oneLine(why, MAX_TEXT) }),
     problems: groupProblems(answer.gaps.problems).map((group) => problemObject(group, MAX_TEXT)),
-    hidden: groupHidden(answer.gaps.hidden).map((group) => hiddenObject(group, MAX_TEXT)),
+    hidden: groupHidden(answer.gaps.hidden).map((group) => ({
+      ...hiddenObject(group, MAX_TEXT),
+      ...(group.allowsChanges && { allows_changes: true }),
+    })),
     notes: (answer.notes ?? []).map((note) => oneLine(note, MAX_TEXT)),
     ...(progress?.after === undefined ? {} : { cursor: cursorFor(progress.after, progress.reached) }),
   };

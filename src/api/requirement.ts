@@ -6,6 +6,8 @@ export interface Requirement {
   readonly or?: readonly string[] | undefined;
   /** Further privileges that are needed too. */
   readonly and?: readonly string[] | undefined;
+  /** True if a token that meets it can also change something. Set before an answer is rendered. */
+  readonly allowsChanges?: boolean | undefined;
 }
 
 /** The privileges alone, joined with "or" and "and". */

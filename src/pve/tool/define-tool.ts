@@ -3,9 +3,10 @@ import type { Answer } from '../../answer/answer.ts';
 import { mergeGuests, pageOfGuests } from '../../answer/merge-guests.ts';
 import type { OutputSpec } from '../../answer/spec.ts';
 import { awaitAll } from '../../api/await-all.ts';
-import { attempt } from '../../api/reading.ts';
+import { attempt, deniedAsHidden } from '../../api/reading.ts';
 import { defineToolFor, type PageRequest as Page, type Tool, type ToolDefinition } from '../../tool/define-tool.ts';
 import { type Call, clusterCallIn } from '../api/call.ts';
+import { allowsChanges } from '../api/privileges.ts';
 import { pve } from '../api/product.ts';
 import { vmids } from './params.ts';
 
@@ -28,7 +29,7 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
   return defineToolFor<z.ZodRawShape, OutputSpec>(pve, {
     ...definition,
     params: severalGuests ? { ...params, vmid: vmids } : params,
-    run(args, context, page) {
+    async run(args, context, page) {
       const call = clusterCallIn(context);
       const guests = severalGuests && Array.isArray(args['vmid']) ? [...new Set<number>(args['vmid'])] : [];
       const runFor = (vmid: number | undefined): Promise<Answer> =>
@@ -39,13 +40,23 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
       const readAll = (wanted: readonly number[]) =>
         awaitAll(wanted.map(async (vmid) => ({ vmid, ...(await attempt({ vmid }, () => runFor(vmid))) })));
       const before = Number(page.after?.[0] ?? 0);
-      return followingMigration(call, async () => {
+      const answer = await followingMigration(call, async () => {
         if (guests.length <= 1) return runFor(guests[0]);
         if (definition.resumable === true) return pageOfGuests(output, await readAll(guests.slice(before)), before);
         return mergeGuests(output, await readAll(guests));
       });
+      return withRisks(answer);
     },
   });
+}
+
+/** A missing privilege reads like advice to grant it, so the answer says if that would let the token change anything. */
+function withRisks(answer: Answer): Answer {
+  const gaps = deniedAsHidden(answer.gaps);
+  const hidden = gaps.hidden.map((needs) =>
+    [needs.privilege, ...(needs.and ?? [])].some(allowsChanges) ? { ...needs, allowsChanges: true } : needs,
+  );
+  return { ...answer, gaps: { ...gaps, hidden } };
 }
 
 /** If a guest moved to another node during the call, reruns the tool against the new node. */
