@@ -89,3 +89,16 @@ export function cancelledError(): ApiError {
 export function outOfTimeError(): ApiError {
   return new ApiError('timeout', 'The call ran out of time.');
 }
+
+const ANSWERS: ReadonlySet<unknown> = new Set<ErrorKind>([
+  'forbidden',
+  'not-found',
+  'wrong-node',
+  'not-configured',
+  'unsupported-by-this-release',
+]);
+
+/** Whether an error of this kind is an answer: the thing isn't there, or isn't this token's to see. */
+export function isAnswer(kind: unknown): boolean {
+  return ANSWERS.has(kind);
+}

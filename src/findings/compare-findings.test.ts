@@ -213,7 +213,7 @@ describe('against an earlier release', () => {
 describe('against a release that named no faults', () => {
   const listedAfter = (before: readonly (string | FreshFinding)[], now: readonly (string | FreshFinding)[]) =>
     compare(run(before, { release: '0', entries: undefined }), run(now)).listed;
-  const named = (key: string) => finding(key, { figures: `${key.split('#')[1]} failed` });
+  const named = (key: string) => finding(key, { namesFault: true });
 
   test('a finding stands for the faults on its object, and for no other', () => {
     expect(listedAfter(['G01 100'], ['G01 100#a', 'G01 100#b', 'G01 101#a'])).toEqual(['new G01 101#a']);
@@ -231,8 +231,8 @@ describe('against a release that named no faults', () => {
   });
 
   test("it doesn't stand for a fault that its evidence left out", () => {
-    const old = finding('G01 n1', { shown: '2 tasks: aptupdate (3 times), qmstart 1000' });
-    const now = [named('G01 n1#aptupdate'), named('G01 n1#qmstart 100'), finding('G01 n1#other', { figures: '92%' })];
+    const old = finding('G01 n1', { shown: '2 tasks: aptupdate (3 times), qmstart 1000, vzdump' });
+    const now = [named('G01 n1#aptupdate'), named('G01 n1#qmstart 100'), named('G01 n1#vzdump nightly'), 'G01 n1#other'];
     expect(listedAfter([old], now)).toEqual(['first_seen G01 n1#qmstart 100']);
   });
 });

@@ -11,6 +11,7 @@ import { figuresOf } from './figures.ts';
 import type { FindingTarget } from './finding.ts';
 import { troubleGroups } from './groups.ts';
 import type { Judgement } from './judge.ts';
+import { mentions } from './pair-findings.ts';
 import type { FreshFinding, KnownEntry, Notice } from './run-record.ts';
 
 /** As in the view, from which earlier releases took the names that they saved. */
@@ -50,6 +51,7 @@ function knownFinding(found: Found, labelOf: Labeller): FreshFinding {
     vmid: on.vmid,
     within: on.within,
     formerNames: on.formerNames,
+    namesFault: fault !== undefined && mentions(finding.evidence, fault),
     figures: figures && oneLine(figures, MAX_FIGURES),
     // Half of a command can do something else than all of it.
     command: command && oneLine(command, Number.POSITIVE_INFINITY),

@@ -90,12 +90,13 @@ function renamedAmong(unmatched: readonly CarriedFinding[], maker: Maker): (find
  * A finding that named no fault stands only for those that its evidence showed. That can be told if evidence names a fault by its
  * key, as today's does.
  */
-function leftOut({ shown }: KnownFinding, { fault, figures }: FreshFinding): boolean {
-  if (shown === undefined || fault === undefined || figures === undefined) return false;
-  return mentions(figures, fault) && !mentions(shown, fault);
+function leftOut({ shown }: KnownFinding, { fault = '', namesFault }: FreshFinding): boolean {
+  return shown !== undefined && namesFault === true && !mentions(shown, fault);
 }
 
-function mentions(evidence: string, fault: string): boolean {
+/** Whether the evidence names the fault. Of a key's later words only numbers count: earlier releases named a task's guest, but no job. */
+export function mentions(evidence: string, fault: string): boolean {
   const wordsOf = (text: string): string => ` ${text.replace(/[^\p{L}\p{N}]+/gu, ' ').trim()} `;
-  return wordsOf(evidence).includes(wordsOf(fault));
+  const key = fault.split(' ').filter((word, index) => index === 0 || /^\d+$/.test(word));
+  return wordsOf(evidence).includes(wordsOf(key.join(' ')));
 }

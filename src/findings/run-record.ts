@@ -30,6 +30,8 @@ export interface KnownFinding {
 /** A finding of today's run, with what needn't be saved. */
 export interface FreshFinding extends KnownFinding {
   readonly formerNames?: readonly string[] | undefined;
+  /** Whether its evidence has the key of its fault. */
+  readonly namesFault?: boolean | undefined;
   /** The key of the entry that accepts it. */
   readonly acceptedBy?: string | undefined;
   readonly figures?: string | undefined;

@@ -9,6 +9,8 @@ import { labelsOf } from './troubles.ts';
 
 /** How many variants of one kind of advice are shown. */
 const MAX_VARIANTS = 12;
+/** Each fault has its own line, and no other line can stand in for it. */
+const MAX_ACCEPT_LINES = 50;
 
 /** @param findings those of one check */
 export function adviceOn(findings: readonly Row[]): Element {
@@ -27,29 +29,37 @@ export function adviceOn(findings: readonly Row[]): Element {
     entry('Note', findings, said('remark')),
     entry('Change', findings, change),
     entry('Assistant', findings, toolCall),
-    entry('Accept', findings, toRun('accept')),
+    entry('Accept', findings, toRun('accept'), MAX_ACCEPT_LINES),
   );
 }
 
 /** Draws each variant once, and names its objects if there are several variants in words. */
-function entry(heading: string, findings: readonly Row[], draw: (finding: Row) => Element | undefined): Child {
+function entry(
+  heading: string,
+  findings: readonly Row[],
+  draw: (finding: Row) => Element | undefined,
+  most = MAX_VARIANTS,
+): Child {
   const drawn = findings.flatMap((finding) => {
     const element = draw(finding);
     return element === undefined ? [] : [{ finding, element }];
   });
   const variants = [...groupBy(drawn, ({ element }) => JSON.stringify(element)).values()];
   if (variants.length === 0) return undefined;
-  const shown = variants.slice(0, MAX_VARIANTS).map((same) => {
+  const shown = variants.slice(0, most).map((same) => {
     const isForSome = same.length < findings.length && (heading === 'Note' || heading === 'Change');
     return [isForSome && h('b', shortList(labelsOf(same.map(({ finding }) => finding)))), same[0].element];
   });
-  return [h('dt', heading), h('dd', shown, andMore(variants.length - MAX_VARIANTS))];
+  return [h('dt', heading), h('dd', shown, andMore(variants.length - most))];
+}
+
+function change(finding: Row): Element | undefined {
+  const [risk, steps] = [text(finding, 'risk'), texts(finding, 'change')];
+  return risk === undefined || steps.length === 0 ? undefined : riskyCommands(risk, steps);
 }
 
 /** A change never stands without its risk, and the risk comes first. */
-function change(finding: Row): Element | undefined {
-  const [risk, steps] = [text(finding, 'risk'), texts(finding, 'change')];
-  if (risk === undefined || steps.length === 0) return undefined;
+export function riskyCommands(risk: string, steps: readonly string[]): Element {
   return h('div', h('p.warn', h('b', 'Risk: '), `${capital(risk).replace(/\.$/, '')}.`), steps.map(copyable));
 }
 

@@ -1,6 +1,7 @@
 /** Draws the troubles of a health check: one card for each, with one line for each object. */
 import { shortList } from '../answer/units.ts';
 import { groupBy } from '../api/group-by.ts';
+import { evidenceByObject } from '../findings/evidence.ts';
 import { rankOf, SEVERITIES, type Severity } from '../findings/severity.ts';
 import { adviceOn, copyable } from './advice.ts';
 import { type Answer, number, type Row, record, rows, text } from './answers.ts';
@@ -78,8 +79,11 @@ export function troubleList(place: ViewContext, troubles: readonly Trouble[], le
 }
 
 function card({ id, severity, what, own, others }: Trouble, leads: boolean, line: (finding: Row) => Element): Element {
-  const listed = own.length > MAX_LINES ? own.slice(0, MAX_LINES - 1) : own;
-  const unlisted = own.slice(listed.length);
+  const objects = [...groupBy(own, (finding) => text(finding, 'on')).values()];
+  const listed = objects.length > MAX_LINES ? objects.slice(0, MAX_LINES - 1) : objects;
+  const unlisted = objects.slice(listed.length).flat();
+  // Opened, the card gives each fault a line, as it does each fault's accept command.
+  const oneByOne = [...listed.filter((faults) => faults.length > 1).flat(), ...unlisted];
   const checks = [...groupBy(others, (finding) => text(finding, 'check')).values()];
   const isCause = (same: readonly Row[]): boolean => same.some((finding) => finding['is_cause'] === true);
   const explained = (same: readonly Row[], lines: readonly Row[]): Child => [
@@ -89,7 +93,7 @@ function card({ id, severity, what, own, others }: Trouble, leads: boolean, line
   return h(
     `li.${MARKS[severity]}${leads ? '.do' : ''}`,
     h('p.ti', severityMark(severity), h('b', { title: id }, what)),
-    h('div.ob', listed.map(line), unlisted.length > 0 && h('p.m', `also ${shortList(labelsOf(unlisted), 6)}`)),
+    h('div.ob', listed.map(together).map(line), unlisted.length > 0 && h('p.m', `also ${shortList(labelsOf(unlisted), 6)}`)),
     related('Caused by', checks.filter(isCause), own),
     related(
       'Leads to',
@@ -102,11 +106,17 @@ function card({ id, severity, what, own, others }: Trouble, leads: boolean, line
       h('summary', { 'aria-label': `${id}: what to do` }, id),
       h(
         'div.op',
-        explained(own, unlisted),
+        explained(own, oneByOne),
         checks.map((same) => explained(same, same)),
       ),
     ),
   );
+}
+
+/** The faults of one object, as one finding. */
+function together(faults: readonly [Row, ...Row[]]): Row {
+  const [joined] = evidenceByObject(faults.map((fault) => ({ on: { name: '' }, evidence: text(fault, 'evidence') ?? '' })));
+  return { ...faults[0], evidence: joined?.evidence };
 }
 
 /** Names a trouble's other findings, check by check, with their objects where those aren't the trouble's own. */
@@ -142,7 +152,7 @@ function acceptedList(health: Answer): Child {
   const list = table(
     [
       ['Finding', (row) => [text(row, 'what'), ' ', h('small', text(row, 'check'))]],
-      ['On', labelOf, 'any'],
+      ['On', (row) => [labelOf(row), ' ', h('small', text(row, 'fault'))], 'any'],
       ['Reason', (row) => text(row, 'reason'), 'any'],
     ],
     accepted.slice(0, MAX_OPENED),

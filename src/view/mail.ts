@@ -55,8 +55,9 @@ function changeLines(comparison: Comparison): readonly string[] {
   const sections = sectionsOf(comparison).filter(({ kind }) => kind !== 'unchecked');
   return sections.flatMap(({ kind, heading, lines }) => {
     const isBad = BAD_NEWS.includes(kind);
-    const critical = isBad ? lines.filter(({ severity }) => severity === 'critical').length : 0;
-    const most = Math.max(critical, UNCERTAIN.includes(kind) ? MAX_UNCERTAIN : MAX_LINES);
+    const isUncertain = UNCERTAIN.includes(kind);
+    const urgent = lines.filter(({ severity }) => isBad && (isUncertain ? severity === 'critical' : severity !== 'info'));
+    const most = Math.max(urgent.length, isUncertain ? MAX_UNCERTAIN : MAX_LINES);
     return listed(heading, lines, most, (line) => (isBad && line.severity !== 'info' ? explained(line) : [named(line)]));
   });
 }

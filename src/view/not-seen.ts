@@ -1,4 +1,7 @@
 import { shortList } from '../answer/units.ts';
+import { isAnswer } from '../api/errors.ts';
+import { groupBy } from '../api/group-by.ts';
+import { copyable, riskyCommands } from './advice.ts';
 import { type Answer, answersIn, items, number, type Replies, type Row, record, rows, text, texts } from './answers.ts';
 import { byName, count } from './format.ts';
 import { readAt, type ViewContext } from './parts.ts';
@@ -34,7 +37,8 @@ function fromProblem(problem: Row): UnseenLine {
 }
 
 function fromHidden(hidden: Row, kind: UnseenLine['kind']): UnseenLine {
-  const why = `hidden from this token: needs ${text(hidden, 'privilege') ?? 'a privilege'} on ${shortList(texts(hidden, 'paths'))}`;
+  const risk = hidden['allows_changes'] === true ? ', which also allows changes' : '';
+  const why = `hidden from this token: needs ${text(hidden, 'privilege') ?? 'a privilege'} on ${shortList(texts(hidden, 'paths'))}${risk}`;
   return { kind, names: [text(hidden, 'what') ?? ''], why };
 }
 
@@ -126,6 +130,14 @@ function failedIn(replies: Replies): readonly { readonly name: string; readonly 
   );
 }
 
+/** Names the replies for which something that normally answers didn't. */
+export function unansweredIn(replies: Replies): readonly string[] {
+  return Object.entries(replies).flatMap(([name, reply]) => {
+    const failures = reply === undefined ? [] : 'error' in reply ? [reply] : items(reply.answer['problems']).map(record);
+    return failures.some(({ kind }) => kind !== undefined && !isAnswer(kind)) ? name.toLowerCase() : [];
+  });
+}
+
 function placeName({ node, storage, vmid, server, datastore }: Row): readonly string[] {
   if (vmid !== undefined) return [`guest ${vmid}`];
   if (storage !== undefined) return [`storage ${storage}${node === undefined ? '' : ` on ${node}`}`];
@@ -152,16 +164,24 @@ function notSeen(replies: Replies): Element {
   const grants = answers.every((answer) => items(answer['hidden']).length === 0)
     ? []
     : answers.flatMap((answer) => rows(answer, 'grants'));
-  const useful = grants.filter((grant) => text(grant, 'kind') !== 'discouraged');
   return h(
     'details.un',
     h('summary', h('i.i.u'), label, ` ${unseenSummary(replies)}`),
     h(
       'table',
       unseen.map(({ names, why }) => h('tr', h('th', shortList(names, 8)), h('td', why))),
-      useful.map((grant) =>
-        h('tr', h('th', `To see more of ${text(grant, 'gives_access_to') ?? ''}`), h('td', h('code', text(grant, 'command')))),
-      ),
+      [...groupBy(grants, (grant) => `${text(grant, 'gives_access_to')} ${text(grant, 'risk')}`).values()].map(grantRow),
     ),
   );
+}
+
+/** Commands that let the token change something stay folded until they are asked for. */
+function grantRow(steps: readonly [Row, ...Row[]]): Element {
+  const risk = text(steps[0], 'risk');
+  const commands = steps.flatMap((step) => text(step, 'command') ?? []);
+  const shown =
+    risk === undefined
+      ? commands.map(copyable)
+      : h('details.mo', h('summary', 'Only with a privilege that allows changes'), riskyCommands(risk, commands));
+  return h('tr', h('th', `To see more of ${text(steps[0], 'gives_access_to') ?? ''}`), h('td', shown));
 }

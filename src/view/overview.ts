@@ -1,3 +1,4 @@
+import { inSentence } from '../answer/units.ts';
 import {
   answerOf,
   emptyMessage,
@@ -14,7 +15,7 @@ import { backupsPart } from './backup-map.ts';
 import { nodesPart } from './capacity-parts.ts';
 import { counts, doFirst } from './findings.ts';
 import { thousands } from './format.ts';
-import { headerOf } from './not-seen.ts';
+import { headerOf, unansweredIn } from './not-seen.ts';
 import { guestLink, missing, part, partOf, titleWithout, type ViewContext } from './parts.ts';
 import { groupsPart, hostsPart, serverJobsPart } from './server-parts.ts';
 import { storagePart } from './storage-part.ts';
@@ -86,7 +87,11 @@ export function verdict(replies: Replies): string {
   if (health === undefined) return `Reading the ${subject} …`;
   if ('error' in health)
     return health.kind === NOT_DELIVERED ? titleWithout(health, 'the findings') : `The ${subject} can't be read.`;
-  return text(record(health.answer['verdict']), 'says') ?? text(health.answer, 'summary') ?? '';
+  const judged = record(health.answer['verdict']);
+  const says = text(judged, 'says') ?? text(health.answer, 'summary') ?? '';
+  // The health check knows only of its own reads.
+  const unanswered = judged['all_clear'] === true ? unansweredIn(replies) : [];
+  return unanswered.length === 0 ? says : `Couldn't read all data on ${inSentence(unanswered)}. ${says}`;
 }
 
 function guestsPart(place: ViewContext, reply: Replies[string]): Child {

@@ -25,7 +25,7 @@ export function savedFindingsTag({ findings, permissions, notices: _, ...run }: 
   const saved = {
     format: FORMAT,
     ...run,
-    findings: findings.map(({ formerNames, acceptedBy, figures, command, ...known }) => known),
+    findings: findings.map(({ formerNames, namesFault, acceptedBy, figures, command, ...known }) => known),
     permissions: permissions && Object.fromEntries([...permissions].map(([path, held]) => [path, Object.fromEntries(held)])),
   };
   return h('meta', { name: META_NAME, content: JSON.stringify(saved) });

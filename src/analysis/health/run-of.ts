@@ -23,6 +23,7 @@ export function checkedOf({ verdict, gaps, acceptedFault }: Result, labelOf: (on
     judged: verdict.run.map(({ id }) => id),
     incomplete: incompleteChecksOf(verdict),
     denied: uniqueBy(denied, requirementText),
+    ...verdict.servers,
     entries: knownEntriesOf(verdict.entries),
     notices: noticesOf(verdict, acceptedFault),
   };
@@ -45,7 +46,8 @@ export function incompleteChecksOf({ unchecked }: Pick<HealthVerdict, 'unchecked
 
 function reasonsOf({ why, what = 'data', needs, nodes, places, skipped }: Unchecked): readonly Reason[] {
   const words = String(why);
-  if (needs !== undefined) return [{ id: requirementText(needs), isExact: true, words, needs: requirementIn(needs) }];
+  if (needs !== undefined)
+    return [{ id: `${what} needs ${requirementText(needs)}`, isExact: true, words, needs: requirementIn(needs) }];
   const wheres = places ?? nodes?.map((node) => ({ node }));
   if (wheres !== undefined) return wheres.map((where) => ({ id: `${what} @ ${placeKey(where)}`, isExact: true, words }));
   return [{ id: skipped === undefined ? what : `${what} (${skipped})`, isExact: skipped !== undefined, words }];

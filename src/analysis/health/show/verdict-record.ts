@@ -11,6 +11,7 @@ import { unansweredFirst } from './unanswered.ts';
 
 export const verdictColumns = {
   says: extra(text()),
+  all_clear: extra(bool('true if it says only that no problems were found')),
   min_severity: extra(text('less severe findings are left out')),
   checks: extra(int()),
   run: extra(int('checks that ran, at least partly')),
@@ -33,8 +34,10 @@ export function verdictRecord(
 ): RowOf<typeof verdictColumns> {
   const broken = [...outages.map(({ what }) => what), ...(verdict.run.length === 0 ? ['Nothing could be checked'] : [])];
   const says = vmid === undefined ? verdictOf(troubles, broken) : guestVerdictOf(troubles, broken);
+  const headline = unansweredFirst({ verdict, outages }, says);
   return {
-    says: unansweredFirst({ verdict, outages }, says),
+    says: headline,
+    all_clear: headline === says && broken.length === 0 && troubles.every(({ severity }) => severity === 'info'),
     min_severity: severity,
     checks: verdict.total,
     run: verdict.run.length,

@@ -1,0 +1,132 @@
+import { beforeAll, describe, expect, test } from 'vitest';
+import type { Harness } from '../../test/support/harness.ts';
+import { dataOf, reportOf } from '../../test/support/reports.ts';
+import type { FreshFinding } from '../findings/run-record.ts';
+import { verdict } from './overview.ts';
+import type { ReportData } from './report.ts';
+import { parseSavedFindings } from './saved-findings.ts';
+import { escapeHtml, unescapeHtml } from './tree.ts';
+
+const SMALL = { nodes: 2, guests: 4, backupServer: {} };
+const [REASON, CHATTER] = ['CANARY-REASON', 'CANARY-CHATTER'];
+
+/** Marks every failed task's status and error lines, on the cluster and its backup server, and adds a line that explains nothing. */
+function plantCanaries({ demo, backupServer }: Harness): void {
+  const marked = (status?: string) => (status === undefined || /^(?:OK|WARNINGS)/.test(status) ? status : `${REASON} ${status}`);
+  const markedLog = (lines: readonly string[]) => [
+    // In a shorter log it would be all that there is to quote as the reason.
+    ...(lines.length > 2 ? [CHATTER] : []),
+    ...lines.map((line) => line.replace(/^(.*(?:ERROR:|failed -|failed:) )/, `$1${REASON} `)),
+  ];
+  const tasks = demo.world.tasks.get('pve1') ?? [];
+  const start = Math.floor(demo.now() / 1000) - 600;
+  const log = () => ['starting', 'ERROR: it broke', 'TASK ERROR: it broke'];
+  for (const [pid, type] of ['qmigrate', 'qmrestore', 'acmerenew'].entries()) {
+    const upid = `UPID:pve1:0000000${pid}:00000001:${start.toString(16).toUpperCase()}:${type}:100:root@pam:`;
+    const times = { pstart: 1, starttime: start, endtime: start + 1 };
+    tasks.unshift({ upid, node: 'pve1', pid, type, id: '100', user: 'root@pam', ...times, status: 'it broke', log });
+  }
+  for (const task of [...demo.world.tasks.values()].flat()) {
+    const lines = task.log() ?? [];
+    Object.assign(task, { status: marked(task.status), log: () => markedLog(lines) });
+  }
+  for (const task of backupServer().world.tasks) Object.assign(task, { status: marked(task.status), log: markedLog(task.log) });
+}
+
+let data: ReportData;
+let first: ReturnType<typeof reportOf>;
+beforeAll(async () => {
+  data = await dataOf({ ...SMALL, settings: { logExcerpts: false } }, plantCanaries);
+  first = reportOf(data);
+});
+
+/** Today's report after one that had these findings instead. */
+function reportAfter(change: (findings: readonly FreshFinding[]) => readonly FreshFinding[]) {
+  return reportOf(data, first.saved && { ...first.saved, findings: change(first.saved.findings) });
+}
+
+test('what is saved is all that the next report needs', () => {
+  expect(reportOf(data, first.saved)).toMatchObject({ changes: [], isNews: false });
+  expect(first.saved?.permissions?.get('/')?.get('VM.Audit')).toBe(true);
+  expect(data.checked.listed).toContain('pbs main');
+  expect(reportOf({ ...data, checked: { ...data.checked, holding: ['pbs main'] } }).saved?.holding).toEqual(['pbs main']);
+});
+
+test('the first line counts what happened, and a new finding has its figures', () => {
+  const worn = data.checked.findings.find(({ check }) => check === 'PVE-D02');
+  const { text } = reportAfter((findings) =>
+    findings.map((old) => (old.check === 'PVE-D02' ? { ...old, on: 'pve1 gone' } : old)),
+  );
+  expect(text.split('\n')[0]).toBe('demo: 1 new critical, 1 resolved');
+  expect(worn?.figures).toContain('96%');
+  expect(text).toContain(worn?.figures);
+});
+
+describe('log text', () => {
+  test('none reaches the mail or the JSON, whichever finding is new', () => {
+    const quoting = first.html.match(new RegExp(`<small>[^<]*${REASON}`, 'g'));
+    expect(quoting?.length).toBeGreaterThan(3);
+    expect(JSON.stringify(data.checked.findings)).not.toContain('CANARY');
+    const { text, json } = reportAfter(() => []);
+    expect(text).toContain('qmrestore 100');
+    expect(text + JSON.stringify(json)).not.toContain('CANARY');
+  });
+
+  test('without excerpts, the page has only the line with the reason', () => {
+    expect(first.html).toContain(REASON);
+    expect(first.html.match(new RegExp(`.{0,200}${CHATTER}`, 'g'))).toBeNull();
+  });
+});
+
+test('the faults of one object share a card and a line, and each has its own accept command', () => {
+  const [card, another] = first.html
+    .split('<li class=')
+    .filter((item) => item.includes('title="PVE-T01"') && item.includes('qmrestore'));
+  const [closed = '', opened = ''] = card?.split('<details>') ?? [];
+  expect([another, closed.match(/<span>pve1<\/span>/g)?.length]).toEqual([undefined, 1]);
+  expect(opened).toContain("accept T01 'pve1:qmrestore 100' ");
+  expect(opened).toContain("accept T01 'pve1:qmigrate 100' ");
+});
+
+test.each([
+  [{ error: 'no answer', kind: 'timeout' }, false],
+  [{ answer: { problems: [{ kind: 'upstream' }] } }, false],
+  [{ error: 'not allowed', kind: 'forbidden' }, true],
+  [{ answer: { problems: [] } }, true],
+])('the headline begins with an all-clear only if everything answered: %j', (reply, isClear) => {
+  const health = { answer: { verdict: { says: 'All is well.', all_clear: true } } };
+  expect(verdict({ Health: health, Backups: reply }).startsWith('All is well.')).toBe(isClear);
+});
+
+describe('a report of format 3', () => {
+  const findings = [
+    { check: 'PVE-T01', on: 'pve1', label: 'pve1', node: 'pve1', severity: 'warning' },
+    { check: 'PBS-B02', on: 'pbs main/office vm/100', severity: 'warning' },
+  ];
+  const meta = escapeHtml(JSON.stringify({ format: 3, release: '0.3.0', findings, judged: ['PVE-T01', 'PBS-B02'] }));
+  const card = '<b title="PVE-T01">Tasks</b><p><span>pve1</span> <small>qmigrate 100 (it broke)</small></p>';
+  const saved = parseSavedFindings(`<meta name="mcp-proxmox-findings" content="${meta}">${card}`);
+
+  test("isn't of this release, although the version is the same", () => {
+    expect(reportOf(data, saved, { version: saved?.release ?? '' }).comparison?.isSameRelease).toBe(false);
+  });
+
+  test('stands for the failed task that it showed, and for no other', () => {
+    const tasks = reportOf(data, saved).comparison?.changes.filter(({ finding }) => /^q.* 100$/.test(finding.fault ?? ''));
+    expect(tasks).toMatchObject([{ kind: 'first_seen', finding: { fault: 'qmrestore 100' } }]);
+  });
+
+  test('gives a backup group its namespace', () => {
+    expect(saved?.findings.map(({ within }) => within)).toEqual([undefined, 'pbs main/office']);
+  });
+});
+
+test('a long text is unescaped whole', () => {
+  const text = '"a" & <b> &amp; '.repeat(10_000);
+  expect(unescapeHtml(escapeHtml(text)) === text).toBe(true);
+});
+
+test("a file with more values than any report has isn't parsed", () => {
+  const tag = (count: number) => `<meta name="mcp-proxmox-findings" content="{&quot;findings&quot;:[${'{},'.repeat(count)}{}]}">`;
+  expect([parseSavedFindings(tag(1))?.findings.length, parseSavedFindings(tag(400_000))]).toEqual([2, undefined]);
+});
