@@ -1,20 +1,12 @@
 /** Keeps a headline from beginning with an all-clear when something that normally answers didn't. */
 
 import { counted, inSentence } from '../../../answer/units.ts';
-import type { ErrorKind } from '../../../api/errors.ts';
+import { isAnswer } from '../../../api/errors.ts';
 import type { Outage } from '../../../api/outage.ts';
 import { bySeverity } from '../../../findings/priority.ts';
 import type { HealthVerdict } from '../judge.ts';
 import type { Unchecked } from '../missing-data.ts';
 
-/** These errors are answers: the thing isn't there, or isn't this token's to see. */
-const ANSWERS: ReadonlySet<ErrorKind> = new Set([
-  'forbidden',
-  'not-found',
-  'wrong-node',
-  'not-configured',
-  'unsupported-by-this-release',
-]);
 const MAX_NAMED = 2;
 
 interface Outcome {
@@ -45,7 +37,7 @@ function failedReads(unchecked: readonly Unchecked[]): readonly string[] {
 
 function hasFailed({ kind, isLate, skipped }: Unchecked): boolean {
   if (skipped !== undefined) return false;
-  return isLate === true || (kind !== undefined && !ANSWERS.has(kind));
+  return isLate === true || (kind !== undefined && !isAnswer(kind));
 }
 
 function nodesOf(unchecked: readonly Unchecked[]): string {
