@@ -10,7 +10,7 @@ import {
 } from '../../../test/support/small-cluster.ts';
 import { describeMigration, type Migration, migrationOf } from './migration.ts';
 import type { PlacementFacts } from './model.ts';
-import type { MoveVerdicts, Obstacle } from './verdict.ts';
+import { detailsOf, type MoveVerdicts, type Obstacle } from './verdict.ts';
 
 type Config = Record<string, unknown>;
 
@@ -302,12 +302,14 @@ test.each<[SmallGuest, string, SmallCluster?]>([
 describe('a target that lacks the storage, and has only one of another type', () => {
   const disk = (volume: string) => vm({ scsi0: `from:${volume}` });
   const root = (volume: string) => ct({ rootfs: `from:${volume}` });
-  test.each<[from: string, to: string, guest: SmallGuest, liveAndOffline: string]>([
+  test.each<[from: string, to: string, guest: SmallGuest, liveAndOffline: string, minorOf8?: number]>([
     ['zfspool', 'lvmthin', root('subvol-100-disk-0'), 'no no'],
     ['zfspool', 'zfspool', root('subvol-100-disk-0'), 'no yes'],
     ['lvmthin', 'zfspool', root('vm-100-disk-0'), 'no no'],
     ['lvmthin', 'dir', root('vm-100-disk-0'), 'no yes'],
     ['dir', 'lvmthin', root('100/subvol-100-disk-0.subvol'), 'no no'],
+    ['dir', 'nfs', root('100/subvol-100-disk-0.subvol'), 'no no'],
+    ['dir', 'cifs', root('100/subvol-100-disk-0.subvol'), 'no no'],
     ['dir', 'btrfs', root('100/subvol-100-disk-0.subvol'), 'no yes'],
     ['btrfs', 'dir', { ...root('100/vm-100-disk-0.raw'), snapshots: { old: {} } }, 'no no'],
     ['btrfs', 'btrfs', { ...root('100/vm-100-disk-0.raw'), snapshots: { old: {} } }, 'no yes'],
@@ -321,18 +323,28 @@ describe('a target that lacks the storage, and has only one of another type', ()
     ['dir', 'nfs', snapped({ scsi0: 'from:100/vm-100-disk-0.qcow2' }), 'no yes'],
     ['lvm', 'dir', disk('vm-100-disk-0.qcow2'), 'yes no'],
     ['lvmthin', 'rbd', disk('vm-100-disk-0'), 'yes yes'],
+    ['lvmthin', 'rbd', disk('vm-100-disk-0'), 'yes no', 2],
+    ['lvmthin', 'rbd', disk('vm-100-disk-0'), 'yes unknown', 3],
+    ['lvmthin', 'rbd', disk('vm-100-disk-0'), 'yes yes', 4],
     ['lvmthin', 'iscsi', disk('vm-100-disk-0'), 'no no'],
     ['lvmthin', 'drbd', disk('vm-100-disk-0'), 'yes unknown'],
-  ])('%s to %s, case %#', (from, to, guest, expected) => {
+  ])('%s to %s, case %#', (from, to, guest, expected, minor) => {
     const content = 'images,rootdir';
     const storages = [
       { storage: 'from', type: from, content, nodes: 'n1' },
       { storage: 'to', type: to, content, nodes: 'n2' },
     ];
     const nodes = { n1: {}, n2: { unreachable: ['nas', 'local', 'lvm', 'tank'] } };
-    const { live, offline } = judge({ ...guest, config: { scsi0: undefined, ...guest.config } }, { nodes, storages });
+    const facts = minor === undefined ? {} : { release: { major: 8, minor, text: `8.${minor}` } };
+    const { live, offline } = judge({ ...guest, config: { scsi0: undefined, ...guest.config } }, { nodes, storages }, facts);
     expect(`${live} ${offline}`).toBe(expected);
   });
+});
+
+test('too little memory hinders a migration and a recovery, but is said once', () => {
+  const obstacles = judge({ memory: 9 }, { nodes: { n1: {}, n2: { free: 4 } } }).targets[0]?.obstacles ?? [];
+  expect(obstacles.map(({ what }) => what)).toEqual(['memory', 'memory']);
+  expect(detailsOf(obstacles)).toBe(obstacles[0]?.detail);
 });
 
 test('a single node has one obstacle, and nothing is unknown', () => {

@@ -120,8 +120,9 @@ export function decisive(obstacles: readonly Obstacle[], way: Way): readonly Obs
   return verdict === 'yes' ? [] : obstacles.filter((obstacle) => obstacle[way] === verdict);
 }
 
+/** Several rows can have the same evidence, each for another way to move. */
 export function detailsOf(obstacles: readonly Obstacle[]): string {
-  return obstacles.map(({ detail }) => detail).join('; ');
+  return [...new Set(obstacles.map(({ detail }) => detail))].join('; ');
 }
 
 /** Builds a row's evidence from the items that it applies to, or returns undefined if there are none. */

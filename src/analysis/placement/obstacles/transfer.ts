@@ -11,23 +11,25 @@ import { contentOf, hasSnapshots, isMirrored } from './volumes.ts';
 /** The form in which a storage sends a volume that isn't in use. Nothing converts one into another. */
 type Stream = 'zfs' | 'btrfs' | 'image file' | 'tar' | 'raw';
 
-const INTO_DIRECTORY: readonly Stream[] = ['image file', 'tar', 'raw'];
+/** A share holds no container's subvolume, so it takes no `tar`. */
+const INTO_SHARE: readonly Stream[] = ['image file', 'raw'];
 
 /** The streams that each type of storage receives. A type that isn't listed comes from a third party. */
 const RECEIVES: Readonly<Record<string, readonly Stream[]>> = {
   zfspool: ['zfs'],
   btrfs: ['btrfs', 'tar', 'raw'],
-  dir: INTO_DIRECTORY,
-  nfs: INTO_DIRECTORY,
-  cifs: INTO_DIRECTORY,
-  glusterfs: ['image file', 'raw'],
+  dir: ['image file', 'tar', 'raw'],
+  nfs: INTO_SHARE,
+  cifs: INTO_SHARE,
+  glusterfs: INTO_SHARE,
   lvm: ['raw'],
   lvmthin: ['raw'],
   rbd: ['raw'],
   // ZFS over iSCSI.
   zfs: [],
 };
-const RBD_RECEIVES_SINCE = '8.3';
+/** RBD learnt to receive with an update of the storage library during 8.3, which the release doesn't show. */
+const RBD_RECEIVES = { maybe: '8.3', surely: '8.4' } as const;
 /** These only list volumes that were made elsewhere. */
 const FIXED_VOLUMES: ReadonlySet<string | undefined> = new Set(['iscsi', 'iscsidirect']);
 
@@ -73,8 +75,10 @@ function receivesAll(row: StorageRow, volumes: readonly Volume[], parsed: Parsed
 
 function receives({ plugin = 'unknown' }: StorageRow, volume: Volume, { model }: ParsedGuest): MoveVerdict {
   if (!Object.hasOwn(RECEIVES, plugin) || volume.on?.plugin === 'unknown') return 'unknown';
-  if (plugin === 'rbd' && !atLeast(model.facts.release, RBD_RECEIVES_SINCE)) return 'no';
-  return RECEIVES[plugin]?.includes(streamOf(volume)) === true ? 'yes' : 'no';
+  if (RECEIVES[plugin]?.includes(streamOf(volume)) !== true) return 'no';
+  const { release } = model.facts;
+  if (plugin !== 'rbd' || atLeast(release, RBD_RECEIVES.surely)) return 'yes';
+  return atLeast(release, RBD_RECEIVES.maybe) ? 'unknown' : 'no';
 }
 
 function streamOf(volume: Volume): Stream {
