@@ -33,6 +33,8 @@ export interface TakenDevice {
 
 export interface StartObstacle {
   readonly kind: 'lock' | 'ha-error' | 'storage' | 'volume' | 'device' | 'memory' | 'cpus';
+  /** The setting that is affected, such as `scsi0` or `hostpci1`. Set for `storage`, `volume` and `device`. */
+  readonly key?: string;
   readonly text: string;
   /** Set for `storage` and `volume`. */
   readonly disk?: GuestDisk;
@@ -60,12 +62,14 @@ export function startObstacles(facts: StartFacts): readonly StartObstacle[] {
     obstacles.push({ kind: 'ha-error', text: 'HA keeps it in the error state until someone clears it' });
   for (const disk of volumesToStart(config)) {
     const why = disk.storage && definitions && unusableStorage(disk.storage, guest.node, definitions, storages);
-    if (why) obstacles.push({ kind: 'storage', disk, text: `${disk.key} is on ${disk.storage}, which is ${why}` });
+    if (why) obstacles.push({ kind: 'storage', key: disk.key, disk, text: `${disk.key} is on ${disk.storage}, which is ${why}` });
   }
-  for (const disk of lost) obstacles.push({ kind: 'volume', disk, text: `${disk.key} ${disk.volume} does not exist` });
+  for (const disk of lost)
+    obstacles.push({ kind: 'volume', key: disk.key, disk, text: `${disk.key} ${disk.volume} does not exist` });
   for (const { device, by } of taken)
     obstacles.push({
       kind: 'device',
+      key: device.key,
       text: `${device.key} (${device.mapping ?? device.device.split(',')[0]}) is in use by ${by.vmid}`,
     });
   return [...obstacles, ...sizeObstacles(facts)];

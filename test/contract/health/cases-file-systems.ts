@@ -19,6 +19,7 @@ export const cases: Cases = {
   'PVE-G28': {
     fires: vmWith(['C:', 99, 'NTFS'], ['D:', 95, 'NTFS'], ['System Reserved', 10, 'FAT32']),
     on: ['100:warning', '100'],
+    second: vmWith(['C:', 99, 'NTFS'], ['D:', 95, 'NTFS'], ['E:', 95, 'NTFS']),
     near: [
       vmWith(['/', 80, 'ext4'], ['/cdrom', 100, 'iso9660']),
       vmWith(['System Reserved', 96, 'NTFS'], ['/dev', 100, 'devfs']),

@@ -17,6 +17,7 @@ import {
   task,
 } from '../../support/health-facts.ts';
 import type { Cases } from './case.ts';
+import { withFurtherFaults } from './further-faults.ts';
 
 const one = (raw: Readonly<Record<string, unknown>>, part: Parameters<typeof detail>[2] = {}, who = guest(100)) =>
   details(detail(who, raw, part));
@@ -48,10 +49,11 @@ const stopped = (vmid: number) => guest(vmid, { status: 'stopped' });
 const container = (vmid: number, net: string, part: Parameters<typeof guest>[1] = {}) =>
   detail(guest(vmid, { type: 'lxc', ...part }), { net0: `name=eth0,bridge=vmbr0,${net}` });
 const all = (...list: ReturnType<typeof detail>[]) => ({ details: details(...list), peers: [] });
+const NODES_ADDRESS = 'name=eth0,bridge=vmbr0,ip=192.0.2.1/24';
 const ISO = { ide2: 'local:iso/gone.iso,media=cdrom' };
 const EFI = 'local:vm-100-disk-0,efitype=4m,pre-enrolled-keys=1';
 
-export const cases: Cases = {
+const firstFaults: Cases = {
   'PVE-G37': {
     fires: {
       details: details(),
@@ -397,3 +399,25 @@ export const cases: Cases = {
     ],
   },
 };
+
+export const cases = withFurtherFaults(firstFaults, {
+  'PVE-G01': { guestStates: [guest(102, { lock: 'rollback' })] },
+  'PVE-G02': { guestStates: [guest(102, { status: 'internal-error' })] },
+  'PVE-G03': { guestStates: [guest(202, { type: 'lxc', disk: 92, maxDisk: 100 })] },
+  'PVE-G04': { guestStates: [guest(201, { type: 'lxc', mem: 4 * GIB })] },
+  'PVE-G13': { snapshots: snapshots(snapshot('a', NOW, 'prepare'), snapshot('b', NOW, 'delete')) },
+  'PVE-G20': { details: one({ net0: NET }, {}, guest(102)) },
+  'PVE-G21': { details: one({ net0: `${NET},trunks=1;2`, net1: `${NET},trunks=3` }, {}, guest(101)) },
+  'PVE-G22': { details: one({ net0: 'virtio,bridge=vmbr7', net1: 'virtio,bridge=vmbr8' }) },
+  'PVE-G23': { details: one({}, {}, guest(102, { uptime: 40 * DAY })) },
+  'PVE-G24': { details: one({ scsi0: 'gone:100/a.raw', scsi1: 'dead:100/b.raw' }) },
+  'PVE-G27': { details: one({ scsi0: 'local:a,cache=unsafe', scsi1: 'local:b,cache=unsafe', onboot: 1 }) },
+  'PVE-G29': { details: one({ scsi0: 'local:100/a.raw', scsi2: 'local:100/c.raw' }) },
+  'PVE-G30': { missingImages: new Map([[100, config('qemu', ISO).disks]]) },
+  'PVE-G31': { details: details(container(199, 'ip=10.0.0.5/24')) },
+  'PVE-G32': { details: one({ scsi0: 'nfs:100/a.raw' }, {}, guest(103)) },
+  'PVE-G36': { details: one({ net0: NET, net1: NET }) },
+  'PVE-G37': { lastStarts: [{ guest: stopped(102), task: task('qmstart'), why: undefined }] },
+  'PVE-G38': { details: one({ net0: NODES_ADDRESS, net1: NODES_ADDRESS }, {}, ct) },
+  'PVE-G39': { details: one({ net0: `${NET},tag=30`, net1: `${NET},tag=40` }) },
+});

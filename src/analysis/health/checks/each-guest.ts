@@ -5,18 +5,21 @@ import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import type { FactData } from '../facts/catalog.ts';
 import type { GuestDetail } from '../read/guest-detail.ts';
 
-/** The evidence for a finding about a guest, alone or with more; undefined if there is nothing to report. */
-type GuestEvidence = string | Omit<Finding, 'on'> | undefined;
+/** A finding about a guest, without its target. */
+export type GuestFault = Omit<Finding, 'on'>;
 
-/** Creates a finding for each guest for which the callback returns evidence. */
+/** The evidence for a finding about a guest, alone or with more, or its several faults; undefined if there is nothing to report. */
+type GuestEvidence = string | GuestFault | readonly GuestFault[] | undefined;
+
+/** Creates the findings for which the callback returns evidence. */
 export function each(
   details: FactData['details'],
   judge: (detail: GuestDetail, guest: Guest) => GuestEvidence,
 ): readonly Finding[] {
   return [...details.values()].flatMap((detail) => {
-    const verdict = judge(detail, detail.guest);
-    if (verdict === undefined) return [];
-    return [{ on: onGuest(detail.guest), ...(typeof verdict === 'string' ? { evidence: verdict } : verdict) }];
+    const verdict = judge(detail, detail.guest) ?? [];
+    const faults = typeof verdict === 'string' ? [{ evidence: verdict }] : [verdict].flat();
+    return faults.map((fault) => ({ on: onGuest(detail.guest), ...fault }));
   });
 }
 

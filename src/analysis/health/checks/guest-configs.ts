@@ -1,11 +1,12 @@
 import { DAY, MINUTE } from '../../../answer/durations.ts';
+import { shellWord } from '../../../answer/shell-word.ts';
 import { formatDuration, shortList } from '../../../answer/units.ts';
 import { groupBy } from '../../../api/group-by.ts';
+import { propertiesOf } from '../../../api/lenient.ts';
 import { overSsh } from '../../../findings/advice.ts';
-import { type Change, type Finding, onGuest } from '../../../findings/finding.ts';
+import type { Change, Finding } from '../../../findings/finding.ts';
 import { type GuestDisk, isIsoImage } from '../../../pve/guests/guest-disks.ts';
 import { agentEnabled } from '../../../pve/guests/read-guest-config.ts';
-import { isActive } from '../../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import type { Storage } from '../../../pve/storage/read-storage.ts';
 import { hasLeftOverLock, isBackupLock } from '../../../pve/tasks/left-over-lock.ts';
@@ -15,7 +16,7 @@ import { volumeKeys } from '../../placement/volume-use.ts';
 import type { FactData } from '../facts/catalog.ts';
 import type { GuestDetail } from '../read/guest-detail.ts';
 import { type Check, defineCheck } from './define-check.ts';
-import { disksOf, each, eachConfig } from './each-guest.ts';
+import { disksOf, each, eachConfig, type GuestFault } from './each-guest.ts';
 import { startsByItself, usageOf } from './guest-intent.ts';
 
 /** A guest that started less than this long ago may not have started its agent yet. */
@@ -70,18 +71,19 @@ export const guestConfigChecks: readonly Check[] = [
     command: 'ssh <node> <qm> listsnapshot <vmid>',
     needs: ['snapshots'],
     also: ['running'],
+    quotesNothing: true,
     judge: ({ snapshots: guests, running }) =>
       each(guests, ({ snapshots }, guest) => {
         const { vmid } = guest;
-        const stuck = (snapshots?.snapshots ?? []).filter((s) => s.state !== undefined);
-        const [first] = stuck;
-        if (first === undefined) return undefined;
-        const evidence = shortList(stuck.map((s) => `${s.name} (${s.state})`));
-        if (running === undefined) return `${evidence}, unless its task is still running`;
+        const stuck = (snapshots?.snapshots ?? [])
+          .filter(({ state }) => state !== undefined)
+          .map(({ name, state }) => ({ fault: name, evidence: `${name} (${state})` }));
+        if (running === undefined)
+          return stuck.map((one) => ({ ...one, evidence: `${one.evidence}; its task may still be running` }));
         if (running.some((task) => taskVmid(task) === vmid && task.type.endsWith('snapshot'))) return undefined;
         // The backup of a container takes a snapshot of its own.
         if (isBackupLock(guest) && !hasLeftOverLock(guest, running)) return undefined;
-        return { evidence, causedBy: [{ check: 'PVE-G01', vmid }], change: discarding(guest, first.name) };
+        return stuck.map((one) => ({ ...one, causedBy: [{ check: 'PVE-G01', vmid }], change: discarding(guest, one.fault) }));
       }),
   }),
   defineCheck({
@@ -102,17 +104,16 @@ export const guestConfigChecks: readonly Check[] = [
     severity: 'info',
     what: 'Running VM without the guest agent',
     why: "its file systems aren't frozen for backups, and its IP addresses are unknown",
-    change: {
-      steps: ['ssh <node> qm set <vmid> --agent 1'],
-      risk: 'First install qemu-guest-agent in the guest. From its next cold start on, backups freeze its file systems for a moment',
-    },
+    change: enablingAgent('1'),
     needs: ['details'],
     judge: ({ details }) =>
-      each(details, ({ config }, guest) =>
-        guest.type === 'qemu' && guest.status === 'running' && config !== undefined && !agentEnabled(config.values.get('agent'))
-          ? 'not enabled'
-          : undefined,
-      ),
+      eachConfig(details, ({ values }, guest) => {
+        const agent = values.get('agent');
+        if (guest.type !== 'qemu' || guest.status !== 'running' || agentEnabled(agent)) return undefined;
+        // Setting the option replaces all its parts, such as a freeze that was switched off.
+        const kept = [...propertiesOf(agent, 'enabled')].flatMap(([key, value]) => (key === 'enabled' ? [] : `${key}=${value}`));
+        return { evidence: 'not enabled', change: enablingAgent(['1', ...kept].join()) };
+      }),
   }),
   defineCheck({
     id: 'PVE-G17',
@@ -163,21 +164,15 @@ export const guestConfigChecks: readonly Check[] = [
       'web interface: node, System, Network, the bridge, VLAN aware; running guests with a tag can lose their network until they restart',
     needs: ['details', 'networks'],
     judge: ({ details, networks }) =>
-      [...details.values()].flatMap(({ config, guest }): readonly Finding[] => {
-        const unaware = new Set(
-          (networks.get(guest.node)?.interfaces ?? []).filter((i) => i.vlanAware === false).map((i) => i.name),
-        );
-        const tagged = (config?.nics ?? []).filter(
-          (n) => n.bridge !== undefined && unaware.has(n.bridge) && (n.vlan !== undefined || n.trunks !== undefined),
-        );
-        if (tagged.length === 0) return [];
-        const words = tagged.map(
-          (n) => `${n.key} on ${n.bridge} ${n.vlan === undefined ? `trunks ${n.trunks}` : `tag ${n.vlan}`}`,
-        );
-        const fails = usageOf(guest, config) !== 'off' && tagged.some((n) => n.trunks !== undefined);
-        const severity = fails ? 'warning' : 'info';
-        return [{ on: onGuest(guest), severity, evidence: shortList(words, 2) }];
-      }),
+      eachConfig(details, (config, guest) =>
+        config.nics.flatMap(({ key, bridge, vlan, trunks }): GuestFault[] => {
+          const isUnaware = networks.get(guest.node)?.interfaces.some((i) => i.name === bridge && i.vlanAware === false);
+          if (isUnaware !== true || (vlan === undefined && trunks === undefined)) return [];
+          const evidence = `${key} on ${bridge} ${vlan === undefined ? `trunks ${trunks}` : `tag ${vlan}`}`;
+          const fails = trunks !== undefined && usageOf(guest, config) !== 'off';
+          return [{ fault: key, evidence, severity: fails ? 'warning' : 'info' }];
+        }),
+      ),
   }),
   defineCheck({
     id: 'PVE-G39',
@@ -188,15 +183,14 @@ export const guestConfigChecks: readonly Check[] = [
     remark: 'web interface: node, System, Network, the bridge, VLAN IDs',
     needs: ['details', 'networks'],
     judge: ({ details, networks }) =>
-      eachConfig(details, (config, guest) => {
-        const lost = config.nics.flatMap(({ key, bridge: name, vlan, linkDown }) => {
-          if (linkDown) return [];
+      eachConfig(details, (config, guest) =>
+        config.nics.flatMap(({ key, bridge: name, vlan, linkDown }): GuestFault[] => {
           const bridge = networks.get(guest.node)?.interfaces.find((i) => i.name === name && i.ports.length > 0);
-          return vlan === undefined || carries(bridge, vlan) ? [] : [`${key} has tag ${vlan}; ${name} allows ${bridge?.vids}`];
-        });
-        if (lost.length === 0) return undefined;
-        return { evidence: shortList(lost, 2), severity: usageOf(guest, config) === 'off' ? 'info' : 'warning' };
-      }),
+          if (linkDown || vlan === undefined || carries(bridge, vlan)) return [];
+          const evidence = `${key} has tag ${vlan}; ${name} allows ${bridge?.vids}`;
+          return [{ fault: key, evidence, severity: usageOf(guest, config) === 'off' ? 'info' : 'warning' }];
+        }),
+      ),
   }),
   defineCheck({
     id: 'PVE-G25',
@@ -260,11 +254,10 @@ export const guestConfigChecks: readonly Check[] = [
     needs: ['details'],
     judge: ({ details }) =>
       eachConfig(details, (config, guest) => {
-        const unsafe = config.disks.filter((d) => d.options.includes('cache=unsafe') && isWritten(d)).map((d) => d.key);
-        if (unsafe.length === 0) return undefined;
+        const unsafe = config.disks.filter((d) => d.options.includes('cache=unsafe') && isWritten(d));
         // Nobody sets this mode by accident, so it only matters for a service that is always on.
-        const isService = isActive(guest) && startsByItself(config, guest);
-        return { evidence: shortList(unsafe), severity: isService ? 'warning' : 'info' };
+        const severity = guest.status !== 'stopped' && startsByItself(config, guest) ? 'warning' : 'info';
+        return unsafe.map(({ key }) => ({ fault: key, evidence: key, severity }));
       }),
   }),
   defineCheck({
@@ -283,6 +276,13 @@ export const guestConfigChecks: readonly Check[] = [
       }),
   }),
 ];
+
+function enablingAgent(value: string): Change {
+  return {
+    steps: [`ssh <node> qm set <vmid> --agent ${shellWord(shellWord(value))}`],
+    risk: 'First install qemu-guest-agent in the guest. From its next cold start on, backups can freeze its file systems for a moment',
+  };
+}
 
 /** Only the lock of the snapshot's own task can be removed on the way. Even `--force` doesn't get past a lock. */
 function discarding({ type, node, vmid, lock }: Guest, snapshot: string): Change | undefined {

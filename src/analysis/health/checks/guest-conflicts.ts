@@ -1,7 +1,7 @@
 import { shortList } from '../../../answer/units.ts';
 import { groupBy } from '../../../api/group-by.ts';
 import { see } from '../../../api/words.ts';
-import { type Cause, type Finding, type FindingTarget, onGuest } from '../../../findings/finding.ts';
+import { type Cause, type Finding, onGuest } from '../../../findings/finding.ts';
 import type { Severity } from '../../../findings/severity.ts';
 import { type GuestDisk, isIsoImage } from '../../../pve/guests/guest-disks.ts';
 import type { GuestNic } from '../../../pve/guests/guest-nics.ts';
@@ -47,12 +47,12 @@ export const guestConflictChecks: readonly Check[] = [
     needs: ['details', 'peers'],
     uses: ['networks', 'sdn'],
     judge: ({ details, peers, ...wiring }) =>
-      shared(nicUsers(details, peers), ({ nic }) => nic.mac).map(([mac, users]) => {
+      shared(nicUsers(details, peers), ({ nic }) => nic.mac).flatMap(([mac, users]) => {
         const [ip] = shared(users, (user) => addressOf(user, 'ip'))[0] ?? [];
         const [name] = shared(users, ({ guest }) => guest.name)[0] ?? [];
         const besides = [...(ip === undefined ? [] : [`IP ${ip}`]), ...(name === undefined ? [] : [`name ${name}`])];
         const evidence = `${usersText(users)}${besides.length === 0 ? '' : `; also the same ${besides.join(' and ')}`}`;
-        return { on: onUsers(mac, users), severity: clashOn(users, wiring), evidence };
+        return clashes(mac, users, { severity: clashOn(users, wiring), evidence });
       }),
   }),
   defineCheck({
@@ -67,12 +67,12 @@ export const guestConflictChecks: readonly Check[] = [
     judge: ({ details, peers, ...wiring }) =>
       (['ip', 'ip6'] as const)
         .flatMap((family) => shared(nicUsers(details, peers), (user) => addressOf(user, family)))
-        .flatMap(([address, all]): Finding[] => {
+        .flatMap(([address, all]) => {
           // Separate networks reuse addresses all the time.
           const users = shared(all, (user) => networkOf(user, wiring)).flatMap(([, same]) => same);
           if (users.length === 0) return [];
           const causedBy: readonly Cause[] = shared(users, ({ nic }) => nic.mac).map(([name]) => ({ check: 'PVE-G20', name }));
-          return [{ on: onUsers(address, users), severity: clashOn(users, wiring), evidence: usersText(users), causedBy }];
+          return clashes(address, users, { severity: clashOn(users, wiring), evidence: usersText(users), causedBy });
         }),
   }),
   defineCheck({
@@ -98,9 +98,13 @@ export const guestConflictChecks: readonly Check[] = [
             ),
           ) ?? [];
         if (owner === undefined) return [];
-        const evidence = `${nic.key} has ${address}, like ${nic.bridge} on ${owner}`;
-        if (isActive(guest)) return [{ on: onGuest(guest), evidence }];
-        return [{ on: onGuest(guest), evidence, severity: usageOf(guest, config) === 'off' ? 'info' : 'warning' }];
+        const found = {
+          on: onGuest(guest),
+          fault: nic.key,
+          evidence: `${nic.key} has ${address}, like ${nic.bridge} on ${owner}`,
+        };
+        if (isActive(guest)) return [found];
+        return [{ ...found, severity: usageOf(guest, config) === 'off' ? 'info' : 'warning' }];
       }),
   }),
   defineCheck({
@@ -121,7 +125,7 @@ export const guestConflictChecks: readonly Check[] = [
       // On local storage, the same name means another volume on each node.
       return shared(attached, ({ disk, guest }) =>
         everywhere.has(disk.storage ?? '') ? disk.volume : `${guest.node} ${disk.volume}`,
-      ).map(([volume, users]) => ({ on: onUsers(volume, users), severity: gradeSharing(users), evidence: usersText(users) }));
+      ).flatMap(([volume, users]) => clashes(volume, users, { severity: gradeSharing(users), evidence: usersText(users) }));
     },
   }),
 ];
@@ -196,9 +200,11 @@ function areTwoActive(users: readonly User[]): boolean {
   return guestsOf(users).filter(isActive).length > 1;
 }
 
-function onUsers(name: string, users: readonly User[]): FindingTarget {
+/** One guest may have the thing. Each further one is a fault of its own. */
+function clashes(name: string, users: readonly User[], finding: Omit<Finding, 'on'>): readonly Finding[] {
   const guests = guestsOf(users);
-  return { name, nodes: [...new Set(guests.map(({ node }) => node))], vmids: guests.map(({ vmid }) => vmid) };
+  const on = { name, nodes: [...new Set(guests.map(({ node }) => node))], vmids: guests.map(({ vmid }) => vmid) };
+  return guests.slice(1).map(({ vmid }) => ({ ...finding, on, fault: String(vmid) }));
 }
 
 function usersText(users: readonly User[]): string {

@@ -58,7 +58,8 @@ export const guestFileSystemChecks: readonly Check[] = [
       [...guests.values()].flatMap(({ guest, fileSystems = [] }) =>
         fileSystems.flatMap((system): Finding[] => {
           const found = judgeRoom(fullness(system), system.total ?? 0, by);
-          return found === undefined ? [] : [{ on: onGuest(guest), ...found, evidence: `${found.evidence} on ${system.mount}` }];
+          if (found === undefined) return [];
+          return [{ on: onGuest(guest), fault: system.mount, ...found, evidence: `${found.evidence} on ${system.mount}` }];
         }),
       ),
   }),

@@ -26,6 +26,11 @@ export function usageOf(guest: Guest, config: GuestConfig | undefined): GuestUsa
   return guest.status === 'stopped' ? 'off' : 'unknown';
 }
 
+/** A VM whose screen is a graphics card that is passed through. Its user starts it and shuts it down. */
+export function isDesktop(config: GuestConfig | undefined): boolean {
+  return [...(config?.values ?? [])].some(([key, value]) => key.startsWith('hostpci') && /\bx-vga=(?:1|on)\b/.test(value));
+}
+
 /** Undefined if the jobs weren't read. */
 export function isInBackupJob(guest: Guest, jobs: readonly BackupJob[] | undefined): boolean | undefined {
   return jobs?.some((job) => job.enabled && jobSelects(job, guest) !== false);

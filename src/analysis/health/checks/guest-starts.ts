@@ -1,10 +1,9 @@
-import { DAY } from '../../../answer/durations.ts';
 import { formatDuration, shortList } from '../../../answer/units.ts';
 import { propertiesOf } from '../../../api/lenient.ts';
 import { see } from '../../../api/words.ts';
 import { overSsh } from '../../../findings/advice.ts';
 import type { CheckId } from '../../../findings/check-ids.ts';
-import { type Cause, type Finding, onGuest } from '../../../findings/finding.ts';
+import { type Finding, onGuest } from '../../../findings/finding.ts';
 import type { Severity } from '../../../findings/severity.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import { isIsoImage } from '../../../pve/guests/guest-disks.ts';
@@ -16,11 +15,9 @@ import { isBridge } from '../../../pve/nodes/network-faults.ts';
 import { isNeeded } from '../../placement/guest-dependencies.ts';
 import { type StartObstacle, startObstacles } from '../../placement/start-obstacles.ts';
 import { type Check, defineCheck } from './define-check.ts';
-import { eachConfig } from './each-guest.ts';
-import { isInBackupJob, startsByItself, usageOf } from './guest-intent.ts';
-
-/** A guest that has been running this long is a service, not an experiment. */
-const PERMANENT = 30 * DAY;
+import { eachConfig, type GuestFault } from './each-guest.ts';
+import { startAtBootCheck } from './guest-boot.ts';
+import { isDesktop, isInBackupJob, startsByItself, usageOf } from './guest-intent.ts';
 
 /** The checks that say why a guest can't start. */
 export const START_OBSTACLES: readonly CheckId[] = ['PVE-G24', 'PVE-G29', 'PVE-G30', 'PVE-G22', 'PVE-G01'];
@@ -45,33 +42,14 @@ export const guestStartChecks: readonly Check[] = [
         if (network === undefined || network.hidesBridges === true || !network.interfaces.some(isBridge)) return undefined;
         const existing = new Set(network.interfaces.map((i) => i.name));
         const lost = config.nics.filter((n) => n.bridge !== undefined && !existing.has(n.bridge) && !vnets.has(n.bridge));
-        if (lost.length === 0) return undefined;
-        const evidence = shortList(lost.map((n) => `${n.key} on ${n.bridge}`));
-        if (hasHookScript(config)) return { evidence: `${evidence}, unless its hook script creates it`, severity: 'info' };
-        if (usageOf(guest, config) !== 'off') return evidence;
-        return { evidence, severity: guest.type === 'qemu' ? whileOff(guest, jobs) : 'info' };
+        const ifOff = guest.type === 'qemu' ? whileOff(guest, jobs) : 'info';
+        const severity = usageOf(guest, config) === 'off' ? ifOff : 'warning';
+        const doubt = hasHookScript(config) ? '; fine if its hook script creates the bridge' : '';
+        return lost.map(({ key, bridge }) => ({ fault: key, evidence: `${key} on ${bridge}${doubt}`, severity }));
       });
     },
   }),
-  defineCheck({
-    id: 'PVE-G23',
-    area: 'guests',
-    severity: 'warning',
-    what: 'Running guest not set to start at boot',
-    why: 'it stays off after its node reboots or loses power',
-    change: {
-      steps: ['ssh <node> <qm> set <vmid> --onboot 1'],
-      risk: 'It then starts with every boot. First make sure that no other guest that does so needs its devices, disks or addresses',
-    },
-    needs: ['details'],
-    judge: ({ details }) =>
-      eachConfig(details, (config, guest) => {
-        if (guest.status !== 'running' || startsByItself(config, guest)) return undefined;
-        const { uptime = 0 } = guest;
-        if (uptime >= PERMANENT) return `onboot is off, though it has run for ${formatDuration(uptime)}`;
-        return { evidence: 'onboot is off', severity: 'info' };
-      }),
-  }),
+  startAtBootCheck,
   defineCheck({
     id: 'PVE-G24',
     area: 'guests',
@@ -82,17 +60,14 @@ export const guestStartChecks: readonly Check[] = [
     needs: ['details', 'allStorages', 'storages'],
     uses: ['jobs'],
     judge: ({ details, allStorages, storages, jobs }) =>
-      eachConfig(details, (config, guest) => {
-        const found = ofKind(startObstacles({ guest, config, definitions: allStorages, storages }), 'storage');
-        if (found.length === 0) return undefined;
-        const causedBy = found.flatMap(({ disk }): Cause[] => [
-          { check: 'PVE-S01', storage: disk?.storage, node: guest.node },
-          { check: 'PVE-S02', storage: disk?.storage, node: guest.node },
-        ]);
-        const lacksDisk = found.some(({ disk }) => disk && isNeeded(disk));
-        const severity = isActive(guest) && lacksDisk ? 'critical' : gradeStart(config, guest, jobs);
-        return { evidence: textOf(found), severity, causedBy };
-      }),
+      eachConfig(details, (config, guest) =>
+        ofKind(startObstacles({ guest, config, definitions: allStorages, storages }), 'storage').map(({ key, text, disk }) => ({
+          fault: key,
+          evidence: text,
+          severity: isActive(guest) && disk && isNeeded(disk) ? 'critical' : gradeStart(config, guest, jobs),
+          causedBy: (['PVE-S01', 'PVE-S02'] as const).map((check) => ({ check, storage: disk?.storage, node: guest.node })),
+        })),
+      ),
   }),
   defineCheck({
     id: 'PVE-G29',
@@ -106,14 +81,13 @@ export const guestStartChecks: readonly Check[] = [
       eachConfig(details, (config, guest) => {
         // A storage doesn't list an ISO image among its disks, though a VM can attach it as one.
         const lost = config.disks.filter((d) => isNeeded(d) && !isIsoImage(d) && volumes.has(d.volume, guest) === false);
-        const storage = lost[0]?.storage;
-        if (storage === undefined) return undefined;
-        return {
-          evidence: textOf(ofKind(startObstacles({ guest, config, lost }), 'volume')),
-          severity: usageOf(guest, config) === 'off' ? 'warning' : 'critical',
-          command: `${overSsh(guest.node, 'pvesm', 'list', storage)}; ssh <node> <qm> config <vmid>`,
-          causedBy: [{ check: 'PVE-S09', storage, node: guest.node }],
-        };
+        return ofKind(startObstacles({ guest, config, lost }), 'volume').flatMap(({ key, text, disk }): GuestFault[] => {
+          const storage = disk?.storage;
+          if (storage === undefined) return [];
+          const command = `${overSsh(guest.node, 'pvesm', 'list', storage)}; ssh <node> <qm> config <vmid>`;
+          const severity = usageOf(guest, config) === 'off' ? 'warning' : 'critical';
+          return [{ fault: key, evidence: text, severity, command, causedBy: [{ check: 'PVE-S09', storage, node: guest.node }] }];
+        });
       }),
   }),
   defineCheck({
@@ -137,14 +111,14 @@ export const guestStartChecks: readonly Check[] = [
           taken: takenDevices?.get(guest.vmid),
         });
         const found = isActive(guest) ? ofKind(all, 'volume') : ofKind(all, 'volume', 'device', 'memory', 'cpus');
-        if (found.length === 0) return undefined;
-        const evidence = isActive(guest) ? `once it is stopped: ${textOf(found)}` : textOf(found);
-        // VMs that take turns with one graphics card are common.
-        const takesTurns = found.every(({ kind }) => kind === 'device');
-        if (takesTurns && hasHookScript(config))
-          return { evidence: `${evidence}; its hook script may free it`, severity: 'info' };
-        if (takesTurns && !startsByItself(config, guest)) return { evidence, severity: 'info' };
-        return { evidence, severity: gradeStart(config, guest, jobs) };
+        return found.map(({ kind, key = kind, text }): GuestFault => {
+          const finding = { fault: key, evidence: isActive(guest) ? `once it is stopped: ${text}` : text };
+          // VMs that take turns with one graphics card are common.
+          if (kind === 'device' && hasHookScript(config))
+            return { ...finding, evidence: `${text}; its hook script may free it`, severity: 'info' };
+          if (kind === 'device' && !startsByItself(config, guest)) return { ...finding, severity: 'info' };
+          return { ...finding, severity: gradeStart(config, guest, jobs) };
+        });
       }),
   }),
   defineCheck({
@@ -193,9 +167,8 @@ export const guestStartChecks: readonly Check[] = [
         // Open vSwitch can start its bridges in a way that the API doesn't show.
         const manual = (networks.get(guest.node)?.interfaces ?? []).filter((i) => i.type === 'bridge' && !i.autostart);
         const nics = config.nics.filter((nic) => manual.some(({ name }) => name === nic.bridge));
-        if (nics.length === 0) return undefined;
-        const evidence = shortList(nics.map((nic) => `${nic.key} on ${nic.bridge}`));
-        return hasHookScript(config) ? { evidence: `${evidence}, unless its hook script starts it`, severity: 'info' } : evidence;
+        const doubt = hasHookScript(config) ? '; fine if its hook script starts the bridge' : '';
+        return nics.map(({ key, bridge }) => ({ fault: key, evidence: `${key} on ${bridge}${doubt}` }));
       }),
   }),
   defineCheck({
@@ -212,11 +185,12 @@ export const guestStartChecks: readonly Check[] = [
         const on = onGuest(guest);
         if (why === undefined) {
           const evidence = `started ${ago}; since then it was shut down from inside, crashed or was killed`;
-          // The user of a desktop shuts it down from inside.
-          return { on, evidence, severity: isDesktop(details.get(guest.vmid)?.config) ? 'info' : 'warning' };
+          const severity = isDesktop(details.get(guest.vmid)?.config) ? 'info' : 'warning';
+          return { on, fault: 'stopped', evidence, figures: evidence, severity };
         }
         const causedBy = START_OBSTACLES.map((check) => ({ check, vmid: guest.vmid }));
-        return { on, evidence: `its start failed ${ago}: ${why}`, causedBy };
+        const figures = `its start failed ${ago}`;
+        return { on, fault: 'start', evidence: `${figures}: ${why}`, figures, causedBy };
       }),
   }),
 ];
@@ -233,15 +207,6 @@ function whileOff(guest: Guest, jobs: readonly BackupJob[] | undefined): Severit
   return isInBackupJob(guest, jobs) === false ? 'info' : 'warning';
 }
 
-/** A VM whose screen is a graphics card that is passed through. */
-function isDesktop(config: GuestConfig | undefined): boolean {
-  return [...(config?.values ?? [])].some(([key, value]) => key.startsWith('hostpci') && /\bx-vga=(?:1|on)\b/.test(value));
-}
-
 function ofKind(obstacles: readonly StartObstacle[], ...kinds: readonly StartObstacle['kind'][]): readonly StartObstacle[] {
   return obstacles.filter(({ kind }) => kinds.includes(kind));
-}
-
-function textOf(obstacles: readonly StartObstacle[]): string {
-  return obstacles.map(({ text }) => text).join(', ');
 }

@@ -4,6 +4,7 @@ import { findingsOf, gradesOf } from '../../../../test/support/findings-of.ts';
 import { openHarness } from '../../../../test/support/harness.ts';
 import {
   config,
+  DAY,
   definition,
   detail,
   details,
@@ -62,14 +63,32 @@ const shutDownInside = (raw: Raw) => ({
   lastStarts: [{ guest: guest(100, OFF), task: task('qmstart'), why: undefined }],
 });
 const inserted = { ...one({ ide2: 'local:iso/a.iso,media=cdrom' }), storages: [storage('local', { shared: false })] };
+const failedSnapshot = task('qmsnapshot', { id: '100', state: 'failed' });
+const manualBridge = {
+  networks: new Map([['n1', { interfaces: [iface('vmbr0', 'bridge', { autostart: false })], pending: undefined }]]),
+};
+/** Guest 100 on a node that has been up for 21 days, beside running guests with these values of `onboot`. */
+const withoutOnBoot = (days: number, others: readonly number[], othersOn = 'n1', raw: Raw = {}): GivenFacts => ({
+  ...one(raw, { uptime: days * DAY }),
+  nodes: [node('n1', { uptime: 21 * DAY })],
+  peers: others.map((onboot, index) => ({ guest: guest(101 + index, { node: othersOn }), config: config('qemu', { onboot }) })),
+});
 const locked = (lock: string) => ({ ...state({ lock }), running: [] });
 
 test.each<[string, string, GivenFacts, string?]>([
   ['G01', 'a lock that blocks backups', { ...locked('backup'), jobs: [job('all')] }, 'critical'],
+  ['G01', 'a lock, while the jobs are hidden', locked('backup'), 'critical'],
+  ['G01', 'a lock on a guest in no job', { ...locked('backup'), jobs: [] }, 'warning'],
   ['G01', 'a backup that ended just now', { ...locked('backup'), latestTasks: [task('vzdump', { end: NOW - 5 })] }],
   ['G01', 'a container being cloned', { ...locked('create'), running: [task('vzclone', { id: '9000', state: 'running' })] }],
   ['G02', 'a paused service', { ...state({ status: 'paused' }), ...one({ onboot: 1 }) }, 'warning'],
   ['G02', 'a paused experiment', { ...state({ status: 'paused' }), ...one({}) }, 'info'],
+  [
+    'G02',
+    'paused after a failed snapshot',
+    { ...state({ status: 'paused' }), ...one({}), latestTasks: [failedSnapshot] },
+    'warning',
+  ],
   ['G02', 'paused by its owner', { ...state({ status: 'paused' }), latestTasks: [task('qmpause', { id: '100' })] }, 'info'],
   ['G03', 'a small disk', filled(92, 8), 'warning'],
   ['G03', 'a large disk with room', filled(92, 4000), 'info'],
@@ -77,7 +96,20 @@ test.each<[string, string, GivenFacts, string?]>([
   ['G04', "the host's figure", state({ mem: 3.9 * GIB, memHost: 3.9 * GIB })],
   ['G04', 'more than the VM has', state({ mem: 4.1 * GIB })],
   ['G04', "the guest's figure", state({ mem: 3.9 * GIB, memHost: 4.1 * GIB }), 'info'],
-  ['G22', 'a hook script', lostBridge(HOOK, {}), 'info'],
+  ['G22', 'a hook script, which may be for anything', lostBridge(HOOK, {}), 'warning'],
+  ['G23', 'the one service that stays off', withoutOnBoot(20, [1, 1]), 'warning'],
+  ['G23', 'the same, alone on its node', withoutOnBoot(20, [1, 1], 'n2'), 'warning'],
+  ['G23', 'started long after its node', withoutOnBoot(9, [1, 1]), 'info'],
+  ['G23', 'started with its node yesterday', { ...withoutOnBoot(1, [1, 1]), nodes: [node('n1')] }, 'info'],
+  ['G23', 'where guests are started by hand', withoutOnBoot(20, [1, 0]), 'info'],
+  ['G23', 'the only guest', withoutOnBoot(20, []), 'info'],
+  ['G23', 'a desktop', withoutOnBoot(20, [1, 1], 'n1', { hostpci0: '01:00,x-vga=1' }), 'info'],
+  [
+    'G36',
+    'a hook script, which may be for anything',
+    { ...one({ net0: 'virtio,bridge=vmbr0', ...HOOK }), ...manualBridge },
+    'warning',
+  ],
   ['G22', 'a stopped VM that is backed up', lostBridge({}, OFF), 'warning'],
   ['G22', 'a stopped VM that is not', lostBridge({}, OFF, []), 'info'],
   ['G19', 'a single node', { ...inserted, nodes: [node('n1')] }],
@@ -117,6 +149,14 @@ describe('changes', () => {
 
   test('a VM that a backup left unbooted is not offered a start', () => {
     expect(stepsOf('G02', state({ status: 'prelaunch' }))).toEqual([undefined]);
+  });
+
+  test.each([
+    [undefined, '1'],
+    ['0,freeze-fs-on-backup=0', '1,freeze-fs-on-backup=0'],
+    ['type=isa,enabled=0', '1,type=isa'],
+  ])('enabling the agent %s keeps its other options', (agent, value) => {
+    expect(stepsOf('G15', one({ agent }))).toEqual([[`ssh n1 qm set 100 --agent ${value}`]]);
   });
 
   test('a mounted container is unmounted, not unlocked', () => {

@@ -35,7 +35,10 @@ export const guestChecks: readonly Check[] = [
     severity: 'critical',
     what: 'Guest with a stale lock',
     why: "an interrupted task left the lock behind; until it is removed, the guest can't be backed up, started or changed",
-    command: 'ssh <node> pvenode task list --vmid <vmid> --source all',
+    // A backup of several guests is no task of any of them.
+    command:
+      'ssh <node> pvenode task list --vmid <vmid> --source all; ssh <node> pvenode task list --typefilter vzdump --source all',
+    quotesNothing: true,
     needs: ['guestStates', 'running'],
     uses: ['jobs', 'latestTasks'],
     judge: ({ guestStates, running, jobs, latestTasks = [] }, { now }) => {
@@ -43,9 +46,10 @@ export const guestChecks: readonly Check[] = [
       return guestStates
         .filter((guest) => hasLeftOverLock(guest, holders))
         .map((guest): Finding => {
-          const blocks = isInBackupJob(guest, jobs) === true || hasFailedToStart(guest, latestTasks);
+          const blocks = isInBackupJob(guest, jobs) !== false || hasFailedToStart(guest, latestTasks);
           return {
             on: onGuest(guest),
+            fault: guest.lock,
             evidence: guest.lock ?? '',
             severity: blocks ? 'critical' : 'warning',
             change: unlocking(guest),
@@ -62,21 +66,20 @@ export const guestChecks: readonly Check[] = [
     command: 'ssh <node> qm status <vmid> --verbose',
     needs: ['guestStates'],
     uses: ['details', 'storageMap', 'latestTasks'],
+    quotesNothing: true,
     judge: ({ guestStates, details, storageMap, latestTasks = [] }) =>
       guestStates.flatMap((guest): Finding[] => {
         const { status } = guest;
         if (!HALTED.has(status) || status === 'suspended') return [];
-        const on = onGuest(guest);
+        const found = { on: onGuest(guest), fault: status, evidence: status };
         const detail = details?.get(guest.vmid);
-        if (status === 'io-error') return [{ on, ...ioError(guest, detail, storageMap), change: RESUME_AFTER_ERROR }];
-        if (!WAITING.has(status)) return [{ on, evidence: status, ...resetting(guest) }];
+        if (status === 'io-error') return [{ ...found, ...ioError(guest, detail, storageMap), change: RESUME_AFTER_ERROR }];
+        if (!WAITING.has(status)) return [{ ...found, ...resetting(guest) }];
         // A backup starts a stopped VM without running it, and migrations and snapshots pause it. PVE-G01 reports a stale lock.
         if (guest.lock !== undefined) return [];
         const severity = isPausedOnPurpose(guest, detail, latestTasks) ? 'info' : 'warning';
-        if (status === 'paused') return [{ on, evidence: status, severity, change: RESUME }];
-        return [
-          { on, evidence: status, severity, remark: 'it has not booted yet: resume it if it should run, otherwise stop it' },
-        ];
+        if (status === 'paused') return [{ ...found, severity, change: RESUME }];
+        return [{ ...found, severity, remark: 'it has not booted yet: resume it if it should run, otherwise stop it' }];
       }),
   }),
   limitCheck({
@@ -162,9 +165,15 @@ function resetting({ haState }: Guest): Pick<Finding, 'change' | 'remark'> {
   return { remark, change: { steps: ['ssh <node> qm stop <vmid>', 'ssh <node> qm start <vmid>'], risk } };
 }
 
+const ORDERS: ReadonlySet<string> = new Set(['qmpause', 'qmsuspend', 'qmresume', 'qmstart']);
+/** These pause a VM for a moment, and can leave it so if they fail. */
+const PAUSING: ReadonlySet<string> = new Set(['qmsnapshot', 'qmigrate', 'vzdump']);
+
 /** @param tasks newest first */
 function isPausedOnPurpose(guest: Guest, detail: GuestDetail | undefined, tasks: readonly Task[]): boolean {
-  const order = tasks.find((task) => taskVmid(task) === guest.vmid && /^qm(?:pause|suspend|resume|start)$/.test(task.type));
+  const own = tasks.filter((task) => taskVmid(task) === guest.vmid);
+  const order = own.find(({ type, state }) => ORDERS.has(type) || (PAUSING.has(type) && state === 'failed'));
+  if (order?.state === 'failed') return false;
   if (order?.state === 'ok' && /pause|suspend/.test(order.type)) return true;
   const config = detail?.config;
   return config !== undefined && (config.values.get('freeze') === '1' || !startsByItself(config, guest));
