@@ -17,8 +17,12 @@ afterEach(() => void vi.useRealTimers());
 /** `hangs`: a request that touches it times out. `fails`: the node notices at once. `known`: the inventory has noticed too. */
 type State = 'fine' | 'hangs' | 'fails' | 'known';
 
-/** One node with a local storage and the given NFS storages. Those named `vm…` hold disks, the others backups. */
-function nodeWith(shared: Readonly<Record<string, State>>) {
+/**
+ * One node with a local storage and the given NFS storages. Those named `vm…` hold disks, the others backups.
+ *
+ * @param msFor how long the node takes for a path
+ */
+function nodeWith(shared: Readonly<Record<string, State>>, msFor = (_path: string) => 0) {
   const states = Object.entries<State>({ local: 'fine', ...shared });
   const rows = states.map(([storage, state]) => ({
     ...{ storage, node: 'n1', shared: Number(storage !== 'local'), content: storage.startsWith('vm') ? 'images' : 'backup' },
@@ -31,6 +35,7 @@ function nodeWith(shared: Readonly<Record<string, State>>) {
   ];
   const workers = { held: 0, most: 0 };
   const call = stubCall(async (path, { storage }, query) => {
+    if (path.startsWith('/nodes') && msFor(path) > 0) await new Promise((resolve) => setTimeout(resolve, msFor(path)));
     const touches = /\/storage(?:\/\{storage\}\/(?:content|prunebackups))?$/.test(path) && path.startsWith('/nodes');
     if (touches && states.some(([name, state]) => (storage ?? name) === name && (state === 'hangs' || state === 'known'))) {
       workers.held += 1;
@@ -65,6 +70,20 @@ test.each<[Record<string, State>, string[], number]>([
   const silent = verdict.findings.filter(({ check }) => check.id === 'PVE-S20');
   expect(silent.map(({ finding }) => `${finding.on.name} ${finding.severity}`)).toEqual(found);
   expect(workers.most).toBe(held);
+});
+
+const slowList = (others: number) => (path: string) => (path === '/nodes/{node}/storage' ? 9_000 : others);
+
+test.each<[string, Record<string, State>, (path: string) => number, string[]]>([
+  ['everything is slow', { vms1: 'fine', vms2: 'fine' }, slowList(4_000), []],
+  ['nothing arrives in time', { vms: 'fine' }, () => 9_000, []],
+  ['only the list is slow, and each storage answers', { vms1: 'fine', vms2: 'fine' }, slowList(10), []],
+  ['a storage hangs on a node that takes its time', { vms1: 'fine', vms2: 'hangs' }, () => 500, ['vms2']],
+])('if %s, a health check blames only what the responses leave in doubt', async (_, shared, msFor, blamed) => {
+  const { call, base } = nodeWith(shared, msFor);
+  const { verdict, facts } = await examine(call, base, { checks: selectChecks({ area: ['storage'] }), isAboutAll: true });
+  expect(verdict.findings.filter(({ check }) => check.id === 'PVE-S20').map(({ finding }) => finding.on.name)).toEqual(blamed);
+  expect(facts.silentStorages.omissions).toMatchObject([{ kind: 'timeout' }]);
 });
 
 test.each<[Record<string, State>, Record<string, string>]>([

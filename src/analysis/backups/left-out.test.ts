@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { config, definition, GIB } from '../../../test/support/health-facts.ts';
-import { sharesDisk } from '../../pve/storage-map/storage-map.ts';
 import { leftOutOf } from './left-out.ts';
 
 const SYSTEM = { qemu: { scsi0: 'tank:vm-100-disk-0,size=32G' }, lxc: { rootfs: 'tank:subvol-100-disk-0,size=8G' } };
@@ -33,23 +32,4 @@ test.each([
   ['a bind mount of a device directory', 'lxc', { mp0: '/dev/dri,mp=/dev/dri' }, 'nothing'],
 ] as const)('without %s, what a restore loses', (_, type, volumes, loss) => {
   expect(leftOutOf({ maxMem: 4 * GIB }, config(type, { ...SYSTEM[type], ...volumes }), storages).loss).toBe(loss);
-});
-
-test.each([
-  ['local', 'local-lvm', true],
-  ['local', 'local-zfs', true],
-  ['dumps', 'tank', true],
-  ['local', 'tank', false],
-  ['usb', 'local-lvm', false],
-  ['local', 'hidden', false],
-])('%s and %s lie on the same disks: %s', (a, b, isSame) => {
-  const definitions = [
-    definition('local', { plugin: 'dir', path: '/var/lib/vz' }),
-    definition('local-lvm', { plugin: 'lvmthin', vgname: 'pve' }),
-    definition('local-zfs', { plugin: 'zfspool', place: 'rpool/data' }),
-    definition('tank', { plugin: 'zfspool', place: 'tank/guests' }),
-    definition('dumps', { plugin: 'dir', path: '/tank/dumps' }),
-    definition('usb', { plugin: 'dir', path: '/mnt/usb' }),
-  ];
-  expect(sharesDisk(a, b, definitions)).toBe(isSame);
 });

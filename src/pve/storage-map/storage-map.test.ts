@@ -5,7 +5,7 @@ import { parseDisks } from '../nodes/read-disks.ts';
 import { parseVolumeGroups } from '../nodes/read-lvm.ts';
 import { parseZfsDetail, parseZfsPools } from '../nodes/read-zfs.ts';
 import { parseStorageDefinitions } from '../storage/read-storage.ts';
-import { footingOf, loadOnDisk, type StorageMap } from './storage-map.ts';
+import { footingOf, loadOnDisk, poolUnder, type StorageMap, sharesDisk } from './storage-map.ts';
 import { servedStorages } from './storage-servers.ts';
 
 const CONFIGS: Readonly<Record<number, object>> = {
@@ -69,6 +69,51 @@ test("a guest's volumes lead to their devices", () => {
     { storage: 'local-lvm', pool: { kind: 'volume group', name: 'pve' }, devices: ['/dev/sda3'] },
     { storage: undefined, pool: { kind: 'ZFS pool', name: 'tank' }, devices: ['/dev/sdb1', 'nvme-FAST_S3_1-part1'] },
   ]);
+});
+
+describe('whether two storages lie on the same disks', () => {
+  const ROOT = { disk: 20, maxdisk: 100 };
+  const HDD = { disk: 300, maxdisk: 900 };
+  const directories = [
+    { storage: 'backup', path: '/backup', ...ROOT },
+    { storage: 'mounted', path: '/var/lib/vz', is_mountpoint: 1, disk: 50, maxdisk: 500 },
+    { storage: 'images', path: '/mnt/hdd/images', ...HDD },
+    { storage: 'archive', path: '/mnt/hdd/archive', ...HDD },
+  ];
+  const resources = directories.map((row) => ({ ...row, type: 'storage', node: 'n1', status: 'available' }));
+  const withPools: StorageMap = {
+    ...map,
+    inventory: parseInventory([{ type: 'node', node: 'n1', status: 'online', maxmem: 1, ...ROOT }, ...resources]),
+    definitions: [...map.definitions, ...parseStorageDefinitions(directories.map((row) => ({ ...row, type: 'dir' })))],
+  };
+  const withoutPools = { ...withPools, zfsPools: undefined, volumeGroups: undefined };
+
+  test.each([
+    ['local', 'local-lvm', true],
+    ['backup', 'local-lvm', true],
+    ['mounted', 'local-lvm', false],
+    ['dumps', 'tank', true],
+    ['archive', 'images', true],
+    ['archive', 'mounted', false],
+    ['local', 'tank', false],
+    ['usb', 'local-lvm', false],
+    ['local', 'hidden', false],
+  ])("%s and %s: %s, whether or not the node's pools were read", (a, b, isSame) => {
+    expect([withPools, withoutPools].map((known) => sharesDisk(known, 'n1', a, b))).toEqual([isSame, isSame]);
+  });
+
+  test("a pool that the node lacks isn't taken for its system's", () => {
+    const lacking = parseInventory([
+      { type: 'node', node: 'n1', status: 'online', maxmem: 1 },
+      { type: 'storage', node: 'n1', storage: 'local-zfs', status: 'unknown' },
+    ]);
+    const definitions = parseStorageDefinitions([
+      { storage: 'local', type: 'dir', path: '/var/lib/vz' },
+      { storage: 'local-zfs', type: 'zfspool', pool: 'rpool/data' },
+    ]);
+    const pools = definitions.map((one) => poolUnder({ ...map, inventory: lacking, definitions }, 'n1', one)?.name);
+    expect(pools).toEqual(['pve', 'rpool']);
+  });
 });
 
 describe('who serves a storage', () => {

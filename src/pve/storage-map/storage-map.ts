@@ -6,11 +6,11 @@
 import type { ConfigScan } from '../guests/config-scan.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
-import type { Guest, Inventory } from '../inventory/read-inventory.ts';
+import type { Guest, Inventory, StorageRow } from '../inventory/read-inventory.ts';
 import { type Disk, diskNamed } from '../nodes/read-disks.ts';
 import type { VolumeGroup } from '../nodes/read-lvm.ts';
 import type { ZfsDevice, ZfsPool } from '../nodes/read-zfs.ts';
-import { isRootOf } from '../storage/file-systems.ts';
+import { isSameFileSystem, liesOnRoot } from '../storage/file-systems.ts';
 import { type StorageDefinition, storageAt } from '../storage/read-storage.ts';
 import { zfsPoolOf } from '../storage/storage-health.ts';
 
@@ -131,7 +131,7 @@ export function poolUnder(map: StorageMap, node: string, definition: StorageDefi
   const { plugin, path = '' } = definition;
   if (plugin !== 'dir') return namedPool(definition);
   const mounted = poolAt(map, node, path);
-  if (mounted !== undefined || !isOnRoot(map, node, definition)) return mounted;
+  if (mounted !== undefined || !isOnSystemDisk(map, node, definition)) return mounted;
   const [system, another] = poolsOf(map, node).filter(isSystemPool);
   return another === undefined ? system : undefined;
 }
@@ -143,46 +143,46 @@ export function namedPool({ plugin, place, vgname }: StorageDefinition): DiskPoo
   return name === undefined ? undefined : { kind: 'ZFS pool', name };
 }
 
-/** Whether two storages lie on the same disks, going by their definitions alone. False if either is unknown. */
-export function sharesDisk(a: string | undefined, b: string | undefined, definitions: readonly StorageDefinition[]): boolean {
-  const [first, second] = [a, b].map((id) => definitions.find(({ storage }) => storage === id));
+/** Whether two storages lie on the same disks of a node. False if either is unknown. */
+export function sharesDisk(map: StorageMap, node: string, a: string | undefined, b: string | undefined): boolean {
+  const [first, second] = [a, b].map((id) => map.definitions.find(({ storage }) => storage === id));
   if (first === undefined || second === undefined) return false;
-  const named = definitions.flatMap((definition) => namedPool(definition) ?? []);
-  const disksOf = (definition: StorageDefinition): string => {
-    const directory = definition.plugin === 'dir' ? definition.path : undefined;
-    const pool = namedPool(definition) ?? mountedAt(directory ?? '', named);
-    if (pool === undefined) return definition.path === DEFAULT_DIRECTORY ? 'system disk' : definition.storage;
-    return isSystemPool(pool) ? 'system disk' : `${pool.kind} ${pool.name}`;
-  };
-  return disksOf(first) === disksOf(second);
+  if (first === second) return true;
+  const pool = poolUnder(map, node, first);
+  if (pool !== undefined) return isSamePool(pool, poolUnder(map, node, second));
+  const [one, other] = [first, second].map((definition) => reportOf(map, node, definition));
+  return one?.shared === false && other?.shared === false && isSameFileSystem(one, other);
 }
 
 export function isOnNode({ enabled, nodes }: StorageDefinition, node: string): boolean {
   return enabled && (nodes.length === 0 || nodes.includes(node));
 }
 
-function isOnRoot({ inventory }: StorageMap, node: string, { storage, path, mountPoint }: StorageDefinition): boolean {
-  if (mountPoint !== undefined) return false;
-  if (path === DEFAULT_DIRECTORY) return true;
-  const host = inventory.nodes.find((n) => n.node === node);
-  const row = inventory.storages.find((s) => s.node === node && s.storage === storage);
-  return host !== undefined && row !== undefined && isRootOf(host, row);
+function isOnSystemDisk(map: StorageMap, node: string, definition: StorageDefinition): boolean {
+  // On ZFS, the installer gives this directory a dataset of its own, beside the root file system.
+  if (definition.path === DEFAULT_DIRECTORY) return definition.mountPoint === undefined;
+  const report = reportOf(map, node, definition);
+  return report !== undefined && liesOnRoot(definition, report, map.inventory.nodes);
 }
 
-function poolAt(map: StorageMap, node: string, path: string): DiskPool | undefined {
-  return mountedAt(path, poolsOf(map, node));
+function reportOf({ inventory }: StorageMap, node: string, { storage }: StorageDefinition): StorageRow | undefined {
+  return inventory.storages.find((row) => row.node === node && row.storage === storage);
 }
 
 /** A ZFS pool is mounted under its name. */
-function mountedAt(path: string, pools: readonly DiskPool[]): DiskPool | undefined {
-  return pools.find(({ kind, name }) => kind === 'ZFS pool' && `${path}/`.startsWith(`/${name}/`));
+function poolAt(map: StorageMap, node: string, path: string): DiskPool | undefined {
+  return poolsOf(map, node).find(({ kind, name }) => kind === 'ZFS pool' && `${path}/`.startsWith(`/${name}/`));
 }
 
-function poolsOf({ zfsPools, volumeGroups }: StorageMap, node: string): readonly DiskPool[] {
-  return [
-    ...(zfsPools?.get(node) ?? []).map(({ name }): DiskPool => ({ kind: 'ZFS pool', name })),
-    ...(volumeGroups?.get(node) ?? []).map(({ name }): DiskPool => ({ kind: 'volume group', name })),
+/** The pools that a node lists, and those that its working storages name: a token may see the storages only. */
+function poolsOf(map: StorageMap, node: string): readonly DiskPool[] {
+  const working = map.definitions.filter((d) => isOnNode(d, node) && reportOf(map, node, d)?.status !== 'inactive');
+  const all = [
+    ...(map.zfsPools?.get(node) ?? []).map(({ name }): DiskPool => ({ kind: 'ZFS pool', name })),
+    ...(map.volumeGroups?.get(node) ?? []).map(({ name }): DiskPool => ({ kind: 'volume group', name })),
+    ...working.flatMap((definition) => namedPool(definition) ?? []),
   ];
+  return all.filter((pool) => pool === all.find((other) => isSamePool(other, pool)));
 }
 
 function devicesOf({ zfsPools, volumeGroups }: StorageMap, node: string, pool: DiskPool): readonly string[] {

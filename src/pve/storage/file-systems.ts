@@ -33,10 +33,20 @@ export function isRootOf({ disk, maxDisk }: Node, directory: SpaceUsage): boolea
   return isNear(maxDisk, directory.total, POOL_DRIFT) && isNear(disk, directory.used, DRIFT);
 }
 
-/** Whether a storage is a directory on its node's root file system, where running out of space endangers the node itself. */
+/** Whether a storage lies on a node's root file system, going by the figures that this node reports for it. */
+export function liesOnRoot(
+  { plugin, mountPoint }: Pick<Storage, 'plugin' | 'mountPoint'>,
+  report: SpaceUsage & { readonly node: string | undefined },
+  nodes: readonly Node[],
+): boolean {
+  // With `is_mountpoint`, Proxmox VE has checked the mount itself.
+  if ((plugin !== 'dir' && plugin !== 'btrfs') || mountPoint !== undefined) return false;
+  return nodes.some((node) => node.node === report.node && isRootOf(node, report));
+}
+
+/** The same for a local storage. Running out of space there endangers the node itself. */
 export function isOnRoot(storage: Storage, nodes: readonly Node[]): boolean {
-  const node = storage.shared ? undefined : nodes.find((n) => n.node === storage.nodes[0]);
-  return storage.plugin === 'dir' && node !== undefined && isRootOf(node, storage);
+  return !storage.shared && liesOnRoot(storage, { ...storage, node: storage.nodes[0] }, nodes);
 }
 
 /** Whether two storages are on the same ZFS pool. Compares their free space, which all datasets in a pool share. */

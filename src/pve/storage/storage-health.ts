@@ -3,7 +3,7 @@
 import { shareOf } from '../../answer/units.ts';
 import type { ThresholdName } from '../../config/health-thresholds.ts';
 import type { Node, StorageRow } from '../inventory/read-inventory.ts';
-import { isRootOf } from './file-systems.ts';
+import { liesOnRoot } from './file-systems.ts';
 import type { Storage } from './read-storage.ts';
 
 /** Below this share of writable space, a storage is full in practice, even if its reserve makes it look emptier. */
@@ -12,6 +12,11 @@ const NO_ROOM = 0.001;
 /** Whether a storage hands out its space when a disk is created, so that being full stops new disks but no guest. */
 export function isThick({ plugin }: Storage): boolean {
   return plugin === 'lvm';
+}
+
+/** Whether a storage can be away without harm to its node. A share that is gone makes its node hang. */
+export function isDetachable({ plugin, mountPoint }: Storage): boolean {
+  return mountPoint !== undefined || plugin === 'pbs';
 }
 
 /** @param free the bytes that can still be written, if known */
@@ -33,10 +38,8 @@ export function zfsPoolOf({ plugin, place }: Pick<Storage, 'plugin' | 'place'>):
 }
 
 /** The nodes on which a directory storage has the figures of the root file system, although nothing says that it should. */
-export function nodesWithItOnRoot({ plugin, mountPoint, reports = [] }: Storage, nodes: readonly Node[]): readonly string[] {
-  // With `is_mountpoint`, Proxmox VE has checked the mount itself.
-  if ((plugin !== 'dir' && plugin !== 'btrfs') || mountPoint !== undefined) return [];
-  return reports.filter((row) => nodes.some((n) => n.node === row.node && isRootOf(n, row))).map((row) => row.node);
+export function nodesWithItOnRoot(storage: Storage, nodes: readonly Node[]): readonly string[] {
+  return (storage.reports ?? []).filter((report) => liesOnRoot(storage, report, nodes)).map(({ node }) => node);
 }
 
 /**

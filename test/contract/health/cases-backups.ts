@@ -2,9 +2,10 @@ import { type ClusterBackups, NO_SERVER } from '../../../src/analysis/backups/re
 import { listedCopies } from '../../../src/analysis/backups/servers/listing.ts';
 import type { FactData } from '../../../src/analysis/health/facts/catalog.ts';
 import type { Backup } from '../../../src/pve/storage/read-backups.ts';
-import { DAY, definition, detail, details, GIB, guest, HOUR, job, NOW, node, storage, task } from '../../support/health-facts.ts';
+import { DAY, definition, detail, details, GIB, guest, HOUR, job, NOW, node, storage } from '../../support/health-facts.ts';
 import { type GivenListing, listingOf, snapshotAt } from '../../support/server-listing.ts';
 import type { Cases } from './case.ts';
+import { withFurtherFaults } from './further-faults.ts';
 
 const backup = (vmid: number, time: number, part: Partial<Backup> = {}): Backup => ({
   volid: `store:backup/${vmid}-${time}`,
@@ -45,30 +46,16 @@ const onStore = {
 const snapshot = (age: number, state?: 'failed') => snapshotAt(NOW - age, state);
 const onServer = (given: Partial<GivenListing>) => {
   const listing = listingOf({ home: [snapshot(HOUR)], ...given }, NOW);
-  return { ...covered, serverBackups: true as const, backups: { ...backups([]), listing, backups: listedCopies(listing) } };
+  const guests = (given.vmids ?? [100]).map((vmid) => guest(vmid));
+  return {
+    ...covered,
+    guests,
+    serverBackups: true as const,
+    backups: { ...backups([]), listing, backups: listedCopies(listing) },
+  };
 };
 
-export const cases: Cases = {
-  'PVE-B01': {
-    fires: {
-      jobs: [job('a', { selection: { kind: 'guests', vmids: [100] } }), job('off', { enabled: false })],
-      guests: [guest(100), guest(101), guest(102, { template: true })],
-    },
-    on: ['101'],
-    near: [
-      { jobs: [job('a')], guests: [guest(100)] },
-      { jobs: [job('off', { enabled: false })], guests: [guest(100)] },
-    ],
-  },
-  'PVE-B02': {
-    fires: { jobs: [job('off', { enabled: false })], guests: [guest(100)] },
-    on: ['cluster'],
-    near: [
-      { jobs: [job('a')], guests: [guest(100)] },
-      { jobs: [], guests: [guest(100, { template: true })] },
-    ],
-  },
-  'PVE-B03': { fires: { jobs: [job('off', { enabled: false })] }, on: ['off'], near: [{ jobs: [job('a')] }] },
+const firstFaults: Cases = {
   'PVE-B04': {
     fires: {
       jobs: [
@@ -113,15 +100,6 @@ export const cases: Cases = {
       { jobs: [job('a')], definitions: [definition('store', { retention: 'keep-daily=7' })] },
       { jobs: [job('a', { enabled: false })], definitions: [definition('store')] },
     ],
-  },
-  'PVE-B07': {
-    fires: {
-      jobs: [job('a', { node: 'n2' }), job('b', { node: 'n9' })],
-      nodes: [node('n1'), node('n2', { status: 'offline' })],
-      guests: [guest(100, { node: 'n2' }), guest(101)],
-    },
-    on: ['a', 'b'],
-    near: [{ jobs: [job('a', { node: 'n1' }), job('b'), job('c', { node: 'n9', enabled: false })], nodes: [node('n1')] }],
   },
   'PVE-B08': {
     fires: {
@@ -173,33 +151,13 @@ export const cases: Cases = {
     on: ['store'],
     near: [{ allGuests: [guest(100)], backups: backups([backup(100, NOW)]) }],
   },
-  'PVE-B14': {
-    fires: {
-      failedRuns: [
-        { job: job('a'), last: task('vzdump'), count: 9, since: NOW - 9 * DAY, isWhole: true, guests: [] },
-        {
-          job: job('b'),
-          last: task('vzdump'),
-          count: 1,
-          since: NOW,
-          isWhole: true,
-          guests: [
-            { vmid: 100, result: 'failed', why: 'full' },
-            { vmid: 101, result: 'failed', why: 'VM is locked (backup)' },
-          ],
-        },
-      ],
-    },
-    on: ['a', 'b:warning', 'b:warning'],
-    near: [{ failedRuns: [] }],
-  },
   'PVE-B15': {
     fires: twoJobs(40 * DAY),
     on: ['away'],
     near: [twoJobs(6 * DAY)],
   },
   'PVE-B16': {
-    fires: { ...onStore, jobs: [job('a')] },
+    fires: { ...onStore, jobs: [job('a', { node: 'n1' })] },
     on: ['store'],
     near: [
       { ...onStore, jobs: [job('a'), job('b', { storage: 'away' })] },
@@ -209,11 +167,13 @@ export const cases: Cases = {
   'PBS-J01': {
     fires: onServer({ home: [snapshot(HOUR, 'failed'), snapshot(DAY)] }),
     on: ['100'],
+    second: onServer({ home: [snapshot(HOUR, 'failed'), snapshot(DAY)], vmids: [100, 101] }),
     near: [onServer({ home: [snapshot(HOUR), snapshot(DAY, 'failed')] })],
   },
   'PBS-J02': {
     fires: onServer({ job: { filters: ['type:ct'] }, mirror: [] }),
     on: ['sync job copy'],
+    second: onServer({ job: { filters: ['type:ct'] }, mirror: [], vmids: [100, 101] }),
     near: [
       onServer({ job: { filters: ['type:vm'] }, mirror: [] }),
       onServer({ job: { filters: ['type:ct'], schedule: undefined }, mirror: [] }),
@@ -223,11 +183,13 @@ export const cases: Cases = {
   'PBS-J03': {
     fires: onServer({ home: [snapshot(HOUR), snapshot(3 * DAY)], mirror: [snapshot(9 * DAY)] }),
     on: ['sync job copy'],
+    second: onServer({ home: [snapshot(HOUR), snapshot(3 * DAY)], mirror: [snapshot(9 * DAY)], vmids: [100, 101] }),
     near: [onServer({ home: [snapshot(HOUR), snapshot(3 * DAY)], mirror: [snapshot(3 * DAY)] }), onServer({ mirror: [] })],
   },
   'PBS-J04': {
     fires: onServer({ owner: 'lab@pbs' }),
     on: ['100'],
+    second: onServer({ owner: 'lab@pbs', vmids: [100, 101] }),
     near: [onServer({ owner: 'pve@pbs!token' })],
   },
   'PVE-B13': {
@@ -256,3 +218,30 @@ export const cases: Cases = {
     ],
   },
 };
+
+export const cases = withFurtherFaults(firstFaults, {
+  'PVE-B04': { jobs: [job('another', { storage: 'dead' })] },
+  'PVE-B09': { guests: [guest(101)], backups: backups([100, 101].map((vmid) => backup(vmid, NOW - 3 * DAY))) },
+  'PVE-B10': { guests: [guest(102)] },
+  'PVE-B11': { backups: backups([backup(100, NOW, { verification: 'failed' }), backup(100, NOW - HOUR, { size: 161 })]) },
+  'PVE-B13': {
+    details: details(
+      detail(guest(100), { scsi0: 'store:100/a.raw,backup=0,size=1G', scsi1: 'store:100/b.raw,backup=0,size=1G' }),
+    ),
+  },
+  'PVE-B15': {
+    guests: [guest(101)],
+    jobs: [job('for-101', { storage: 'away', selection: { kind: 'guests', vmids: [101] } })],
+    backups: {
+      ...twoJobs(0).backups,
+      backups: [100, 101].flatMap((vmid) => [
+        backup(vmid, NOW - HOUR),
+        backup(vmid, NOW - (vmid === 100 ? 40 : 4) * DAY, { storage: 'away' }),
+      ]),
+    },
+  },
+  'PVE-B16': {
+    jobs: [job('b', { storage: 'away', node: 'n2' })],
+    details: details(detail(guest(101, { node: 'n2' }), { scsi0: 'away:101/a.raw,size=1G' })),
+  },
+});

@@ -1,9 +1,10 @@
 import { storage } from '../../support/health-facts.ts';
 import type { Cases } from './case.ts';
+import { withFurtherFaults } from './further-faults.ts';
 
 const backups = storage('backups', { content: ['backup'] });
 
-export const SILENT_STORAGE_CASES: Cases = {
+const firstFaults: Cases = {
   'PVE-S20': {
     fires: {
       silentStorages: [
@@ -16,3 +17,7 @@ export const SILENT_STORAGE_CASES: Cases = {
     near: [{ silentStorages: [] }],
   },
 };
+
+export const SILENT_STORAGE_CASES = withFurtherFaults(firstFaults, {
+  'PVE-S20': { silentStorages: [{ node: 'n4', how: 'hangs', suspects: [backups] }] },
+});

@@ -14,6 +14,7 @@ import {
   storage,
 } from '../../support/health-facts.ts';
 import type { Cases } from './case.ts';
+import { withFurtherFaults } from './further-faults.ts';
 
 const thin = (part: { used?: number; metadataUsed?: number; name?: string }) => ({
   thinPools: new Map([
@@ -24,6 +25,8 @@ const thin = (part: { used?: number; metadataUsed?: number; name?: string }) => 
   ]),
 });
 const thinStore = definition('local-lvm', { plugin: 'lvmthin', shared: false, vgname: 'pve', thinpool: 'data' });
+const tightTank = storage('tank', { nodes: ['n2'], used: 9 * GIB, total: 10 * GIB });
+const onN3 = (part: Parameters<typeof thin>[0]) => new Map([['n3', thin(part).thinPools.get('n1') ?? []]]);
 
 const root = { used: 10 * GIB, total: 100 * GIB };
 const nodes = [node('n1'), node('n2')];
@@ -72,7 +75,7 @@ function holding(on: string, ...names: readonly string[]): GivenFacts {
   };
 }
 
-export const cases: Cases = {
+const firstFaults: Cases = {
   'PVE-S01': {
     fires: {
       storages: [
@@ -94,6 +97,7 @@ export const cases: Cases = {
   'PVE-S02': {
     fires: { storages: [storage('nfs', { unreachableFrom: ['n2'] })] },
     on: ['nfs'],
+    second: { storages: [storage('nfs', { unreachableFrom: ['n2', 'n3'] })] },
     near: [{ storages: [storage('nfs')] }],
   },
   'PVE-S03': {
@@ -200,8 +204,9 @@ export const cases: Cases = {
     ],
   },
   'PVE-S11': {
-    fires: holding('n2', 'vm-100-disk-0'),
-    on: ['n2/tank:info'],
+    fires: { ...holding('n2', 'vm-100-disk-0'), storages: [tightTank] },
+    on: ['n2/tank'],
+    second: { ...holding('n2', 'vm-100-disk-0', 'vm-100-disk-1'), storages: [tightTank] },
     near: [
       holding('n1', 'vm-100-disk-0', 'vm-900-disk-0', 'vm-100-state-before', 'vm-100-fleece-0', 'vm-9999-pvc-1f2e'),
       { ...holding('n2', 'vm-100-disk-0'), replicas: { jobs: [replication('100-0')], clockOffset: 0 } },
@@ -212,3 +217,18 @@ export const cases: Cases = {
     ],
   },
 };
+
+export const cases = withFurtherFaults(firstFaults, {
+  'PVE-S01': { storages: [storage('local', { state: 'inactive', shared: false, nodes: ['n3'] })] },
+  'PVE-S03': { storages: [storage('c', { used: 90 * GIB })] },
+  'PVE-S04': { definitions: [definition('c', { nodes: ['n9'] })] },
+  'PVE-S05': { thinPools: onN3({ metadataUsed: 85 }) },
+  'PVE-S06': { thinPools: onN3({ used: 96 * GIB }) },
+  'PVE-S07': {
+    thinPools: onN3({ used: 90 * GIB }),
+    details: details(detail(guest(102, { node: 'n3' }), { scsi0: 'local-lvm:vm-102-disk-0,size=160G' })),
+  },
+  'PVE-S08': { fillings: growing(storage('c', { total: 300 * GIB }), 2) },
+  'PVE-S09': { storages: [directory('/mnt/usb', { storage: 'usb' }, { n2: root })] },
+  'PVE-S10': { storages: [directory('/srv', { storage: 'srv' }, { n1: root, n2: root })] },
+});

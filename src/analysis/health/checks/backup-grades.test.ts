@@ -89,7 +89,7 @@ test.each<[string, Guest[], BackupCopy[], string]>([
 });
 
 test.each<[string, string[], BackupCopy[], string]>([
-  ['its last run worked', ['to-usb'], [], 'info'],
+  ['its last run worked', ['to-usb'], [], 'warning'],
   ['another job has saved its guests', [], [made(HOUR)], 'warning'],
   ['nothing has saved its guests', [], [made(9 * DAY)], 'critical'],
 ])("a job's disk is unplugged, and %s", (_, working, copies, severity) => {
@@ -202,6 +202,40 @@ test.each([
   expect(severities('PVE-B16', given)).toEqual([severity]);
 });
 
+test.each([
+  [DAY, 'info'],
+  [5 * DAY, 'warning'],
+])(
+  "a job that writes to its guest's own disks, %i s after the last run of a disabled nightly one that didn't",
+  (age, severity) => {
+    const given = {
+      ...cluster([made(age, { storage: 'away' })]),
+      jobs: [job('nightly'), job('off-site', { storage: 'away', enabled: false })],
+      definitions: [definition('store'), definition('away')],
+      details: details(detail(guest(100), { scsi0: 'store:100/a.raw,size=1G' })),
+    };
+    expect(severities('PVE-B16', given)).toEqual([severity]);
+  },
+);
+
+test.each([
+  [[40, 40], ['weekly']],
+  [[40, 1], ['weekly 100']],
+  [
+    [40, 40, 1],
+    ['weekly 100', 'weekly 101'],
+  ],
+])('a second job whose backups are %j days old has the faults %j', (ages, faults) => {
+  const copies = ages.flatMap((days, index) => [
+    made(HOUR, { vmid: 100 + index }),
+    made(days * DAY, { vmid: 100 + index, storage: 'away' }),
+  ]);
+  const places = ['store', 'away'].map((storage) => ({ storage, node: undefined, state: 'read', needs: undefined }) as const);
+  const jobs = [job('nightly'), job('weekly', { storage: 'away', schedule: 'sun' })];
+  const given = { ...cluster(copies, { places }), jobs, guests: ages.map((_, index) => guest(100 + index)) };
+  expect(findings('PVE-B15', given)?.map(({ fault }) => fault)).toEqual(faults);
+});
+
 function onServer(
   given: Partial<GivenListing>,
   change: Partial<ServerListing> = {},
@@ -214,7 +248,7 @@ function onServer(
 test.each<[string, string, Partial<ServerListing>, BackupCopy[], string]>([
   ['lists others', 'group:vm/101', {}, [], 'warning'],
   ['excludes it', 'exclude:group:vm/100', {}, [], 'info'],
-  ['lists others, and jobs may be hidden', 'group:vm/101', { seesCopyJobs: false }, [], 'info'],
+  ['lists others, and jobs may be hidden', 'group:vm/101', { seesCopyJobs: false }, [], 'warning'],
   ['lists others, and another storage has it', 'group:vm/101', {}, [made(DAY, { storage: 'nas' })], 'info'],
 ])("a sync job's filter %s", (_, filter, change, more, severity) => {
   expect(severities('PBS-J02', onServer({ job: { filters: [filter] }, mirror: [] }, change, more))).toEqual([severity]);

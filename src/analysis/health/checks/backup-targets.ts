@@ -1,8 +1,9 @@
-/** Backup jobs whose storage is missing or away. Being away is normal for a disk or a server that is only there for its job. */
+/** Backup jobs whose storage is missing or away. Being away is normal if its history shows that it is only there for its job. */
 
 import type { Finding } from '../../../findings/finding.ts';
 import type { Severity } from '../../../findings/severity.ts';
 import { type BackupJob, targetsOf } from '../../../pve/backups/read-jobs.ts';
+import { isOftenAway } from '../../../pve/metrics/read-absences.ts';
 import type { Storage, StorageDefinition } from '../../../pve/storage/read-storage.ts';
 import { defineCheck } from './define-check.ts';
 import { coverageByVmid, FOR_JUDGE, haveRecentBackups, onJob } from './judged-backups.ts';
@@ -16,9 +17,10 @@ export const unavailableTargetCheck = defineCheck({
   command: 'pvesh get /cluster/backup/<name>',
   remark: 'bring the storage back, or choose another under Datacenter > Backup',
   needs: ['jobs', 'allStorages', 'storages'],
-  uses: [...FOR_JUDGE.needs, 'workingJobs'],
+  uses: [...FOR_JUDGE.needs, 'workingJobs', 'absences'],
+  quotesNothing: true,
   judge: (facts, by) => {
-    const { jobs, allStorages, storages, guests, workingJobs } = facts;
+    const { jobs, allStorages, storages, guests, workingJobs, absences } = facts;
     const coverage = coverageByVmid(facts, by);
     return jobs
       .filter((job) => job.enabled)
@@ -28,43 +30,55 @@ export const unavailableTargetCheck = defineCheck({
           const fault = faultOf(definition, storages);
           if (fault === undefined) return [];
           const on = onJob(job, guests);
-          const hasWorked = workingJobs?.has(job.id) === true;
-          const [severity, excuse] = gradeOf(job, fault, definition, hasWorked, haveRecentBackups(on.vmids, coverage));
-          const finding = { on, severity, evidence: `${name} ${fault}${excuse}` };
-          if (fault !== 'is not reachable') return [finding];
-          return [{ ...finding, command: 'pvesm status --content backup', causedBy: [{ check: 'PVE-S01', storage: name }] }];
+          const [severity, because] = gradeOf(job, fault, {
+            isServer: definition?.plugin === 'pbs',
+            hasWorked: workingJobs?.has(job.id) === true,
+            sleeps: isOftenAway(absences, name),
+            isMadeUpFor: haveRecentBackups(on.vmids, coverage),
+          });
+          const causedBy = fault === 'unreachable' ? ([{ check: 'PVE-S01', storage: name }] as const) : undefined;
+          return [{ on, fault: `${name} ${fault}`, severity, evidence: `${name} ${FAULTS[fault]}${because}`, causedBy }];
         }),
       );
   },
 });
 
-type Fault = 'is not defined' | "doesn't accept backups" | 'is disabled' | 'is not reachable';
+const FAULTS = {
+  missing: 'is not defined',
+  content: "doesn't accept backups",
+  disabled: 'is disabled',
+  unreachable: 'is not reachable',
+} as const;
+type Fault = keyof typeof FAULTS;
 
 function faultOf(definition: StorageDefinition | undefined, storages: readonly Storage[]): Fault | undefined {
-  if (definition === undefined) return 'is not defined';
-  if (!definition.content.includes('backup')) return "doesn't accept backups";
-  if (!definition.enabled) return 'is disabled';
+  if (definition === undefined) return 'missing';
+  if (!definition.content.includes('backup')) return 'content';
+  if (!definition.enabled) return 'disabled';
   const parts = storages.filter(({ storage }) => storage === definition.storage);
-  return parts.length > 0 && parts.every(({ state }) => state === 'inactive') ? 'is not reachable' : undefined;
+  return parts.length > 0 && parts.every(({ state }) => state === 'inactive') ? 'unreachable' : undefined;
 }
 
-/**
- * The severity, with what the evidence says in its favour. The first case that applies decides.
- *
- * @param hasWorked whether the job's last run was on time and succeeded
- * @param isMadeUpFor whether all its guests have a recent backup elsewhere
- */
+interface Circumstances {
+  readonly isServer: boolean;
+  /** Whether the job's last run was on time and succeeded. That also holds for a storage that has just died. */
+  readonly hasWorked: boolean;
+  /** Whether the storage is often away; undefined if its history wasn't read. */
+  readonly sleeps: boolean | undefined;
+  /** Whether all the job's guests have a recent backup elsewhere. */
+  readonly isMadeUpFor: boolean;
+}
+
+/** The severity, with the evidence for it. The first case that applies decides. */
 function gradeOf(
   { hasHook }: BackupJob,
   fault: Fault,
-  definition: StorageDefinition | undefined,
-  hasWorked: boolean,
-  isMadeUpFor: boolean,
+  { isServer, hasWorked, sleeps, isMadeUpFor }: Circumstances,
 ): readonly [Severity, string] {
-  const canReturn = fault === 'is disabled' || fault === 'is not reachable';
-  if (canReturn && hasWorked) return ['info', ", but the job's last run worked"];
-  if (fault === 'is disabled' && hasHook) return ['info', '; fine if its script enables it for each run'];
+  const canReturn = fault === 'disabled' || fault === 'unreachable';
+  if (canReturn && hasWorked && sleeps === true) return ['info', ", but it is often away, and the job's last run worked"];
+  if (fault === 'disabled' && hasHook && sleeps !== false) return ['info', '; fine if its script enables it for each run'];
   if (isMadeUpFor) return ['warning', '; its guests have recent backups elsewhere'];
-  if (canReturn && (hasHook || definition?.plugin === 'pbs')) return ['warning', '; fine if it is switched on for each run'];
-  return ['critical', ''];
+  if (!canReturn || !(hasWorked || hasHook || isServer)) return ['critical', ''];
+  return ['warning', sleeps === false ? ", and it isn't usually away this long" : '; fine if it is switched on for each run'];
 }

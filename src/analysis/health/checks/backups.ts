@@ -2,24 +2,23 @@ import { counted, formatDuration, shortList } from '../../../answer/units.ts';
 import { groupBy } from '../../../api/group-by.ts';
 import { see } from '../../../api/words.ts';
 import { type Cause, type Finding, onGuest, onStorage } from '../../../findings/finding.ts';
-import { jobSelects } from '../../../pve/backups/job-coverage.ts';
-import { targetOf } from '../../../pve/backups/read-jobs.ts';
-import { sharesDisk } from '../../../pve/storage-map/storage-map.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../../tool/schedule.ts';
-import { flawOf, flawsOf } from '../../backups/backup-flaws.ts';
+import { type Flaw, flawOf, flawsIn } from '../../backups/backup-flaws.ts';
 import { bestCopyText } from '../../backups/best-copy.ts';
 import { type BackupCopy, copiesByGuest, isSound } from '../../backups/copy.ts';
-import type { GuestCoverage } from '../../backups/coverage.ts';
+import type { GuestCoverage, LateJob } from '../../backups/coverage.ts';
 import { issuesOf } from '../../backups/coverage-issues.ts';
 import { orphansOf, REUSED } from '../../backups/orphans.ts';
 import { backupNow } from './backup-advice.ts';
-import { backupCopyChecks } from './backup-copies.ts';
+import { causedByJob } from './backup-causes.ts';
+import { backupCopyChecks, placeOfStorage } from './backup-copies.ts';
 import { excludedVolumesCheck } from './backup-exclusions.ts';
-import { backupJobChecks, causedByJob } from './backup-jobs.ts';
+import { backupJobChecks } from './backup-jobs.ts';
 import { withoutJobChecks } from './backup-without-job.ts';
 import { type Check, defineCheck } from './define-check.ts';
 import { type GuestUsage, usageOf } from './guest-intent.ts';
 import { coverageByVmid, FOR_JUDGE, judged, onJob } from './judged-backups.ts';
+import { sameDisksCheck } from './storage-same-disks.ts';
 import { hangingBackup } from './tasks.ts';
 
 /** A guest that is in use shouldn't wait longer for its first backup, however rarely its job runs. */
@@ -39,6 +38,7 @@ export const backupChecks: readonly Check[] = [
     next: see('check_backup_coverage', 'vmid=<vmid>'),
     ...FOR_JUDGE,
     also: ['backupDetails'],
+    quotesNothing: true,
     judge: (facts, by) =>
       judged(facts, by)
         .filter(({ state }) => state === 'stale')
@@ -60,6 +60,8 @@ export const backupChecks: readonly Check[] = [
     needs: FOR_JUDGE.needs,
     uses: [...FOR_JUDGE.uses, 'details'],
     also: ['backupDetails'],
+    // It doesn't read the runs, so no issue of a guest quotes one.
+    quotesNothing: true,
     judge: (facts, by) =>
       judged(facts, by)
         .filter(({ state }) => state === 'no-usable-backup-found')
@@ -74,6 +76,7 @@ export const backupChecks: readonly Check[] = [
     next: see('check_backup_coverage', 'vmid=<vmid>'),
     needs: ['guests', 'backups', 'backupDetails'],
     uses: ['jobs', 'nodes', 'definitions', 'allStorages'],
+    quotesNothing: true,
     judge: (facts, by) => {
       const { guests, backups } = facts;
       const copiesOf = copiesByGuest([...backups.backups, ...backups.server.backups], backups.creationTimes);
@@ -81,13 +84,18 @@ export const backupChecks: readonly Check[] = [
       return guests.flatMap((guest): Finding[] => {
         const { vmid, lock } = guest;
         const { own } = copiesOf(guest);
-        const flaws = flawsOf(own, lock, by.now);
-        if (flaws.length === 0) return [];
-        const finding: Finding = { on: onGuest(guest), evidence: flaws.join('; '), causedBy: [{ check: 'PBS-J01', vmid }] };
-        const current = own.filter((copy) => stillMatters(copy, own, by.now));
-        if (flawsOf(current, lock, by.now).length === 0) return [{ ...finding, severity: 'info' }];
-        const flawed = current.find((copy) => flawOf(copy, by.now) !== undefined);
-        return [{ ...finding, change: backupNow(coverage.get(vmid), flawed?.storage) }];
+        return flawsIn(own, lock, by.now).map((flaw): Finding => {
+          const { kind, copy, text } = flaw;
+          const on = { ...onGuest(guest), within: placeOfStorage(backups.listing, copy.storage) };
+          const finding: Finding = {
+            on,
+            fault: `${copy.storage} ${kind}`,
+            evidence: text,
+            causedBy: [{ check: 'PBS-J01', vmid }],
+          };
+          if (!stillMatters(flaw, own, by.now)) return { ...finding, severity: 'info' };
+          return { ...finding, change: backupNow(coverage.get(vmid), copy.storage) };
+        });
       });
     },
   }),
@@ -117,65 +125,44 @@ export const backupChecks: readonly Check[] = [
     severity: 'warning',
     what: 'One of several backup jobs makes no new backups',
     why: 'its guests are left with the backups of their other jobs',
-    command: 'pvesh get /cluster/backup',
+    command: 'pvesh get /cluster/backup --output-format yaml',
     ...FOR_JUDGE,
+    quotesNothing: true,
     judge: (facts, by) => {
-      const late = judged(facts, by).flatMap(({ guest, lateJobs }) => lateJobs.map((job) => ({ vmid: guest.vmid, ...job })));
-      return [...groupBy(late, ({ storage }) => storage)].map(([storage, group]) => {
-        const vmids = group.map(({ vmid }) => vmid);
-        const ages = group.flatMap(({ age }) => age ?? []);
-        const since = ages.length === 0 ? '' : ` for ${formatDuration(Math.min(...ages))}`;
-        return {
-          on: { ...onStorage(storage), vmids },
-          evidence: `job ${group[0].job.id}: none of ${shortList(vmids)}${since}`,
-          // A job that has made no backup at all may have been added since its last scheduled time.
-          severity: ages.length === 0 ? 'info' : undefined,
-          causedBy: causedByJob(group[0].job, 'PVE-B04', 'PVE-B14'),
-        };
+      const coverage = judged(facts, by);
+      const late = coverage.flatMap(({ guest, lateJobs }) => lateJobs.map((job) => ({ vmid: guest.vmid, ...job })));
+      return [...groupBy(late, ({ job, storage }) => `${job.id} ${storage}`).values()].flatMap((missed) => {
+        const [{ job }] = missed;
+        const { name } = onJob(job);
+        const isSaved = ({ targets = [], good, lateJobs }: GuestCoverage): boolean =>
+          targets.some((target) => target.job === job && good.some(({ storage }) => storage === target.storage)) &&
+          lateJobs.every((other) => other.job !== job);
+        // A job that has stopped is one fault. One that still saves others has a fault for each guest that it misses.
+        if (!coverage.some(isSaved)) return [lateJob(missed, name)];
+        return missed.map((one) => lateJob([one], `${name} ${one.vmid}`));
       });
     },
   }),
-  defineCheck({
-    id: 'PVE-B16',
-    area: 'backups',
-    severity: 'warning',
-    what: 'Backups on the same disks as their guests',
-    why: 'if those disks or their node are lost, so are the backups, unless something else copies them',
-    command: 'pvesh get /cluster/backup',
-    remark: 'add a second job that writes to another machine or disk',
-    needs: ['jobs', 'details', 'definitions'],
-    uses: ['guests', 'nodes', 'backups', 'allStorages'],
-    judge: (facts, by) => {
-      const { jobs, details, definitions } = facts;
-      const coverage = coverageByVmid(facts, by);
-      const hasRecentElsewhere = (vmid: number, home: string | undefined): boolean =>
-        coverage
-          .get(vmid)
-          ?.good.some(({ storage, time = 0 }) => by.now - time <= UNKNOWN_SCHEDULE && !sharesDisk(storage, home, definitions)) ===
-        true;
-      const exposed = [...details.values()].flatMap(({ guest, config }) => {
-        const targets = jobs.filter((j) => j.enabled && jobSelects(j, guest)).map((j) => targetOf(j, guest.node));
-        const home = config?.disks.find(({ backup }) => backup === true)?.storage;
-        const [target] = targets;
-        return target !== undefined && targets.every((each) => sharesDisk(each, home, definitions))
-          ? [{ guest, config, target, home }]
-          : [];
-      });
-      return [...groupBy(exposed, ({ target }) => target)].map(([target, group]) => {
-        const vmids = group.map(({ guest }) => guest.vmid);
-        const isAtRisk = group.some(
-          ({ guest, config, home }) => usageOf(guest, config) !== 'off' && !hasRecentElsewhere(guest.vmid, home),
-        );
-        return {
-          on: { ...onStorage(target), vmids },
-          evidence: `the only target for ${shortList(vmids)}, whose disks are on ${group[0].home}`,
-          severity: isAtRisk ? 'warning' : 'info',
-        };
-      });
-    },
-  }),
+  sameDisksCheck,
   ...backupCopyChecks,
 ];
+
+type Missed = LateJob & { readonly vmid: number };
+
+function lateJob(missed: readonly [Missed, ...Missed[]], fault: string): Finding {
+  const [{ job, storage }] = missed;
+  const vmids = missed.map(({ vmid }) => vmid);
+  const ages = missed.flatMap(({ age }) => age ?? []);
+  const since = ages.length === 0 ? '' : ` for ${formatDuration(Math.min(...ages))}`;
+  return {
+    on: { ...onStorage(storage), vmids },
+    fault,
+    evidence: `job ${job.id}: none of ${shortList(vmids)}${since}`,
+    // A job that has made no backup at all may have been added since its last scheduled time.
+    severity: ages.length === 0 ? 'info' : undefined,
+    causedBy: causedByJob(job, 'PVE-B04', 'PVE-B14'),
+  };
+}
 
 function withoutBackup(coverage: GuestCoverage, usage: GuestUsage, now: number): Finding {
   const { guest, targets = [], best, newFor, isNodeOnline } = coverage;
@@ -202,8 +189,8 @@ function withoutBackup(coverage: GuestCoverage, usage: GuestUsage, now: number):
 }
 
 /** A backup that broke off or came out empty is over once a later one on the same storage is whole. Damage isn't. */
-function stillMatters(copy: BackupCopy, all: readonly BackupCopy[], now: number): boolean {
-  if (copy.verification === 'failed' || flawOf(copy, now) === undefined) return true;
+function stillMatters({ kind, copy }: Flaw, all: readonly BackupCopy[], now: number): boolean {
+  if (kind === 'verification' || kind === 'shrunk') return true;
   const newestWhole = all.find((other) => other.storage === copy.storage && flawOf(other, now) === undefined);
   return (newestWhole?.time ?? 0) <= (copy.time ?? 0);
 }

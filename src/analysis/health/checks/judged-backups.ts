@@ -5,7 +5,6 @@ import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { backupJudge, type GuestCoverage } from '../../backups/coverage.ts';
 import type { FactData } from '../facts/catalog.ts';
-import { usageOf } from './guest-intent.ts';
 
 /** The facts that the judge of backups needs. */
 export const FOR_JUDGE = { needs: ['jobs', 'guests', 'nodes', 'backups', 'definitions'], uses: ['allStorages'] } as const;
@@ -41,11 +40,6 @@ export function coverageByVmid(
   const { backups, jobs, guests, nodes, definitions, allStorages } = facts;
   if (!backups || !jobs || !guests || !nodes || !definitions) return new Map();
   return new Map(judged({ backups, jobs, guests, nodes, definitions, allStorages }, by).map((c) => [c.guest.vmid, c]));
-}
-
-/** False only for a guest that is known to be off, and that nothing is known to start. */
-export function isInUse(guest: Guest, details: FactData['details'] | undefined): boolean {
-  return usageOf(guest, details?.get(guest.vmid)?.config) !== 'off';
 }
 
 /** Whether there are such guests, and each is known to have a recent backup. */

@@ -12,6 +12,7 @@ export const silentStorageChecks: readonly Check[] = [
     why: 'guests and jobs that use it hang; the cluster goes on calling it available for about five minutes',
     command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager',
     needs: ['silentStorages'],
+    quotesNothing: true,
     judge: ({ silentStorages }) => silentStorages.map(findingFor),
   }),
 ];
@@ -24,6 +25,7 @@ function findingFor({ node, how, suspects }: SilentStorage): Finding {
   const hangs = `${node} didn't report the state of its storages in time, probably because of ${inSentence(names, 'or')}`;
   return {
     on: only === undefined || another !== undefined ? onNode(node) : { ...onStorage(only.storage), node },
+    fault: node,
     severity: holdDisks ? 'critical' : 'warning',
     evidence: how === 'hangs' ? hangs : `${node} can't reach ${names.join()} now`,
     causedBy: isCeph ? [{ check: 'PVE-E01' }] : undefined,

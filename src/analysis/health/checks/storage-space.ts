@@ -1,7 +1,7 @@
 /** Whether storages and thin pools have room, and what wastes it. */
 
 import { DAY } from '../../../answer/durations.ts';
-import { formatBytes, formatDuration, shareOf, shortList, wholePercent } from '../../../answer/units.ts';
+import { formatBytes, formatDuration, shareOf, wholePercent } from '../../../answer/units.ts';
 import { groupBy } from '../../../api/group-by.ts';
 import { see } from '../../../api/words.ts';
 import type { CheckContext } from '../../../findings/check.ts';
@@ -50,7 +50,7 @@ export const storageSpaceChecks: readonly Check[] = [
     severity: 'critical',
     what: 'Storage full or nearly full',
     why: 'guests on a full storage stop at their next write, and backups fail',
-    command: 'ssh <node> pvesm status --storage <storage>; ssh <node> pvesm list <storage>',
+    command: 'ssh <node> pvesm list <storage>',
     needs: ['storages', 'nodes'],
     uses: ['fillings', 'storageMap', 'allGuests', 'fileSystems'],
     thresholds: ['storage-warning', 'storage-critical', 'forecast-warning', 'forecast-critical'],
@@ -157,7 +157,7 @@ export const storageSpaceChecks: readonly Check[] = [
     severity: 'warning',
     what: 'Thin pool overcommitted',
     why: 'guest disks on it can outgrow the pool, and snapshots take up extra space',
-    command: 'ssh <node> lvs -o lv_name,lv_size,data_percent <name>',
+    command: 'ssh <node> lvs -a',
     needs: ['details', 'fullScan', 'thinPools', 'definitions'],
     also: ['volumes'],
     thresholds: ['thin-overcommit', 'storage-warning'],
@@ -208,19 +208,19 @@ export const storageSpaceChecks: readonly Check[] = [
         definitions,
       });
       const orphans = volumes.all.map((volume) => ({ ...volume, use: useOf(volume) })).filter(({ use }) => isOrphan(use));
-      return [...groupBy(orphans, ({ storage, node }) => `${storage} ${node}`).values()].map((group): Finding => {
+      return [...groupBy(orphans, ({ storage, node }) => `${storage} ${node}`).values()].flatMap((group) => {
         const [{ storage, node }] = group;
         const home = storages.find((s) => s.storage === storage && (node === undefined || s.nodes.includes(node)));
-        const names = group
-          .toSorted((a, b) => (b.size ?? 0) - (a.size ?? 0))
-          .map((one) => `${volumeName(one.volid)} (${formatBytes(one.size ?? 0)}, ${useText(one.use, one)})`);
         const isTight = home !== undefined && fullnessOf(home, undefined, by.threshold) !== undefined;
         const wasted = group.reduce((sum, { size = 0 }) => sum + size, 0);
-        return {
-          on: onStorage(storage, node),
-          severity: isTight && wasted >= (home.total ?? 0) * WORTH_DELETING ? 'warning' : 'info',
-          evidence: shortList(names, 2),
-        };
+        const severity = isTight && wasted >= (home.total ?? 0) * WORTH_DELETING ? 'warning' : 'info';
+        return group
+          .toSorted((a, b) => (b.size ?? 0) - (a.size ?? 0))
+          .map((one): Finding => {
+            const name = volumeName(one.volid);
+            const evidence = `${name} (${formatBytes(one.size ?? 0)}, ${useText(one.use, one)})`;
+            return { on: onStorage(storage, node), fault: name, severity, evidence };
+          });
       });
     },
   }),

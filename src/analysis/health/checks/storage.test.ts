@@ -76,6 +76,13 @@ const vm = (raw: Readonly<Record<string, unknown>> = {}, status = 'running') =>
 const container = detail(guest(200, { type: 'lxc' }), { rootfs: 's:subvol-200-disk-0,size=8G' });
 const usb = inactive('dir', { mountPoint: '/mnt/usb', content: ['backup', 'images'] });
 const nightly = [job('nightly', { storage: 's' })];
+const worked = { storages: usb, allStorages: [definition('s')], jobs: nightly, workingJobs: new Set(['nightly']), ...mapOf({}) };
+const hooked = {
+  storages: [],
+  allStorages: [definition('s', { enabled: false })],
+  jobs: [job('a', { storage: 's', hasHook: true })],
+};
+const oftenAway = (isUsual: boolean) => ({ absences: [{ storage: 's', node: 'n1', isUsual }] });
 const full = (part: Partial<Storage>) => ({ storages: [storage('s', { shared: false, used: 98 * GIB, ...part })], nodes: [] });
 const onTank = (written: number, part: Partial<Storage>, ...guests: readonly GuestDetail[]) => ({
   ...full({ plugin: 'zfspool', place: 'tank', ...part }),
@@ -87,13 +94,18 @@ const restricted = (...nodes: string[]) => ({ definitions: [definition('s', { no
 test.each<[string, string, GivenFacts, string]>([
   ['S01', 'the disk of a running guest', { storages: usb, jobs: [], ...mapOf({}, vm()) }, 'critical'],
   ['S01', 'the disk of an experiment', { storages: usb, jobs: [], ...mapOf({}, vm({}, 'stopped')) }, 'info'],
-  [
-    'S01',
-    'a backup disk whose job worked',
-    { storages: usb, jobs: nightly, workingJobs: new Set(['nightly']), ...mapOf({}) },
-    'info',
-  ],
-  ['S01', "a backup disk whose job didn't", { storages: usb, jobs: nightly, workingJobs: new Set(), ...mapOf({}) }, 'warning'],
+  ['S01', 'a backup disk that comes for its job', { ...worked, ...oftenAway(true) }, 'info'],
+  ['S01', 'a backup disk that was always there', { ...worked, ...oftenAway(false) }, 'warning'],
+  ['S01', 'a backup disk without a history', worked, 'warning'],
+  ['S01', "a backup disk whose job didn't work", { ...worked, ...oftenAway(true), workingJobs: new Set() }, 'warning'],
+  ['S01', 'a disk in no job that comes and goes', { ...worked, jobs: [], ...oftenAway(true) }, 'info'],
+  ['S01', 'a disk in no job that was always there', { ...worked, jobs: [], ...oftenAway(false) }, 'warning'],
+  ['B04', 'a backup disk that comes for its job', { ...worked, ...oftenAway(true) }, 'info'],
+  ['B04', 'a backup disk that was always there', { ...worked, ...oftenAway(false) }, 'warning'],
+  ['B04', 'a backup disk without a history', worked, 'warning'],
+  ['B04', "a backup disk whose job didn't work", { ...worked, ...oftenAway(true), workingJobs: new Set() }, 'critical'],
+  ['B04', 'a storage that a script enables', { ...hooked, ...oftenAway(true) }, 'info'],
+  ['B04', 'a storage that was always enabled', { ...hooked, ...oftenAway(false) }, 'warning'],
   ['S01', 'a share', { storages: inactive('nfs'), jobs: [], ...mapOf({}) }, 'warning'],
   ['S01', 'a pool that only other nodes have', { storages: [...inactive('lvmthin'), otherNode], jobs: [], ...mapOf({}) }, 'info'],
   [

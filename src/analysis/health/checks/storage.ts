@@ -2,15 +2,21 @@
 
 import { shellWord } from '../../../answer/shell-word.ts';
 import { formatBytes, shortList } from '../../../answer/units.ts';
-import { groupBy } from '../../../api/group-by.ts';
 import type { CheckId } from '../../../findings/check-ids.ts';
 import { type Cause, type Change, type Finding, onPart, onStorage } from '../../../findings/finding.ts';
 import type { Severity } from '../../../findings/severity.ts';
 import { targetsOf } from '../../../pve/backups/read-jobs.ts';
 import type { StorageRow } from '../../../pve/inventory/read-inventory.ts';
+import { isOftenAway } from '../../../pve/metrics/read-absences.ts';
 import { sizeChangeText } from '../../../pve/metrics/size-change.ts';
 import type { Storage } from '../../../pve/storage/read-storage.ts';
-import { nodesWithItOnRoot, nodesWithoutMount, sharedInNameOnly, zfsPoolOf } from '../../../pve/storage/storage-health.ts';
+import {
+  isDetachable,
+  nodesWithItOnRoot,
+  nodesWithoutMount,
+  sharedInNameOnly,
+  zfsPoolOf,
+} from '../../../pve/storage/storage-health.ts';
 import { describeServer } from '../../../pve/storage-map/map-text.ts';
 import { namedPool } from '../../../pve/storage-map/storage-map.ts';
 import { type ServedStorage, servedStorages } from '../../../pve/storage-map/storage-servers.ts';
@@ -33,36 +39,40 @@ export const storageChecks: readonly Check[] = [
     severity: 'critical',
     what: 'Storage not reachable',
     why: 'guests and jobs that use it stop or fail',
-    command: 'ssh <node> pvesm status --storage <storage>',
+    // Not `pvesm status`, which activates every storage, and hangs on any that is dead.
+    command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager; pvesh get /storage/<storage>',
     needs: ['storages'],
-    uses: ['allGuests', 'storageMap', 'jobs', 'workingJobs'],
+    uses: ['allGuests', 'storageMap', 'jobs', 'workingJobs', 'absences'],
+    quotesNothing: true,
     judge: (facts) => {
       const { storages, storageMap } = facts;
       const served = storageMap === undefined ? [] : servedStorages(storageMap);
-      const inactive = storages.filter((s) => s.state === 'inactive');
-      return [...groupBy(inactive, (s) => s.storage)].map(([storage, parts]): Finding => {
-        const [first] = parts;
-        const nodes = parts.flatMap((p) => p.nodes);
-        const users = usersOf(storage, nodes, facts);
-        const server = served.find((one) => one.storage === storage);
-        const { severity, excuse } = gradeOutage(first, users, facts);
-        const evidence = [
-          `${first.plugin} on ${first.shared ? 'all nodes' : shortList(nodes)}`,
-          server && serverText(server),
-          missingBase(first, nodes, storageMap),
-          usersText(first, users),
-          excuse,
-        ];
-        return {
-          on: { ...onStorage(storage, first.shared || parts.length > 1 ? undefined : nodes[0]), nodes },
-          severity,
-          evidence: evidence.filter(Boolean).join(', '),
-          causedBy: [
-            ...datastoreCauses(storage, storageMap),
-            ...(server === undefined ? poolCauses(storage, nodes, storageMap) : serverCauses(server)),
-          ],
-        };
-      });
+      return storages
+        .filter(({ state }) => state === 'inactive')
+        .map((inactive): Finding => {
+          const { storage, plugin, shared, nodes } = inactive;
+          const node = shared ? undefined : nodes[0];
+          const users = usersOf(storage, nodes, facts);
+          const server = served.find((one) => one.storage === storage);
+          const { severity, because } = gradeOutage(inactive, users, facts);
+          const evidence = [
+            `${plugin} on ${node ?? 'all nodes'}`,
+            server && serverText(server),
+            missingBase(inactive, storageMap),
+            usersText(inactive, users),
+            because,
+          ];
+          return {
+            // Earlier releases made one finding of a local storage that was away on several nodes.
+            on: { ...onStorage(storage, node), nodes, formerNames: shared ? undefined : [storage] },
+            severity,
+            evidence: evidence.filter(Boolean).join(', '),
+            causedBy: [
+              ...datastoreCauses(storage, storageMap),
+              ...(server === undefined ? poolCauses(inactive, storageMap) : serverCauses(server)),
+            ],
+          };
+        });
     },
   }),
   defineCheck({
@@ -71,22 +81,15 @@ export const storageChecks: readonly Check[] = [
     severity: 'warning',
     what: 'Shared storage unreachable from some nodes',
     why: "guests that use it can't start on those nodes or migrate to them",
-    command: 'ssh <node> pvesm status --storage <storage>',
+    command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager; pvesh get /storage/<storage>',
     needs: ['storages'],
     judge: ({ storages }) =>
-      storages.flatMap((s) =>
-        s.unreachableFrom.length === 0
-          ? []
-          : [
-              {
-                on: {
-                  ...onStorage(s.storage),
-                  node: s.unreachableFrom.length === 1 ? s.unreachableFrom[0] : undefined,
-                  nodes: s.unreachableFrom,
-                },
-                evidence: `unreachable from ${shortList(s.unreachableFrom)}`,
-              },
-            ],
+      storages.flatMap(({ storage, unreachableFrom }) =>
+        unreachableFrom.map((node) => ({
+          on: { ...onStorage(storage), node },
+          fault: node,
+          evidence: `unreachable from ${node}`,
+        })),
       ),
   }),
   defineCheck({
@@ -183,34 +186,36 @@ interface OutageFacts {
   readonly storages: FactData['storages'];
   readonly jobs: FactData['jobs'] | undefined;
   readonly workingJobs: FactData['workingJobs'] | undefined;
+  readonly absences: FactData['absences'] | undefined;
 }
 
-/** How much an inactive storage is missed, and why not if it isn't. The first case that fits decides. */
+/** How much an inactive storage is missed, and what shows that. The first case that fits decides. */
 function gradeOutage(
   inactive: Storage,
   { known, isWhole }: StorageUsers,
-  { storages, jobs, workingJobs }: OutageFacts,
-): { readonly severity: Severity; readonly excuse?: string } {
-  const { storage, plugin, mountPoint, shared, content } = inactive;
+  { storages, jobs, workingJobs, absences }: OutageFacts,
+): { readonly severity: Severity; readonly because?: string } {
+  const { storage, plugin, shared, nodes } = inactive;
   const inUse = known.filter(({ config, guest }) => usageOf(guest, config) !== 'off');
   if (inUse.some(({ disks }) => disks.some((disk) => isNeeded(disk) || disk.kind === 'bind'))) return { severity: 'critical' };
   if (holdsDisks(inactive) && !isWhole) return { severity: 'critical' };
   if (inUse.length > 0 || jobs === undefined) return { severity: 'warning' };
+  const sleeps = isOftenAway(absences, storage, nodes);
+  if (sleeps === false) return { severity: 'warning', because: 'not usually away this long' };
   const writers = jobs.filter((job) => job.enabled && targetsOf(job).includes(storage));
-  // A share that is gone makes its node hang. These don't, and are often there only when they are needed.
-  const comesAndGoes = mountPoint !== undefined || plugin === 'pbs' || plugin === 'esxi';
   if (writers.length > 0) {
-    const isOnlyForJobs = comesAndGoes || content.every((kind) => kind === 'backup') || writers.some(({ hasHook }) => hasHook);
-    const haveWorked = writers.every(({ id }) => workingJobs?.has(id));
-    return isOnlyForJobs && haveWorked
-      ? { severity: 'info', excuse: 'but the last backup to it worked' }
+    // The last backup to a storage that has just died worked too.
+    const isMeant = sleeps === true && writers.every(({ id }) => workingJobs?.has(id));
+    return isMeant
+      ? { severity: 'info', because: 'but it is often away, and the last backup to it worked' }
       : { severity: 'warning' };
   }
-  if (comesAndGoes) return { severity: 'info', excuse: 'in no backup job' };
+  // An ESXi host is only there to import guests from.
+  if (isDetachable(inactive) || plugin === 'esxi') return { severity: 'info', because: 'in no backup job' };
   // A new storage is defined for all nodes, whether or not they have its pool.
   const isOtherNodes = !shared && storages.some((s) => s.storage === storage && s.state === 'available');
   if (isOtherNodes && isWhole && known.length === 0)
-    return { severity: 'info', excuse: 'so restrict it to the nodes that have it' };
+    return { severity: 'info', because: 'so restrict it to the nodes that have it' };
   return { severity: 'warning' };
 }
 
@@ -235,18 +240,14 @@ function poolOf(storage: string, map: FactData['storageMap'] | undefined) {
 }
 
 /** A broken pool on one node doesn't explain an outage on several. */
-function poolCauses(
-  storage: string,
-  [node, another]: readonly string[],
-  map: FactData['storageMap'] | undefined,
-): readonly Cause[] {
+function poolCauses({ storage, nodes: [node, another] }: Storage, map: FactData['storageMap'] | undefined): readonly Cause[] {
   const pool = poolOf(storage, map);
   if (pool === undefined || node === undefined || another !== undefined) return [];
   return [{ check: pool.kind === 'ZFS pool' ? 'PVE-D03' : 'PVE-D13', name: onPart(node, pool.name).name }];
 }
 
-/** Says what an inactive storage lacks on all the given nodes, as far as the cluster shows it. */
-function missingBase({ storage, mountPoint }: Storage, nodes: readonly string[], map: FactData['storageMap'] | undefined) {
+/** Says what an inactive storage lacks on all its nodes, as far as the cluster shows it. */
+function missingBase({ storage, mountPoint, nodes }: Storage, map: FactData['storageMap'] | undefined) {
   const pool = poolOf(storage, map);
   if (pool === undefined) return mountPoint && `needs a mount at ${mountPoint}`;
   const byNode = pool.kind === 'ZFS pool' ? map?.zfsPools : map?.volumeGroups;

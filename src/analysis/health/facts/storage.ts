@@ -1,16 +1,21 @@
 /** Facts about storages and what is on them. */
 
 import { type Reading, withGaps } from '../../../api/reading.ts';
+import { targetsOf } from '../../../pve/backups/read-jobs.ts';
 import { readReplication } from '../../../pve/ha/read-replication.ts';
+import { type Absence, MAX_ABSENCES, readAbsences } from '../../../pve/metrics/read-absences.ts';
 import { readSpaceOutlooks } from '../../../pve/metrics/read-space-outlooks.ts';
 import { readGuestVolumes } from '../../../pve/storage/read-guest-volumes.ts';
 import { hasDeadStorage, readLiveState, type SilentStorage } from '../../../pve/storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, storagesOf } from '../../../pve/storage/read-storage.ts';
+import { isDetachable } from '../../../pve/storage/storage-health.ts';
 import { clusterFact, completeOnly, type Facts, onlineOnly, RECENT_S, type ReadContext } from '../read/define-fact.ts';
+import { backupFacts } from './backups.ts';
 
 /** How long forecasts, and the free space that they rest on, are reused, in seconds. */
 const FORECAST_S = 300;
 
+const { jobs } = backupFacts;
 const definitions = clusterFact('storage configuration', 1, ({ call }) => readStorageDefinitions(call));
 
 export const storageFacts = {
@@ -27,6 +32,11 @@ export const storageFacts = {
   allStorages: completeOnly(definitions),
   /** Shared storages that have stopped answering since the inventory last heard of them. The forecasts reuse the responses. */
   silentStorages: clusterFact('the live state of shared storages', 1, readSilentStorages),
+  /** Whether the backup storages and removable disks that are away now often are. It costs nothing while none is away. */
+  absences: clusterFact('history of absent storages', 2 * MAX_ABSENCES, readStorageAbsences, {
+    from: [definitions, jobs],
+    keep: FORECAST_S,
+  }),
   /** One history per storage, and the free space from the nodes on which a storage is filling. */
   fillings: clusterFact(
     'storage forecasts',
@@ -53,15 +63,26 @@ export const storageFacts = {
   ),
 } as const satisfies Facts;
 
-async function readSilentStorages({ call, base, node, isUnanswered }: ReadContext): Promise<Reading<readonly SilentStorage[]>> {
+async function readStorageAbsences({ call, base, once }: ReadContext): Promise<Reading<readonly Absence[]>> {
+  const [defined, planned] = await Promise.all([once(definitions.read), once(jobs.read)]);
+  const written = new Set(planned.data?.filter(({ enabled }) => enabled).flatMap(targetsOf));
+  const all = mergeStorages(base.inventory, defined.data ?? []);
+  const ofJobs = all.filter(({ storage, state }) => written.has(storage) && (state === 'inactive' || state === 'disabled'));
+  const others = all.filter((one) => !written.has(one.storage) && one.state === 'inactive' && isDetachable(one));
+  return readAbsences(call, [...ofJobs, ...others], base.inventory);
+}
+
+async function readSilentStorages({ call, base, node, suspectsAmong }: ReadContext): Promise<Reading<readonly SilentStorage[]>> {
   const { inventory } = base;
   // A node with a storage that is known to be dead would only wait for it again, and another check reports that one.
   const rows = inventory.storages.filter((row) => (node ?? row.node) === row.node && !hasDeadStorage(row.node, inventory));
   const shared = mergeStorages({ ...inventory, storages: rows }, []).filter((storage) => storage.shared);
   const { data, ...gaps } = await readLiveState(call.remembering(1000 * FORECAST_S, { refresh: true }), shared, inventory);
-  const silent = data.silent.map((one) => {
-    const unanswered = one.suspects.filter(({ storage }) => isUnanswered(one.node, storage));
-    return unanswered.length === 0 ? one : { ...one, suspects: unanswered };
+  const silent = data.silent.flatMap((one) => {
+    if (one.how === 'inactive') return [one];
+    const names = one.suspects.map(({ storage }) => storage);
+    const left = suspectsAmong(one.node, names);
+    return left.length === 0 ? [] : [{ ...one, suspects: one.suspects.filter(({ storage }) => left.includes(storage)) }];
   });
   return withGaps(silent, gaps, base.storages);
 }

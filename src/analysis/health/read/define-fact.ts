@@ -79,8 +79,8 @@ export interface ReadContext extends HealthScope {
   once<T>(read: (context: ReadContext) => Promise<T>): Promise<T>;
   /** Returns the call with which to read another fact. */
   callFor(fact: FactEntry<unknown>): Call;
-  /** Whether this health check has sent a request for the storage to the node, and got no response. */
-  isUnanswered(node: string, storage: string): boolean;
+  /** Those of these storages that can be why the node didn't list its storages, going by this health check's other requests. */
+  suspectsAmong(node: string, storages: readonly string[]): readonly string[];
 }
 
 export interface FactEntry<T> {

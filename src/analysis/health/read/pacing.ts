@@ -5,10 +5,11 @@
 
 import pLimit, { type LimitFunction } from 'p-limit';
 import type { Params } from '../../../api/allow-list.ts';
-import { ApiError, toApiError } from '../../../api/errors.ts';
+import { ApiError } from '../../../api/errors.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import type { StorageRow } from '../../../pve/inventory/read-inventory.ts';
 import { createPatience, type Wait } from './patience.ts';
+import { ALL_STORAGES, createStorageWatch, isHang, type StorageWatch } from './storage-watch.ts';
 
 const STORAGE_LIST = '/nodes/{node}/storage';
 const SLOTS = 3;
@@ -29,18 +30,12 @@ function queueingFor(path: string, { node: given = '', storage, vmid }: Params):
   if (vmid !== undefined) return { node, kind: 'other', key: `${node} guests` };
   if (!path.startsWith(STORAGE_LIST) || path.endsWith('/rrddata')) return { node, kind: 'other' };
   const hangs = storage === undefined ? 'The list of storages' : 'The storage';
-  return { node, kind: 'storage', key: storageKey(node, storage), hangs };
+  return { node, kind: 'storage', key: `${node} storage ${storage}`, hangs };
 }
 
-function storageKey(node: string, storage: string | number | undefined): string {
-  return `${node} storage ${storage}`;
-}
-
-interface Pacing {
+interface Pacing extends Pick<StorageWatch, 'suspectsAmong'> {
   /** Wraps a call, so that all wrapped calls share one set of queues. */
   paced<C extends Call>(call: C): C;
-  /** Whether a request for the storage was sent to the node, and got no response. */
-  isUnanswered(node: string, storage: string): boolean;
 }
 
 /** @param patient whether to wait for storages and agents as long as for anything else */
@@ -50,7 +45,7 @@ export function createPacing({ now }: Pick<Call, 'now'>, patient: boolean, stora
   const failures = new Map<string, unknown>();
   /** Each node's latest request for its list of storages. */
   const lists = new Map<string, Promise<unknown>>();
-  const unanswered = new Set<string>();
+  const { watch, suspectsAmong } = createStorageWatch(now);
 
   /** Several facts may need the same response. If its request has failed once, it isn't sent again. */
   async function unlessFailed<T>(request: string, send: () => Promise<T>): Promise<T> {
@@ -71,23 +66,13 @@ export function createPacing({ now }: Pick<Call, 'now'>, patient: boolean, stora
     });
   }
 
-  async function watched<T>(key: string, response: Promise<T>): Promise<T> {
-    unanswered.add(key);
-    try {
-      const arrived = await response;
-      unanswered.delete(key);
-      return arrived;
-    } catch (thrown) {
-      if (!isHang(thrown)) unanswered.delete(key);
-      throw thrown;
-    }
-  }
-
   function paced<C extends Call>(call: C): C {
     const get: Call['get'] = async (path, params, query = {}) => {
       const queueing = queueingFor(path, params);
       const ask = () => call.get(path, params, query);
-      const send = () => wait(queueing, queueing.kind === 'storage' ? () => watched(queueing.key, ask()) : ask);
+      const { storage = ALL_STORAGES }: Params = params;
+      const watched = () => watch(queueing.node, queueing.kind === 'storage' ? String(storage) : undefined, ask);
+      const send = () => wait(queueing, queueing.kind === 'agent' ? ask : watched);
       const list = queueing.kind === 'storage' ? listBefore(params) : undefined;
       if (list !== undefined) await list;
       const response = inTurn(queueing, () => unlessFailed(JSON.stringify([path, params, query]), send));
@@ -97,13 +82,7 @@ export function createPacing({ now }: Pick<Call, 'now'>, patient: boolean, stora
     const remembering: Call['remembering'] = (...how) => paced(call.remembering(...how));
     return { ...call, get, remembering };
   }
-  return { paced, isUnanswered: (node, storage) => unanswered.has(storageKey(node, storage)) };
-}
-
-/** Whether a part of the node didn't respond, as opposed to the whole node. */
-function isHang(thrown: unknown): boolean {
-  const { kind, broken } = toApiError(thrown);
-  return kind === 'timeout' && broken === undefined;
+  return { paced, suspectsAmong };
 }
 
 /**

@@ -77,7 +77,7 @@ function whySkipped({ session }: Call, { budget }: HealthScope, name: FactName):
 
 /** Runs each read once, with a call that remembers responses for as long as its fact allows. */
 function createReader(call: Call, wanted: readonly FactEntry<unknown>[], scope: HealthScope) {
-  const { paced, isUnanswered } = createPacing(call, scope.deep, scope.base.inventory.storages);
+  const { paced, suspectsAmong } = createPacing(call, scope.deep, scope.base.inventory.storages);
   const entries = new Map<unknown, FactEntry<unknown>>(wanted.flatMap(withSources).map((entry) => [entry.read, entry]));
   const memories = new Map<FactEntry<unknown>, RememberingCall>();
   const reads = new Map<unknown, Promise<unknown>>();
@@ -90,7 +90,7 @@ function createReader(call: Call, wanted: readonly FactEntry<unknown>[], scope: 
   }
 
   function once<T>(read: (context: ReadContext) => Promise<T>): Promise<T> {
-    const found = reads.get(read) ?? read({ ...scope, call: callFor(entries.get(read)), wanted, once, callFor, isUnanswered });
+    const found = reads.get(read) ?? read({ ...scope, call: callFor(entries.get(read)), wanted, once, callFor, suspectsAmong });
     reads.set(read, found);
     // The cast is safe because results are keyed by the reader that produced them.
     return found as Promise<T>;
