@@ -44,6 +44,7 @@ export function scopeRuntime(runtime: Runtime, caller: Caller): Runtime {
   return {
     ...runtime,
     settings: { ...settings, clusters, toolsets, backupServers: hasServers ? settings.backupServers : new Map() },
+    lacksClusters: clusters.size < settings.clusters.size,
     backupServers: () => (hasServers ? runtime.backupServers() : []),
     session(name) {
       const cluster = pickCluster(clusters, name);

@@ -69,8 +69,7 @@ export function declarationOf(tool: Tool, clusters: readonly string[], hideNames
 /** Runs a tool on the cluster or clusters specified in its arguments. Never throws. */
 export async function dispatch(named: Tool, raw: unknown, runtime: Runtime, given: DispatchOptions): Promise<Dispatched> {
   const tool = formFor(named, runtime.settings);
-  const lacksClusters = runtime.settings.clusters.size < given.configured;
-  const options = { ...given, missing: missingTools(runtime.settings), lacksClusters };
+  const options = { ...given, missing: missingTools(runtime.settings), lacksClusters: runtime.lacksClusters };
   let sessions: readonly Session[] = [];
   const servers = runtime.backupServers();
   const run = async (): Promise<ToolOutcome> => {

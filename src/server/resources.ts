@@ -144,7 +144,8 @@ export async function readResource(
     const sessions = [session, ...runtime.backupServers()];
     const maxChars = runtime.settings.maxAnswerChars;
     const logExcerpts = quotesLogs(runtime.settings, session.name);
-    const outcome = await runTool(tool, args, sessions, { form: 'text', maxChars, logExcerpts, signal });
+    const { lacksClusters } = runtime;
+    const outcome = await runTool(tool, args, sessions, { form: 'text', maxChars, logExcerpts, lacksClusters, signal });
     onOutcome?.(tool.name, args, outcome);
     if (
       outcome.isError &&

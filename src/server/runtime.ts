@@ -13,6 +13,8 @@ import type { Scrubber } from '../redact/scrub-text.ts';
 /** The settings, connections and sessions that all calls share. Nothing is opened before the first request needs it. */
 export interface Runtime {
   readonly settings: Settings;
+  /** True if `settings` was limited to a caller that can't query all of the clusters. */
+  readonly lacksClusters?: boolean;
   /** Hides every secret in the settings, also those of servers that a caller can't query. */
   readonly secrets: Scrubber;
   /** Returns a cluster's session for the configured token. Defaults to the first cluster. */
