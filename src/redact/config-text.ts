@@ -33,7 +33,7 @@ function scrubConfigLine(line: string): Scrubbed {
   if (named !== null) {
     const [, name = '', separator = '', value = ''] = named;
     const isSecret = STANZA_SECRET.test(name) || isSecretName(name);
-    const isPath = (/key|secret|cred/i.test(name) && /^\/\S+\/\S*$/.test(value)) || isWorkingDirectory(line, lead.length);
+    const isPath = (/key|secret|cred/i.test(name) && /^\/\S[^\s/]*\/\S*$/.test(value)) || isWorkingDirectory(line, lead.length);
     if (isSecret && !isPath && !/^(?:\[redacted\]|0|1|true|false|yes|no|on|off)$/i.test(value.trim())) {
       return { text: `${lead}${name}${separator}${REDACTED}`, redacted: 1 };
     }

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { leaks, logSamples } from '../../test/support/log-samples.ts';
 import { redactPve } from '../../test/support/redact-pve.ts';
 
 /**
@@ -59,4 +60,23 @@ it('matches the redaction rate in SECURITY.md on the held-out corpus', () => {
   const { figures, inexact } = measure('held-out.txt');
   expect(SECURITY, figures).toContain(figures);
   expect(inexact).toBeLessThanOrEqual(8);
+});
+
+/** The same for lines of a task's log. Here, too, no pattern is changed because of a line in the held-out file. */
+function measureLog(file: string): { readonly figures: string; readonly faults: readonly string[] } {
+  const samples = logSamples(new URL(`corpus/${file}`, import.meta.url), 1);
+  const shownAs = (t: string) => redactPve('/nodes/{node}/journal', { data: [t] }).value.data;
+  const secret = samples.filter(({ secrets }) => secrets.length > 0);
+  const harmless = samples.filter(({ secrets }) => secrets.length === 0);
+  const leaked = secret.filter((sample) => sample.secrets.some((one) => leaks(one, sample, String(shownAs(sample.line)))));
+  const changed = harmless.filter(({ line }) => String(shownAs(line)) !== line);
+  return {
+    figures: `${secret.length - leaked.length} of ${secret.length} lines had their secrets hidden; ${changed.length} of ${harmless.length} harmless lines had a value hidden`,
+    faults: [...leaked, ...changed].map(({ line }) => String(shownAs(line))),
+  };
+}
+
+it.each(['logs-tuned.txt', 'logs-held-out.txt'])('matches the redaction rate in SECURITY.md on %s', (file) => {
+  const { figures, faults } = measureLog(file);
+  expect(SECURITY, `${figures}\n${faults.join('\n')}`).toContain(figures);
 });

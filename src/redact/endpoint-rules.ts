@@ -16,20 +16,21 @@ import {
  * How to treat strings that have no specific rule:
  * - `value`: individual settings (property strings, URLs, encodings)
  * - `free`: text written by people or programs
+ * - `log`: lines of a log, and what a task reports of it
  * - `config`: configuration files and their diffs
  * - `cloud-init`, `guest-config`: generated cloud-config, a raw guest configuration
  * - `package-text`: package changelogs, where patterns would only produce false positives
  * - `secret`: must be hidden completely
  */
-export type TextKind = 'value' | 'free' | 'config' | 'cloud-init' | 'guest-config' | 'package-text' | 'secret';
+export type TextKind = 'value' | 'free' | 'log' | 'config' | 'cloud-init' | 'guest-config' | 'package-text' | 'secret';
 
 export interface EndpointRules {
   /** Rules by field name. They apply at any depth of the response, including `pending` objects. */
   readonly fields?: ReadonlyMap<string, FieldRule>;
   /** For long lists: each row keeps only these fields, so that the others are neither scanned nor cached. */
   readonly only?: readonly string[];
-  /** Fields that hold free text at this endpoint, but not at others (a task's `status`). */
-  readonly freeText?: ReadonlySet<string>;
+  /** Fields that hold log text at this endpoint: a line, or a task's `status`. */
+  readonly logText?: ReadonlySet<string>;
   /** How to treat a response that is a single string or a list of lines rather than an object. */
   readonly text?: TextKind;
   /** The response's keys are data (paths, token names), not field names, so rules don't apply to them. */

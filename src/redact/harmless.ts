@@ -28,11 +28,11 @@ const SENTENCE_WORDS = words(
 
 /** Prefixes of the API's error messages. */
 const MESSAGE =
-  /^(?:property is (?:missing|not)|type check\b|value (?:must|may|does|is|can|'[^']*' )|invalid \w|unable to|authentication (?:failed|failure|required|error)|could not|failed to)/i;
+  /^(?:property is (?:missing|not)|type check\b|value (?:must|may|does|is|can|'[^']*' )|invalid[ _]\w|(?:access|unauthorized|unsupported|expired)_[a-z]+\b|unable to|authentication (?:failed|failure|required|error)|could not|failed to|got timeout|(?:[a-z]{3,16}[ts]ion|access|checksum|command|file|input\/output|log-?in|request) (?:failed|failure|error|denied|refused|mismatch|timed out|not)\b)/i;
 
 /** Dashes, table header separators, ellipses and template variables. */
 const PLACEHOLDER =
-  /^(?::?-+:?|\.{2,}|…|\[redacted\]|<[\w .-]{1,24}>|\*{3,}|•{3,}|x{3,}|\{\{[^{}]{0,80}\}\}|\$\{?[A-Z_][A-Z0-9_]*\}?|%\w+%)[.,;:!?)\]"'`]*$/i;
+  /^(?::?-+:?|\.\.|…|\[redacted\]|<[\w .-]{1,24}>|\*{3,}|•{3,}|x{3,}|\{\{[^{}]{0,80}\}\}|\$\{?[A-Z_][A-Z0-9_]*\}?|%\w+%)[.,;:!?)\]"'`]*$/i;
 
 /** The file in which a key is kept. Not every path counts: a password or a key in base64 can start with a slash, too. */
 const FILE = /^\/(?:etc|var|run|root|home|tmp|usr|opt|srv|mnt)\/[\w./-]*(?:keyring|\.(?:key|pem|pw|enc|secret|conf))[,;:)]?$/;
@@ -47,7 +47,7 @@ const MAX_LENGTH = 256;
 export function isHarmless(value: string, rest: string = value): boolean {
   if (value === '' || value.startsWith(REDACTED)) return true;
   if (value.length > MAX_LENGTH) return false;
-  if (STATES.has(value.replace(/[.,;:!?)\]]+$/, '').toLowerCase())) return true;
+  if (STATES.has(value.replace(/[.,;:!?)\]]{1,8}$/, '').toLowerCase())) return true;
   if (FILE.test(value) || PLACEHOLDER.test(value) || PLACEHOLDER.test(rest) || MESSAGE.test(rest)) return true;
   const [first = ''] = /^[\p{L}']+(?=[\s.,;)]|$)/u.exec(rest) ?? [];
   return SENTENCE_WORDS.has(first.toLowerCase()) && !rest.split(/\s+/).some(looksLikePassword);
@@ -62,7 +62,7 @@ const ORDINARY =
 
 /** Whether a word looks like a password rather than prose: `kx82ja`, `Winter#2023`; not `pve1`, `2024-05-01`, `DL380`. */
 export function looksLikePassword(word: string): boolean {
-  const bare = word.replace(/^["'`*([«„“]+|["'`*)\].,;:»”“]+$/g, '');
+  const bare = word.replace(/^["'`*([«„“]+|["'`*)\].,;:»”“]{1,8}$/g, '');
   if (bare.length < 5 || ORDINARY.test(bare)) return false;
   return /\d[\p{L}_-]*\p{L}|[#$%&+?@^!§]/u.test(bare) && /\p{L}/u.test(bare);
 }

@@ -28,12 +28,14 @@ const MAX_REACH = 4096;
 
 /** The text from position `at` to the end of its line. */
 export function lineFrom(text: string, at: number): string {
-  return text.slice(at, at + MAX_REACH).replace(/\n.*/s, '');
+  const [line = ''] = text.slice(at, at + MAX_REACH).split('\n', 1);
+  return line;
 }
 
 /** Returns up to 80 characters preceding `at` on the same line. */
 export function lineBefore(text: string, at: number): string {
-  return text.slice(Math.max(0, at - 80), at).replace(/.*\n/s, '');
+  const before = text.slice(Math.max(0, at - 80), at);
+  return before.slice(before.lastIndexOf('\n') + 1);
 }
 
 /** Redacts the given spans, which must be in order. */
@@ -67,6 +69,15 @@ export interface Candidate {
   readonly before: string;
   /** The part of the line before the match. */
   readonly lead: string;
+}
+
+/** Redacts the matches of a global pattern that `isSecret` picks. */
+export function hideWords(text: string, pattern: RegExp, isSecret: (word: string, lead: string) => boolean): Scrubbed {
+  const found: Span[] = [];
+  for (const { index: start, 0: word } of text.matchAll(pattern)) {
+    if (isSecret(word, lineBefore(text, start))) found.push({ start, end: start + word.length });
+  }
+  return hideSpans(text, found);
 }
 
 /**

@@ -50,7 +50,7 @@ const FILE_PATH = /^\/(?:[\w.$@+-]+\/)+[\w.$@+-]+[.,;:)]*$/;
 const BLOCK_SCALAR = /^[|>][+-]?\d?[+-]?[ \t]*(?:#.*)?$/;
 
 /** A label counts as starting its line if it is preceded only by punctuation and at most three words. */
-const STARTS_LINE = /^[\s>*+#|"'`_-]*(?:[\w.)-]+ ?){0,3}$/;
+const STARTS_LINE = /^[\s>*+#|"'`_-]*(?:[A-Za-z\d.)][\w.)-]*(?: [\w.)-]+){0,2} ?)?$/;
 
 /** Finds the end of a YAML block scalar, whose lines are indented further than its key. */
 function indentedBlockEnd(text: string, nameAt: number, lineEnd: number): number {
@@ -88,7 +88,7 @@ function valueSpan(text: string, name: string, nameAt: number, valueAt: number):
   const restOfLine = line.trim();
   const separator = text.slice(nameAt + name.length, valueAt);
   // This is a table header; the rows below it were already checked.
-  if (separator.endsWith('|') && (restOfLine === '' || /^\s*\|?[ :]*--/.test(text.slice(lineEnd, lineEnd + 80))))
+  if (separator.endsWith('|') && (restOfLine === '' || /^\s*(?:[|:][ :]*)?--/.test(text.slice(lineEnd, lineEnd + 80))))
     return undefined;
 
   if (restOfLine === '') {
@@ -96,7 +96,7 @@ function valueSpan(text: string, name: string, nameAt: number, valueAt: number):
     const next = /(\s{1,40}(?:```\w*\s+)?)(\S{4,}) *(?=\n|$)/y;
     next.lastIndex = lineEnd;
     const [, before = '', word = ''] = next.exec(text) ?? [];
-    if (isHarmlessFor(name, word, word) || !/[^a-z].*[^:=]$/i.test(word)) return undefined;
+    if (isHarmlessFor(name, word, word) || !/^[a-z]*[^a-z].*[^:=]$/i.test(word)) return undefined;
     return { start: lineEnd + before.length, end: lineEnd + before.length + word.length };
   }
   if (BLOCK_SCALAR.test(restOfLine)) {
@@ -116,7 +116,7 @@ function valueSpan(text: string, name: string, nameAt: number, valueAt: number):
   if (isHarmlessFor(name, value, restOfLine)) return undefined;
   const isWholeLine = (/[:：]/.test(separator) && STARTS_LINE.test(lineBefore(text, nameAt))) || /phrase/i.test(name);
   // Exclude trailing brackets from the secret, on the assumption that they were opened before the value.
-  const secret = isWholeLine ? line.replace(/\s*(?:<(?:\/|br)| \|).*/, '').trimEnd() : value.replace(CLOSING, '');
+  const secret = isWholeLine ? line.replace(/(?:<(?:\/|br)| \|).*/, '').trimEnd() : value.replace(CLOSING, '');
   return { start, end: start + secret.length };
 }
 

@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer';
+import { UUID } from './looks.ts';
 
 /** Minimum length of a secret to search for in plain text. Anything shorter would match parts of ordinary words. */
 const MIN_PLAIN_LENGTH = 4;
@@ -6,8 +7,6 @@ const MIN_PLAIN_LENGTH = 4;
 const MIN_ENCODED_LENGTH = 8;
 /** A longer secret, such as a proxy's signed cookie, is only matched as it stands: its encodings would not fit in a pattern. */
 const MAX_ENCODED_LENGTH = 256;
-
-const UUID = /^[0-9a-f]{8}-(?:[0-9a-f]{4}-){3}[0-9a-f]{12}$/i;
 
 function escapeRegExp(text: string): string {
   return text.replace(/[\\^$.*+?()[\]{}|/-]/g, '\\$&');

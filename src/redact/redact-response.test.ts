@@ -644,8 +644,8 @@ const CASES: Case[] = [
       'sudo: COMMAND=/bin/x --password abcdef',
       'end',
     ],
-    shown: ['start', HIDDEN, HIDDEN, HIDDEN, HIDDEN, `sudo: COMMAND=/bin/x --password ${HIDDEN}`, 'end'],
-    redacted: 2,
+    shown: ['start', HIDDEN, HIDDEN, `host x[1]: ${HIDDEN}`, HIDDEN, `sudo: COMMAND=/bin/x --password ${HIDDEN}`, 'end'],
+    redacted: 5,
     where: ['journal'],
   },
   {
@@ -668,8 +668,8 @@ const CASES: Case[] = [
       { n: 5, t: `apitoken=${HIDDEN}` },
       { n: 6, t: 'TASK OK' },
     ],
-    redacted: 3,
-    where: ['log.t'],
+    redacted: 5,
+    where: ['log.t', 'log'],
   },
   {
     name: 'task status in lists',

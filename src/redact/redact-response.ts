@@ -3,11 +3,14 @@ import { decodeBase64Text, decodePercent } from './encodings.ts';
 import { type EndpointRules, GENERAL_FIELDS, type RedactionRules, type TextKind } from './endpoint-rules.ts';
 import { DROPPED, type FieldRule, hideAll } from './field-rules.ts';
 import { applyScrubbers } from './hide.ts';
+import { keyLinesIn, withoutKeyPart } from './key-lines.ts';
+import { scrubLogText } from './log-text.ts';
+import { scrubWithinLimit } from './long-text.ts';
 import { REDACTED, type Scrubbed } from './marker.ts';
 import { redactPropertyString } from './property-string.ts';
 import { createScrubber, type Scrubber, scrubFreeText, scrubVendorIds, scrubVisible } from './scrub-text.ts';
 import { isSecretName } from './secret-names.ts';
-import { closesPrivateKey, opensPrivateKey, scrubUnmistakable } from './unmistakable.ts';
+import { scrubUnmistakable } from './unmistakable.ts';
 import { scrubUrls } from './url-secrets.ts';
 
 /** An API response: `data` and its sibling fields (`total`, `changes`, `message`, `errors`). */
@@ -29,8 +32,6 @@ const MAX_DEPTH = 64;
 const MAX_PLACES = 20;
 /** The longest base64 text that is decoded and searched. */
 const MAX_BASE64_LENGTH = 262_144;
-/** How many log lines one private key can span. */
-const MAX_PEM_LINES = 200;
 
 /**
  * Fields that hold identifiers, names, states or numeric strings. Short values in these fields are never secret and aren't scanned,
@@ -71,7 +72,7 @@ const ROW_VALUES: ReadonlySet<string> = new Set([
   'current',
 ]);
 
-type FieldKind = 'secret' | 'safe' | 'free' | 'plain';
+type FieldKind = 'secret' | 'safe' | 'free' | 'log' | 'plain';
 
 type JsonObject = Record<string, unknown>;
 
@@ -113,6 +114,7 @@ function scrubValue(text: string): Scrubbed {
 const SCRUBBERS: Record<TextKind, (text: string) => Scrubbed> = {
   value: scrubValue,
   free: scrubFreeText,
+  log: scrubLogText,
   config: scrubConfigText,
   'cloud-init': scrubCloudConfig,
   'guest-config': scrubGuestConfigText,
@@ -191,7 +193,8 @@ class Redaction {
   #kindOf(field: string): FieldKind {
     let kind = this.#kinds.get(field);
     if (kind === undefined) {
-      if (this.#rules.freeText?.has(field) || FREE_TEXT_FIELDS.has(field)) kind = 'free';
+      if (this.#rules.logText?.has(field)) kind = 'log';
+      else if (FREE_TEXT_FIELDS.has(field)) kind = 'free';
       else if (SAFE_FIELDS.has(field)) kind = 'safe';
       else kind = isSecretName(field) || this.#rules.secretRow?.test(field) ? 'secret' : 'plain';
       this.#kinds.set(field, kind);
@@ -201,7 +204,8 @@ class Redaction {
 
   #scrub(text: string, kind: TextKind): string {
     // Redact our own secret first: another scrubber could remove part of it, and the rest would no longer match.
-    const result = scrubVisible(text, (visible) => applyScrubbers(visible, [this.#own.text, SCRUBBERS[kind]]));
+    const scrub = (part: string) => scrubVisible(part, (visible) => applyScrubbers(visible, [this.#own.text, SCRUBBERS[kind]]));
+    const result = scrubWithinLimit(text, kind, scrub);
     if (result.redacted > 0) this.#hide(result.redacted);
     return result.text;
   }
@@ -220,25 +224,23 @@ class Redaction {
 
   #walkArray(items: unknown[], kind: TextKind, depth: number): unknown[] {
     let out: unknown[] | undefined;
-    let keyLines = 0;
+    const keyLines = keyLinesIn(items.map(lineOf));
     for (let i = 0; i < items.length; i += 1) {
       const item = items[i];
-      const line = lineOf(item);
-      let next: unknown;
-      if (keyLines > 0 && line !== undefined) {
-        // This line is part of a private key that spans several log lines.
-        keyLines = closesPrivateKey(line) ? 0 : keyLines - 1;
-        next = isObject(item) ? { ...item, [typeof item.t === 'string' ? 't' : 'msg']: REDACTED } : REDACTED;
-      } else {
-        next = Array.isArray(item) ? this.#walkPair(item, kind, depth + 1) : this.walk(item, kind, depth + 1);
-        if (line !== undefined && opensPrivateKey(line)) keyLines = MAX_PEM_LINES;
-      }
+      const kept = keyLines.has(i) ? this.#withoutKeyPart(item) : item;
+      const next = Array.isArray(kept) ? this.#walkPair(kept, kind, depth + 1) : this.walk(kept, kind, depth + 1);
       if (next !== item) {
         out ??= items.slice();
         out[i] = next;
       }
     }
     return out ?? items;
+  }
+
+  #withoutKeyPart(item: unknown): unknown {
+    this.#hide();
+    const line = withoutKeyPart(lineOf(item) ?? '');
+    return isObject(item) ? { ...item, [typeof item.t === 'string' ? 't' : 'msg']: line } : line;
   }
 
   /** A list inside a list may be a pair `[name, value]`. */
@@ -281,7 +283,7 @@ class Redaction {
 
   #walkObject(object: JsonObject, outerKind: TextKind, depth: number): JsonObject {
     // If a free-text field holds an object, scrub its fields with the stricter `value` rules.
-    const kind = outerKind === 'free' ? 'value' : outerKind;
+    const kind = outerKind === 'free' || outerKind === 'log' ? 'value' : outerKind;
     const setting = this.#settingOf(object);
     return mapped(object, (value, field) => {
       if (setting !== undefined && ROW_VALUES.has(field))
@@ -309,6 +311,7 @@ class Redaction {
     return this.#at(place, () => {
       // A user's tokens, keyed by name.
       if (field === 'tokens' && isObject(value)) return this.#walkNamed(value, depth + 1);
+      if (fieldKind === 'log') return this.walk(value, 'log', depth + 1);
       if (fieldKind === 'free')
         return field === 'errors' && isObject(value) ? this.#walkNamed(value, depth + 1) : this.walk(value, 'free', depth + 1);
       if (fieldKind === 'safe')

@@ -1,10 +1,12 @@
 import { scrubCommandLines } from './command-lines.ts';
+import { scrubEncoded } from './encoded-secrets.ts';
 import { applyScrubbers, hideAfterPrefix, hideMatches } from './hide.ts';
 import { scrubLogins } from './logins.ts';
 import { REDACTED, type Scrubbed } from './marker.ts';
 import { scrubNamedValues } from './named-values.ts';
 import { ownSecretPatterns } from './own-secrets.ts';
 import { cleanText, repairMojibake } from './plain-text.ts';
+import { scrubQuotedArgs } from './qemu-lines.ts';
 import { scrubTables } from './tables.ts';
 import { scrubUnmistakable } from './unmistakable.ts';
 import { scrubUrls } from './url-secrets.ts';
@@ -111,6 +113,8 @@ const VENDOR_IDS = new RegExp(
     '\\bAGE-SECRET-KEY-1[A-Z0-9]{40,}',
     '\\bey[JK][\\w-]{8,}\\.ey[JK][\\w-]{8,}\\.[\\w-]{8,}', // JSON web token
     '\\bAQ[A-Za-z0-9+/]{36}==', // Ceph key
+    '\\b[0-9A-F]{8}:[\\w+/-]{27,43}=?(?![\\w:.@=-])', // Proxmox's CSRF token
+    '\\bDHHC-1:\\d\\d:[A-Za-z0-9+/=]{40,}:', // NVMe authentication
     '\\b\\d{8,10}:AA[\\w-]{32,35}', // Telegram bot
   ].join('|'),
   'g',
@@ -124,7 +128,7 @@ const SUBSCRIPTION_KEY = /\b(p(?:ve|bs|mg)\d?[a-z]-)[0-9a-f]{10}\b/gi;
  * scheme, values made up only of letters are ignored.
  */
 const AUTHORIZATION =
-  /(authorization["']? ?[:=] ?["']?)(Digest [^\n"]+|(?:Bearer|Basic|Token|Negotiate|NTLM|ApiKey|Key|AWS4-HMAC-SHA256|GenieKey|Splunk|PVEAPIToken) [^\s"',;]+|(?=[a-z]*[^a-z\s"',;])[^\s"',;]{6,})/gi;
+  /(authorization["']? ?[:=] ?["']?)(Digest [^\n"]+|(?:Bearer|Basic|Token|Negotiate|NTLM|ApiKey|Key|AWS4-HMAC-SHA256|GenieKey|Splunk|PVEAPIToken) [^\s"',;]+|[a-z-]{2,30} (?=[^\s"',;]{0,40}\d)[^\s"',;]{16,}|(?=[a-z]*[^a-z\s"',;])[^\s"',;]{6,})/gi;
 const BEARER = /\b(Bearer )(?!(?:tokens?|auth\w*|scheme|realm|error|header)\b)([^\s"'`,;<>()]{6,})/g;
 const BASIC = /\b(Basic )([A-Za-z0-9+/_-]{8,}={0,2})(?![A-Za-z0-9])/g;
 
@@ -180,6 +184,8 @@ const MAX_CLEAN_TEXTS = 5_000;
 
 const FREE_TEXT = [
   scrubUnmistakable,
+  scrubEncoded,
+  scrubQuotedArgs,
   scrubUrls,
   scrubAuthorization,
   scrubTables,

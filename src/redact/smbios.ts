@@ -5,7 +5,7 @@ import { redactPropertyString } from './property-string.ts';
 import { scrubFreeText } from './scrub-text.ts';
 
 /** URLs with a query, such as cloud-init's `ds=nocloud;s=http://host/path?token`. The query may be a secret. */
-const QUERY = /([A-Za-z][\w+.-]{0,30}:\/\/[^\s?#;,]{0,1024}[?#])([^\s;,]+)/g;
+const QUERY = /(\w:\/\/(?:(?!:\/\/)[^\s?#;,])*[?#])([^\s;,]+)/g;
 const CREDENTIAL = /(io\.systemd\.credential[\w.]{0,32}:[^=:\s]{0,128}[=:])(\S+)/g;
 
 function scrubPart(text: string): Scrubbed {

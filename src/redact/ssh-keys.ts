@@ -18,7 +18,7 @@ const PUBLIC_KEY = new RegExp(`(?:^|\\s)(${KEY_TYPE})\\s+([A-Za-z0-9+/]{4,}={0,3
 function fingerprintOf(body: string): string | null {
   const bytes = Buffer.from(body, 'base64');
   if (bytes.length === 0) return null;
-  return `SHA256:${createHash('sha256').update(bytes).digest('base64').replace(/=+$/, '')}`;
+  return `SHA256:${createHash('sha256').update(bytes).digest('base64').replace(/=$/, '')}`;
 }
 
 /**
@@ -37,13 +37,13 @@ export function summarizeSshKeys(
   let insidePrivateKey = false;
   for (const rawLine of text.split(/\r\n|[\r\n\0]/)) {
     const line = rawLine.trim();
-    if (/BEGIN [A-Z0-9 ]*PRIVATE KEY/.test(line)) {
+    if (/BEGIN [A-Z0-9 ]{0,40}PRIVATE KEY/.test(line)) {
       privateKeys += 1;
       keys.push({ type: 'private key', fingerprint: null, comment: REDACTED });
       insidePrivateKey = true;
     }
     if (insidePrivateKey) {
-      if (/END [A-Z0-9 ]*PRIVATE KEY/.test(line)) insidePrivateKey = false;
+      if (/END [A-Z0-9 ]{0,40}PRIVATE KEY/.test(line)) insidePrivateKey = false;
       continue;
     }
     if (line === '' || line.startsWith('#')) continue;

@@ -7,7 +7,7 @@ import type { Scrubbed } from './marker.ts';
 const SEPARATORS = [/<\/?t[hd]\b[^<>]*>/gi, /\|/g, /\t/g, /;/g, /,/g, / {2,}/g] as const;
 
 /** The delimiter row under a Markdown table's header. */
-const RULE = /^[\s|:-]*-[\s|:-]*$/;
+const RULE = /^[\s|:]*-[\s|:-]*$/;
 
 /** Matches a column heading: short, with no digits or sentence punctuation. */
 const HEADING = /^[^\d.:!?]{0,30}$/;
@@ -36,7 +36,7 @@ function cellsOf(text: string, row: Span, separator: RegExp): readonly Span[] {
     const cell = text.slice(piece.start, piece.end);
     const content = cell.replace(/^[\s"'`*]+/, '');
     const start = piece.end - content.length;
-    return { start, end: start + content.replace(/[\s"'`*]+$/, '').length };
+    return { start, end: start + content.replace(/(?<![\s"'`*])[\s"'`*]+$/, '').length };
   });
 }
 

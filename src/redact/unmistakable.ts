@@ -40,7 +40,15 @@ function scrubPem(text: string): Scrubbed {
 }
 
 const CRYPT_HASH = /\$(?:1|5|6|7|2[abxy]?|y|gy|apr1|argon2(?:id|i|d)|scrypt)\$[^\s,"'`<>|]{4,}/g;
-const TICKET = /P(?:VE|BS|MG)[A-Z]{0,8}:(?:[^:\s]{1,128}@[^:\s]{1,64}:)?[0-9A-F]{8}::[\w+/=%-]{8,}/g;
+
+/** A colon as it stands, percent-encoded any number of times, or escaped for JSON, a shell or HTML. */
+const COLON = String.raw`(?:\\?:|%(?:25){0,3}3[Aa]|\\u003[Aa]|\\x3[Aa]|&#(?:58|x3[Aa]);)`;
+const SIGNATURE = String.raw`(?:[\w+/=%-]|\\{1,2}[/=+]|\\u00[23][\dA-Fa-f]|&#x?[\dA-Fa-f]{2};){8,}`;
+/** A prefix, whom or what the ticket is for, the time, and the signature. */
+const TICKET = new RegExp(
+  String.raw`P(?:VE|BS|MG)[A-Z]{0,12}${COLON}(?:\S{1,400}?${COLON})?[0-9A-F]{8}${COLON}{2}${SIGNATURE}|pvespiceproxy:[0-9a-f]{8}:\S{1,200}?::[0-9a-f]{40}`,
+  'g',
+);
 /**
  * Requires a token id and a secret with a digit, so that the example `PVEAPIToken=USER@REALM!ID=SECRET` in hints isn't redacted.
  */
@@ -59,7 +67,7 @@ export function scrubUnmistakable(text: string): Scrubbed {
 }
 
 /** Each of the formats contains one of these. Most texts have none, which spares them six searches. */
-const TELLTALE = /[$!]|PRIVATE KEY|mcpx_|P(?:VE|BS|MG)/;
+const TELLTALE = /[$!]|PRIVATE KEY|mcpx_|P(?:VE|BS|MG)|pvespiceproxy/;
 
 const UNMISTAKABLE = [
   scrubPem,

@@ -6,18 +6,21 @@ import { isSecretName } from './secret-names.ts';
 const URL_PATTERN = /([A-Za-z][A-Za-z0-9+.-]{0,30}:\/\/)([^\s"'`<>\0]+)/g;
 
 /** Matches `scheme://user:password@`, even if the password contains quotes or slashes. A port isn't mistaken for a password. */
-const USER_AND_PASSWORD = /([A-Za-z][A-Za-z0-9+.-]{0,30}:\/\/)([^\s@/"'`<>[\]:]{0,128}:(?!\d{1,5}(?:\D|$))[^\s@]{1,256})@/g;
+const USER_AND_PASSWORD = /(\w:\/\/)([^\s@/"'`<>[\]:]{0,128}:(?!\d{1,5}(?:\D|$))[^\s@]{1,256})@/g;
 
 /** Query parameters that hold a secret although {@link isSecretName} doesn't match their name. */
 const SECRET_PARAMETERS =
   /^(?:key|sig|signature|auth|code|hash|ticket|vncticket|session|sid|jwt|otp|pin|pw|user:?pass|x-(?:amz|goog)-(?:signature|credential|security-token)|awsaccesskeyid|pveauthcookie)$/i;
 
+export function isSecretParameter(name: string): boolean {
+  const plainName = decodePercent(name);
+  return SECRET_PARAMETERS.test(plainName) || isSecretName(plainName);
+}
+
 function scrubParameters(query: string): Scrubbed {
   let redacted = 0;
-  const text = query.replace(/([^&;=?#]+)=([^&;#]*)/g, (pair, name: string, value: string) => {
-    const plainName = decodePercent(name);
-    if (value === '' || value.startsWith(REDACTED) || !(SECRET_PARAMETERS.test(plainName) || isSecretName(plainName)))
-      return pair;
+  const text = query.replace(/(?<![^&;=?#])([^&;=?#]+)=([^&;#]*)/g, (pair, name: string, value: string) => {
+    if (value === '' || value.startsWith(REDACTED) || !isSecretParameter(name)) return pair;
     redacted += 1;
     return `${name}=${REDACTED}`;
   });

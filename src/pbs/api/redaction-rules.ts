@@ -16,12 +16,12 @@ const BACKUPS = fields(
 );
 
 const TASKS = {
-  freeText: new Set(['status', 'exitstatus']),
+  logText: new Set(['status', 'exitstatus']),
   fields: fields(['worker_type', unscanned], ['worker_id', unscanned]),
 };
 
 /** Jobs are shown without their comments, so those are dropped unread. */
-const JOBS = { freeText: new Set(['last-run-state']), fields: fields(['comment', dropped], ['last-run-upid', unscanned]) };
+const JOBS = { logText: new Set(['last-run-state']), fields: fields(['comment', dropped], ['last-run-upid', unscanned]) };
 
 /** The fields that need more than the general rules. */
 export const redaction = redactionRules([
@@ -37,4 +37,5 @@ export const redaction = redactionRules([
   ['/tape/backup', JOBS],
   ['/nodes/{}/tasks', TASKS],
   ['/nodes/{}/tasks/{}/status', TASKS],
+  ['/nodes/{}/tasks/{}/log', { logText: new Set(['t']) }],
 ]);

@@ -1,4 +1,4 @@
-import { fields, redactionRules } from '../../redact/endpoint-rules.ts';
+import { type EndpointRules, fields, redactionRules } from '../../redact/endpoint-rules.ts';
 import {
   acmeData,
   configText,
@@ -12,7 +12,9 @@ import {
   webhookUrl,
 } from '../../redact/field-rules.ts';
 
-const TASK_TEXT: ReadonlySet<string> = new Set(['status', 'exitstatus']);
+const TASKS: EndpointRules = { logText: new Set(['status', 'exitstatus']) };
+const LOG: EndpointRules = { logText: new Set(['t', 'msg']) };
+const REPLICATION: EndpointRules = { logText: new Set(['error']) };
 
 /** The fields that need more than the general rules. */
 export const redaction = redactionRules([
@@ -42,11 +44,22 @@ export const redaction = redactionRules([
   ],
   ['/cluster/acme/plugins*', { fields: fields(['data', acmeData], ['key', secret]) }],
   ['/cluster/acme/account/*', { fields: fields(['key', secret]) }],
-  ['/cluster/tasks', { freeText: TASK_TEXT }],
+  ['/cluster/tasks', TASKS],
+
+  // Logs
+  ['/cluster/log', LOG],
+  ['/nodes/{}/journal', { ...LOG, text: 'log' }],
+  ['/nodes/{}/syslog', LOG],
+  ['/nodes/{}/tasks/{}/log', LOG],
+  ['/nodes/{}/ceph/log', LOG],
+  ['/nodes/{}/firewall/log', LOG],
+  ['/nodes/{}/{}/{}/firewall/log', LOG],
+  ['/nodes/{}/replication/{}/log', LOG],
+  ['/nodes/{}/replication*', REPLICATION],
 
   // Nodes
-  ['/nodes/{}/tasks', { freeText: TASK_TEXT }],
-  ['/nodes/{}/tasks/{}/status', { freeText: TASK_TEXT }],
+  ['/nodes/{}/tasks', TASKS],
+  ['/nodes/{}/tasks/{}/status', TASKS],
   [
     '/nodes/{}/network*',
     { fields: fields(['options', configText], ['options6', configText], ['comments', configText], ['comments6', configText]) },

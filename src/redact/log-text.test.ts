@@ -1,0 +1,75 @@
+import { expect, test } from 'vitest';
+import { filled } from '../../test/support/log-samples.ts';
+import { redactPve } from '../../test/support/redact-pve.ts';
+import { redaction as backupServer } from '../pbs/api/redaction-rules.ts';
+import { redaction as cluster } from '../pve/api/redaction-rules.ts';
+import { redactResponse } from './redact-response.ts';
+
+const KEY = filled('{uuid}', 1);
+const PING = `curl https://ping.example.org/${KEY} failed`;
+
+test.each([
+  [cluster, '/cluster/log', [{ msg: PING }]],
+  [cluster, '/cluster/tasks', [{ status: PING }]],
+  [cluster, '/nodes/{node}/journal', [PING]],
+  [cluster, '/nodes/{node}/syslog', [{ t: PING }]],
+  [cluster, '/nodes/{node}/ceph/log', [{ t: PING }]],
+  [cluster, '/nodes/{node}/firewall/log', [{ t: PING }]],
+  [cluster, '/nodes/{node}/lxc/{vmid}/firewall/log', [{ t: PING }]],
+  [cluster, '/nodes/{node}/replication', [{ error: PING }]],
+  [cluster, '/nodes/{node}/replication/{id}/log', [{ t: PING }]],
+  [cluster, '/nodes/{node}/tasks', [{ status: PING }]],
+  [cluster, '/nodes/{node}/tasks/{upid}/status', { exitstatus: PING }],
+  [cluster, '/nodes/{node}/tasks/{upid}/log', [{ t: PING }]],
+  [backupServer, '/nodes/localhost/tasks', [{ status: PING }]],
+  [backupServer, '/nodes/localhost/tasks/{upid}/log', [{ t: PING }]],
+  [backupServer, '/admin/sync', [{ 'last-run-state': PING }]],
+])('case %#: log text is judged by its look', (rules, path, data) => {
+  const shown = JSON.stringify(redactResponse(rules, path, { data }).value.data);
+  expect(shown).toBe(JSON.stringify(data).replace(KEY, '[redacted]'));
+});
+
+function notes(description: string): unknown {
+  return redactPve('/nodes/{node}/qemu/{vmid}/config', { data: { description } }).value.data;
+}
+
+test("a link in a guest's notes is not", () => {
+  expect(notes(PING)).toEqual({ description: PING });
+});
+
+const SIGNATURE = filled('{b62:30}+{b62:30}/{b62:30}==', 1);
+const TICKET = `PVE:root@pam:6753A1F2::${SIGNATURE}`;
+
+test.each([
+  encodeURIComponent(TICKET),
+  encodeURIComponent(encodeURIComponent(`PVEVNC:6753A1F2::${SIGNATURE}`)),
+  encodeURIComponent(TICKET).replace(/%../g, (code) => code.toLowerCase()),
+  Buffer.from(TICKET).toString('hex').replace(/../g, '%$&'),
+  TICKET.replaceAll(':', '\\u003a').replaceAll('+', '\\u002b').replaceAll('/', '\\/'),
+  TICKET.replaceAll(':', '&#58;').replaceAll('+', '&#43;'),
+  Buffer.from(TICKET).toString('base64'),
+  Buffer.from(`c=${TICKET}`).toString('base64url'),
+  Buffer.from(TICKET).toString('hex'),
+  `PBS:sync@pbs!far:6753A1F2::${SIGNATURE}`,
+])('a ticket is hidden in any text: %s', (ticket) => {
+  expect(notes(`was ${ticket} once`)).toEqual({ description: 'was [redacted] once' });
+});
+
+test.each([
+  ['args: -object secret,id=s,data=owl\ncores: 2', 'args: -object secret,id=s,data=[redacted]\ncores: 2'],
+  ["qm set 100 --args '-append owl' --cores 2", "qm set 100 --args '-append [redacted]' --cores 2"],
+  ['update VM 100: -args -cpu host owl -cores 2', 'update VM 100: -args -cpu host [redacted] -cores 2'],
+  ['run with args: --verbose', 'run with args: --verbose'],
+])("a VM's args are judged wherever they are quoted: %j", (text, description) => {
+  expect(notes(text)).toEqual({ description });
+});
+
+test('of a huge line, only the start and the end are kept, and no part of a secret at either cut', () => {
+  const line = `start ${'x --password nightowl '.repeat(100_000)}failed: no space left`;
+  for (const shift of ['', 'a', 'abcdefg', 'abcdefghijklmn']) {
+    const shown = String(redactPve('/nodes/{node}/journal', { data: [`${shift}${line}${shift}`] }).value.data);
+    expect(shown.length).toBeLessThan(40_000);
+    expect(shown).toMatch(/start x .* left out\] .*failed: no space left/);
+    expect(shown).not.toMatch(/nig|owl/);
+  }
+});

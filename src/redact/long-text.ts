@@ -1,0 +1,23 @@
+import type { TextKind } from './endpoint-rules.ts';
+import type { Scrubbed } from './marker.ts';
+
+/** QEMU's longest command lines fit into a log's limit, and the longest notes several times into the others. Files have none. */
+const MAX_LENGTH: Readonly<Partial<Record<TextKind, number>>> = { log: 32_000, free: 300_000, value: 300_000 };
+
+/** Dropped next to a cut, after scrubbing: no pattern recognises half a secret, or one that has lost its label. */
+const MARGIN = 1_000;
+
+/**
+ * Scrubs a text, but drops the middle of a huge one unread, such as a download's progress on one line. No answer has room for it,
+ * and every caller would wait. The end is kept because it holds an error's reason.
+ */
+export function scrubWithinLimit(text: string, kind: TextKind, scrub: (part: string) => Scrubbed): Scrubbed {
+  const limit = MAX_LENGTH[kind];
+  if (limit === undefined || text.length <= limit) return scrub(text);
+  const start = scrub(text.slice(0, limit / 2));
+  const end = scrub(text.slice(-limit / 2));
+  return {
+    text: `${start.text.slice(0, -MARGIN)} [middle left out] ${end.text.slice(MARGIN)}`,
+    redacted: start.redacted + end.redacted,
+  };
+}

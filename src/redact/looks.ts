@@ -1,0 +1,84 @@
+/** Tells generated text (tokens, keys, digests) from words and names. Whether it is a secret depends on where it stands. */
+
+export const UUID = /^[0-9a-f]{8}-(?:[0-9a-f]{4}-){3}[0-9a-f]{12}$/i;
+
+/** The pairs of consonants that are common in words. */
+const CLUSTERS: ReadonlySet<string> = new Set(
+  (
+    'bl br bs ch ck cl cr cs ct dd dg dr ds ff fl fr fs ft gg gh gl gn gr gs ht kn ks ld lf ll lp ls lt lv mb mm mp ms nc nd nf ng ' +
+    'nk nl nn ns nt nv ph pl pp pr ps pt rb rc rd rf rg rk rl rm rn rp rr rs rt rv sc sh sk sl sm sn sp ss st sw tc th tl tr ts tt ' +
+    'tw wh wn wr ws xp xt'
+  ).split(' '),
+);
+
+/** A change between letters and digits, or a capital inside a word. */
+const CHANGE = /\d\D|\D\d|[a-z][A-Z]/;
+const CONSONANTS = /[b-df-hj-np-tv-xz]{2}/;
+
+function isOddPair(pair: string): boolean {
+  const lower = pair.toLowerCase();
+  return CHANGE.test(pair) || (CONSONANTS.test(lower) && !CLUSTERS.has(lower));
+}
+
+/** Judging this much of a word is enough. */
+const SAMPLE = 128;
+
+function runsOf(word: string): readonly string[] {
+  return word.slice(0, SAMPLE).match(/[A-Za-z0-9]+/g) ?? [];
+}
+
+/** The share of neighbouring characters that are rare in words: about 0.7 in a token, and under 0.2 in prose. */
+function oddShare(runs: readonly string[]): number {
+  let odd = 0;
+  let pairs = 0;
+  for (const run of runs) {
+    for (let at = 1; at < run.length; at += 1) {
+      pairs += 1;
+      if (isOddPair(run.slice(at - 1, at + 1))) odd += 1;
+    }
+  }
+  return pairs === 0 ? 0 : odd / pairs;
+}
+
+const HEX = /^(?=\d*[a-f])(?=[a-f]*\d)[\da-f]+$/i;
+
+/** Names that mix letters and digits as a token does: devices, addresses in memory and versions. */
+const TECHNICAL = /^(?:(?:en|wl)[opsx]\w+|(?:nvme|tap|veth|fwbr|fwln|fwpr|mmcblk)\d\w+|0x\w+|v\d+(?:alpha|beta)\d*)$/;
+
+/**
+ * Whether a word, or a part of it, looks generated. Digests, UUIDs and serial numbers do, too.
+ * @param shortest the fewest letters and digits in a row that count
+ */
+export function looksRandom(word: string, shortest = 8): boolean {
+  const isRandom = (run: string): boolean => HEX.test(run) || (oddShare([run]) >= 0.4 && !TECHNICAL.test(run));
+  return UUID.test(word) || runsOf(word).some((run) => run.length >= shortest && isRandom(run));
+}
+
+/** LVM's UUIDs and the names of disks, which are the only common identifiers that look like tokens. */
+const DISK = /^(?:\w{6}(?:-\w{4}){5}-\w{6}$|(?:ata|nvme|scsi|usb|wwn|dm|lvm|LVM|CRYPT|mpath)-)/;
+
+function shareOf(characters: RegExp, word: string): number {
+  return (word.match(characters)?.length ?? 0) / word.length;
+}
+
+/**
+ * Whether the whole word looks like a token in base64 or a similar alphabet. Digests, UUIDs and serial numbers don't: they have
+ * letters of one case only.
+ */
+export function looksLikeToken(word: string, shortest: number): boolean {
+  if (word.length < shortest || DISK.test(word)) return false;
+  const sample = word.slice(0, SAMPLE);
+  const hasBothCases = shareOf(/[a-z]/g, sample) >= 0.12 && shareOf(/[A-Z]/g, sample) >= 0.12;
+  const isBase36 = /^[a-z\d]{24,}$/.test(sample) && shareOf(/[g-z]/g, sample) >= 0.25;
+  return (hasBothCases || isBase36) && oddShare(runsOf(sample)) >= (sample.length >= 32 ? 0.42 : 0.48);
+}
+
+/** Paths, variables, redirections, formats of dates, globs and token ids have symbols and digits, too. */
+const SHELL_SYNTAX = /[/\s<>|]|^[$+%-]|\$[({]|\*(?:$|[.-])|[.-]\*|%\w.*%\w|@[\w.-]+!/;
+
+/** Whether an argument of a command looks like a password that somebody chose: `Autumn2025!`, `P@ssw0rd`. */
+export function looksChosen(word: string): boolean {
+  if (word.length < 8 || word.length > 64 || SHELL_SYNTAX.test(word)) return false;
+  const hasSymbol = /[!#$%&*?^]/.test(word) || (/^[^.]*@[^.]*$/.test(word) && /[A-Z]/.test(word));
+  return hasSymbol && /[a-z]{2}/i.test(word) && /\d/.test(word);
+}
