@@ -9,6 +9,15 @@ export function overSsh(node: string, ...words: readonly string[]): string {
   return ['ssh', shellWord(node), ...words.map((word) => shellWord(shellWord(word)))].join(' ');
 }
 
+/** Makes the commands of some advice run on a node. None of their words may need quotes. */
+export function runOn(node: string, { command, change }: Advice): Advice {
+  const there = (line: string): string => overSsh(node, ...line.split(' '));
+  return {
+    command: command?.split('; ').map(there).join('; '),
+    change: change && { ...change, steps: [there(change.steps[0]), ...change.steps.slice(1).map(there)] },
+  };
+}
+
 /** A quoted string, the start of a command (up to the host if it uses ssh), or a placeholder. */
 const TOKEN = /(?<!\w)(?:'[^']*'|\\')+|(^|; )(ssh )?|<(\w+)>/g;
 

@@ -14,6 +14,10 @@ export function commandsIn(source: string): readonly string[] {
   function textsOf(node: unknown): readonly string[] {
     if (!isNode(node) || named(node, 'undefined')) return [];
     if (node['type'] === 'Literal') return [String(node['value'])];
+    if (node['type'] === 'Identifier' && /^[A-Z_]+$/.test(String(node['name']))) {
+      const constant = all.find((each) => each['type'] === 'VariableDeclarator' && named(each['id'], node['name']));
+      return constant === undefined ? [VALUE] : textsOf(constant['init']);
+    }
     if (node['type'] === 'TemplateElement' && isNode(node['value'])) return [String(node['value']['cooked'])];
     if (node['type'] === 'ConditionalExpression') return [node['consequent'], node['alternate']].flatMap(textsOf);
     if (node['type'] === 'TemplateLiteral') {

@@ -52,9 +52,10 @@ test.each([
 test('commands are found in every branch, and one that is hidden from view is refused', () => {
   const source = `
     const command = rare ? overSsh(node, isVm ? 'qm' : 'pct', 'unlock', vmid) : undefined;
-    const findings = [{ command }, { command: helper() }, { command: ELSEWHERE }];
+    const findings = [{ command }, { command: helper() }, { command: ELSEWHERE }, { command: HERE }];
+    const HERE = 'reboot';
     function helper() { return \`zpool clear \${pool}\`; }`;
-  expect(commandsIn(source)).toEqual(['ssh x qm unlock x', 'ssh x pct unlock x', 'zpool clear x', 'x']);
+  expect(commandsIn(source)).toEqual(['ssh x qm unlock x', 'ssh x pct unlock x', 'zpool clear x', 'x', 'reboot']);
   expect(changesIn('x')).toHaveLength(1);
 });
 

@@ -63,8 +63,6 @@ pvesh get /nodes/*/firewall/rules
 pvesh get /nodes/*/sdn/zones
 pvesh get /storage/*
 pvesm list *
-pvesm status --content *
-pvesm status --storage *
 pvesr status
 pvesubscription get
 pveum acl list

@@ -1,7 +1,7 @@
 /** The commands for Ceph's findings. */
 
 import { shellWord } from '../../../answer/shell-word.ts';
-import { overSsh } from '../../../findings/advice.ts';
+import { runOn } from '../../../findings/advice.ts';
 import type { Advice } from '../../../findings/finding.ts';
 import type { CephStatus } from '../../../pve/ceph/read-ceph.ts';
 import { isOnline, type Node } from '../../../pve/inventory/read-inventory.ts';
@@ -13,14 +13,8 @@ export function cephNodeOf(ceph: CephFacts | 'absent' | undefined, nodes: readon
   return ceph.status.inQuorum.find((monitor) => isOnline(nodes, monitor));
 }
 
-/** Makes the commands run on that node. None of their words may need quotes. */
-export function onCephNode({ command, change, remark }: Advice, node: string | undefined): Advice {
-  if (node === undefined) return { remark: remark ?? 'run the command on a node that has Ceph' };
-  const there = (line: string): string => overSsh(node, ...line.split(' '));
-  return {
-    command: command?.split('; ').map(there).join('; '),
-    change: change && { ...change, steps: [there(change.steps[0]), ...change.steps.slice(1).map(there)] },
-  };
+export function onCephNode(advice: Advice, node: string | undefined): Advice {
+  return node === undefined ? { remark: advice.remark ?? 'run the command on a node that has Ceph' } : runOn(node, advice);
 }
 
 const WORK_DONE = 'First make sure that the work it was set for is done';
