@@ -1,7 +1,9 @@
 /** What goes wrong when a node starts again. Apart from the guests' start obstacles, the health checks are the judges. */
 
+import { groupBy } from '../../api/group-by.ts';
 import type { Found } from '../../findings/check.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
+import { evidenceByObject, type ObjectEvidence } from '../../findings/evidence.ts';
 import { vmidsOf } from '../../findings/finding.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import { summarizeConfig } from '../../pve/guests/read-guest-config.ts';
@@ -67,13 +69,20 @@ export function whyStaysOff({ model, guest, parsed, resource }: MoveOptions, fac
     definitions: isDefined ? storages : undefined,
     storages: mergeStorages(inventory, storages ?? []),
   }).map(({ text }) => text);
-  for (const { check, finding } of facts.findings) {
-    if (EFFECTS.get(check.id) === 'blocks a guest' && finding.on.vmid === guest.vmid)
-      reasons.push(`${check.what}: ${finding.evidence}`);
-  }
+  const blocking = facts.findings.filter(
+    ({ check, finding }) => EFFECTS.get(check.id) === 'blocks a guest' && finding.on.vmid === guest.vmid,
+  );
+  for (const { check, evidence } of byCheckAndObject(blocking)) reasons.push(`${check.what}: ${evidence}`);
   // HA starts its own guests, whatever they are set to.
   if (resource === undefined && !summarizeConfig(config).onBoot) reasons.unshift('not set to start at boot');
   return reasons.join(', ') || undefined;
+}
+
+/** Words the faults that one check finds on one object together. */
+export function byCheckAndObject(findings: readonly Found[]): readonly (ObjectEvidence & Pick<Found, 'check'>)[] {
+  return [...groupBy(findings, ({ check }) => check)].flatMap(([check, same]) =>
+    evidenceByObject(same.map(({ finding }) => finding)).map((one) => ({ ...one, check })),
+  );
 }
 
 export interface BootFinding extends Found {

@@ -19,7 +19,7 @@ import { holdsData } from './ceph-loss.ts';
 import { describeLostStorages, describeQuorumLoss, describeStall } from './loss-text.ts';
 import { unseenServersNote } from './lost-storages.ts';
 import { configuredGuests, memoryNote } from './model.ts';
-import type { BootChecks } from './next-boot.ts';
+import { type BootChecks, byCheckAndObject } from './next-boot.ts';
 import { readPlacementOf } from './read-placement.ts';
 import { readMissingImages } from './read-start-facts.ts';
 import { ACTIONS, type Action, guestsWithDisksOn, type Reboot, rebootOf, type ShutdownPolicy, type Step } from './reboot.ts';
@@ -135,7 +135,7 @@ export function rebootSections(reboot: RebootReport) {
             pending: step.changes.length === 0 ? undefined : step.changes.map(({ key }) => key),
           })),
     reboot_findings: nonEmpty(
-      findings.map(({ check: { id, what }, finding }) => ({ id, what, on: finding.on.name, evidence: finding.evidence })),
+      byCheckAndObject(findings).map(({ check: { id, what }, on, evidence }) => ({ id, what, on: on.name, evidence })),
     ),
   };
 }

@@ -120,6 +120,11 @@ describe('what bites at the next start', () => {
     });
   });
 
+  test('two such guests take one row', async () => {
+    const second = { ...copy(1), config: { ...copy(1).config, net0: net0(12) } };
+    expect(await plan({ 100: owner('n1'), 101: copy(1), 102: second })).toMatchObject({ reboot_findings: [{ id: 'PVE-G32' }] });
+  });
+
   test('the same guest, if it stays off', async () => {
     expect(await plan({ 100: owner('n1'), 101: copy(0) })).toMatchObject({ reboot: { safe: 'yes' } });
   });
