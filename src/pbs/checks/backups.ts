@@ -149,7 +149,10 @@ function unfinishedFindings(verdict: GroupVerdict, by: Limits): readonly ServerF
       severity: by.retired(group) === 'gone' ? 'info' : severity,
       remark,
       reason: failedTask?.status,
-      causedBy: [...causedBySpace(group.datastore, [failedTask?.status]), { check: 'PBS-D01', on: group.datastore }],
+      causedBy: [
+        ...causedBySpace(group.datastore, [failedTask?.status]),
+        { check: 'PBS-D01', on: group.datastore, fault: 'emptied' },
+      ],
     },
   ];
 }

@@ -13,6 +13,7 @@ import { placeName } from './sight.ts';
 export interface ServerCause {
   readonly check: CheckId;
   readonly on: string;
+  readonly fault?: string | undefined;
 }
 
 export interface ServerFinding extends Omit<Finding, 'on' | 'causedBy'> {
@@ -71,7 +72,7 @@ export function onEveryServer({ parts: _, judge, thresholds = [], ...info }: Ser
 function named(server: string, finding: ServerFinding, others: readonly Cause[] = []): Finding {
   const { on, causedBy = [], group, place = group, ...rest } = finding;
   const within = place && placeName(place);
-  const own = causedBy.map((cause) => ({ check: cause.check, name: findingName(server, cause.on) }));
+  const own = causedBy.map(({ on: object, ...cause }) => ({ ...cause, name: findingName(server, object) }));
   return { ...rest, on: { name: findingName(server, on), object: on, server, within }, causedBy: [...own, ...others] };
 }
 

@@ -116,11 +116,7 @@ function failureFindings(verdict: JobVerdict, report: ServerReport, by: Limits):
     reason,
     // The last result of a job that is only started by hand stays for ever.
     severity: isScheduled(job) || by.now - (end ?? by.now) < UNKNOWN_SCHEDULE ? 'warning' : 'info',
-    causedBy: [
-      ...(byGroup === undefined ? [] : [{ check: byGroup.check, on: groupText(byGroup.group) }]),
-      ...bySpace,
-      { check: 'PBS-D01', on: job.datastore },
-    ],
+    causedBy: [...(byGroup === undefined ? [] : [{ check: byGroup.check, on: groupText(byGroup.group) }]), ...bySpace],
     next: seeTask(upid, report),
   }));
 }

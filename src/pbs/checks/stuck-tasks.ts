@@ -55,6 +55,6 @@ function findingOf(hang: Hang, datastore: string): Omit<ServerFinding, 'on'> {
     evidence: `${running}; ${hangText(hang)}`,
     figures: silence === undefined ? running : `${running}, nothing logged for ${formatDuration(silence.duration)}`,
     severity: silence === undefined && runningFor < LONG_HAUL ? 'info' : 'warning',
-    causedBy: [{ check: 'PBS-D01', on: datastore }],
+    causedBy: [{ check: 'PBS-D01', on: datastore, fault: 'silent' }],
   };
 }

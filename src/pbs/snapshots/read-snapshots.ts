@@ -57,7 +57,7 @@ export function isUnfinished({ finished, hasDamagedManifest }: Snapshot): boolea
 export const SNAPSHOT_BUDGET = 20_000;
 /** A list comes whole or not at all, and the server finishes it even if nobody waits. So a larger namespace is read group by group. */
 const MAX_PER_REQUEST = 300;
-/** How many lists a datastore is asked for at a time. That leaves one of a connection's three slots to other reads. */
+/** How many lists a datastore is asked for at a time. That leaves one of its three slots to other reads. */
 const LISTS_AT_A_TIME = 2;
 /** A request costs the server about as much as this many snapshots. */
 const REQUEST_COST = 20;

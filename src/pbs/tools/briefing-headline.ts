@@ -17,8 +17,14 @@ const PART_NAMES: readonly (readonly [ReportPart, string])[] = [
 
 export function headlineOf(read: Reports, found: readonly Trouble[]): string {
   const { survey, reports, unread, gaps } = read;
-  const unreadTexts = unread.map(({ server, reason }) => `${server} could not be read (${asClause(reason)})`);
-  const isUnread = ({ survey: { server } }: ServerReport): boolean => unread.some((one) => one.server === server);
+  // A server that stops partway has shown some datastores.
+  const isPartlyRead = (name: string): boolean =>
+    reports.some((report) => report.survey.server === name && report.datastores.length > 0);
+  const unreadTexts = unread.map(
+    ({ server, reason }) => `${server} could not be read${isPartlyRead(server) ? ' in full' : ''} (${asClause(reason)})`,
+  );
+  const isUnread = ({ survey: { server } }: ServerReport): boolean =>
+    !isPartlyRead(server) && unread.some((one) => one.server === server);
   if (reports.every(isUnread)) return `Backup server ${unreadTexts.join('; ')}, so no backup was checked`;
   const missing = [...unreadTexts.map((text) => `backup server ${text}`), ...missingClauses(read)];
   const stores = reports.flatMap(({ datastores }) => datastores).length;

@@ -333,9 +333,14 @@ test('a namespace of more than a few hundred snapshots is asked for group by gro
 });
 
 test.each([
-  ['4.2', ['PBS-B02 bulk vm/100']],
-  ['3.4', []],
+  ['4.2', ['PBS-B02 bulk vm/100', 'PBS-D01 bulk']],
+  ['3.4', ['PBS-D01 bulk']],
 ] as const)('of release %s, a group that looks old, and whose snapshots take too long, gives %j', async (release, findings) => {
-  const { found } = await askWith((_, one) => Object.assign(one, { snapshots: nightly(20, 21) }), { release, snapshotMs: 1_000 });
-  expect(found).toEqual(findings);
+  const makeOld = (world: ServerWorld, one: ServerGroup): void => {
+    one.snapshots = nightly(20, 21);
+    // The groups of a small datastore aren't listed before its snapshots have been.
+    firstStore(world).collectedFiles = 20_000;
+  };
+  const { found } = await askWith(makeOld, { release, snapshotMs: 1_000 });
+  expect(found.sort()).toEqual(findings);
 });

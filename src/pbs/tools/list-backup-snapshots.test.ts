@@ -32,7 +32,10 @@ describe('more snapshots than one answer reads', async () => {
     const asked = server.requests
       .slice(before)
       .filter(({ target }) => target.includes('/snapshots') && !target.includes('probe'));
-    expect(asked.map(({ target }) => target.includes('backup-id=150'))).toEqual(Array(5).fill(true));
+    const others = asked.filter(({ target }) => !target.includes('backup-id=150'));
+    expect(asked.length - others.length).toBe(5);
+    // The guard takes one group as its sample, if it knows one.
+    expect(others.map(({ target }) => target.includes('backup-id='))).toBeOneOf([[], [true]]);
   });
 });
 

@@ -4,10 +4,13 @@ import type { ServerDatastore, ServerGroup, ServerJob, ServerSnapshot, ServerWor
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { assert, describe, expect, test } from 'vitest';
 import { dataOf, WHOLE } from '../../../../test/recorded/pbs/answers.ts';
+import { openRecordedServer } from '../../../../test/recorded/pbs/replay.ts';
 import { openHarness } from '../../../../test/support/harness.ts';
 import { DAY, HOUR } from '../../../answer/durations.ts';
 import { isoTime } from '../../../answer/units.ts';
 import { rowsOf } from '../../../api/lenient.ts';
+import { readReports } from '../../../pbs/survey/read-reports.ts';
+import { headlineOf } from '../../../pbs/tools/briefing-headline.ts';
 
 const NOW = Date.UTC(2026, 10, 30, 12) / 1000;
 const NAMESPACE = 'prod/pve';
@@ -296,17 +299,24 @@ describe("a copy that can't advance", () => {
   });
 });
 
-test('a headline begins with the groups that were not read', async () => {
-  const harness = await openHarness({
-    guests: 2,
-    backupServer: { fill: { namespaces: 2, snapshots: 20 }, snapshotMs: 1_000, timeoutMs: 100 },
-  });
-  const { summary } = dataOf(await harness.call('get_backup_server', {}, WHOLE));
-  await harness.close();
-  expect(summary).toMatch(/^Datastore bulk did not respond; 1 of 1 backup group was not read\./);
-});
-
 test('a headline begins with the datastore that did not respond', async () => {
   const { briefing, list } = await tell(({ world, store }) => world.datastores.push({ ...store, name: 'nas', trouble: 'hangs' }));
   for (const { summary } of [briefing, list]) expect(summary).toMatch(/^Datastore nas did not respond/);
+});
+
+describe('the headline of a briefing without findings', async () => {
+  const read = await readReports([openRecordedServer().reader()], { datastore: 'main' });
+
+  test('begins with the groups that were not read', () => {
+    const reports = read.reports.map(({ groups, ...report }) => ({
+      ...report,
+      groups: groups.slice(0, 5).map((verdict, index) => (index < 2 ? { ...verdict, snapshots: undefined } : verdict)),
+    }));
+    expect(headlineOf({ ...read, reports }, [])).toMatch(/^2 of 5 backup groups were not read\./);
+  });
+
+  test('begins with a server that stopped partway, and keeps what it showed', () => {
+    const unread = read.survey.identities.map((identity) => ({ ...identity, kind: 'timeout' as const, reason: 'it stopped' }));
+    expect(headlineOf({ ...read, unread }, [])).toMatch(/^Backup server pbs could not be read in full .* 1 datastore,/);
+  });
 });
