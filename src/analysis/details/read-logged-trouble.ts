@@ -4,7 +4,7 @@ import { formatDuration } from '../../answer/units.ts';
 import { attempt, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { errorsThatStand } from '../../pve/backups/read-backup-log.ts';
-import { readLastRuns } from '../../pve/backups/read-last-runs.ts';
+import { readLastRunOf } from '../../pve/backups/read-last-runs.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
 import { hasSucceeded, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
@@ -33,7 +33,7 @@ export async function readLoggedTrouble(
   inventory: Inventory,
   tasks: readonly Task[],
 ): Promise<Reading<readonly LoggedTrouble[]>> {
-  if (!isOnline(inventory.nodes, guest.node)) return withGaps([]);
+  if (guest.template || !isOnline(inventory.nodes, guest.node)) return withGaps([]);
   const now = call.now() / 1000;
   const survived = (task: Task, errors: readonly SurvivedError[] | undefined): readonly LoggedTrouble[] =>
     errorsThatStand({ task, errors }, guest, now)
@@ -43,10 +43,10 @@ export async function readLoggedTrouble(
     (task) => SURVIVES_ERRORS.test(task.type) && hasSucceeded(task) && ranSince(task, now - UNKNOWN_SCHEDULE),
   );
   const [runs, log] = await Promise.all([
-    readLastRuns(call, inventory, { nodes: [guest.node], vmids: [guest.vmid], logs: MAX_RUNS }),
+    attempt({ node: guest.node }, () => readLastRunOf(call, guest, MAX_RUNS)),
     attempt({ node: guest.node }, async () => copy && readTaskLogForSearch(call, copy.node, copy.upid)),
   ]);
-  const [run] = runs.data.byGuest.get(guest.vmid) ?? [];
+  const [run] = runs.data?.byGuest.get(guest.vmid) ?? [];
   // A backup of this guest alone is among its own tasks.
   const isMissed = run?.ok === false && run.task.id === undefined;
   const found = [
@@ -54,15 +54,9 @@ export async function readLoggedTrouble(
     ...(run === undefined ? [] : survived(run.task, run.errors)),
     ...(copy === undefined ? [] : survived(copy, survivedErrors(log.data?.lines ?? []))),
   ];
-  const isCut = run === undefined && runs.data.logs.some(({ isWhole }) => !isWhole);
+  const isCut = run === undefined && runs.data?.logs.some(({ isWhole }) => !isWhole) === true;
   const cut = truncationGaps(isCut, `the log of the last backup on ${guest.node} is long, and only part of it was read`);
-  // The guest's own tasks and backups say what this token can't see.
-  return withGaps(
-    found,
-    { problems: runs.problems, coverage: runs.problems.length === 0 ? 'complete' : 'partial', hidden: [] },
-    log,
-    cut,
-  );
+  return withGaps(found, runs, log, cut);
 }
 
 /** Whether it belongs in a headline. */

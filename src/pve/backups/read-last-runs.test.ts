@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import { guest } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { parseInventory } from '../inventory/read-inventory.ts';
-import { readLastRuns } from './read-last-runs.ts';
+import { readLastRunOf, readLastRuns } from './read-last-runs.ts';
 import { undeliveredIn } from './undelivered.ts';
 
 const HOUR = 3_600;
@@ -11,8 +12,8 @@ const inventory = parseInventory([{ type: 'node', node: 'n1', status: 'online' }
 /** A successful run: how many hours ago it began, the guest that it names, and its log. */
 type Run = readonly [hoursAgo: number, id?: string, log?: readonly string[]];
 
-async function read(runs: readonly Run[], vmids?: readonly number[]) {
-  const call = stubCall((path, { upid }) => {
+function serving(runs: readonly Run[]) {
+  return stubCall((path, { upid }) => {
     if (path === '/access/permissions') return { '/nodes': { 'Sys.Audit': 1 } };
     if (path.endsWith('/log')) return (runs.find(([ago]) => String(ago) === upid)?.[2] ?? []).map((t, at) => ({ n: at + 1, t }));
     return runs.map(([ago, id]) => {
@@ -20,7 +21,10 @@ async function read(runs: readonly Run[], vmids?: readonly number[]) {
       return { upid: String(ago), node: 'n1', type: 'vzdump', id, starttime, endtime: starttime + 60, status: 'OK' };
     });
   });
-  return (await readLastRuns(call, inventory, { nodes: ['n1'], logs: 3, ...(vmids && { vmids }) })).data;
+}
+
+async function read(runs: readonly Run[], vmids?: readonly number[]) {
+  return (await readLastRuns(serving(runs), inventory, { nodes: ['n1'], logs: 3, ...(vmids && { vmids }) })).data;
 }
 
 test.each<[string, Run[], number[] | undefined, string[]]>([
@@ -30,6 +34,13 @@ test.each<[string, Run[], number[] | undefined, string[]]>([
   ['no run of weeks ago', [[24 * 20]], undefined, []],
 ])('reads the logs of %s', async (_, runs, vmids, upids) => {
   expect((await read(runs, vmids)).logs.map(({ task }) => task.upid)).toEqual(upids);
+});
+
+test("for one guest, the reading ends at the log that has it", async () => {
+  const saved = (vmid: number) => [`INFO: Finished Backup of VM ${vmid} (00:01:00)`];
+  const runs: Run[] = [[1, undefined, saved(101)], [5, undefined, saved(100)], [9, undefined, saved(100)]];
+  const { logs } = await readLastRunOf(serving(runs), guest(100), 3);
+  expect(logs.map(({ task }) => task.upid)).toEqual(['1', '5']);
 });
 
 test('finds where a run wrote to, also if it had to wait for another', async () => {

@@ -6,8 +6,8 @@ import { groupBy } from '../../api/group-by.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { UNKNOWN_SCHEDULE } from '../../tool/schedule.ts';
 import type { Call } from '../api/call.ts';
-import type { Inventory } from '../inventory/read-inventory.ts';
-import { newestTaskFirst, ranSince, readTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
+import type { Guest, Inventory } from '../inventory/read-inventory.ts';
+import { newestTaskFirst, parseTasks, ranSince, readTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
 import { latestPerTimeOfDay } from '../tasks/streaks.ts';
 import { type BackupLog, type RunsByGuest, readBackupLog, runsByGuest } from './read-backup-log.ts';
 
@@ -43,12 +43,8 @@ export async function readBackupTasks(call: Call, inventory: Inventory, node: st
 /** Reads the last runs of the past eight days. Takes one request for each node, and usually one for each job. */
 export async function readLastRuns(call: Call, inventory: Inventory, query: LastRunsQuery): Promise<Reading<LastRuns>> {
   const { nodes, vmids } = query;
-  const isWanted = (task: Task): boolean => {
-    const vmid = taskVmid(task);
-    return ranSince(task, call.now() / 1000 - UNKNOWN_SCHEDULE) && (vmid === undefined || vmids?.includes(vmid) !== false);
-  };
   const lists = await Promise.all(nodes.map((node) => readBackupTasks(call, inventory, node)));
-  const perNode = lists.map(({ data }) => data.filter(isWanted));
+  const perNode = lists.map(({ data }) => recentOf(data, call.now() / 1000, vmids));
   const out = await fanOut(
     call,
     perNode.flatMap((tasks) => lastOfEachJob(tasks).slice(0, query.logs)).sort(newestTaskFirst),
@@ -57,6 +53,34 @@ export async function readLastRuns(call: Call, inventory: Inventory, query: Last
   );
   const logs = out.results.map(({ data }) => data);
   return withGaps({ logs, byGuest: runsByGuest(perNode.flat().sort(newestTaskFirst), logs) }, ...lists, out.gaps);
+}
+
+/**
+ * Reads the last runs on a guest's node one by one, until it finds the guest's. A token without Sys.Audit sees only its own runs.
+ *
+ * @param maxLogs maximum number of logs to read
+ */
+export async function readLastRunOf(call: Call, { node, vmid }: Guest, maxLogs: number): Promise<LastRuns> {
+  const now = call.now() / 1000;
+  const since = Math.floor(now / DAY) * DAY - UNKNOWN_SCHEDULE;
+  const { data } = await call.get('/nodes/{node}/tasks', { node }, { typefilter: 'vzdump', since, limit: PER_NODE });
+  const tasks = recentOf(parseTasks(data), now, [vmid]).toSorted(newestTaskFirst);
+  const logs: BackupLog[] = [];
+  for (const task of lastOfEachJob(tasks).slice(0, maxLogs).sort(newestTaskFirst)) {
+    const log = await readBackupLog(call, task);
+    logs.push(log);
+    if (task.id !== undefined || log.guests.some((guest) => guest.vmid === vmid)) break;
+  }
+  return { logs, byGuest: runsByGuest(tasks, logs) };
+}
+
+/** The runs that ended in the past eight days, without those that name a guest other than `vmids`. */
+function recentOf(tasks: readonly Task[], now: number, vmids: readonly number[] | undefined): readonly Task[] {
+  return tasks.filter((task) => {
+    const vmid = taskVmid(task);
+    const isOthers = vmid !== undefined && vmids?.includes(vmid) === false;
+    return task.state !== 'running' && ranSince(task, now - UNKNOWN_SCHEDULE) && !isOthers;
+  });
 }
 
 /** The newest run comes first, then the runs of several guests, which a few backups by hand must not crowd out. */
