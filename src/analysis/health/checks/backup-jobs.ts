@@ -18,8 +18,6 @@ import { failingJobCheck } from './failing-jobs.ts';
 import { usageOf } from './guest-intent.ts';
 import { coverageByVmid, onJob, TO_JUDGE } from './judged-backups.ts';
 
-export { causedByJob };
-
 /** How long a disabled job raises an alarm once its guests have missed a backup. One that stays off for longer is meant to. */
 const LOST_COPY_S = 30 * DAY;
 
