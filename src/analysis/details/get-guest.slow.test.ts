@@ -15,25 +15,25 @@ describe('get_guest', () => {
   });
   afterAll(() => h.close());
 
-  test('in a new session, a running guest without trouble takes at most 13 requests and 6,000 characters', async () => {
+  test('in a new session, a running guest without trouble takes at most 14 requests and 6,000 characters', async () => {
     const fresh = await openHarness({ demo: h.demo });
     try {
       const { text, stats, isError } = await fresh.call('get_guest', { vmid: 101 });
       expect(isError).toBe(false);
-      expect(stats.requests).toBeLessThanOrEqual(13);
+      expect(stats.requests).toBeLessThanOrEqual(14);
       expect(text.length).toBeLessThanOrEqual(6_000);
     } finally {
       await fresh.close();
     }
   });
 
-  test('in one session, every running guest takes at most 14 requests and 6,000 characters', async () => {
+  test('in one session, every running guest takes at most 17 requests and 6,000 characters', async () => {
     for (const guest of worldOf(h.demo).guests.values()) {
       if (guest.power !== 'running' || guest.node === 'pve3') continue;
       const { text, stats } = await h.call('get_guest', { vmid: guest.vmid });
       // Guest 100 has a disk on a dead storage, whose finding takes the storages, the backup jobs and the token's view of them.
       // Its balloon takes one more.
-      expect(stats.requests, `requests for ${guest.vmid}`).toBeLessThanOrEqual(guest.vmid === 100 ? 20 : 14);
+      expect(stats.requests, `requests for ${guest.vmid}`).toBeLessThanOrEqual(guest.vmid === 100 ? 23 : 17);
       expect(text.length, `characters for ${guest.vmid}`).toBeLessThanOrEqual(6_000);
       for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
     }

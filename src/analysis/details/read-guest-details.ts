@@ -106,7 +106,8 @@ const NEED_CONFIG: readonly DossierSection[] = [
  *
  * By default this takes at most 12 requests: only the likeliest storages are searched for backups, and the agent isn't queried for
  * users, time zone, clock or CPUs. Explicitly requested sections are read in full. Judging the backups can take a request or two more,
- * and so can explaining trouble. A VM that can be ballooned takes one more.
+ * and so can explaining trouble. A VM that can be ballooned takes one more. Finding its last backup's log
+ * (read-logged-trouble.ts) is not counted here.
  *
  * @param asked the requested sections; undefined for all
  */
