@@ -36,9 +36,13 @@ test.each<[string, Run[], number[] | undefined, string[]]>([
   expect((await read(runs, vmids)).logs.map(({ task }) => task.upid)).toEqual(upids);
 });
 
-test("for one guest, the reading ends at the log that has it", async () => {
+test('for one guest, the reading ends at the log that has it', async () => {
   const saved = (vmid: number) => [`INFO: Finished Backup of VM ${vmid} (00:01:00)`];
-  const runs: Run[] = [[1, undefined, saved(101)], [5, undefined, saved(100)], [9, undefined, saved(100)]];
+  const runs: Run[] = [
+    [1, undefined, saved(101)],
+    [5, undefined, saved(100)],
+    [9, undefined, saved(100)],
+  ];
   const { logs } = await readLastRunOf(serving(runs), guest(100), 3);
   expect(logs.map(({ task }) => task.upid)).toEqual(['1', '5']);
 });
