@@ -1,4 +1,4 @@
-import { effectOf } from './token-areas.ts';
+import { effectOf } from '../api/privileges.ts';
 
 /** A plain-language description of each privilege. */
 const VERBS: Readonly<Record<string, string>> = {
@@ -85,7 +85,7 @@ export function levelOf(privileges: Iterable<string>): Level | undefined {
   let level: Level | undefined;
   for (const privilege of privileges) {
     if (ADMINISTERS.has(privilege)) return 'has admin rights';
-    const effect = privilege.endsWith('.Audit') ? 'read' : effectOf(privilege);
+    const effect = effectOf(privilege);
     if (effect === 'write') level = 'can make changes';
     else if (effect === 'use' && level !== 'can make changes') level = 'can use';
     else level ??= 'read-only';

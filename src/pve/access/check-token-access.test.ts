@@ -14,7 +14,7 @@ afterAll(() => Promise.all(open.map((h) => h.close())));
 async function as(role: DemoRole, at: LocalCluster = demo) {
   const harness = await openHarness({ role, demo: at });
   open.push(harness);
-  const text = await harness.call('check_token_access');
+  const text = await harness.call('check_token_access', { risky: true });
   const structured = await harness.call('check_token_access', {}, { form: 'structured' });
   expect(text.isError).toBe(false);
   return { text: text.text, data: structured.structured, requests: text.stats.requests };
@@ -42,12 +42,25 @@ describe('check_token_access', () => {
     expect(row(text, 'backups')).toContain('VM.Backup on /vms, Datastore.AllocateSpace on /storage');
     expect(text).toContain("logs\toptional\tpveum acl modify / --tokens 'mcp@pve!auditor' --roles LogReader");
     expect(text).not.toContain('## excess');
-    expect(text).not.toContain('MCPUpdateView');
+    expect(text).not.toContain('MCPSystemWrite');
     // The user lacks only one of the privileges that the commands grant.
     expect(text).toContain('Run the --users commands above as well; they give mcp@pve the missing privileges.');
     expect(data).toMatchObject({ token: { can_write: false, owner_expires: 'never' } });
     expect(text.length).toBeLessThan(2_500);
     expect(requests).toBeLessThanOrEqual(7);
+  });
+
+  it('shows a grant that allows changes only on request, and each of its commands with the risk', async () => {
+    const h = await openHarness({ demo });
+    const grants = async (args: Record<string, unknown>) =>
+      (await h.call('check_token_access', args, { form: 'structured' })).structured?.['grants'];
+    const [plain, all] = [await grants({}), await grants({ risky: true })];
+    await h.close();
+    const areas = (rows, hasRisk) => [
+      ...new Set(rows.filter(({ risk }) => !!risk === hasRisk).map((row) => row.gives_access_to)),
+    ];
+    expect([areas(plain, false), areas(plain, true)]).toEqual([['logs'], []]);
+    expect([areas(all, false), areas(all, true)]).toEqual([['logs'], ['storage', 'backups']]);
   });
 
   it('needs no extra requests for a cluster 100 times the size', async () => {
@@ -95,7 +108,7 @@ describe('check_token_access', () => {
     const { text } = await as('auditor', old);
     expect(row(text, 'guest agents').slice(0, 2)).toEqual(['guest agents', 'none']);
     expect(row(text, 'guest agents')).toContain('VM.Monitor on /vms');
-    expect(text).not.toContain('MCPAgentView');
+    expect(text).not.toContain('MCPMonitorWrite');
     expect(row(text, 'mappings').length > 0).toBe(release === '8.4');
     expect(text.split('\n')[0]).toContain(`can see all ${release === '8.4' ? 10 : 9} areas`);
   });
@@ -122,6 +135,6 @@ describe('check_token_access', () => {
   it('rejects unknown arguments', async () => {
     const { isError, text } = await (await openHarness({ demo })).call('check_token_access', { user: 'x' });
     expect(isError).toBe(true);
-    expect(text).toContain('no arguments');
+    expect(text).toContain('There is no parameter "user"');
   });
 });

@@ -1,4 +1,6 @@
+import { z } from 'zod';
 import { bool, list, record, table, text } from '../../answer/spec.ts';
+import { see } from '../../api/words.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import { readTokenAccess } from './read-token.ts';
 import type { TokenAccess } from './token-access.ts';
@@ -11,9 +13,9 @@ export const checkTokenAccess = defineTool({
   title: 'What this token can see',
   toolset: 'access',
   description:
-    "Permission denied (403)? Something hidden or missing? Shows what this MCP server's API token can see, which privileges are missing, the command that grants them, and whether the token is read-only.",
+    "Permission denied (403)? Something hidden or missing? Shows what this server's API token can see, the missing privileges, how to grant them, and whether it is read-only.",
   searchHint: 'permission permissions denied 403 forbidden hidden missing privilege privileges allowed read only see api',
-  params: {},
+  params: { risky: z.boolean().describe('Also grants that allow changes').optional() },
   output: {
     token: record({
       token: text(),
@@ -38,13 +40,19 @@ export const checkTokenAccess = defineTool({
       needed_for: list('what this server reads with it'),
       worth_keeping: bool('no: it is unused, or allows far more than that'),
     }),
-    grants: table({ gives_access_to: text(), kind: text('core or optional'), command: text('run as root on a node') }),
+    grants: table({
+      gives_access_to: text(),
+      kind: text('core or optional'),
+      command: text('run as root on a node'),
+      risk: text('what the token could then change'),
+    }),
   },
-  async run(_args, call) {
+  async run({ risky = false }, call) {
     // Clear the cache, because people often call this right after changing permissions.
     call.session.clearCache();
     const { data: access, ...gaps } = await readTokenAccess(call);
-    const grants = grantsToShow(access.grants);
+    const offered = grantsToShow(access.grants);
+    const grants = offered.filter(({ risk }) => risky || risk === undefined);
     return {
       headline: tokenHeadline(access),
       sections: {
@@ -62,10 +70,13 @@ export const checkTokenAccess = defineTool({
         grants:
           grants.length === 0
             ? undefined
-            : grants.flatMap((g) => g.lines.map((command) => ({ gives_access_to: opensText(g), kind: g.kind, command }))),
+            : grants.flatMap((g) =>
+                g.lines.map((command) => ({ gives_access_to: opensText(g), kind: g.kind, command, risk: g.risk })),
+              ),
       },
       gaps,
       notes: notesOf(access, grants),
+      next: grants.length < offered.length ? [see('check_token_access', 'risky=true adds the grants that allow changes')] : [],
     };
   },
 });

@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Release } from '../../api/release.ts';
+import { effectOf } from '../api/privileges.ts';
 import { type AclRow, type HeldPrivileges, parsePermissions } from '../api/rights.ts';
 import { assessToken, excessOf, type TokenAccess } from './token-access.ts';
-import { areasOf, effectOf, type OwnerFacts, type Reach, type Read, type TokenFacts } from './token-areas.ts';
+import { areasOf, type OwnerFacts, type Reach, type Read, type TokenFacts } from './token-areas.ts';
 import { missingText, tokenHeadline } from './token-text.ts';
 
 const NINE: Release = { major: 9, minor: 2, text: '9.2.11' };
@@ -151,8 +152,8 @@ describe('grants', () => {
     const owner = parsePermissions({ '/': { ...AUDIT, 'VM.Config.Disk': 1 } });
     const access = assessToken(facts(AUDIT, { acl, ownerPermissions: owner }));
     expect(grant(access, 'storage', 'optional').lines).toEqual([
-      "pveum role add MCPDiskView --privs 'VM.Config.Disk'",
-      "pveum acl modify /vms --tokens 'mcp@pve!a' --roles LogReader,PVEAuditor,MCPDiskView",
+      "pveum role add MCPDiskWrite --privs 'VM.Config.Disk'",
+      "pveum acl modify /vms --tokens 'mcp@pve!a' --roles LogReader,PVEAuditor,MCPDiskWrite",
     ]);
   });
 
@@ -164,9 +165,9 @@ describe('grants', () => {
 
   it('need two paths for backup details', () => {
     const lines = grant(assessToken(facts(AUDIT)), 'backups', 'optional').lines;
-    expect(lines[0]).toMatchInlineSnapshot(`"pveum role add MCPBackupView --privs 'VM.Backup Datastore.AllocateSpace'"`);
-    expect(lines).toContain("pveum acl modify /vms --tokens 'mcp@pve!a' --roles PVEAuditor,MCPBackupView");
-    expect(lines).toContain("pveum acl modify /storage --users 'mcp@pve' --roles PVEAuditor,MCPBackupView");
+    expect(lines[0]).toMatchInlineSnapshot(`"pveum role add MCPBackupWrite --privs 'VM.Backup Datastore.AllocateSpace'"`);
+    expect(lines).toContain("pveum acl modify /vms --tokens 'mcp@pve!a' --roles PVEAuditor,MCPBackupWrite");
+    expect(lines).toContain("pveum acl modify /storage --users 'mcp@pve' --roles PVEAuditor,MCPBackupWrite");
   });
 
   it('specify only the new role if the path already has entries', () => {
@@ -174,7 +175,7 @@ describe('grants', () => {
     const owner = parsePermissions({ '/': { ...AUDIT, 'VM.Config.Disk': 1 } });
     expect(
       grant(assessToken(facts(AUDIT, { acl, ownerPermissions: owner })), 'storage', 'optional').lines[1],
-    ).toMatchInlineSnapshot(`"pveum acl modify /vms --tokens 'mcp@pve!a' --roles MCPDiskView"`);
+    ).toMatchInlineSnapshot(`"pveum acl modify /vms --tokens 'mcp@pve!a' --roles MCPDiskWrite"`);
   });
 
   it('remove a NoAccess entry instead of adding a role', () => {

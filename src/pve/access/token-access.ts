@@ -1,17 +1,8 @@
 import { byText } from '../../api/lenient.ts';
 import type { Release } from '../../api/release.ts';
+import { type Effect, effectOf, isAudit } from '../api/privileges.ts';
 import { type HeldPrivileges, isBelow } from '../api/rights.ts';
-import {
-  type Area,
-  type AreaAccess,
-  areasOf,
-  type Effect,
-  effectOf,
-  isAudit,
-  type OwnerFacts,
-  type ReadAccess,
-  type TokenFacts,
-} from './token-areas.ts';
+import { type Area, type AreaAccess, areasOf, type OwnerFacts, type ReadAccess, type TokenFacts } from './token-areas.ts';
 import { type Grant, grantsFor } from './token-grants.ts';
 
 /** A privilege that the token holds beyond the `*.Audit` ones. */

@@ -123,25 +123,6 @@ export function areasOf(release: Release): readonly Area[] {
   ];
 }
 
-/** True for privileges that only show configuration and state. */
-export function isAudit(privilege: string): boolean {
-  return privilege.endsWith('.Audit');
-}
-
-const READ_ONLY_PRIVILEGES: ReadonlySet<string> = new Set(['Sys.Syslog', 'VM.GuestAgent.FileRead']);
-const DEPENDENT_PRIVILEGES: ReadonlySet<string> = new Set(['SDN.Use', 'Mapping.Use']);
-
-/**
- * What a non-audit privilege allows: `read` reveals more than configuration and state, `use` allows changes only in combination
- * with another privilege, and `write` is everything else. Unknown privileges from later releases count as `write`.
- */
-export type Effect = 'read' | 'use' | 'write';
-
-export function effectOf(privilege: string): Effect {
-  if (READ_ONLY_PRIVILEGES.has(privilege)) return 'read';
-  return DEPENDENT_PRIVILEGES.has(privilege) ? 'use' : 'write';
-}
-
 /**
  * How much a privilege covers.
  * - `all`: known to cover everything

@@ -1,9 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import { shellQuoted } from '../../answer/shell-word.ts';
-import { type AclRow, type HeldPrivileges, isBelow } from '../api/rights.ts';
+import { holds } from '../../api/permissions.ts';
+import { allowsChanges, isAudit } from '../api/privileges.ts';
+import { type AclRow, isBelow } from '../api/rights.ts';
 import { aclArguments } from './dangling-entries.ts';
 import { effectiveRoles, type Principal } from './effective-roles.ts';
-import { type AreaAccess, isAudit, type ReadAccess, type TokenFacts } from './token-areas.ts';
+import type { AreaAccess, ReadAccess, TokenFacts } from './token-areas.ts';
 
 /** Commands that an administrator can run to give the token more access. This program never runs them. */
 export interface Grant {
@@ -16,6 +18,8 @@ export interface Grant {
   /** The required privileges, each formatted like `VM.Audit on /vms`. */
   readonly needs: readonly string[];
   readonly kind: 'core' | 'optional' | 'discouraged';
+  /** What the token could then change. The commands are never shown without it, and only on request. */
+  readonly risk?: string | undefined;
   /** Commands to run as root on any node. */
   readonly lines: readonly string[];
   /** Notes to show with the commands. */
@@ -26,27 +30,21 @@ export interface Grant {
  * Custom roles for privileges that PVEAuditor lacks. The suggested commands create the role first, unless the cluster already has
  * one with the same privileges.
  */
-const ROLES: readonly { readonly role: string; readonly privileges: readonly string[]; readonly warning: string | undefined }[] =
-  [
-    {
-      role: 'MCPBackupView',
-      privileges: ['VM.Backup', 'Datastore.AllocateSpace'],
-      warning:
-        'VM.Backup with Datastore.AllocateSpace also allows creating, restoring and deleting backups. Grant them only where you need backup details.',
-    },
-    { role: 'MCPDiskView', privileges: ['VM.Config.Disk'], warning: "VM.Config.Disk also allows changing guests' disks." },
-    { role: 'MCPLogView', privileges: ['Sys.Syslog'], warning: undefined },
-    {
-      role: 'MCPUpdateView',
-      privileges: ['Sys.Modify'],
-      warning: 'Sys.Modify also allows changing nodes and the cluster, so it is best left out.',
-    },
-    {
-      role: 'MCPAgentView',
-      privileges: ['VM.Monitor'],
-      warning: 'VM.Monitor also gives access to the QEMU monitor and to files inside running guests, so it is best left out.',
-    },
-  ];
+const ROLES: readonly { readonly role: string; readonly privileges: readonly string[]; readonly allows: string }[] = [
+  {
+    role: 'MCPBackupWrite',
+    privileges: ['VM.Backup', 'Datastore.AllocateSpace'],
+    allows: 'read, create, restore and delete backups',
+  },
+  { role: 'MCPDiskWrite', privileges: ['VM.Config.Disk'], allows: "change and delete guests' disks" },
+  { role: 'MCPLogView', privileges: ['Sys.Syslog'], allows: 'read the system logs' },
+  { role: 'MCPSystemWrite', privileges: ['Sys.Modify'], allows: 'change the nodes and the cluster' },
+  {
+    role: 'MCPMonitorWrite',
+    privileges: ['VM.Monitor'],
+    allows: 'use the QEMU monitor, and read and write files in running guests',
+  },
+];
 
 const AUDITOR = 'PVEAuditor';
 /** If at least this many areas aren't fully visible, a single grant on `/` is offered to cover them all. */
@@ -140,8 +138,9 @@ function grant(areas: readonly string[], reads: readonly ReadAccess[], kind: Gra
     opens,
     needs,
     kind,
+    risk: wanted.privileges.some(allowsChanges) ? `Someone who steals the token could then ${wanted.allows}.` : undefined,
     lines: [...make, ...acl.lines],
-    notes: [...(wanted.warning === undefined ? [] : [wanted.warning]), ...acl.notes, ...overridden],
+    notes: [...acl.notes, ...overridden],
   };
 }
 
@@ -219,17 +218,6 @@ function rolesToGrant(
     notes.add(`An entry on ${path} replaces inherited roles, so repeat those: "--roles A,B".`);
   }
   return wanted;
-}
-
-/** Whether the privilege is held on a path, directly or by inheritance. */
-function holds(permissions: ReadonlyMap<string, HeldPrivileges>, privilege: string, path: string): boolean {
-  const listed = permissions.get(path);
-  if (listed !== undefined) return listed.has(privilege);
-  const above = path.slice(0, path.lastIndexOf('/')) || '/';
-  // The API lists `/` whenever the token has any privilege there, so a missing entry means it has none.
-  if (path === '/') return false;
-  const up = permissions.get(above);
-  return up === undefined ? holds(permissions, privilege, above) : up.get(privilege) === true;
 }
 
 /** Handles ACL entries on deeper paths that revoke a privilege. These must be removed, since another grant wouldn't help. */
