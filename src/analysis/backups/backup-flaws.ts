@@ -15,7 +15,7 @@ const SHRUNK_BY = 10;
 const MIN_COMPARED = 2 ** 30;
 
 /** `empty`: too small to hold anything. `shrunk`: far smaller than the one before it, but still usable. */
-export type FlawKind = 'verification' | 'manifest' | 'unfinished' | 'empty' | 'future' | 'shrunk';
+type FlawKind = 'verification' | 'manifest' | 'unfinished' | 'empty' | 'future' | 'shrunk';
 
 /** One kind of flaw on one storage. */
 export interface Flaw {

@@ -107,7 +107,7 @@ export function createCopyFinder(
     return allowedAge(job) + Math.max(0, ...before.map((route) => allowedAge(route.job)));
   }
 
-  /** Whether a long outdated copy has successors that never fall due: a short retention prunes them first, or nothing verifies them. */
+  /** Whether a long outdated copy has successors that never fall due: they are pruned first, or nothing verifies them. */
   function isLeftBehind(job: SyncJob, original: ServerGroup, copied: number): boolean {
     const own = snapshots.get(original) ?? [];
     const isPruned = (own.at(-1)?.time ?? 0) > copied;
