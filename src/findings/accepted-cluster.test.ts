@@ -14,11 +14,13 @@ const marks = {
   guests: new Map([
     [100, { type: 'qemu', name: 'router', created: 5 }],
     [101, { type: 'lxc', name: 'dns' }],
+    [102, { type: 'lxc', name: 'proxy' }],
   ]),
 };
 const node = (cluster?: string, clusterIdentity?: object) => ({ id: 'PVE-N05', on: 'pve1', cluster, clusterIdentity });
 const guest = (cluster: string, on: string, identity: object) => ({ id: 'PVE-G04', on, cluster, identity });
 const router = (created?: number) => guest('old', '100', { type: 'qemu', name: 'router', created });
+const container = (on: string, name: string, cluster = 'old') => guest(cluster, on, { type: 'lxc', name });
 
 test.each([
   ['no cluster', [node()], 'own'],
@@ -27,6 +29,14 @@ test.each([
   ['an earlier address and its identity', [node('old', marks.identity)], 'own'],
   ['a namesake with another certificate authority', [node('old', { name: 'home', ca: 'BB' })], 'other'],
   ['its address, where another cluster was then', [node('lab', { name: 'office', ca: 'AA' })], 'other'],
+  ['its address, but another certificate authority', [node('lab', { ca: 'BB' })], 'unsure'],
+  ["a node's name, but only guests that it lacks", [node('pve1.example'), container('900', 'x', 'pve1.example')], 'unsure'],
+  ['one guest that moved here, of several', [node('old'), router(5), container('900', 'x'), container('901', 'y')], 'unsure'],
+  [
+    'two namesakes, and a guest of another age',
+    [node('old'), router(6), container('101', 'dns'), container('102', 'proxy')],
+    'unsure',
+  ],
   ["a node's address", [node('192.0.2.1')], 'own'],
   ["a node's name", [node('PVE1.example')], 'own'],
   ["a node's address, but other guests", [node('192.0.2.1'), guest('192.0.2.1', '100', { type: 'qemu', name: 'x' })], 'other'],

@@ -14,7 +14,7 @@ export interface ClusterMarks {
 
 export const NO_MARKS: ClusterMarks = { identity: {}, addresses: new Set(), guests: new Map() };
 
-/** `unsure`: it names an address that isn't configured, and nothing shows whose that was. Only `own` entries apply. */
+/** `unsure`: nothing shows whose its address was, or the cluster there has changed. Only `own` entries apply. */
 export type Belonging = 'own' | 'other' | 'unsure';
 
 export interface ConfiguredCluster extends Pick<HealthSettings, 'hosts'> {
@@ -45,7 +45,7 @@ export function belongingAmong(
   return (entry) => {
     if (entry.cluster === undefined) return 'own';
     const proven = belongingOf(entry.clusterIdentity, marks.identity);
-    if (entry.cluster === here.name) return proven ?? 'own';
+    if (entry.cluster === here.name) return proven === 'other' ? belongingOfPredecessor(entry, marks) : 'own';
     if (!isStray(entry, here)) return 'other';
     return proven ?? byHost.get(entry.cluster) ?? 'unsure';
   };
@@ -56,6 +56,11 @@ function belongingOf(meant: ClusterIdentity | undefined, present: ClusterIdentit
   const known = (['name', 'ca'] as const).filter((key) => meant?.[key] !== undefined && present[key] !== undefined);
   if (known.length === 0) return undefined;
   return known.every((key) => meant?.[key] === present[key]) ? 'own' : 'other';
+}
+
+/** A node gets another certificate authority when it is installed anew or joins a cluster, so only another name settles it. */
+function belongingOfPredecessor({ clusterIdentity }: HealthIgnore, { identity }: ClusterMarks): Belonging {
+  return belongingOf({ name: clusterIdentity?.name }, identity) === 'other' ? 'other' : 'unsure';
 }
 
 /** One guest of the same id and name proves little: many owners have a `100 opnsense`. */
@@ -75,9 +80,14 @@ function belongingOfHost(
   const others = guests.filter(({ meant, present }) => isOtherGuest(meant, present));
   const same = guests.filter(({ meant, present }) => present?.name !== undefined && !isOtherGuest(meant, present));
   if (others.length > same.length) return 'other';
-  if (isOwnAddress(host, here, marks)) return 'own';
+  if (isAliasOfThisMachine(host, here)) return 'own';
+  // Many nodes are called `pve`.
+  const lacksAllGuests = guests.length > 0 && guests.every(({ present }) => present === undefined);
+  if (isAddressOfNode(host, marks) && !lacksAllGuests) return 'own';
+  // A guest that was moved or restored to another cluster keeps its name and its creation time.
+  if (same.length <= guests.length / 2) return 'unsure';
   if (same.some(({ meant, present }) => meant.created !== undefined && meant.created === present?.created)) return 'own';
-  return same.length >= MIN_SAME_GUESTS && same.length > guests.length / 2 ? 'own' : 'unsure';
+  return same.length >= MIN_SAME_GUESTS && others.length === 0 ? 'own' : 'unsure';
 }
 
 /** The guests that entries were written for, by VMID. */
@@ -90,7 +100,10 @@ export function guestsNamedIn(entries: readonly HealthIgnore[]): ReadonlyMap<num
 /** Every node's certificate has these names, so they show nothing about the cluster. */
 const THIS_MACHINE = ['localhost', '127.0.0.1', '[::1]'];
 
-function isOwnAddress(host: string, { name, hosts }: ConfiguredCluster, { addresses }: ClusterMarks): boolean {
-  if (THIS_MACHINE.includes(host)) return hosts?.get(name)?.some((own) => THIS_MACHINE.includes(own)) === true;
-  return addresses.has(host.replace(/^\[|\]$/g, '').toLowerCase());
+function isAliasOfThisMachine(host: string, { name, hosts }: ConfiguredCluster): boolean {
+  return THIS_MACHINE.includes(host) && hosts?.get(name)?.some((own) => THIS_MACHINE.includes(own)) === true;
+}
+
+function isAddressOfNode(host: string, { addresses }: ClusterMarks): boolean {
+  return !THIS_MACHINE.includes(host) && addresses.has(host.replace(/^\[|\]$/g, '').toLowerCase());
 }

@@ -7,17 +7,19 @@ import { type FindingTarget, vmidsOf } from './finding.ts';
 import { rankOf } from './severity.ts';
 
 export interface KnownGuest extends GuestIdentity {
+  readonly node: string;
   readonly tags: readonly string[];
 }
 
 /** What entries can refer to, besides the names in a finding. */
 export interface Surroundings {
   readonly guests: ReadonlyMap<number, KnownGuest>;
+  readonly nodes: readonly string[];
   /** The names of nodes and storages. An entry with one of them never means a guest of that name. */
   readonly places: ReadonlySet<string>;
 }
 
-export const NO_SURROUNDINGS: Surroundings = { guests: new Map(), places: new Set() };
+export const NO_SURROUNDINGS: Surroundings = { guests: new Map(), nodes: [], places: new Set() };
 
 export interface Accepted extends Found {
   /** The first entry that accepts it. */
@@ -159,15 +161,24 @@ export function guestOf({ vmid }: FindingTarget, { guests }: Surroundings): Know
   return vmid === undefined ? undefined : guests.get(vmid);
 }
 
+/** The guest that a finding is on, or that its fault ends with, as in `vzdump 100`. In other areas, a number may be a port. */
+export function guestAtFault(found: Found, around: Surroundings): KnownGuest | undefined {
+  const { on } = found.finding;
+  if (on.vmid !== undefined) return guestOf(on, around);
+  const number = Number(faultOf(found).split(' ').at(-1));
+  const isVmid = vmidsOf(on).includes(number) || ['tasks', 'backups'].includes(found.check.area);
+  return isVmid ? around.guests.get(number) : undefined;
+}
+
 /** @param now in seconds since the epoch */
 export function hasExpired({ until }: HealthIgnore, now: number): boolean {
   return until !== undefined && until < new Date(now * 1000).toISOString().slice(0, 10);
 }
 
-function lapseOf(entry: HealthIgnore, { finding, severity }: Found, around: Surroundings, now: number): Lapse | undefined {
+function lapseOf(entry: HealthIgnore, found: Found, around: Surroundings, now: number): Lapse | undefined {
   if (hasExpired(entry, now)) return 'expired';
-  if (isOtherGuest(entry.identity, guestOf(finding.on, around))) return 'other-guest';
-  if (entry.severity !== undefined && rankOf(severity) < rankOf(entry.severity)) return 'worse';
+  if (isOtherGuest(entry.identity, guestAtFault(found, around))) return 'other-guest';
+  if (entry.severity !== undefined && rankOf(found.severity) < rankOf(entry.severity)) return 'worse';
   return undefined;
 }
 

@@ -87,12 +87,13 @@ export function judgeHealth(
 
 function surroundingsIn({ details, nodes, storages }: HealthFacts, guests: readonly Guest[]): Surroundings {
   const configs = new Map([...(details.data?.values() ?? [])].map(({ guest, config }) => [guest.vmid, config]));
-  const known = guests.map(({ vmid, type, name, tags }): [number, KnownGuest] => [
+  const known = guests.map(({ vmid, type, name, node, tags }): [number, KnownGuest] => [
     vmid,
-    { type, name, tags, created: creationTimeOf(configs.get(vmid), []) },
+    { type, name, node, tags, created: creationTimeOf(configs.get(vmid), []) },
   ]);
-  const places = [...(nodes.data ?? []).map(({ node }) => node), ...(storages.data ?? []).map(({ storage }) => storage)];
-  return { guests: new Map(known), places: new Set(places) };
+  const names = (nodes.data ?? []).map(({ node }) => node);
+  const places = [...names, ...(storages.data ?? []).map(({ storage }) => storage)];
+  return { guests: new Map(known), nodes: names, places: new Set(places) };
 }
 
 function isInFocus(on: FindingTarget, { node, vmid }: Focus): boolean {

@@ -16,15 +16,19 @@ let file: string;
 let checks: ReturnType<typeof finds>[];
 let configured: object[];
 let shown: string[];
+let guests: typeof GUESTS;
+let unchecked: object[];
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'accept-'));
   file = join(folder, 'accepted.json');
   configured = [];
   shown = [];
+  guests = GUESTS;
+  unchecked = [];
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-const guests = [
+const GUESTS = [
   { vmid: 100, name: 'truenas', tags: ['ai'] },
   { vmid: 101, name: 'web', tags: ['ai'] },
   { vmid: 102, name: 'later', tags: ['AI'] },
@@ -48,7 +52,10 @@ function run(words: string[], flags = {}, isConfirmed = true) {
     configured,
     cluster: 'lab',
     hasOtherClusters: false,
-    readVerdict: verdict,
+    async readVerdict() {
+      const read = await verdict();
+      return { ...read, unchecked, around: { ...read.around, nodes: ['pve1', 'pve2'] } };
+    },
     readCluster: async () => ({ cluster: 'lab' }),
     readBelonging: async () => (entry) => ((entry.cluster ?? 'lab') === 'lab' ? 'own' : 'other'),
     confirm: async () => isConfirmed,
@@ -83,6 +90,21 @@ describe('by name', () => {
         .slice(2, 4),
     );
     expect(await open()).toEqual(['B13 ab:1:x:2']);
+  });
+
+  test('a name is found although the answer printed its spaces as one', async () => {
+    checks = [disks(vm(100, '/mnt/My  Disk'), vm(100, '/'))];
+    await run(['B13', '100:/mnt/My Disk']);
+    expect(await open()).toEqual(['B13 100:/']);
+  });
+
+  test("a fault that names a guest isn't accepted for the next guest with that VMID", async () => {
+    const ofJob = { on: { name: 'job', vmids: [100] }, fault: '100', evidence: 'e' };
+    const port = { on: onNode('pve1'), fault: 'tcp 100', evidence: 'e' };
+    checks = [tasks('vzdump 100', 'vzdump 101'), disks(ofJob), finds('F05', 'firewall', 'warning', port)];
+    for (const id of ['T01', 'B13', 'F05']) await run([id]);
+    guests = GUESTS.map((guest) => (guest.vmid === 100 ? { ...guest, name: 'new' } : guest));
+    expect(await open()).toEqual(['B13 job:100', 'T01 pve1:vzdump 100']);
   });
 
   test('the entry for a finding without a fault accepts no later one that has one', async () => {
@@ -172,6 +194,16 @@ describe('a consequence', () => {
     checks = [noBackup('warning')];
     expect(await open()).toEqual(['B10 100']);
   });
+
+  test('is tied by --all-warnings to a cause that was accepted before it appeared', async () => {
+    checks = [lock()];
+    await run(['G01', '100']);
+    checks = [lock(), noBackup('warning')];
+    await run([], { allWarnings: true });
+    expect([await open(), await stored()]).toEqual([[], ['B10 100', 'G01 100']]);
+    checks = [noBackup('warning')];
+    expect(await open()).toEqual(['B10 100']);
+  });
 });
 
 describe('--all-warnings', () => {
@@ -188,6 +220,16 @@ describe('--all-warnings', () => {
     await run([], { allWarnings: true, until });
     expect(await open()).toEqual(['B13 100:scsi0']);
     expect((await readEntries(file)).map((entry) => entry.until)).toEqual([lasting, passing, passing]);
+  });
+
+  test('gives an end to a warning that follows from an open critical finding', async () => {
+    const causedBy = [{ check: 'PVE-B13', vmid: 100 }];
+    checks = [disks(vm(100, 'scsi0')), finds('G03', 'guests', 'warning', vm(100, undefined, { causedBy }), vm(101))];
+    await run([], { allWarnings: true });
+    expect((await readEntries(file)).map(({ on, until }) => [on, until]).sort()).toEqual([
+      ['100', dayIn(30)],
+      ['101', undefined],
+    ]);
   });
 
   test('is undone by one command, which keeps what was accepted by name before or after', async () => {
@@ -227,6 +269,26 @@ describe('an entry of an earlier release', () => {
     expect(await broad()).toEqual(['T01 pve1']);
     await run([], { narrow: true });
     expect(await stored()).toEqual(['G03 pve1', 'G03 truenas']);
+  });
+
+  test.each([
+    [{ isDown: true, nodes: ['pve1'] }, ['B13', 'B13 100', 'B13 pve1']],
+    [{ kind: 'timeout', nodes: ['pve2'] }, ['B13', 'B13 pve2']],
+    [{ kind: 'timeout' }, ['B13', 'B13 100', 'B13 pve1', 'B13 pve2']],
+    [{ skipped: 'unable' }, []],
+  ])("isn't dropped while its findings may only be out of sight (%j)", async (gap, kept) => {
+    checks = [disks()];
+    unchecked = [{ check: checks[0], why: 'w', ...gap }];
+    store(...[undefined, '100', 'pve1', 'pve2'].map((on) => ({ id: 'PVE-B13', on })));
+    expect(await run([], { narrow: true })).toBe(kept.length === 0 ? 0 : 1);
+    expect(await stored()).toEqual(kept);
+  });
+
+  test('that overlaps another is narrowed with the later end', async () => {
+    checks = [tasks('aptupdate')];
+    store({ id: 'PVE-T01' }, { id: 'PVE-T01', on: 'pve1', until: '2099-01-01' });
+    await run([], { narrow: true });
+    expect((await readEntries(file)).map(({ until }) => until)).toEqual([undefined]);
   });
 
   test("for one guest with a tag isn't narrowed to all that have the tag", async () => {

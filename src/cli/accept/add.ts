@@ -3,9 +3,11 @@
 import type { HealthVerdict } from '../../analysis/health/judge.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
+import { groupBy } from '../../api/group-by.ts';
 import type { HealthIgnore } from '../../config/settings.ts';
 import { acceptCommand, entryText } from '../../findings/accept-text.ts';
-import { type Found, shortId } from '../../findings/check.ts';
+import { type Found, type Judged, shortId } from '../../findings/check.ts';
+import type { Finding } from '../../findings/finding.ts';
 import { rankOf } from '../../findings/severity.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { AcceptContext } from './accept-context.ts';
@@ -51,24 +53,25 @@ export async function acceptByName(context: AcceptContext, { wanted, reason, unt
 export async function acceptAllWarnings(context: AcceptContext, request: RequestTo<'all-warnings'>): Promise<ExitCode> {
   const { reason, until, passingUntil } = request;
   const stored = await readStored(context);
-  const { findings, around } = await context.readVerdict();
-  const warnings = findings.filter(({ severity }) => severity === 'warning');
+  const verdict = await context.readVerdict();
+  const { around } = verdict;
+  const warnings = verdict.findings.filter(({ severity }) => severity === 'warning');
   if (warnings.length === 0) {
     context.show(['There are no warnings to accept.']);
     return EXIT.ok;
   }
-  const terms = { ...(await context.readCluster()), allWarnings: true, until, reason };
-  const entries = chainsIn(warnings)
-    .flatMap(({ cause, consequences }) => [
-      ...entriesAccepting([cause], around, terms),
-      ...entriesAccepting(consequences, around, { ...terms, cause: asCause(cause) }),
-    ])
-    .map((entry) => (PASSING_STATES.has(entry.id) ? { ...entry, until: passingUntil } : entry));
-  const passing = warnings.filter(({ check }) => PASSING_STATES.has(check.id));
-  const lasting = warnings.filter(({ check }) => !PASSING_STATES.has(check.id));
+  const terms = { ...(await context.readCluster()), allWarnings: true, reason };
+  const passing = passingAmong(warnings, verdict);
+  const lasting = warnings.filter((found) => !passing.has(found));
+  const causes = firstCausesAmong(warnings, verdict);
+  const entriesUntil = (some: readonly Found[], end: string | undefined): readonly HealthIgnore[] =>
+    [...groupBy(some, ({ finding }) => causes.get(finding))].flatMap(([cause, same]) =>
+      entriesAccepting(same, around, { ...terms, until: end, cause: cause && asCause(cause) }),
+    );
+  const entries = [...entriesUntil(lasting, until), ...entriesUntil([...passing], passingUntil)];
   context.show(lasting.map((found) => findingLine(found, around)));
-  if (passing.length > 0) context.show([`These should pass, and are accepted only until ${passingUntil}:`]);
-  context.show(passing.map((found) => findingLine(found, around)));
+  if (passing.size > 0) context.show([`These should pass, and are accepted only until ${passingUntil}:`]);
+  context.show([...passing].map((found) => findingLine(found, around)));
   const count = counted(warnings.length, 'finding');
   if (!(await context.confirm(`Accept ${count}?`))) return declined(context);
   await stored.change(entries, []);
@@ -77,6 +80,20 @@ export async function acceptAllWarnings(context: AcceptContext, request: Request
     `To undo this: ${acceptCommand('--remove --all-warnings', context.cluster)}`,
   ]);
   return EXIT.ok;
+}
+
+/** A warning that follows from an open critical finding should pass with that. */
+function passingAmong(warnings: readonly Judged[], { findings }: HealthVerdict): ReadonlySet<Found> {
+  const critical = new Set(findings.filter(({ severity }) => severity === 'critical').map(({ finding }) => finding));
+  const followsCritical = ({ causes }: Judged): boolean => causes.some(({ finding }) => critical.has(finding));
+  return new Set(warnings.filter((found) => PASSING_STATES.has(found.check.id) || followsCritical(found)));
+}
+
+/** For each warning that follows from another, or from a finding that is accepted in its own right, the first of its chain. */
+function firstCausesAmong(warnings: readonly Found[], { accepted }: HealthVerdict): ReadonlyMap<Finding, Found> {
+  const settled = accepted.filter(({ entry }) => entry.cause === undefined);
+  const chains = chainsIn([...warnings, ...settled]);
+  return new Map(chains.flatMap(({ cause, consequences }) => consequences.map(({ finding }) => [finding, cause])));
 }
 
 function declined(context: AcceptContext): ExitCode {

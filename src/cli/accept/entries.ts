@@ -3,7 +3,7 @@
 import { groupBy } from '../../api/group-by.ts';
 import type { AcceptedCause, HealthIgnore } from '../../config/settings.ts';
 import { entryKey } from '../../findings/accepted-entries.ts';
-import { faultOf, faultOfAnyGuest, guestOf, type Surroundings } from '../../findings/accepting.ts';
+import { faultOf, faultOfAnyGuest, guestAtFault, type Surroundings } from '../../findings/accepting.ts';
 import { causesAmong, findingsOf, troublesIn } from '../../findings/causes.ts';
 import type { Found } from '../../findings/check.ts';
 import { vmidsOf } from '../../findings/finding.ts';
@@ -19,7 +19,7 @@ export function entriesAccepting(findings: readonly Found[], around: Surrounding
   return [...byFault.values()].map((same) => {
     const [{ check, finding }] = same;
     const { name, server } = finding.on;
-    const guest = guestOf(finding.on, around);
+    const guest = guestAtFault(same[0], around);
     return {
       id: check.id,
       on: name,

@@ -1,9 +1,10 @@
 /** Lists the entries, and says which accept nothing and which accept too much. */
 
+import { shellWord } from '../../answer/shell-word.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import type { HealthIgnore } from '../../config/settings.ts';
-import { entryText, LAPSE_TEXT, narrowingAdvice } from '../../findings/accept-text.ts';
+import { entryText, faultName, LAPSE_TEXT, narrowingAdvice } from '../../findings/accept-text.ts';
 import { isBroad } from '../../findings/accepted-entries.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { AcceptContext } from './accept-context.ts';
@@ -30,7 +31,7 @@ export async function list(context: AcceptContext): Promise<ExitCode> {
   const lineOf = (entry: HealthIgnore): string => {
     const lapse = lapses.get(keyOf(entry));
     const marks = [broadKeys.has(keyOf(entry)) && '(broad)', lapse && `(${lapse})`];
-    return [`  ${entryText(entry)}`, termsText(entry), JSON.stringify(entry.reason), ...marks].filter(Boolean).join('  ');
+    return [`  ${entryWords(entry)}`, termsText(entry), JSON.stringify(entry.reason), ...marks].filter(Boolean).join('  ');
   };
   if (own.length > 0) context.show([`In ${file}:`, ...own.map(lineOf)]);
   if (configured.length > 0) context.show(['Under health.ignore in the configuration file:', ...configured.map(lineOf)]);
@@ -38,6 +39,11 @@ export async function list(context: AcceptContext): Promise<ExitCode> {
   if (broad.length > 0)
     context.show([`A broad entry also silences later faults that nobody has seen. To limit each to today's: ${command}`]);
   return EXIT.ok;
+}
+
+/** Quoted, so that it can be copied after --remove. */
+function entryWords({ id, on, fault, tag }: HealthIgnore): string {
+  return entryText(on === undefined ? { id, fault, tag } : { id, on: shellWord(faultName({ name: on, fault })), tag });
 }
 
 function termsText({ severity, until, cause, allWarnings }: HealthIgnore): string {
@@ -53,5 +59,5 @@ function termsText({ severity, until, cause, allWarnings }: HealthIgnore): strin
 function unsureText(entries: readonly HealthIgnore[], file: string): string {
   const hosts = shortList([...new Set(entries.flatMap(({ cluster }) => cluster ?? []))], 5);
   const count = counted(entries.length, 'entry', 'entries');
-  return `Not applied: ${count} for ${hosts}, which may be another cluster. If it is this one, put its present host or name under "cluster" in ${file}.`;
+  return `Not applied: ${count} for ${hosts}, which may be another cluster. If it is this one, put its present host or name under "cluster" in ${file}, and remove any "clusterIdentity".`;
 }

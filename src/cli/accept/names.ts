@@ -3,6 +3,7 @@
 import type { HealthVerdict } from '../../analysis/health/judge.ts';
 import { directNamesOf, faultOf, guestNamesOf, isWithin, namedBy, type Surroundings } from '../../findings/accepting.ts';
 import type { Found } from '../../findings/check.ts';
+import { oneLine } from '../../redact/plain-text.ts';
 
 export interface Wanted {
   readonly id: string;
@@ -26,7 +27,7 @@ export function itemsNamed<T>(
   return [];
 }
 
-/** Those that are spelt as typed, or else those that differ only in case. */
+/** Those that are spelt as typed, or else those that differ only in case or in what answers don't print. */
 export function speltLike<T>(
   typed: string,
   items: readonly T[],
@@ -34,7 +35,12 @@ export function speltLike<T>(
 ): readonly T[] {
   const exact = items.filter((item) => namesOf(item).includes(typed));
   if (exact.length > 0) return exact;
-  return items.filter((item) => namesOf(item).some((name) => name?.toLowerCase() === typed.toLowerCase()));
+  const wanted = plainly(typed);
+  return items.filter((item) => namesOf(item).some((name) => name !== undefined && plainly(name) === wanted));
+}
+
+function plainly(name: string): string {
+  return oneLine(name, Number.POSITIVE_INFINITY).toLowerCase();
 }
 
 export function findingsNamed(name: string, findings: readonly Found[], around: Surroundings): readonly Found[] {

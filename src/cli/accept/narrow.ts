@@ -1,25 +1,56 @@
 /** Replaces each entry that would also silence later faults by entries for the faults that it accepts today. */
 
 import type { HealthVerdict } from '../../analysis/health/judge.ts';
+import type { Unchecked } from '../../analysis/health/missing-data.ts';
 import { counted } from '../../answer/units.ts';
+import { isAnswer } from '../../api/errors.ts';
 import type { HealthIgnore } from '../../config/settings.ts';
 import { entryText } from '../../findings/accept-text.ts';
 import type { BroadEntry } from '../../findings/accepted-entries.ts';
+import { nodeInName } from '../../findings/finding.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { AcceptContext } from './accept-context.ts';
 import { entriesAccepting, entriesForTag, keyOf } from './entries.ts';
 import { findingLine } from './finding-line.ts';
-import { readStored } from './stored-entries.ts';
+import { readStored, type StoredEntries } from './stored-entries.ts';
 
 export async function narrow(context: AcceptContext): Promise<ExitCode> {
   const stored = await readStored(context);
   const verdict = await context.readVerdict();
-  const { around } = verdict;
-  const { broad } = verdict.entries;
-  if (broad.length === 0) {
+  if (verdict.entries.broad.length === 0) {
     context.show(['No entry needs narrowing.']);
     return EXIT.ok;
   }
+  const all = verdict.entries.broad.map((one) => ({ ...one, silence: silenceOver(one.entry, verdict) }));
+  const ready = all.filter(({ silence }) => silence === undefined);
+  const code = ready.length === 0 ? EXIT.failed : await replace(ready, verdict, stored, context);
+  if (ready.length === all.length) return code;
+  context.show([
+    "These stay broad, because their findings can't be seen now. Run this again later, or take them out with --remove:",
+    ...all.flatMap(({ entry, silence }) => (silence === undefined ? [] : `  ${entryText(entry)}: ${silence.why}`)),
+  ]);
+  return EXIT.failed;
+}
+
+/** What didn't answer, and may hold findings that the entry accepts. Narrowing it now would bring them back. */
+function silenceOver({ id, on = '' }: HealthIgnore, { unchecked, around }: HealthVerdict): Unchecked | undefined {
+  const node = around.guests.get(Number(on))?.node ?? nodeInName(on, around.nodes);
+  return unchecked
+    .filter((gap) => gap.check.id === id && isUnanswered(gap))
+    .find(({ nodes }) => nodes === undefined || node === undefined || nodes.includes(node));
+}
+
+function isUnanswered({ isDown, isLate, kind }: Unchecked): boolean {
+  return isDown === true || isLate === true || (kind !== undefined && !isAnswer(kind));
+}
+
+async function replace(
+  broad: readonly BroadEntry[],
+  verdict: HealthVerdict,
+  stored: StoredEntries,
+  context: AcceptContext,
+): Promise<ExitCode> {
+  const { around } = verdict;
   const cluster = await context.readCluster();
   const entries = broad.flatMap(({ entry: { on, tag, until, reason }, covers }) => {
     const terms = { ...cluster, until, reason };
@@ -34,7 +65,8 @@ export async function narrow(context: AcceptContext): Promise<ExitCode> {
   }
   const old = broad.map(({ entry }) => entry);
   const isShared = ({ cluster, server }: HealthIgnore): boolean => context.hasOtherClusters && (cluster ?? server) === undefined;
-  const fresh = new Map(entries.map((entry) => [keyOf(entry), entry]));
+  // Where broad entries overlap, the one that ends last counts.
+  const fresh = new Map(entries.toSorted(byEnd).map((entry) => [keyOf(entry), entry]));
   // An entry that is narrow already keeps its own reason and expiry.
   const lapsed = new Set(verdict.lapsed.map(({ entry }) => entry));
   for (const { entry } of verdict.entries.inForce) if (!lapsed.has(entry)) fresh.delete(keyOf(entry));
@@ -50,6 +82,10 @@ export async function narrow(context: AcceptContext): Promise<ExitCode> {
     ...leftToRemove('Now remove these from that file', shared, context),
   ]);
   return EXIT.ok;
+}
+
+function byEnd({ until: a = '9999' }: HealthIgnore, { until: b = '9999' }: HealthIgnore): number {
+  return a.localeCompare(b);
 }
 
 function linesOf({ entry, covers }: BroadEntry, { around, unchecked }: HealthVerdict): readonly string[] {
