@@ -40,7 +40,7 @@ const CLUSTER: Questions = {
   },
   Capacity: { tool: 'check_capacity', args: {} },
   'Failed tasks': { tool: 'list_recent_tasks', args: { state: 'problem', since: '14d' } },
-  Rights: { tool: 'check_token_access', args: {} },
+  Rights: { tool: 'check_token_access', args: { risky: true } },
   Guests: { tool: 'list_guests', args: { fields: ['vmid', 'name', 'node', 'status', 'cpu', 'mem'] } },
 };
 

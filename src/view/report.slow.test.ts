@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, expect, test } from 'vitest';
 import { type Harness, type HarnessOptions, openHarness } from '../../test/support/harness.ts';
-import { dataOf, reportOf } from '../../test/support/reports.ts';
+import { dataOf, plantCanaries, REASON, reportOf } from '../../test/support/reports.ts';
 import { readForReport } from '../server/read-for-report.ts';
 import { answerOf, rows, text, texts } from './answers.ts';
 import { makeReport, type ReportData } from './report.ts';
@@ -66,6 +66,14 @@ test('the mail has only commands that look, even if everything is new', () => {
   const steps = details.flatMap((row) => texts(row, 'change'));
   expect(steps).not.toEqual([]);
   expect(steps.filter((words) => mail.includes(words))).toEqual([]);
+});
+
+test("no status or log line of the cluster's or the backup server's tasks reaches the mail", async () => {
+  const data = await demoData({}, plantCanaries);
+  const quoting = rows(answerOf(data.replies['Health']), 'details').filter((row) => text(row, 'evidence')?.includes(REASON));
+  expect(quoting.map((row) => row['check'])).toEqual(expect.arrayContaining(['PVE-T01', 'PVE-B14', 'PBS-S01']));
+  const { text: mail, json } = reportOf(data, first.saved && { ...first.saved, findings: [] });
+  expect(mail + JSON.stringify(json)).not.toContain('CANARY');
 });
 
 test('a token that loses its privileges resolves nothing, and nothing is new when it has them back', async () => {

@@ -1,6 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
-import type { Harness } from '../../test/support/harness.ts';
-import { dataOf, reportOf } from '../../test/support/reports.ts';
+import { CHATTER, dataOf, plantCanaries, REASON, reportOf } from '../../test/support/reports.ts';
 import type { FreshFinding } from '../findings/run-record.ts';
 import { verdict } from './overview.ts';
 import type { ReportData } from './report.ts';
@@ -8,30 +7,6 @@ import { parseSavedFindings } from './saved-findings.ts';
 import { escapeHtml, unescapeHtml } from './tree.ts';
 
 const SMALL = { nodes: 2, guests: 4, backupServer: {} };
-const [REASON, CHATTER] = ['CANARY-REASON', 'CANARY-CHATTER'];
-
-/** Marks every failed task's status and error lines, on the cluster and its backup server, and adds a line that explains nothing. */
-function plantCanaries({ demo, backupServer }: Harness): void {
-  const marked = (status?: string) => (status === undefined || /^(?:OK|WARNINGS)/.test(status) ? status : `${REASON} ${status}`);
-  const markedLog = (lines: readonly string[]) => [
-    // In a shorter log it would be all that there is to quote as the reason.
-    ...(lines.length > 2 ? [CHATTER] : []),
-    ...lines.map((line) => line.replace(/^(.*(?:ERROR:|failed -|failed:) )/, `$1${REASON} `)),
-  ];
-  const tasks = demo.world.tasks.get('pve1') ?? [];
-  const start = Math.floor(demo.now() / 1000) - 600;
-  const log = () => ['starting', 'ERROR: it broke', 'TASK ERROR: it broke'];
-  for (const [pid, type] of ['qmigrate', 'qmrestore', 'acmerenew'].entries()) {
-    const upid = `UPID:pve1:0000000${pid}:00000001:${start.toString(16).toUpperCase()}:${type}:100:root@pam:`;
-    const times = { pstart: 1, starttime: start, endtime: start + 1 };
-    tasks.unshift({ upid, node: 'pve1', pid, type, id: '100', user: 'root@pam', ...times, status: 'it broke', log });
-  }
-  for (const task of [...demo.world.tasks.values()].flat()) {
-    const lines = task.log() ?? [];
-    Object.assign(task, { status: marked(task.status), log: () => markedLog(lines) });
-  }
-  for (const task of backupServer().world.tasks) Object.assign(task, { status: marked(task.status), log: markedLog(task.log) });
-}
 
 let data: ReportData;
 let first: ReturnType<typeof reportOf>;
@@ -48,7 +23,7 @@ function reportAfter(change: (findings: readonly FreshFinding[]) => readonly Fre
 test('what is saved is all that the next report needs', () => {
   expect(reportOf(data, first.saved)).toMatchObject({ changes: [], isNews: false });
   expect(first.saved?.permissions?.get('/')?.get('VM.Audit')).toBe(true);
-  expect(data.checked.listed).toContain('pbs main');
+  expect(data.checked.listed).toContain('pbs bulk');
   expect(reportOf({ ...data, checked: { ...data.checked, holding: ['pbs main'] } }).saved?.holding).toEqual(['pbs main']);
 });
 
@@ -86,6 +61,14 @@ test('the faults of one object share a card and a line, and each has its own acc
   expect([another, closed.match(/<span>pve1<\/span>/g)?.length]).toEqual([undefined, 1]);
   expect(opened).toContain("accept T01 'pve1:qmrestore 100' ");
   expect(opened).toContain("accept T01 'pve1:qmigrate 100' ");
+});
+
+test('a grant that allows changes is folded away, behind its risk', () => {
+  const rows = first.html.split('<tr>').filter((row) => row.includes('pveum acl modify') && row.includes('To see more'));
+  const risky = /To see more of (?:backups|storage)/;
+  const isGuarded = (row: string): boolean => /<details.*Risk: /.test(row.slice(0, row.indexOf('pveum')));
+  expect(rows.filter((row) => risky.test(row)).map(isGuarded)).toEqual([true, true]);
+  expect(rows.filter((row) => !risky.test(row)).map(isGuarded)).toEqual([false]);
 });
 
 test.each([
@@ -126,7 +109,7 @@ test('a long text is unescaped whole', () => {
   expect(unescapeHtml(escapeHtml(text)) === text).toBe(true);
 });
 
-test("a file with more values than any report has isn't parsed", () => {
+test('a file with more findings than any report has is no report', () => {
   const tag = (count: number) => `<meta name="mcp-proxmox-findings" content="{&quot;findings&quot;:[${'{},'.repeat(count)}{}]}">`;
-  expect([parseSavedFindings(tag(1))?.findings.length, parseSavedFindings(tag(400_000))]).toEqual([2, undefined]);
+  expect([parseSavedFindings(tag(1))?.findings.length, parseSavedFindings(tag(200_000))]).toEqual([2, undefined]);
 });

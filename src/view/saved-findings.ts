@@ -16,6 +16,9 @@ const META_NAME = 'mcp-proxmox-findings';
 /** Raise it also when findings are named or graded differently while the version stays, so that nothing is "resolved" by that. */
 const FORMAT = 4;
 
+/** More than fit in a report of the permitted size. Comparing many more would fill a small heap. */
+const MAX_FINDINGS = 180_000;
+
 /** Equal for two reports only if they name and grade findings alike. */
 export function releaseOf(version: string): string {
   return `${version}+${FORMAT}`;
@@ -35,6 +38,7 @@ export function savedFindingsTag({ findings, permissions, notices: _, ...run }: 
 export function parseSavedFindings(html: string): SavedRun | undefined {
   const saved = savedIn(html);
   if (saved === undefined || !Array.isArray(saved['findings'])) return undefined;
+  if (items(saved['findings']).length + items(saved['carried']).length > MAX_FINDINGS) return undefined;
   const list = <T>(key: string, parse: (row: Row) => T): readonly T[] => items(saved[key]).map((item) => parse(record(item)));
   const ifSaved = <T>(key: string, value: T): T | undefined => (key in saved ? value : undefined);
   const format = number(saved, 'format') ?? 1;

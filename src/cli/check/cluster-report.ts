@@ -160,7 +160,8 @@ function grantLines(access: TokenAccess, options: ReportOptions): readonly strin
     const head = g.everything
       ? `everything that is missing: ${g.opens.join(', ')}`
       : `${g.areas.join(', ')}, ${narrower ? 'this alone' : KIND_WORDS[g.kind]}: ${g.opens.join(', ')}`;
-    return [...paragraph(head, options), ...g.lines.map((line) => `${INDENT}${paint.strong(line)}`)];
+    const risk = g.risk === undefined ? [] : paragraph(`Risk: ${g.risk}`, options).map((line) => paint.warn(line));
+    return [...paragraph(head, options), ...risk, ...g.lines.map((line) => `${INDENT}${paint.strong(line)}`)];
   });
   const notes = [...new Set(access.grants.flatMap((g) => g.notes))].flatMap((note) =>
     paragraph(`- ${note}`, options).map((line) => paint.faint(line)),
