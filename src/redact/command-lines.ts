@@ -16,7 +16,7 @@ const PROGRAMS: readonly (readonly [string, string])[] = [
     'racadm|sshpass|useradd|usermod|upscmd|upsrw|kopia|pihole|(?:docker|podman|helm)(?: registry)? login|mongo\\w*|rdesktop|ipmi(?:power|-\\w+)',
     '-p[ =]?',
   ],
-  ['mysql\\w*|mariadb\\S*|7z\\w?|rar|unrar', '-p'],
+  ['mysql\\w*|mariadb[\\w-]*|7z\\w?|rar|unrar', '-p'],
   ['ldap(?:search|add|modify|delete|passwd|whoami)', '-w[ =]?'],
   ['redis-cli', '-a[ =]?'],
   ['snmp(?:get|walk|bulkwalk|bulkget|set|table|status|trap)', '-[cAX][ =]?'],

@@ -100,7 +100,9 @@ function growsTooFast(run: (text: string) => unknown, shape: Shape, usual: numbe
     if (length >= 2_000 && time < (usual * length) / 1_000) return false;
     if (time < MEASURABLE) continue;
     const confirmed = least(length);
-    if (confirmed >= MEASURABLE) return confirmed > 10 * least(length / 4);
+    if (confirmed < MEASURABLE) continue;
+    // A pattern that looks a fixed distance ahead seems quadratic until the input is longer than that.
+    return confirmed > 10 * least(length / 4) && cpuTime(run, textOf(shape, 2 * length)) > 3 * confirmed;
   }
   return false;
 }

@@ -39,6 +39,8 @@ const FILE = /^\/(?:etc|var|run|root|home|tmp|usr|opt|srv|mnt)\/[\w./-]*(?:keyri
 
 /** Values longer than this are never considered harmless. */
 const MAX_LENGTH = 256;
+/** So much of a remark is searched for a password. A long line can hold a remark every few words. */
+const MAX_REMARK = 500;
 
 /**
  * Whether a value is safe to show.
@@ -50,7 +52,7 @@ export function isHarmless(value: string, rest: string = value): boolean {
   if (STATES.has(value.replace(/[.,;:!?)\]]{1,8}$/, '').toLowerCase())) return true;
   if (FILE.test(value) || PLACEHOLDER.test(value) || PLACEHOLDER.test(rest) || MESSAGE.test(rest)) return true;
   const [first = ''] = /^[\p{L}']+(?=[\s.,;)]|$)/u.exec(rest) ?? [];
-  return SENTENCE_WORDS.has(first.toLowerCase()) && !rest.split(/\s+/).some(looksLikePassword);
+  return SENTENCE_WORDS.has(first.toLowerCase()) && !rest.slice(0, MAX_REMARK).split(/\s+/).some(looksLikePassword);
 }
 
 /**

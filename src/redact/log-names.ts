@@ -7,7 +7,7 @@ import { isSecretName, wordsOf } from './secret-names.ts';
  * - `suspect`: it is one in a variable or a header, or if it looks generated
  * - `identifier`: it looks generated, but isn't secret
  */
-export type Meaning = 'secret' | 'suspect' | 'identifier' | 'unknown';
+type Meaning = 'secret' | 'suspect' | 'identifier' | 'unknown';
 
 const SUSPECT_ENDING =
   /(?:keys?|auth|pw|priv|seed|sig|signature|hmac|ticket|csrf|topic|otp|chap|session|sess(?:ion)?id|^sid|passcommand)$/;

@@ -54,8 +54,8 @@ export function looksRandom(word: string, shortest = 8): boolean {
   return UUID.test(word) || runsOf(word).some((run) => run.length >= shortest && isRandom(run));
 }
 
-/** LVM's UUIDs and the names of disks, which are the only common identifiers that look like tokens. */
-const DISK = /^(?:\w{6}(?:-\w{4}){5}-\w{6}$|(?:ata|nvme|scsi|usb|wwn|dm|lvm|LVM|CRYPT|mpath)-)/;
+/** LVM's UUIDs, the names of disks and labelled digests: the common identifiers that look like tokens. */
+const IDENTIFIER = /^(?:\w{6}(?:-\w{4}){5}-\w{6}$|(?:ata|nvme|scsi|usb|wwn|dm|lvm|LVM|CRYPT|mpath|sha\d+)-)/;
 
 function shareOf(characters: RegExp, word: string): number {
   return (word.match(characters)?.length ?? 0) / word.length;
@@ -66,7 +66,7 @@ function shareOf(characters: RegExp, word: string): number {
  * letters of one case only.
  */
 export function looksLikeToken(word: string, shortest: number): boolean {
-  if (word.length < shortest || DISK.test(word)) return false;
+  if (word.length < shortest || IDENTIFIER.test(word)) return false;
   const sample = word.slice(0, SAMPLE);
   const hasBothCases = shareOf(/[a-z]/g, sample) >= 0.12 && shareOf(/[A-Z]/g, sample) >= 0.12;
   const isBase36 = /^[a-z\d]{24,}$/.test(sample) && shareOf(/[g-z]/g, sample) >= 0.25;
