@@ -1,18 +1,13 @@
 /** Tells a service that nobody set to start at boot from an experiment. */
 
-import { DAY } from '../../../answer/durations.ts';
 import { formatDuration } from '../../../answer/units.ts';
 import { groupBy } from '../../../api/group-by.ts';
 import type { ConfigScan } from '../../../pve/guests/config-scan.ts';
+import { tenureOf } from '../facts/neighbours.ts';
 import { defineCheck } from './define-check.ts';
 import { eachConfig } from './each-guest.ts';
 import { isDesktop, startsByItself } from './guest-intent.ts';
 
-/** A guest that has been running this long is a service, whatever the others do. */
-const PERMANENT = 30 * DAY;
-/** So is one that has run for this long, and for this share of its node's uptime, where guests usually start at boot. */
-const SETTLED = 3 * DAY;
-const OF_NODE_UPTIME = 0.8;
 /** Guests usually start at boot if at least this share of the other running ones do. */
 const USUAL = 2 / 3;
 
@@ -27,21 +22,20 @@ export const startAtBootCheck = defineCheck({
     risk: 'It then starts with every boot. First make sure that no other guest that does so needs its devices, disks or addresses',
   },
   needs: ['details'],
-  uses: ['nodes', 'peers'],
-  judge: ({ details, nodes = [], peers = [] }) => {
+  uses: ['nodes', 'neighbours'],
+  judge: ({ details, nodes = [], neighbours = [] }) => {
     const own = [...details.values()].flatMap(({ guest, config }) => (config === undefined ? [] : [{ guest, config }]));
-    const running = [...own, ...peers].filter(({ guest }) => guest.status === 'running');
+    const running = [...own, ...neighbours].filter(({ guest }) => guest.status === 'running');
     const byNode = groupBy(running, ({ guest }) => guest.node);
     return eachConfig(details, (config, guest) => {
       if (guest.status !== 'running' || startsByItself(config, guest)) return undefined;
       const { uptime = 0, node } = guest;
       const evidence = `onboot is off, though it has run for ${formatDuration(uptime)}`;
-      if (uptime >= PERMANENT) return evidence;
+      const tenure = tenureOf(guest, nodes);
+      if (tenure === 'permanent') return evidence;
 
-      const nodeUptime = nodes.find((one) => one.node === node)?.uptime;
-      const runsWithNode = nodeUptime !== undefined && uptime >= Math.max(SETTLED, nodeUptime * OF_NODE_UPTIME);
       const here = byNode.get(node) ?? [];
-      if (runsWithNode && !isDesktop(config) && othersStartAtBoot(here.length > 1 ? here : running))
+      if (tenure === 'with its node' && !isDesktop(config) && othersStartAtBoot(here.length > 1 ? here : running))
         return `${evidence}, nearly as long as ${node}, and most other guests start at boot`;
       return { evidence: 'onboot is off', severity: 'info' };
     });

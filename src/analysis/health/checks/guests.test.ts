@@ -71,7 +71,10 @@ const manualBridge = {
 const withoutOnBoot = (days: number, others: readonly number[], othersOn = 'n1', raw: Raw = {}): GivenFacts => ({
   ...one(raw, { uptime: days * DAY }),
   nodes: [node('n1', { uptime: 21 * DAY })],
-  peers: others.map((onboot, index) => ({ guest: guest(101 + index, { node: othersOn }), config: config('qemu', { onboot }) })),
+  neighbours: others.map((onboot, index) => ({
+    guest: guest(101 + index, { node: othersOn }),
+    config: config('qemu', { onboot }),
+  })),
 });
 const locked = (lock: string) => ({ ...state({ lock }), running: [] });
 

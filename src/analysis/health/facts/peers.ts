@@ -8,6 +8,7 @@ import { unreadGuestGaps } from '../../../pve/tool/guest-by-guest.ts';
 import { type Fact, type Facts, offlineOmissions, omissionsOf, RECENT_S, type ReadContext } from '../read/define-fact.ts';
 import { guestsToScan, readFullScan } from '../read/read-guests.ts';
 import { details } from './guests.ts';
+import { neighbours } from './neighbours.ts';
 
 /** A question about one guest reads the configurations of at most this many others. */
 const MAX_PEERS = 100;
@@ -15,6 +16,7 @@ const MAX_PEERS = 100;
 export const peerFacts = {
   /** The configurations that `details` lacks because the call is about one guest. Only set if the guests can be compared. */
   peers: { what: 'configurations of other guests', from: [details], keep: RECENT_S, read: readPeers },
+  neighbours,
 } as const satisfies Facts;
 
 async function readPeers(context: ReadContext): Promise<Fact<ConfigScan['configs']>> {
