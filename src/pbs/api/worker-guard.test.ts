@@ -17,6 +17,7 @@ import { runTool } from '../../tool/run-tool.ts';
 import { backupServersOf, type ServerCall } from './call.ts';
 import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
 import { pbs } from './product.ts';
+import { HeldBack } from './worker-guard.ts';
 
 const demo = await createLocalCluster({ frozenClock: true });
 const NAMESPACES = '/admin/datastore/{store}/namespace';
@@ -254,6 +255,9 @@ describe('after a request has taken a worker', () => {
       groups.map(({ namespace, group, state, snapshots }) => [namespace, group, state, snapshots]);
     expect(essence(held)).toEqual(essence(healthy));
     expect(held.coverage).toBe('partial');
+    expect(held.problems.filter(({ kind }) => kind === 'timeout').flatMap(({ where }) => where)).not.toContainEqual(
+      expect.objectContaining({ datastore: 'main' }),
+    );
     expect(silenceIn(await ask(session))).toEqual(BOTH_SILENT);
     expect(requests.filter(({ target }) => /\/(?:namespace|groups|gc|datastore-usage)\b/.test(target))).toEqual([]);
   });
@@ -272,7 +276,7 @@ describe('after a request has taken a worker', () => {
 
   test("a token that can't see the datastore doesn't take it for removed", async () => {
     const { as, readMain } = await afterLoss();
-    await expect(readMain(as('namespace'))).rejects.toMatchObject({ kind: 'timeout' });
+    await expect(readMain(as('namespace'))).rejects.toBeInstanceOf(HeldBack);
   });
 });
 
@@ -363,7 +367,7 @@ test('a request that hangs after its caller has left still holds the others back
   const [session, leaving] = [newSession(), new AbortController()];
   hooks.before = (target) => target.endsWith('/nas1/namespace') && [leaving.abort(), hang()];
   await expect(readerOn(session, leaving.signal).get(NAMESPACES, { store: 'nas1' })).rejects.toMatchObject({ kind: 'cancelled' });
-  await expect(readerOn(session).get(NAMESPACES, { store: 'main' })).rejects.toMatchObject({ kind: 'timeout' });
+  await expect(readerOn(session).get(NAMESPACES, { store: 'main' })).rejects.toBeInstanceOf(HeldBack);
 });
 
 test.each(['/nas1/namespace', '/nas1/groups', '/nas1/snapshots?ns=site', 'gc?store=nas1'])(
@@ -410,6 +414,18 @@ test('a datastore that keeps hanging is probed ever more rarely, and is read aga
   expect(new Set(sent).size).toBe(12);
   [now, hangs] = [now + 3_600_000, false];
   expect((await server.reader().get(NAMESPACES, { store: 'main' })).data).toContainEqual({ ns: 'office' });
+});
+
+test('a release that is not reported in time is no evidence against a datastore', async () => {
+  const server = openRecordedServer('auditplus', {
+    change(path) {
+      if (path === '/version') throw timeoutError('timeout', 10_000);
+      return undefined;
+    },
+  });
+  const call = server.reader();
+  await expect(call.get('/admin/gc', {}, { store: 'main' })).rejects.toMatchObject({ kind: 'timeout' });
+  expect(call.silence.isSilent('main')).toBe(false);
 });
 
 test('a probe that is refused proves nothing', async () => {

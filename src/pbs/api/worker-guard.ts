@@ -44,7 +44,10 @@ export class HeldBack extends ApiError {
   readonly snapshots: ApiResponse | undefined;
 
   constructor(snapshots: ApiResponse | undefined) {
-    super('timeout', "It was not read in full: an earlier request still hangs, and a second could stop the server's backups.");
+    super(
+      'upstream',
+      "It was not read in full: an earlier request went unanswered, and a second could stop the server's backups.",
+    );
     this.snapshots = snapshots;
   }
 }
@@ -95,6 +98,8 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
 
   /** Waits for the request's own outcome even if the caller leaves, because the server goes on working on it. */
   async function send<P extends Path>(request: Request<P>, store: string, opened: Opened): Promise<ApiResponse> {
+    // The session may ask for the release first, and a failure of that says nothing about the datastore.
+    if (endpointIn<BackupServerEndpoint>(endpoints, request[0]).since !== undefined) await call.release();
     if (call.signal.aborted) throw cancelledError();
     if (call.remaining() <= 0) throw outOfTimeError();
     const [path, params, query = {}] = request;
