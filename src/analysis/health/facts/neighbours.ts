@@ -3,12 +3,9 @@
 import { DAY } from '../../../answer/durations.ts';
 import { type Reading, truncationGaps, withGaps } from '../../../api/reading.ts';
 import { type ConfigScan, scanGuestConfigs } from '../../../pve/guests/config-scan.ts';
-import { summarizeConfig } from '../../../pve/guests/read-guest-config.ts';
-import { isManaged } from '../../../pve/inventory/guest-state.ts';
 import type { Guest, Node } from '../../../pve/inventory/read-inventory.ts';
 import { clusterFact, RECENT_S, type ReadContext } from '../read/define-fact.ts';
 import { guestsToScan } from '../read/read-guests.ts';
-import { configsOf, details } from './guests.ts';
 
 const MAX_NEIGHBOURS = 12;
 
@@ -25,19 +22,16 @@ export function tenureOf({ node, uptime = 0 }: Guest, nodes: readonly Node[]): '
   return ofNode !== undefined && uptime >= Math.max(SETTLED, ofNode * OF_NODE_UPTIME) ? 'with its node' : 'brief';
 }
 
-/** Running guests that `details` lacks. It costs nothing unless the guest in focus runs with its node, but doesn't start with it. */
+/** Running guests that `details` lacks. It costs nothing unless the guest in focus has run nearly as long as its node. */
 export const neighbours = clusterFact('configurations of other running guests', MAX_NEIGHBOURS, readNeighbours, {
-  from: [details],
   keep: RECENT_S,
 });
 
-async function readNeighbours(context: ReadContext): Promise<Reading<ConfigScan['configs']>> {
-  const { call, base, vmid } = context;
-  const own = (await configsOf(context)).find(({ guest }) => guest.vmid === vmid);
-  if (own === undefined || summarizeConfig(own.config).onBoot || isManaged(own.guest.haState)) return withGaps([]);
-  if (tenureOf(own.guest, base.inventory.nodes) !== 'with its node') return withGaps([]);
-  const running = guestsToScan({ base, node: undefined }).filter((guest) => guest.status === 'running' && guest.vmid !== vmid);
-  const here = running.filter(({ node }) => node === own.guest.node);
+async function readNeighbours({ call, base, vmid }: ReadContext): Promise<Reading<ConfigScan['configs']>> {
+  const own = base.inventory.guests.find((guest) => guest.vmid === vmid);
+  if (own === undefined || tenureOf(own, base.inventory.nodes) !== 'with its node') return withGaps([]);
+  const running = guestsToScan({ base, node: undefined }).filter((guest) => guest.status === 'running' && guest !== own);
+  const here = running.filter(({ node }) => node === own.node);
   const others = here.length > 0 ? here : running;
   const scan = await scanGuestConfigs(call, others.slice(0, MAX_NEIGHBOURS), { current: true });
   const cut = truncationGaps(others.length > MAX_NEIGHBOURS, `compared with ${MAX_NEIGHBOURS} of ${others.length} guests`);
