@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { runCliInProcess } from '../../test/support/run-cli.ts';
+// The command loads this when it runs, which would count against the first test's time.
+import './report.ts';
 
 let demo: DemoCluster;
 let folder: string;
