@@ -78,15 +78,15 @@ export function scrubCommandLines(text: string): Scrubbed {
   const isPassword = ({ value }: Candidate): boolean => !isHarmless(value);
   const isSecretOption = ({ value, rest, before }: Candidate): boolean =>
     isSecretName(before.replace(/["']$/, '').trim()) && !isHarmless(value, rest);
-  const piped = applyScrubbers(text, [
+  const anywhere = applyScrubbers(text, [
     (all) => hideAfterPrefix(all, LONG_OPTION, isSecretOption),
     (all) => hideAfterPrefix(all, POSITIONAL, isPassword),
     (all) => (all.includes('|') ? hideAfterPrefix(all, PIPED, isPassword) : { text: all, redacted: 0 }),
     (all) => (all.includes('<<<') ? hideAfterPrefix(all, HERE_STRING, isPassword) : { text: all, redacted: 0 }),
   ]);
-  if (!ANY_PROGRAM.test(piped.text)) return piped;
-  let { redacted } = piped;
-  let out = piped.text;
+  if (!ANY_PROGRAM.test(anywhere.text)) return anywhere;
+  let { redacted } = anywhere;
+  let out = anywhere.text;
   for (const { command, password } of COMMANDS) {
     out = out.replace(command, (line) => {
       const result = hideAfterPrefix(line, password, isPassword);

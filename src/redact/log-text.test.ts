@@ -59,7 +59,9 @@ test.each([
   ['args: -object secret,id=s,data=owl\ncores: 2', 'args: -object secret,id=s,data=[redacted]\ncores: 2'],
   ["qm set 100 --args '-append owl' --cores 2", "qm set 100 --args '-append [redacted]' --cores 2"],
   ['update VM 100: -args -cpu host owl -cores 2', 'update VM 100: -args -cpu host [redacted] -cores 2'],
-  ['run with args: --verbose', 'run with args: --verbose'],
+  ['args: -no-hpet -append owl', 'args: -no-hpet -append [redacted]'],
+  ["command 'qm set 100 --args -append owl' failed: locked", "command 'qm set 100 --args -append [redacted]' failed: locked"],
+  ['bad args: --storage nas', 'bad args: --storage nas'],
 ])("a VM's args are judged wherever they are quoted: %j", (text, description) => {
   expect(notes(text)).toEqual({ description });
 });

@@ -23,9 +23,9 @@ function redactAfter(text: string, lead: RegExp, spanAt: (start: number) => Span
   return { text: out + text.slice(position), redacted };
 }
 
-/** The setting as an option, a line of a file or a field. Other programs have `args` too, so a QEMU option must follow. */
+/** The setting as an option, a line of a file or a field. Other programs have `args` too, so what follows must look like QEMU's options. */
 const ARGS =
-  /(?<![\w-])(?:--?args[ =]|args\\?["']?(?:: ?|=| => ))(?=\\?["']?-{1,2}[A-Za-z][\w-]* +[^\s-])| -args (?<=\bVM \d{1,9}:.{7,200})/g;
+  /(?<![\w-])(?:--?args[ =]|args\\?["']?(?:: ?|=| => ))(?=\\?["']?(?:-[A-Za-z][\w-]|-[mkMS] |--(?:object|device|fw_cfg|smbios) ))| -args (?<=\bVM \d{1,9}:.{7,200})/g;
 
 /** Settings that can follow `args` in a logged change, and that QEMU has no option for. */
 const NEXT_SETTING = new RegExp(
@@ -34,13 +34,15 @@ const NEXT_SETTING = new RegExp(
     'memory|nameserver|onboot|ostype|protection|scsihw|searchdomain|sockets|sshkeys|startup|tablet|tags|vcpus|vmgenid)$',
 );
 
-function lineEnd(text: string, start: number): number {
-  const end = text.indexOf('\n', start);
-  return end < 0 ? text.length : end;
+/** Up to the end of the line, or to the reason why the command failed. */
+function commandAt(text: string, start: number): Span {
+  const [line = ''] = text.slice(start).split('\n', 1);
+  const failed = line.lastIndexOf("' failed");
+  return { start, end: start + (failed > 0 ? failed : line.length) };
 }
 
 function argsAt(text: string, start: number): Span {
-  const end = lineEnd(text, start);
+  const { end } = commandAt(text, start);
   const quote = /^\\?["']/.exec(text.slice(start, start + 2))?.[0];
   const inside = start + (quote?.length ?? 0);
   if (quote === '"') return { start: inside, end: inside + (/^(?:[^"\\]|\\.)*/.exec(text.slice(inside, end))?.[0].length ?? 0) };
@@ -64,11 +66,6 @@ const ERROR = new RegExp(`${PROGRAM}: (?=-[A-Za-z])`, 'g');
 /** The options that carry secrets, wherever they stand: qemu-img takes them, and `qm showcmd --pretty` gives each a line. */
 const LONE_OPTION =
   /(?<![\w-])(?=--?(?:object ["']?(?:secret,|\{)|(?:fw_cfg|smbios|spice) ["']?[\w-]+=|device ["']?isa-applesmc))/g;
-
-function commandAt(line: string, start: number): Span {
-  const failed = line.lastIndexOf("' failed");
-  return { start, end: failed > start ? failed : line.length };
-}
 
 /** The reason follows the first colon and space. */
 function blamedAt(line: string, start: number): Span {
