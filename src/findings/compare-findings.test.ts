@@ -317,3 +317,12 @@ describe('backups that vanish with their mount', () => {
     expect(compare(run([], full), run([], { listed: ['pbs main2'], holding: [] })).changed).toBe(false);
   });
 });
+
+test('a group with damaged snapshots is resolved only when the last of them has gone', () => {
+  const damaged = (...keys: string[]) =>
+    run(
+      keys.map((key) => finding(`V01 ${key}`, { check: 'PBS-V01' })),
+      { judged: ['PBS-V01'] },
+    );
+  expect(compare(damaged('vm/100#a', 'vm/100#b', 'vm/101#a'), damaged('vm/100#b')).listed).toEqual(['resolved V01 vm/101#a']);
+});

@@ -54,6 +54,9 @@ const CARRIED_FOR = 30 * DAY;
 /** Keeps a report small enough to be read again. The most severe findings are remembered. */
 const MAX_CARRIED = 10_000;
 
+/** Each damaged snapshot is a fault, and pruning removes them one by one. Their group is mended only when the last has gone. */
+const ENDS_WITH_LAST_FAULT = 'PBS-V01';
+
 /** @param nodeOf finds the node that a finding's object is on now */
 export function compareFindings(before: Run, now: Run, nodeOf: (finding: KnownFinding) => string | undefined): Comparison {
   const isSameRelease = before.release === now.release;
@@ -68,6 +71,8 @@ export function compareFindings(before: Run, now: Run, nodeOf: (finding: KnownFi
   const newEntries = entriesAdded(before, now);
   const newKeys = new Set(newEntries.map(({ key }) => key));
   const isByNewEntry = ({ acceptedBy = '' }: FreshFinding): boolean => newKeys.has(acceptedBy);
+  const damaged = now.findings.filter(({ check, accepted }) => check === ENDS_WITH_LAST_FAULT && accepted !== true);
+  const stillDamaged = new Set(damaged.map(({ on }) => on));
   // The API leaves out what a token can't see without saying so.
   const lacksMore = ({ despite }: CarriedFinding): boolean => denied.some((privilege) => !despite.includes(privilege));
   const isOutOfSight = (old: CarriedFinding): boolean => lacksMore(old) || !today.wouldFind(old, nodeOf(old));
@@ -97,6 +102,7 @@ export function compareFindings(before: Run, now: Run, nodeOf: (finding: KnownFi
   function kindOfGone(old: CarriedFinding): ChangeKind | undefined {
     if (old.accepted === true) return undefined;
     if (isOutOfSight(old)) return 'unchecked';
+    if (old.check === ENDS_WITH_LAST_FAULT && stillDamaged.has(old.on)) return undefined;
     return isSameRelease ? 'resolved' : 'no_longer_reported';
   }
 

@@ -39,7 +39,7 @@ export function mailOf(cluster: string, replies: Replies, news: News, configured
     const heading = topLines.length > 0 && comparison !== undefined && changes.length > 1 ? ['Still open:'] : [];
     return [`${cluster}: ${verdict(replies)}`, ...state, ...changes, ...heading, ...topLines, ...notices].join('\n');
   }
-  const reminded = listed('Still open', openLines(reminders), MAX_LINES, explained);
+  const reminded = listed('Still open', openLines(reminders), reminders.length, explained);
   const now = ['', `Now: ${verdict(replies)}`, ...state, ...(comparison === undefined ? topLines : [])];
   return [`${cluster}: ${happened.join(', ')}`, ...changes, ...reminded, ...notices, ...now].join('\n');
 }
