@@ -29,6 +29,13 @@ test.runIf(process.getuid?.() === 0)("root doesn't take over another user's file
   expect(fs.statSync(path)).toMatchObject({ uid: 1234, gid: 4321 });
 });
 
+test.skipIf(process.platform === 'win32')('the old file is never written to, so a failure leaves it whole', async () => {
+  const sameFile = join(folder, 'same');
+  fs.linkSync(path, sameFile);
+  await replaceFile(path, 'new');
+  expect([path, sameFile].map((name) => fs.readFileSync(name, 'utf8'))).toEqual(['new', 'old']);
+});
+
 test('a read-only file is refused', async () => {
   fs.chmodSync(path, 0o444);
   await expect(replaceFile(path, 'new')).rejects.toMatchObject({ name: 'UnusableFile' });

@@ -46,7 +46,7 @@ const stored = async () => (await readEntries(file)).map(entryText).sort();
 const store = (...entries: object[]) =>
   writeFileSync(file, JSON.stringify({ accepted: entries.map((entry) => ({ reason: 'old', ...entry })) }));
 
-function run(words: string[], flags = {}, isConfirmed = true) {
+function run(words: string[], flags = {}, context = {}) {
   return perform(requestOf(words, { reason: 'r', ...flags }, NOW * 1000), {
     file,
     configured,
@@ -58,11 +58,13 @@ function run(words: string[], flags = {}, isConfirmed = true) {
     },
     readCluster: async () => ({ cluster: 'lab' }),
     readBelonging: async () => (entry) => ((entry.cluster ?? 'lab') === 'lab' ? 'own' : 'other'),
-    confirm: async () => isConfirmed,
+    confirm: async () => true,
     show: (lines) => shown.push(...lines),
     say: () => undefined,
+    ...context,
   });
 }
+const DECLINING = { confirm: async () => false };
 const remove = (words: string[], flags = {}) => run(words, { remove: true, ...flags });
 
 describe('by name', () => {
@@ -123,9 +125,16 @@ describe('by name', () => {
 
   test("nothing is written if the owner declines, or for a fault that isn't there", async () => {
     checks = [disks(vm(100, 'scsi0'))];
-    expect(await run(['B13', '100'], {}, false)).toBe(1);
+    expect(await run(['B13', '100'], {}, DECLINING)).toBe(1);
     await expect(run(['B13', '100:scsi0', '100:scsi9'])).rejects.toMatchObject({ kind: 'not-found' });
     expect(existsSync(file)).toBe(false);
+  });
+
+  test("an entry keeps the cluster's identity", async () => {
+    checks = [disks(vm(100, 'scsi0'))];
+    const cluster = { cluster: 'pve.example', clusterIdentity: { name: 'home', ca: 'AA' } };
+    await run(['B13', '100'], {}, { readCluster: async () => cluster });
+    expect(await readEntries(file)).toMatchObject([cluster]);
   });
 
   test("one fault can be removed, a node stands for its parts, and another cluster's entry stays", async () => {
@@ -147,6 +156,13 @@ describe('by tag', () => {
     expect(await open()).toEqual(['B13 100:scsi0', 'B13 102:scsi0']);
     await remove(['B13'], { tag: 'ai' });
     expect(await stored()).toEqual([]);
+  });
+
+  test('a finding comes back if it gets more severe', async () => {
+    checks = [disks(vm(100, 'scsi0', { severity: 'warning' }))];
+    await run(['B13'], { tag: 'ai' });
+    checks = [disks(vm(100, 'scsi0'))];
+    expect(await open()).toEqual(['B13 100:scsi0']);
   });
 
   test('a fault that names its guest is accepted for any guest', async () => {
@@ -232,6 +248,10 @@ describe('--all-warnings', () => {
     ]);
   });
 
+  test('writes nothing if the owner declines', async () => {
+    expect([await run([], { allWarnings: true }, DECLINING), existsSync(file)]).toEqual([1, false]);
+  });
+
   test('is undone by one command, which keeps what was accepted by name before or after', async () => {
     await run(['B13', '100']);
     await run([], { allWarnings: true });
@@ -282,6 +302,21 @@ describe('an entry of an earlier release', () => {
     store(...[undefined, '100', 'pve1', 'pve2'].map((on) => ({ id: 'PVE-B13', on })));
     expect(await run([], { narrow: true })).toBe(kept.length === 0 ? 0 : 1);
     expect(await stored()).toEqual(kept);
+  });
+
+  test('stays if the owner declines, or if other clusters may need it', async () => {
+    checks = [tasks('aptupdate')];
+    store({ id: 'PVE-T01', on: 'pve1' });
+    expect([await run([], { narrow: true }, DECLINING), await stored()]).toEqual([1, ['T01 pve1']]);
+    await run([], { narrow: true }, { hasOtherClusters: true });
+    expect(await stored()).toEqual(['T01 pve1', 'T01 pve1:aptupdate']);
+  });
+
+  test("doesn't replace an entry that is narrow already", async () => {
+    checks = [tasks('aptupdate')];
+    store({ id: 'PVE-T01' }, { id: 'PVE-T01', on: 'pve1', exact: true, fault: 'aptupdate', cluster: 'lab', reason: 'own' });
+    await run([], { narrow: true });
+    expect(await readEntries(file)).toMatchObject([{ reason: 'own' }]);
   });
 
   test('that overlaps another is narrowed with the later end', async () => {
