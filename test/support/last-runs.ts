@@ -10,6 +10,6 @@ export function lastRunWith(...texts: readonly string[]): LastRuns {
     (text, at) => ({ n: at + 1, text }),
   );
   const found = { guests: backupOutcomes(lines), errors: survivedErrors(lines) };
-  const log = { task: task('vzdump'), head: [], storage: 'store', directory: undefined, isWhole: true, ...found };
-  return { logs: [log], byGuest: runsByGuest([log.task], [log]) };
+  const log = { task: task('vzdump'), head: [], storage: 'store', isOutside: false, isWhole: true, ...found };
+  return { logs: [log], byGuest: runsByGuest([log.task], [log]), unsearched: [] };
 }

@@ -4,7 +4,7 @@ import { counted, formatDuration } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, truncationGaps, visiblePrefix } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { isLastLogUnread, readRunExcerpt } from '../../pve/backups/read-backup-runs.ts';
+import { readRunExcerpt } from '../../pve/backups/read-backup-runs.ts';
 import { isInPool, requirePool } from '../../pve/inventory/pools.ts';
 import { type Guest, guestCoverage, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { ABSENCE_LABELS, type Absence, absenceOf, requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
@@ -222,7 +222,7 @@ interface NoteFacts extends CoveragePage {
   readonly maxAge: number | undefined;
 }
 
-function notesOf({ templates, everywhere, covered, scan, orphans, maxAge, runs }: NoteFacts): readonly string[] {
+function notesOf({ templates, everywhere, covered, scan, orphans, maxAge, unsearched }: NoteFacts): readonly string[] {
   const notes: string[] = [];
   if (maxAge !== undefined) notes.push(`Backups older than ${formatDuration(maxAge)} (max_age) count as stale.`);
   if (templates > 0) notes.push(`${counted(templates, 'template')} not checked (state=template lists them).`);
@@ -230,8 +230,7 @@ function notesOf({ templates, everywhere, covered, scan, orphans, maxAge, runs }
   if (covered.some(({ safety }) => safety?.hasSecond === 'no')) notes.push(NO_SECOND_COPY_NOTE);
   if (covered.some(({ judged, best }) => judged?.source === 'dry-run' || best?.source === 'dry-run'))
     notes.push("If this token can't see a backup's size and verification state, the backup is assumed to be usable.");
-  const unread = covered.filter(({ guest, isRecent }) => isRecent && isLastLogUnread(guest, runs)).length;
-  if (unread > 0) notes.push(`The last backup's log of ${counted(unread, 'guest')} was not searched for errors.`);
+  if (unsearched > 0) notes.push(`The last backup's log of ${counted(unsearched, 'guest')} was not searched for errors.`);
   if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they span several pages.');
   if (servers !== '' && !scan.continued && covered.length > 1)
     notes.push(`On ${servers}, this token sees only the backups of visible guests, not those of deleted guests.`);

@@ -10,6 +10,7 @@ import { type BackupCopy, countOfCopies, isUnchecked } from './copy.ts';
 import type { GuestCoverage, LateJob } from './coverage.ts';
 import type { JobTarget } from './job-targets.ts';
 import { lossText } from './left-out.ts';
+import type { LostCopy } from './lost-copies.ts';
 import { safetyIssues } from './safety-answer.ts';
 import { COVERAGE_STATES } from './verdict.ts';
 
@@ -35,6 +36,7 @@ export function issuesOf(c: GuestCoverage): readonly string[] {
     otherOwnerText(c.copies),
     ...safetyIssues(c.safety),
     ...c.lateJobs.map(lateJobText),
+    ...c.lostCopies.map(lostCopyText),
     c.skippedPaths.length > 0 && `its backups skip ${shortList(c.skippedPaths)} (exclude-path)`,
     state === 'no-usable-backup-found' && !c.isAllRead && "there may be a backup on a storage that couldn't be read",
     state === 'stale' && c.judged !== c.good[0] && `the last scheduled backup is ${formatDuration(c.age ?? 0)} old`,
@@ -96,6 +98,11 @@ export function otherOwnerText(copies: readonly BackupCopy[]): string | undefine
 
 function lateJobText({ job, storage, age }: LateJob): string {
   return `job ${job.id} has ${age === undefined ? 'no backup of it' : `made none for ${formatDuration(age)}`} on ${storage}`;
+}
+
+function lostCopyText({ job, storage, age }: LostCopy): string {
+  const why = job.enabled ? 'no longer selects it' : 'is disabled';
+  return `its second copy on ${storage} is ${formatDuration(age)} old: job ${job.id} ${why}`;
 }
 
 function targetIssue({ storage, state, needs }: JobTarget, { node }: Guest): readonly string[] {

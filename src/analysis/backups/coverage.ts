@@ -14,6 +14,7 @@ import { type BackupCopy, type CreationTimes, copiesByGuest, otherNameOn } from 
 import { formerMaxAge, recentDump } from './former-schedule.ts';
 import { type BackupSearch, isAllRead, type JobTarget, targetOfJob, wasSkipped } from './job-targets.ts';
 import { isScratchPath, type LeftOut, NOTHING_LEFT_OUT } from './left-out.ts';
+import { type LostCopy, lostCopiesOf } from './lost-copies.ts';
 import { type Safety, safetyOf } from './safety.ts';
 import { withServerFacts } from './server-facts.ts';
 import { type BackupEvidence, type BackupVerdict, type CoverageOptions, verdictOn } from './verdict.ts';
@@ -51,6 +52,8 @@ export interface GuestCoverage extends BackupEvidence, BackupVerdict {
   readonly otherName: string | undefined;
   /** Jobs that fail it although another one keeps it covered. */
   readonly lateJobs: readonly LateJob[];
+  /** Jobs that made a second copy of it until lately. */
+  readonly lostCopies: readonly LostCopy[];
   /** Only set if a backup server is configured. */
   readonly safety: Safety | undefined;
   /** Paths that all its jobs skip, other than scratch space. */
@@ -103,6 +106,7 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       newFor: judged === undefined && lived <= (verdict.allowed ?? 0) ? lived : undefined,
       otherName: good[0] && otherNameOn(good[0], guest),
       lateJobs: verdict.isRecent && options.maxAge === undefined ? lateJobsOf(targets ?? [], good, now, lived) : [],
+      lostCopies: lostCopiesOf(evidence, facts.jobs ?? [], now),
       safety,
       skippedPaths: guest.type === 'lxc' ? skippedByAll(targets ?? []) : [],
       flaws: flawsOf(copies, guest.lock, now),
@@ -160,5 +164,5 @@ function vanishedRun(
   const run = runs.find(({ ok }) => ok);
   // Look for a backup made since the run started.
   const isGone = run !== undefined && !copies.some(({ time = run.time }) => time >= run.time - MINUTE);
-  return isGone && run.directory === undefined && isRead(run.storage) ? run : undefined;
+  return isGone && run.isOutside !== true && isRead(run.storage) ? run : undefined;
 }

@@ -34,14 +34,14 @@ test('a weekly copy on another storage is still recent when the nightly ones hav
   expect(judge({ jobs: [disabled], backups }).isRecent).toBe(true);
 });
 
-test.each<[string, number[], string | undefined, boolean]>([
-  ['to a directory, last week', [6], '/mnt/out', true],
-  ['to a directory, nightly until five days ago', [5, 6, 7], '/mnt/out', false],
-  ['to a storage that no longer has it', [1], undefined, false],
-])('a guest that a script saved %s', (_, days, directory, isRecent) => {
-  const run = { task: task('vzdump'), ok: true, why: undefined, storage: undefined, directory };
+test.each<[string, number[], boolean, boolean]>([
+  ['to a directory, last week', [6], true, true],
+  ['to a directory, nightly until five days ago', [5, 6, 7], true, false],
+  ['to a storage that no longer has it', [1], false, false],
+])('a guest that a script saved %s', (_, days, isOutside, isRecent) => {
+  const run = { task: task('vzdump'), ok: true, why: undefined, storage: undefined, isOutside };
   const runs = new Map([[100, days.map((ago) => ({ ...run, time: NOW - ago * D - H }))]]);
   const coverage = judge({ jobs: [], runs, everywhere: { backups: [], places: [place('nas')] } });
   expect(coverage).toMatchObject({ isRecent, restorable: isRecent ? 'unseen' : 'none' });
-  expect(coverage.vanished !== undefined).toBe(directory === undefined);
+  expect(coverage.vanished !== undefined).toBe(!isOutside);
 });

@@ -37,20 +37,25 @@ export function formerMaxAge(guest: Guest, good: readonly BackupCopy[], jobs: re
 }
 
 /**
- * Returns the guest's last successful run if it wrote to a directory rather than to a storage, and the next one isn't overdue.
+ * Returns the guest's last successful run if it wrote outside the storages, and the next one isn't overdue.
  *
  * @param runs newest first
  */
 export function recentDump(runs: readonly GuestRun[], now: number): GuestRun | undefined {
   const made = runs.filter(({ ok }) => ok);
   const [last] = made;
-  if (last?.directory === undefined) return undefined;
+  if (last?.isOutside !== true) return undefined;
   return now - last.time <= withinLimits(byHistory(made.map(({ time }) => time))) ? last : undefined;
 }
 
 /** Without a sign of a schedule, a script may save the guest once a week. */
 function withinLimits(age = UNKNOWN_SCHEDULE): number {
   return Math.min(UNKNOWN_SCHEDULE, Math.max(MIN_AGE_WITHOUT_JOB, age));
+}
+
+/** @param times newest first */
+export function showsSchedule(times: readonly number[]): boolean {
+  return byHistory(times) !== undefined;
 }
 
 /** Undefined if the backups are too few to show a schedule. */
@@ -77,6 +82,6 @@ function byJobs(guest: Guest, [newest = 0, before]: readonly number[], writers: 
 }
 
 /** Whether a job would back the guest up if it were enabled, or if it ran on the guest's node and lists it or its pool. */
-function namesGuest(job: BackupJob, guest: Guest): boolean {
+export function namesGuest(job: BackupJob, guest: Guest): boolean {
   return jobSelects(job.selection.kind === 'all' ? job : { ...job, node: undefined }, guest) === true;
 }

@@ -4,7 +4,13 @@ import type { SortKey } from '../../answer/spec.ts';
 import { attemptReading, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobCoverage } from '../../pve/backups/job-coverage.ts';
-import { type BackupRuns, readBackupRuns } from '../../pve/backups/read-backup-runs.ts';
+import {
+  type BackupRuns,
+  isLastLogUnread,
+  type NewestBackup,
+  readBackupRuns,
+  withRunsThatMade,
+} from '../../pve/backups/read-backup-runs.ts';
 import { readVisibleJobs } from '../../pve/backups/read-jobs.ts';
 import { type Guest, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
@@ -27,6 +33,8 @@ import type { CoverageOptions } from './verdict.ts';
 const MAX_LOGS = 60;
 /** Maximum number of backup logs to read if only each guest's last run matters. */
 const MAX_LAST_LOGS = 10;
+/** Maximum number of further logs to read for the guests whose newest backup wasn't among those. */
+const MAX_FURTHER_LOGS = 3;
 
 export interface CoveragePage {
   readonly covered: readonly GuestCoverage[];
@@ -42,6 +50,8 @@ export interface CoveragePage {
   readonly found: readonly BackupCopy[];
   readonly creationTimes: CreationTimes;
   readonly runs: BackupRuns;
+  /** The number of guests whose recent backup's log wasn't searched for errors. */
+  readonly unsearched: number;
   readonly definitions: readonly StorageDefinition[];
 }
 
@@ -62,20 +72,30 @@ export async function readCoveragePage(
   const reach = byDay
     ? { since: page.asked - RUNS_SPAN, logs: MAX_LOGS }
     : { since: page.asked - UNKNOWN_SCHEDULE, logs: MAX_LAST_LOGS };
-  const [runs, { data: reading, ...gaps }] = await Promise.all([
+  const [latest, { data: reading, ...gaps }] = await Promise.all([
     readBackupRuns(call, inventory, { ...reach, byDay, vmids: new Set(guests.map(({ vmid }) => vmid)) }),
     readPageFacts(call, inventory, guests, page, options),
   ]);
   const { facts, wanted, ...rest } = reading;
-  const covered = wanted.map(backupJudge({ ...facts, runs: runs.data.byGuest }, options));
+  const judgedBy = ({ byGuest }: BackupRuns) => wanted.map(backupJudge({ ...facts, runs: byGuest }, options));
+  const atFirst = judgedBy(latest.data);
+  const newest = atFirst.flatMap(newestIfRecent);
+  const further = await withRunsThatMade(call, latest.data, newest, MAX_FURTHER_LOGS);
+  const runs = withGaps(further.data, latest, further);
+  const covered = runs.data.logs.length > latest.data.logs.length ? judgedBy(runs.data) : atFirst;
+  const unsearched = newest.filter((backup) => isLastLogUnread(backup, runs.data)).length;
   const { creationTimes, definitions, jobs } = facts;
   const withoutJob = jobs && jobCoverage(jobs, guests).uncovered.length;
   const keys = rest.part?.keys ?? keysOf(covered, rest.scan);
-  const data = { ...rest, covered, keys, withoutJob, creationTimes, definitions, runs: runs.data };
+  const data = { ...rest, covered, keys, withoutJob, creationTimes, definitions, runs: runs.data, unsearched };
   const { listing } = rest.everywhere;
   const [only] = covered;
   if (only !== undefined && guests.length === 1) return withGaps(data, await gapsAbout(call, only, listing, [gaps, runs]));
   return withGaps(data, gaps, listing?.gaps ?? NO_GAPS, await hiddenDetails(call, rest.found), runs);
+}
+
+function newestIfRecent({ guest, isRecent, good: [newest] }: GuestCoverage): readonly NewestBackup[] {
+  return isRecent && newest?.time !== undefined ? [{ guest, time: newest.time }] : [];
 }
 
 /** Reads everything but the runs, on which nothing else depends. */

@@ -51,7 +51,7 @@ export interface BackupEvidence {
   readonly age: number | undefined;
   /** If no job selects it, the maximum age in seconds by the schedule that it used to have. */
   readonly formerMaxAge: number | undefined;
-  /** If no job selects it, a recent run that saved it to a directory instead of a storage. */
+  /** If no job selects it, a recent run that saved it outside the storages. */
   readonly dump: GuestRun | undefined;
   /** What the run that made its newest backup logged about it, most severe first. */
   readonly errors: readonly SurvivedError[];

@@ -199,7 +199,7 @@ export const getGuest = defineTool({
     const [start, evidence, { data: logged, ...unlogged }] = await Promise.all([
       args.sections === undefined ? readStart(call, target, inventory, dossier) : undefined,
       readEvidence(call, inventory.guests, { explain: troubled, max: MAX_LOGS, quote }),
-      wants('backups') || wants('tasks') ? readLoggedTrouble(call, target, inventory, dossier.tasks ?? []) : withGaps([]),
+      wants('backups') || wants('tasks') ? readLoggedTrouble(call, target, inventory, dossier) : withGaps([]),
     ]);
     const { causes, excerpt } = evidence.data;
     const found =

@@ -11,6 +11,8 @@ const UNSENT = 'ERROR: could not notify via target `chat`: refused';
 
 let h: Harness;
 let upid = '';
+/** How many runs of other jobs the node lists before it. */
+let earlier = 0;
 let served = { status: 'OK', log: [''], total: 0, type: 'vzdump' };
 
 beforeAll(async () => {
@@ -19,7 +21,14 @@ beforeAll(async () => {
     h.demo.faults.add({ kind: 'changed', match, change: () => ({ status: 200, body: JSON.stringify(body()) }) });
   const starttime = Math.floor(h.demo.now() / 1000) - 600;
   const task = () => ({ upid, node: 'pve1', starttime, endtime: starttime + 60, status: served.status });
-  serve(/\/pve1\/tasks$/, () => ({ data: [task()] }));
+  serve(/\/pve1\/tasks$/, () => ({
+    data: Array.from({ length: earlier + 1 }, (_, hours) => ({
+      ...task(),
+      upid: upid.replace(':00000001:vzdump', `:0000000${hours + 1}:vzdump`),
+      starttime: starttime - hours * 3_600,
+      endtime: starttime - hours * 3_600 + 60,
+    })),
+  }));
   serve(/00ABCDEF.*\/status/, () => ({ data: { ...task(), status: 'stopped', exitstatus: served.status } }));
   serve(/00ABCDEF.*\/log/, () => ({
     data: served.log.map((t, at) => ({ n: at + 1, t })),
@@ -31,6 +40,7 @@ afterAll(() => h.close());
 let runs = 0;
 function serveTask(log: readonly string[], more: Partial<typeof served> = {}): void {
   served = { status: 'OK', log: [...log], total: 0, type: 'vzdump', ...more };
+  earlier = 0;
   runs += 1;
   upid = `UPID:pve1:${String(runs).padStart(8, '0')}:00ABCDEF:00000001:${served.type}:${served.type === 'vzdump' ? '' : VM}:root@pam:`;
   h.session.clearCache();
@@ -93,4 +103,16 @@ test.each([
   expect((await h.call(tool, args)).text).not.toMatch(words);
   serveTask(part(100), { total: 30_000 });
   expect((await h.call(tool, args)).text).toMatch(words);
+});
+
+test.each([
+  ['get_guest', { vmid: VM }],
+  ['check_health', { check: ['T05'] }],
+])('%s says when the node has more runs than it searched', async (tool, args) => {
+  serveTask(part(100));
+  earlier = 2;
+  expect((await h.call(tool, args)).text).not.toMatch(/only 3 .* logs/);
+  serveTask(part(100));
+  earlier = 3;
+  expect((await h.call(tool, args)).text).toMatch(/only 3 .* logs/);
 });

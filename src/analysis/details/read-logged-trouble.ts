@@ -11,6 +11,7 @@ import { hasSucceeded, ranSince, type Task } from '../../pve/tasks/read-tasks.ts
 import { describeError, isHarmful, type SurvivedError, survivedErrors } from '../../pve/tasks/survived-errors.ts';
 import { shortenError } from '../../tool/error-line.ts';
 import { UNKNOWN_SCHEDULE } from '../../tool/schedule.ts';
+import type { Dossier } from './read-guest-details.ts';
 
 /** Maximum number of logs that are read to find the guest's last backup among its node's. */
 const MAX_RUNS = 3;
@@ -26,12 +27,12 @@ export interface LoggedTrouble {
   readonly why: string;
 }
 
-/** Reads the logs of the guest's last backup on its node, and of its last other copy among `tasks`, if they are recent. */
+/** Reads the logs of the guest's last backup on its node, and of its last other copy among its tasks, if they are recent. */
 export async function readLoggedTrouble(
   call: Call,
   guest: Guest,
   inventory: Inventory,
-  tasks: readonly Task[],
+  { tasks = [], backups }: Pick<Dossier, 'tasks' | 'backups'>,
 ): Promise<Reading<readonly LoggedTrouble[]>> {
   if (guest.template || !isOnline(inventory.nodes, guest.node)) return withGaps([]);
   const now = call.now() / 1000;
@@ -43,7 +44,7 @@ export async function readLoggedTrouble(
     (task) => SURVIVES_ERRORS.test(task.type) && hasSucceeded(task) && ranSince(task, now - UNKNOWN_SCHEDULE),
   );
   const [runs, log] = await Promise.all([
-    attempt({ node: guest.node }, () => readLastRunOf(call, guest, MAX_RUNS)),
+    attempt({ node: guest.node }, () => readLastRunOf(call, guest, MAX_RUNS, backups?.best?.time)),
     attempt({ node: guest.node }, async () => copy && readTaskLogForSearch(call, copy.node, copy.upid)),
   ]);
   const [run] = runs.data?.byGuest.get(guest.vmid) ?? [];
@@ -56,7 +57,12 @@ export async function readLoggedTrouble(
   ];
   const isCut = run === undefined && runs.data?.logs.some(({ isWhole }) => !isWhole) === true;
   const cut = truncationGaps(isCut, `the log of the last backup on ${guest.node} is long, and only part of it was read`);
-  return withGaps(found, runs, log, cut);
+  const isUnsearched = (runs.data?.unsearched.length ?? 0) > 0;
+  const unsearched = truncationGaps(
+    isUnsearched,
+    `only ${MAX_RUNS} of the latest backup logs on ${guest.node} were searched for it`,
+  );
+  return withGaps(found, runs, log, cut, unsearched);
 }
 
 /** Whether it belongs in a headline. */

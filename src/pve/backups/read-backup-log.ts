@@ -1,5 +1,6 @@
 /** What the logs of backup tasks say about each guest. The task list names neither a job's guests nor its storage. */
 
+import { MINUTE } from '../../answer/durations.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { type LogLine, readTaskLogForSearch, readTaskLogPage } from '../tasks/read-task-log.ts';
@@ -16,8 +17,8 @@ export interface BackupLog {
   readonly guests: readonly GuestOutcome[];
   readonly errors: readonly SurvivedError[];
   readonly storage: string | undefined;
-  /** The directory that it wrote to instead of a storage. */
-  readonly directory: string | undefined;
+  /** True if it wrote to a directory or to another program, and not to a storage. */
+  readonly isOutside: boolean;
   readonly isWhole: boolean;
 }
 
@@ -30,8 +31,8 @@ export interface GuestRun {
   readonly why: string | undefined;
   /** The backup's storage, if the log was read and mentions it. */
   readonly storage: string | undefined;
-  /** The directory that it was written to instead. */
-  readonly directory?: string | undefined;
+  /** True if the log shows that it was written outside the storages. */
+  readonly isOutside?: boolean | undefined;
   /** Those in the guest's part of the log, most severe first; undefined if the log wasn't read. */
   readonly errors?: readonly SurvivedError[] | undefined;
 }
@@ -53,7 +54,8 @@ export async function readBackupLog(call: Call, task: Task): Promise<BackupLog> 
     guests: backupOutcomes(lines).filter(({ result }) => isWhole || result !== 'unfinished'),
     errors: survivedErrors(lines),
     storage: option('storage'),
-    directory: option('dumpdir'),
+    // The command that is logged leaves out --stdout.
+    isOutside: option('dumpdir') !== undefined || lines.some(({ text }) => text === 'INFO: sending archive to stdout'),
     isWhole,
   };
 }
@@ -73,11 +75,22 @@ export function runsByGuest(tasks: readonly Task[], logs: readonly BackupLog[]):
     const log = byUpid.get(task.upid);
     for (const { vmid, ok, why } of resultsOf(task, log?.guests ?? [])) {
       const errors = log?.errors.filter((error) => error.vmid === vmid);
-      const run = { task, time, ok, why, errors, storage: log?.storage, directory: log?.directory };
+      const run = { task, time, ok, why, errors, storage: log?.storage, isOutside: log?.isOutside };
       byGuest.set(vmid, [...(byGuest.get(vmid) ?? []), run]);
     }
   }
   return byGuest;
+}
+
+/** Whether a backup task may hold a guest's backup. Only its log names the guests of one that has several. */
+export function mayHold(task: Task, { vmid, node }: Guest): boolean {
+  return task.id === undefined ? task.node === node : taskVmid(task) === vmid;
+}
+
+/** Whether a backup task may have made the guest's backup of this time, in seconds since the epoch. */
+export function mayHaveMade(task: Task, guest: Guest, time: number): boolean {
+  const { start = time, end = time } = task;
+  return mayHold(task, guest) && start - MINUTE <= time && time <= end;
 }
 
 /** The errors of a task that still bear on a guest. One that has been stopped or started since is no longer frozen. */
@@ -93,6 +106,8 @@ export function errorsThatStand(
 function resultsOf(task: Task, guests: readonly GuestOutcome[]) {
   const vmid = taskVmid(task);
   if (vmid === undefined) return guests.map((guest) => ({ ...guest, ok: guest.result === 'ok' }));
-  if (hasSucceeded(task)) return [{ vmid, ok: true, why: undefined }];
-  return [{ vmid, ok: false, why: guests.find((guest) => guest.vmid === vmid)?.why ?? task.status }];
+  const own = guests.find((guest) => guest.vmid === vmid);
+  // A task also fails after its backup is made, for example in a hook script that sends a message.
+  if (hasSucceeded(task) || own?.result === 'ok') return [{ vmid, ok: true, why: undefined }];
+  return [{ vmid, ok: false, why: own?.why ?? task.status }];
 }

@@ -8,13 +8,24 @@ import { taskExcerpt } from '../tasks/failure-reason.ts';
 import { readTaskLogForSearch } from '../tasks/read-task-log.ts';
 import { hasSucceeded, parseTasks, readTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
 import { isVague, linesOfBackup } from '../tasks/task-failure.ts';
-import { type GuestRun, type RunsByGuest, readBackupLog, runsByGuest } from './read-backup-log.ts';
+import {
+  type BackupLog,
+  type GuestRun,
+  mayHaveMade,
+  mayHold,
+  type RunsByGuest,
+  readBackupLog,
+  runsByGuest,
+} from './read-backup-log.ts';
 
 const PER_NODE = 500;
 
 /** Results of backup runs, including runs whose backups have since been pruned. */
 export interface BackupRuns {
   readonly byGuest: RunsByGuest;
+  /** Newest first. */
+  readonly tasks: readonly Task[];
+  readonly logs: readonly BackupLog[];
   /** The runs whose logs would have mattered, but weren't read, or only in part. */
   readonly unread: readonly Task[];
   /**
@@ -71,7 +82,7 @@ export async function readBackupRuns(call: Call, inventory: Inventory, query: Ru
   });
   const knownSince = new Map(reach.results.flatMap(({ item, data: time }) => (time === undefined ? [] : [[item, time]])));
   const unread = relevant.filter((task) => logOf.get(task)?.isWhole !== true);
-  return withGaps({ byGuest: runsByGuest(ended, logs), knownSince, unread }, gaps, out.gaps, reach.gaps);
+  return withGaps({ byGuest: runsByGuest(ended, logs), tasks: ended, logs, knownSince, unread }, gaps, out.gaps, reach.gaps);
 }
 
 /**
@@ -97,11 +108,39 @@ function nodeByNode(tasks: readonly Task[]): readonly Task[] {
   return turns.sort((a, b) => a.turn - b.turn).map(({ task }) => task);
 }
 
-/** Whether the guest's last backup may be in a log that wasn't read, or in the part of one that wasn't. */
-export function isLastLogUnread({ vmid, node }: Guest, { byGuest, unread }: BackupRuns): boolean {
-  const read = byGuest.get(vmid)?.find(({ errors }) => errors !== undefined)?.time ?? 0;
-  const mayHoldIt = (task: Task): boolean => (task.id === undefined ? task.node === node : taskVmid(task) === vmid);
-  return unread.some((task) => mayHoldIt(task) && (task.start ?? 0) > read);
+/** A guest, with the time of its newest backup in seconds since the epoch. */
+export interface NewestBackup {
+  readonly guest: Guest;
+  readonly time: number;
+}
+
+/** Whether that backup may be in a log that wasn't read, or in the part of one that wasn't. */
+export function isLastLogUnread({ guest, time }: NewestBackup, { byGuest, unread }: BackupRuns): boolean {
+  const read = byGuest.get(guest.vmid)?.find(({ errors }) => errors !== undefined);
+  if (read !== undefined && time <= (read.task.end ?? 0)) return false;
+  return unread.some((task) => mayHold(task, guest) && (task.start ?? 0) > (read?.time ?? 0));
+}
+
+/** Adds the logs of at most `max` runs that made these backups, but lay beyond the limit: behind an hourly job's, for example. */
+export async function withRunsThatMade(
+  call: Call,
+  runs: BackupRuns,
+  backups: readonly NewestBackup[],
+  max: number,
+): Promise<Reading<BackupRuns>> {
+  const missed = backups.filter((backup) => isLastLogUnread(backup, runs));
+  const makers = runs.unread
+    .filter((task) => runs.logs.every((log) => log.task !== task))
+    .filter((task) => missed.some(({ guest, time }) => mayHaveMade(task, guest, time)));
+  const out = await fanOut(
+    call,
+    makers.slice(0, max),
+    ({ node }) => ({ node }),
+    (task) => readBackupLog(call, task),
+  );
+  const logs = [...runs.logs, ...out.results.map(({ data }) => data)];
+  const unread = runs.unread.filter((task) => !logs.some((log) => log.task === task && log.isWhole));
+  return withGaps({ ...runs, byGuest: runsByGuest(runs.tasks, logs), logs, unread }, out.gaps);
 }
 
 /** Quotes a guest's part of the log of a run that failed to back it up. */

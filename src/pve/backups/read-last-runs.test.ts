@@ -1,24 +1,30 @@
 import { expect, test } from 'vitest';
-import { guest } from '../../../test/support/health-facts.ts';
+import { guest, task } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { parseInventory } from '../inventory/read-inventory.ts';
+import { readBackupLog, runsByGuest } from './read-backup-log.ts';
+import { isLastLogUnread, readBackupRuns, withRunsThatMade } from './read-backup-runs.ts';
 import { readLastRunOf, readLastRuns } from './read-last-runs.ts';
 import { undeliveredIn } from './undelivered.ts';
 
 const HOUR = 3_600;
 const now = Math.floor(Date.now() / 1000);
-const inventory = parseInventory([{ type: 'node', node: 'n1', status: 'online' }]);
+const inventory = parseInventory([
+  { type: 'node', node: 'n1', status: 'online' },
+  ...[100, 101].map((vmid) => ({ type: 'qemu', vmid, node: 'n1', status: 'running' })),
+]);
+const saved = (vmid: number) => [`INFO: Finished Backup of VM ${vmid} (00:01:00)`];
 
-/** A successful run: how many hours ago it began, the guest that it names, and its log. */
-type Run = readonly [hoursAgo: number, id?: string, log?: readonly string[]];
+/** A successful run: how many hours ago it began, the guest that it names, its log, and how long it took. */
+type Run = readonly [hoursAgo: number, id?: string, log?: readonly string[], seconds?: number];
 
 function serving(runs: readonly Run[]) {
   return stubCall((path, { upid }) => {
     if (path === '/access/permissions') return { '/nodes': { 'Sys.Audit': 1 } };
     if (path.endsWith('/log')) return (runs.find(([ago]) => String(ago) === upid)?.[2] ?? []).map((t, at) => ({ n: at + 1, t }));
-    return runs.map(([ago, id]) => {
+    return runs.map(([ago, id, , seconds = 60]) => {
       const starttime = now - ago * HOUR;
-      return { upid: String(ago), node: 'n1', type: 'vzdump', id, starttime, endtime: starttime + 60, status: 'OK' };
+      return { upid: String(ago), node: 'n1', type: 'vzdump', id, starttime, endtime: starttime + seconds, status: 'OK' };
     });
   });
 }
@@ -30,6 +36,8 @@ async function read(runs: readonly Run[], vmids?: readonly number[]) {
 test.each<[string, Run[], number[] | undefined, string[]]>([
   ['the last run of each job', [[5], [8], [29], [32]], undefined, ['5', '8']],
   ['a job behind several backups by hand', [[1, '100'], [2, '101'], [3, '102'], [9]], undefined, ['1', '2', '9']],
+  ['the nightly job behind an hourly one', [[1], [2], [3], [9, undefined, [], 900]], undefined, ['1', '2', '9']],
+  ['no long run of an earlier day', [[1], [2], [3], [60, undefined, [], 900]], undefined, ['1', '2', '3']],
   ['no run of another guest', [[1, '100'], [2, '101'], [9]], [101], ['2', '9']],
   ['no run of weeks ago', [[24 * 20]], undefined, []],
 ])('reads the logs of %s', async (_, runs, vmids, upids) => {
@@ -37,7 +45,6 @@ test.each<[string, Run[], number[] | undefined, string[]]>([
 });
 
 test('for one guest, the reading ends at the log that has it', async () => {
-  const saved = (vmid: number) => [`INFO: Finished Backup of VM ${vmid} (00:01:00)`];
   const runs: Run[] = [
     [1, undefined, saved(101)],
     [5, undefined, saved(100)],
@@ -47,9 +54,41 @@ test('for one guest, the reading ends at the log that has it', async () => {
   expect(logs.map(({ task }) => task.upid)).toEqual(['1', '5']);
 });
 
-test('finds where a run wrote to, also if it had to wait for another', async () => {
-  const log = ['INFO: got global lock', 'INFO: starting new backup job: vzdump 100 --dumpdir /mnt/out'];
-  expect((await read([[1, '100', log]])).byGuest.get(100)).toMatchObject([{ ok: true, directory: '/mnt/out' }]);
+const behindHourly = [1, 2, 3, 4, 9].map((ago): Run => [ago, undefined, saved(ago === 9 ? 100 : 101)]);
+
+test('names the guests that the limit may have left out', async () => {
+  expect((await read(behindHourly)).unsearched).toMatchObject([{ vmid: 100 }]);
+  expect((await read(behindHourly.slice(0, 3))).unsearched).toEqual([]);
+});
+
+test("for one guest, the time of its newest backup leads to that run's log", async () => {
+  expect((await readLastRunOf(serving(behindHourly), guest(100), 3)).unsearched).toHaveLength(1);
+  const { byGuest, unsearched } = await readLastRunOf(serving(behindHourly), guest(100), 3, now - 9 * HOUR + 5);
+  expect([byGuest.get(100)?.[0]?.task.upid, unsearched]).toEqual(['9', []]);
+});
+
+test("the coverage reads the run that made a guest's newest backup, beyond its limit", async () => {
+  const call = serving(behindHourly);
+  const newest = { guest: guest(100), time: now - 9 * HOUR + 5 };
+  const { data } = await readBackupRuns(call, inventory, { since: 0, logs: 2, byDay: false, vmids: new Set([100]) });
+  const { data: further } = await withRunsThatMade(call, data, [newest], 3);
+  expect(further.logs.map(({ task }) => task.upid)).toEqual(['1', '2', '9']);
+  expect([isLastLogUnread(newest, data), isLastLogUnread(newest, further)]).toEqual([true, false]);
+});
+
+test('a guest is saved although its task fails afterwards', async () => {
+  const failed = task('vzdump', { id: '100', state: 'failed', status: 'hook failed', upid: '1' });
+  const log = await readBackupLog(serving([[1, '100', saved(100)]]), failed);
+  expect(runsByGuest([failed], [log]).get(100)).toMatchObject([{ ok: true }]);
+  expect(runsByGuest([failed], []).get(100)).toMatchObject([{ ok: false }]);
+});
+
+test.each([
+  [true, ['INFO: got global lock', 'INFO: starting new backup job: vzdump 100 --dumpdir /mnt/out']],
+  [true, ['INFO: starting new backup job: vzdump 100', 'INFO: sending archive to stdout']],
+  [false, ['INFO: starting new backup job: vzdump 100']],
+])('a run wrote outside the storages: %s, for %j', async (isOutside, log) => {
+  expect((await read([[1, '100', log]])).byGuest.get(100)).toMatchObject([{ ok: true, isOutside }]);
 });
 
 test("only a node's latest backup tells whether notifications get out", async () => {

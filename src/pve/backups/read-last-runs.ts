@@ -9,7 +9,7 @@ import type { Call } from '../api/call.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
 import { newestTaskFirst, parseTasks, ranSince, readTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
 import { latestPerTimeOfDay } from '../tasks/streaks.ts';
-import { type BackupLog, type RunsByGuest, readBackupLog, runsByGuest } from './read-backup-log.ts';
+import { type BackupLog, mayHaveMade, mayHold, type RunsByGuest, readBackupLog, runsByGuest } from './read-backup-log.ts';
 
 /** How far back a node's backup tasks are listed, in seconds. */
 export const BACKUP_HISTORY = 60 * DAY;
@@ -19,6 +19,8 @@ export interface LastRuns {
   /** Newest first. */
   readonly logs: readonly BackupLog[];
   readonly byGuest: RunsByGuest;
+  /** The guests whose last backup may be in a log that the limit left unread. */
+  readonly unsearched: readonly Guest[];
 }
 
 export interface LastRunsQuery {
@@ -45,33 +47,50 @@ export async function readLastRuns(call: Call, inventory: Inventory, query: Last
   const { nodes, vmids } = query;
   const lists = await Promise.all(nodes.map((node) => readBackupTasks(call, inventory, node)));
   const perNode = lists.map(({ data }) => recentOf(data, call.now() / 1000, vmids));
+  const wanted = perNode.map(lastOfEachJob);
   const out = await fanOut(
     call,
-    perNode.flatMap((tasks) => lastOfEachJob(tasks).slice(0, query.logs)).sort(newestTaskFirst),
+    wanted.flatMap((tasks) => tasks.slice(0, query.logs)).sort(newestTaskFirst),
     ({ node }) => ({ node }),
     (task) => readBackupLog(call, task),
   );
   const logs = out.results.map(({ data }) => data);
-  return withGaps({ logs, byGuest: runsByGuest(perNode.flat().sort(newestTaskFirst), logs) }, ...lists, out.gaps);
+  const byGuest = runsByGuest(perNode.flat().sort(newestTaskFirst), logs);
+  const skipped = wanted.flatMap((tasks) => tasks.slice(query.logs));
+  const unsearched = inventory.guests.filter((guest) => isUnsearched(guest, byGuest, skipped));
+  return withGaps({ logs, byGuest, unsearched }, ...lists, out.gaps);
 }
 
 /**
  * Reads the last runs on a guest's node one by one, until it finds the guest's. A token without Sys.Audit sees only its own runs.
  *
- * @param maxLogs maximum number of logs to read
+ * @param maxLogs maximum number of logs to read, besides those of the runs that may have made its newest backup
+ * @param newest the time of that backup, in seconds since the epoch
  */
-export async function readLastRunOf(call: Call, { node, vmid }: Guest, maxLogs: number): Promise<LastRuns> {
+export async function readLastRunOf(call: Call, guest: Guest, maxLogs: number, newest?: number): Promise<LastRuns> {
+  const { node, vmid } = guest;
   const now = call.now() / 1000;
   const since = Math.floor(now / DAY) * DAY - UNKNOWN_SCHEDULE;
   const { data } = await call.get('/nodes/{node}/tasks', { node }, { typefilter: 'vzdump', since, limit: PER_NODE });
   const tasks = recentOf(parseTasks(data), now, [vmid]).toSorted(newestTaskFirst);
+  const wanted = lastOfEachJob(tasks);
+  const makers = newest === undefined ? [] : tasks.filter((task) => mayHaveMade(task, guest, newest));
+  const chosen = new Set([...wanted.slice(0, maxLogs), ...makers.slice(0, maxLogs)]);
   const logs: BackupLog[] = [];
-  for (const task of lastOfEachJob(tasks).slice(0, maxLogs).sort(newestTaskFirst)) {
+  for (const task of [...chosen].sort(newestTaskFirst)) {
     const log = await readBackupLog(call, task);
     logs.push(log);
-    if (task.id !== undefined || log.guests.some((guest) => guest.vmid === vmid)) break;
+    if (task.id !== undefined || log.guests.some((saved) => saved.vmid === vmid)) break;
   }
-  return { logs, byGuest: runsByGuest(tasks, logs) };
+  const byGuest = runsByGuest(tasks, logs);
+  const skipped = wanted.filter((task) => !chosen.has(task));
+  return { logs, byGuest, unsearched: isUnsearched(guest, byGuest, skipped) ? [guest] : [] };
+}
+
+/** A guest that was found in a log is taken as searched. Otherwise every node with an hourly job would have a gap. */
+function isUnsearched(guest: Guest, byGuest: RunsByGuest, skipped: readonly Task[]): boolean {
+  const [last] = byGuest.get(guest.vmid) ?? [];
+  return !guest.template && last?.errors === undefined && skipped.some((task) => mayHold(task, guest));
 }
 
 /** The runs that ended in the past eight days, without those that name a guest other than `vmids`. */
@@ -83,10 +102,19 @@ function recentOf(tasks: readonly Task[], now: number, vmids: readonly number[] 
   });
 }
 
-/** The newest run comes first, then the runs of several guests, which a few backups by hand must not crowd out. */
+/**
+ * The newest run comes first, then the runs of several guests, which a few backups by hand must not crowd out. Nor must an hourly
+ * job crowd out the nightly one, which is usually the longest run of the day.
+ */
 function lastOfEachJob(tasks: readonly Task[]): readonly Task[] {
   const named = tasks.filter(({ id }) => id !== undefined);
   const ofOne = [...groupBy(named, ({ id }) => id).values()].map(([newest]) => newest);
   const ofSeveral = latestPerTimeOfDay(tasks.filter(({ id }) => id === undefined));
-  return [...new Set([...tasks.slice(0, 1), ...ofSeveral, ...ofOne])];
+  const ofLastDay = ofSeveral.filter(({ start = 0 }) => start > (tasks[0]?.start ?? 0) - DAY);
+  const longest = ofLastDay.toSorted((a, b) => durationOf(b) - durationOf(a)).slice(0, 1);
+  return [...new Set([...tasks.slice(0, 1), ...longest, ...ofSeveral, ...ofOne])];
+}
+
+function durationOf({ start = 0, end = start }: Task): number {
+  return end - start;
 }

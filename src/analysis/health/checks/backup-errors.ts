@@ -21,7 +21,7 @@ export const backupErrorsCheck = defineCheck({
   needs: ['lastRuns', 'guests'],
   judge: ({ lastRuns, guests }, { now }) => [
     ...guests.flatMap((guest) => {
-      const [run] = lastRuns.byGuest.get(guest.vmid) ?? [];
+      const run = lastRuns.byGuest.get(guest.vmid)?.find(({ errors }) => errors !== undefined);
       return run === undefined ? [] : findingsOn(onGuest(guest), run.task, errorsThatStand(run, guest, now), now);
     }),
     ...[...groupBy(lastRuns.logs, ({ task }) => task.node)].flatMap(([node, [{ task, errors }]]) => {

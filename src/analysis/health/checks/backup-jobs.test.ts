@@ -73,7 +73,7 @@ test.each<[string, number[], number[], string]>([
 });
 
 test('without any job, the guests that a script dumps to a directory are not among the faults', () => {
-  const run = { task: task('vzdump'), time: NOW - DAY, ok: true, why: undefined, storage: undefined, directory: '/mnt/out' };
+  const run = { task: task('vzdump'), time: NOW - DAY, ok: true, why: undefined, storage: undefined, isOutside: true };
   const given = { guests: [guest(100), guest(101), guest(102)], unscheduledRuns: new Map([[101, [run]]]) };
   expect(findingsOf('B02', { ...given, jobs: [] }).map(({ fault }) => fault)).toEqual(['100', '102']);
   const jobs = [job('a', { selection: { kind: 'guests', vmids: [100] } })];

@@ -1,25 +1,18 @@
-import { DAY } from '../../../answer/durations.ts';
 import { shareOf, shortList, wholePercent } from '../../../answer/units.ts';
 import { see } from '../../../api/words.ts';
 import { type Finding, onStorage } from '../../../findings/finding.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
-import { type BackupJob, selectionText, targetsOf } from '../../../pve/backups/read-jobs.ts';
+import { selectionText, targetsOf } from '../../../pve/backups/read-jobs.ts';
 import { keepsAll, retentionOf } from '../../../pve/backups/retention.ts';
 import type { Guest, Node } from '../../../pve/inventory/read-inventory.ts';
 import { isOnRoot } from '../../../pve/storage/file-systems.ts';
 import type { Storage } from '../../../pve/storage/read-storage.ts';
-import { allowedAge } from '../../../tool/schedule.ts';
-import type { GuestCoverage } from '../../backups/coverage.ts';
-import { MIN_AGE_WITHOUT_JOB } from '../../backups/former-schedule.ts';
 import { causedByFull, causedByJob } from './backup-causes.ts';
 import { unavailableTargetCheck } from './backup-targets.ts';
 import { type Check, defineCheck } from './define-check.ts';
 import { failingJobCheck } from './failing-jobs.ts';
-import { usageOf } from './guest-intent.ts';
 import { coverageByVmid, onJob, TO_JUDGE } from './judged-backups.ts';
-
-/** How long a disabled job raises an alarm once its guests have missed a backup. One that stays off for longer is meant to. */
-const LOST_COPY_S = 30 * DAY;
+import { lostCopiesInUse } from './left-jobs.ts';
 
 /** The health checks that cover backup jobs. */
 export const backupJobChecks: readonly Check[] = [
@@ -35,20 +28,21 @@ export const backupJobChecks: readonly Check[] = [
     needs: ['jobs'],
     uses: TO_JUDGE,
     quotesNothing: true,
-    judge: (facts, by) =>
-      facts.jobs
+    judge: (facts, by) => {
+      const lost = lostCopiesInUse(coverageByVmid(facts, by).values());
+      return facts.jobs
         .filter((job) => !job.enabled)
         .map((job) => {
           const evidence = [selectionText(job), job.schedule].filter((part) => part !== undefined).join(', ');
-          const lost = lostCopies(job, coverageByVmid(facts, by).values(), by.now).map(({ guest }) => guest);
-          const vmids = lost.filter((guest) => usageOf(guest, undefined) !== 'off').map(({ vmid }) => vmid);
+          const vmids = lost.filter((copy) => copy.job === job).map(({ guest }) => guest.vmid);
           // PVE-B01 and PVE-B02 report the guests that have no other job.
           if (vmids.length === 0) return { on: onJob(job), evidence, severity: 'info' };
           return {
             on: { ...onJob(job), vmids },
             evidence: `${evidence}; the second copy of ${shortList(vmids)} on ${job.storage} has stopped`,
           };
-        }),
+        });
+    },
   }),
   unavailableTargetCheck,
   defineCheck({
@@ -142,23 +136,6 @@ export const backupJobChecks: readonly Check[] = [
   }),
   failingJobCheck,
 ];
-
-/**
- * The guests whose scheduled backups on a disabled job's storage have stopped lately. If their other job ran beside it, that job
- * didn't take its place, so they have lost a copy.
- */
-function lostCopies(job: BackupJob, coverage: Iterable<GuestCoverage>, now: number): readonly GuestCoverage[] {
-  const allowed = Math.max(MIN_AGE_WITHOUT_JOB, allowedAge(job));
-  return [...coverage].filter(({ guest, targets = [], good }) => {
-    if (targets.length === 0 || !jobSelects(job, guest) || targets.some(({ storage }) => storage === job.storage)) return false;
-    const [last, before] = good.filter(({ storage }) => storage === job.storage).flatMap(({ time }) => time ?? []);
-    if (last === undefined || before === undefined) return false;
-    const wasOnSchedule = last - before <= allowed;
-    const hasStoppedLately = now - last > allowed && now - last <= allowed + LOST_COPY_S;
-    const beside = good.filter(({ storage, time = now }) => time < last && targets.some((target) => target.storage === storage));
-    return wasOnSchedule && hasStoppedLately && beside.length > 1;
-  });
-}
 
 /** A local storage counts once for each node. */
 function fullestOf(parts: readonly Storage[]): Storage | undefined {

@@ -3,6 +3,7 @@
 import { complete } from '../../../api/reading.ts';
 import { type LastRuns, readLastRuns } from '../../../pve/backups/read-last-runs.ts';
 import { undeliveredIn } from '../../../pve/backups/undelivered.ts';
+import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { readMetricServers } from '../../../pve/maintenance/read-cluster-config.ts';
 import { readEvidence } from '../../../pve/tasks/read-causes.ts';
 import { readCrashes } from '../../../pve/tasks/read-crashes.ts';
@@ -10,6 +11,7 @@ import { readLastDayTasks } from '../../../pve/tasks/read-last-day-tasks.ts';
 import { readNotifications } from '../../../pve/tasks/read-notifications.ts';
 import { FAILURES } from '../../../pve/tasks/read-tasks.ts';
 import { taskStreaks } from '../../../pve/tasks/streaks.ts';
+import type { Omission } from '../missing-data.ts';
 import {
   audited,
   clusterFact,
@@ -50,6 +52,14 @@ const lastRuns = onlineOnly(
   ),
 );
 
+/** The errors that matter come from freezing a guest or from copying its files while it runs. */
+function unsearchedOmissions(unsearched: readonly Guest[], vmid: number | undefined): readonly Omission[] {
+  const guests = unsearched.filter((guest) => (vmid ?? guest.vmid) === guest.vmid && guest.status !== 'stopped');
+  if (guests.length === 0) return [];
+  const why = `only ${MAX_RUNS} backup logs per node were searched for errors; get_guest finds a guest's own`;
+  return [{ why, nodes: [...new Set(guests.map(({ node }) => node))] }];
+}
+
 export const taskFacts = {
   running: derivedFact(tasks, (day) => day.running),
   /** Tasks from the last day that didn't finish cleanly. */
@@ -64,7 +74,7 @@ export const taskFacts = {
       const { data, omissions } = await context.once(lastRuns.read);
       const nodes = data?.logs.flatMap(({ task, isWhole }) => (isWhole ? [] : [task.node])) ?? [];
       const cut = nodes.length === 0 ? [] : [{ why: "a backup's log is long, and only part of it was read", nodes }];
-      return { data, omissions: [...omissions, ...cut] };
+      return { data, omissions: [...omissions, ...cut, ...unsearchedOmissions(data?.unsearched ?? [], context.vmid)] };
     },
   },
   undelivered: derivedFact(lastRuns, ({ logs }) => undeliveredIn(logs)),

@@ -1,0 +1,29 @@
+/** Guests that have lost one of their backup jobs, and keep another. */
+
+import { formatDuration } from '../../../answer/units.ts';
+import { type Finding, onStorage } from '../../../findings/finding.ts';
+import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { GuestCoverage } from '../../backups/coverage.ts';
+import type { LostCopy } from '../../backups/lost-copies.ts';
+import { usageOf } from './guest-intent.ts';
+import { onJob } from './judged-backups.ts';
+
+export function lostCopiesInUse(coverage: Iterable<GuestCoverage>): readonly (LostCopy & { readonly guest: Guest })[] {
+  return [...coverage]
+    .filter(({ guest }) => usageOf(guest, undefined) !== 'off')
+    .flatMap(({ guest, lostCopies }) => lostCopies.map((copy) => ({ ...copy, guest })));
+}
+
+/** One finding for each guest that an enabled job no longer selects. PVE-B03 reports the disabled jobs. */
+export function leftJobFindings(coverage: Iterable<GuestCoverage>): readonly Finding[] {
+  return lostCopiesInUse(coverage)
+    .filter(({ job }) => job.enabled)
+    .map(({ job, storage, age, guest: { vmid, node } }) => {
+      const why = (job.node ?? node) === node ? 'which it no longer selects' : `which is now on ${node}`;
+      return {
+        on: { ...onStorage(storage), vmids: [vmid] },
+        fault: `${onJob(job).name} ${vmid}`,
+        evidence: `job ${job.id}: none of ${vmid} for ${formatDuration(age)}, ${why}`,
+      };
+    });
+}
