@@ -13,6 +13,7 @@ const FREEZE = "ERROR: VM 100 qmp command 'guest-fsfreeze-freeze' failed - got t
 
 test.each([
   [THAW, 'thaw', 'guest'],
+  ['INFO: skipping guest filesystem freeze - already frozen', 'thaw', 'guest'],
   [FREEZE, 'freeze', 'result'],
   ['ERROR: unable to freeze guest fs - failed to open /srv/share: Permission denied', 'freeze', 'result'],
   ["ERROR: unable to thaw guest filesystem - couldn't hold writes: limited to 10 seconds", 'freeze', 'result'],
@@ -63,6 +64,7 @@ test.each([
   ['guest-fsfreeze-thaw problems - got timeout', 'thaw'],
   ['2027-01-02 03:04:05 ERROR: could not clear the lock', 'error'],
   ['Starting VM 100 failed: no such bridge', 'error'],
+  ['hookscript error for 100 on post-start: exit code 1', 'program'],
 ])('in another task: %s', (line, kind) => {
   expect(judged(line, 'TASK OK').map(([, found]) => found)).toEqual([kind]);
 });

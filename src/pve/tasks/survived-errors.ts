@@ -33,13 +33,24 @@ export interface SurvivedError {
 /** The mark of Proxmox VE's own errors. Migrations put the time before it. */
 const OWN_ERROR = /^(?:\d{4}-\d\d-\d\d \d\d:\d\d:\d\d )?ERROR: /;
 
-/** Snapshots, clones and bulk starts log their errors without that mark. */
-const UNMARKED_ERROR =
-  /fsfreeze-\w+'? (?:failed|problems)|\bunable to (?:freeze|thaw) guest|\bfreezing guest fs failed|^Starting (?:VM|CT) \d+ failed/;
+/** A guest that an earlier run failed to thaw gives the next one no error, only this. */
+const STILL_FROZEN = /\bskipping guest \w+ freeze - already frozen/;
+
+const HOOK_ERROR = /^hookscript error for \d+ on /;
+
+/** Snapshots, clones, starts and bulk starts log their errors without that mark. */
+const UNMARKED_ERRORS: readonly RegExp[] = [
+  /fsfreeze-\w+'? (?:failed|problems)|\bunable to (?:freeze|thaw) guest|\bfreezing guest fs failed/,
+  /^Starting (?:VM|CT) \d+ failed/,
+  STILL_FROZEN,
+  HOOK_ERROR,
+];
 
 /** The first match counts. */
 const BY_WORDS: readonly (readonly [RegExp, Kind])[] = [
   [/^could not notify\b/, 'notification'],
+  [HOOK_ERROR, 'program'],
+  [STILL_FROZEN, 'thaw'],
   [/fsfreeze.*(?:command is not allowed|disabled for this instance|has not been found)/, 'no-freeze'],
   // Windows thaws by itself after ten seconds, and says so only when it is asked to thaw.
   [/\bcouldn't hold writes\b/, 'freeze'],
@@ -82,7 +93,8 @@ export function survivedErrors(lines: readonly LogLine[]): readonly SurvivedErro
 }
 
 function kindOf(line: string, step: string): Kind | undefined {
-  if (!OWN_ERROR.test(line) && !UNMARKED_ERROR.test(line)) return isProgramsError(line) ? 'program' : undefined;
+  const isOwn = OWN_ERROR.test(line) || UNMARKED_ERRORS.some((words) => words.test(line));
+  if (!isOwn) return isProgramsError(line) ? 'program' : undefined;
   const message = messageOf(line);
   const match = BY_WORDS.find(([words]) => words.test(message)) ?? BY_STEP.find(([words]) => words.test(step));
   return match?.[1] ?? 'error';

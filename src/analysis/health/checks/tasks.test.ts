@@ -75,10 +75,16 @@ test("each backup job's failure is a fault of its own, and follows from that job
 test.each([
   ['for different reasons', ['locked', 'no such volume'], ['vzdump 100', 'vzdump 101']],
   ['while another was saved', ['locked', 'locked', undefined], ['vzdump 100', 'vzdump 101']],
-  ['all in the same way', ['write 17 failed', 'write 18 failed'], ['vzdump']],
+  ['all in the same way', ['write 17 failed', 'write 18 failed'], ['vzdump from 100']],
 ])("a script's backup that missed guests %s", (_, reasons, faults) => {
   const outcomes = reasons.map((why, at) => ({ vmid: 100 + at, result: why ? ('failed' as const) : ('ok' as const), why }));
   expect(faultsOf('T01', { ended: [ofSeveral('a', NOW)], guestOutcomes: new Map([['a', outcomes]]) })).toEqual(faults);
+});
+
+test('two scripts that fail before their first guest are told apart by where they write', () => {
+  const refused = (status: string, ago: number) => ({ ...ofSeveral(status, NOW - ago), status });
+  const ended = [refused("storage 'nas' is not online", 3_600), refused("dumpdir '/mnt/out' does not exist", 7_200)];
+  expect(faultsOf('T01', { ended })).toEqual(['vzdump to nas', 'vzdump to /mnt/out']);
 });
 
 test.each([
@@ -108,6 +114,13 @@ test.each<[string, string, Parameters<typeof guest>[1], string[]]>([
   ['files that vanished', 'ERROR: file has vanished: "/tmp/a"', {}, ['info']],
 ])('a backup that ended OK after %s', (_, line, state, grades) => {
   expect(gradesOf('T05', { lastRuns: lastRunWith(line), guests: [guest(100, state)] })).toEqual(grades);
+});
+
+test("a later backup whose log wasn't read doesn't hide an error", () => {
+  const found = lastRunWith(THAW);
+  const read = found.byGuest.get(100) ?? [];
+  const byGuest = new Map([[100, [...read.map((run) => ({ ...run, errors: undefined })), ...read]]]);
+  expect(gradesOf('T05', { lastRuns: { ...found, byGuest }, guests: [guest(100, { uptime: DAY })] })).toEqual(['warning']);
 });
 
 const copying = (state: Parameters<typeof replication>[2]) => ({

@@ -6,7 +6,7 @@ import { overSsh } from '../../../findings/advice.ts';
 import { type Cause, type Finding, onNode, onObject } from '../../../findings/finding.ts';
 import { isConsole, newestTaskFirst, type Task, type TaskState, taskVmid } from '../../../pve/tasks/read-tasks.ts';
 import { type Streak, taskStreaks } from '../../../pve/tasks/streaks.ts';
-import { failedAsOne } from '../../../pve/tasks/task-failure.ts';
+import { failedAsOne, type GuestOutcome } from '../../../pve/tasks/task-failure.ts';
 import { shortenError } from '../../../tool/error-line.ts';
 import type { FactData } from '../facts/catalog.ts';
 import { backupErrorsCheck } from './backup-errors.ts';
@@ -133,11 +133,20 @@ function failuresIn(
 
 /** One fault for each guest that a backup task of several guests missed. */
 function byGuest(whole: TaskFault, outcomes: FactData['guestOutcomes'] | undefined): readonly TaskFault[] {
-  const { upid, id } = whole.streak.last;
+  const { last } = whole.streak;
+  const { upid, id, type } = last;
   const all = outcomes?.get(upid) ?? [];
   const missed = all.filter(({ result }) => result !== 'ok');
-  if (id !== undefined || missed.length === 0 || failedAsOne(all)) return [whole];
+  if (id !== undefined || type !== 'vzdump') return [whole];
+  if (missed.length === 0 || failedAsOne(all)) return [{ ...whole, fault: nameOfRun(last, all) }];
   return missed.map(({ vmid, why }) => ({ ...whole, fault: `vzdump ${vmid}`, reason: why ?? whole.reason }));
+}
+
+/** Tells the scripts on a node apart: by the first of a run's guests, or by the place that it couldn't write to. */
+function nameOfRun({ status = '' }: Task, [first]: readonly GuestOutcome[]): string {
+  if (first !== undefined) return `vzdump from ${first.vmid}`;
+  const place = /\b(?:storage|dumpdir) '([\w./-]+)'/.exec(status)?.[1];
+  return place === undefined ? 'vzdump' : `vzdump to ${place}`;
 }
 
 /** The findings that say more about a failed task. */
