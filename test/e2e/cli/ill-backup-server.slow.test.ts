@@ -64,5 +64,6 @@ test('of 500 groups with 20,000 snapshots, the overview reads a sample and check
   const overview = await requestsOf('get_cluster_overview');
   expect(overview.length).toBeLessThanOrEqual(140);
   expect(opened(overview)).toContain(damaged.id);
-  expect(opened(await requestsOf('check_health')).sort()).toEqual(groups.map(({ id }) => id).sort());
+  // The guard may open one of them again, as its proof that the datastore responds.
+  expect(new Set(opened(await requestsOf('check_health')))).toEqual(new Set(groups.map(({ id }) => id)));
 });
