@@ -144,3 +144,13 @@ describe('parseRepositories', () => {
     expect(parseRepositories(null)).toEqual({ repositories: [], remarks: [] });
   });
 });
+
+test('a remark on a repository keeps its name when another is added above it', () => {
+  const path = '/etc/apt/sources.list';
+  const aboutAt = (...suites: string[]) => {
+    const repositories = suites.map((suite) => ({ URIs: ['http://deb.debian.org/debian'], Suites: [suite], Enabled: 1 }));
+    const infos = [{ path, index: suites.indexOf('stable'), kind: 'warning', message: 'use the name of the release' }];
+    return parseRepositories({ files: [{ path, repositories }], infos }).remarks.map(({ about }) => about);
+  };
+  expect([aboutAt('stable'), aboutAt('trixie', 'stable')]).toEqual([['sources.list stable'], ['sources.list stable']]);
+});

@@ -86,7 +86,7 @@ export interface Repository {
 }
 
 interface RepositoryRemark {
-  /** What it concerns, such as `debian.sources entry 2`. */
+  /** What it concerns, such as `debian.sources bookworm`. An entry's position won't do, because it changes. */
   readonly about: string;
   readonly remark: string;
   /** True if it is only a recommendation, or concerns a repository that is disabled, or that is neither Debian's nor Proxmox's. */
@@ -119,6 +119,10 @@ export function parseRepositories(data: unknown): Repositories {
   const isMinor = (info: Raw): boolean =>
     /not recommended/.test(textOf(info['message']) ?? '') ||
     entries.some(({ infos, vendor }) => infos.includes(info) && vendor === undefined);
+  const placeOf = (row: Raw): string => {
+    const suites = entries.find(({ infos }) => infos.includes(row))?.suites ?? [];
+    return [cleaned(row['path'])?.split('/').at(-1) ?? 'sources', ...suites].join(' ');
+  };
   const remarks = [
     ...mixedReleases(entries),
     ...rowsOf(root['errors']).map((row) => ({ about: placeOf(row), remark: remark(row['error'], row['path']), isMinor: false })),
@@ -182,12 +186,6 @@ function parseRepository(row: Raw, file: string | undefined): Repository {
 function texts(value: unknown): readonly string[] {
   if (Array.isArray(value)) return value.flatMap((v) => cleaned(v) ?? []);
   return isRaw(value) ? [] : [cleaned(value)].filter((v) => v !== undefined);
-}
-
-function placeOf(row: Raw): string {
-  const file = cleaned(row['path'])?.split('/').at(-1) ?? 'sources';
-  const index = intOf(row['index']);
-  return index === undefined ? file : `${file} entry ${index + 1}`;
 }
 
 function remark(message: unknown, path: unknown): string {
