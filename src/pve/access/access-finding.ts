@@ -9,6 +9,8 @@ export interface AccessFinding extends Pick<Advice, 'command' | 'change'> {
   readonly subject: string;
   /** Which one it is, if a subject can have several of this code. */
   readonly fault?: string;
+  /** Set for an administrator who seems to exist only to own tokens. */
+  readonly mayLackPassword?: boolean;
   readonly what: string;
   /** The specifics of this finding, without the general explanation of the rule. */
   readonly evidence: string;

@@ -224,8 +224,12 @@ export function groupsText({ groups }: AccessUser): string {
 
 export const PASSWORD_ONLY = 'admin-without-second-factor';
 
+function hasOnlyPassword({ code, mayLackPassword }: AccessFinding): boolean {
+  return code === PASSWORD_ONLY && mayLackPassword !== true;
+}
+
 export function passwordOnlyAdministrators(findings: readonly AccessFinding[]): readonly string[] {
-  return findings.filter(({ code }) => code === PASSWORD_ONLY).map(({ subject }) => subject);
+  return findings.filter(hasOnlyPassword).map(({ subject }) => subject);
 }
 
 /**
@@ -237,7 +241,7 @@ export function withOpenLogins(findings: readonly AccessFinding[], addresses: re
   if (addresses.length === 0) return findings;
   const exposure = `; the login faces the internet at ${shortList(addresses, 2)}`;
   return findings.map((finding) =>
-    finding.code === PASSWORD_ONLY
+    hasOnlyPassword(finding)
       ? { ...finding, severity: 'warning', what: finding.what + exposure, evidence: finding.evidence + exposure }
       : finding,
   );
@@ -263,6 +267,7 @@ function factorFindings(
       severity: isRootAlone || isService ? 'info' : 'warning',
       code: PASSWORD_ONLY,
       subject: user.user,
+      mayLackPassword: isService,
       what: `is an administrator, and ${isService ? `has ${SERVICE_LOGIN}` : 'can log in with just a password'}${who}`,
       evidence: `${isService ? SERVICE_LOGIN : 'password only'}${who}`,
     });

@@ -18,6 +18,10 @@ const RENTED: Row = {
   '/nodes/{node}/firewall/options': {},
   ...address('203.0.113.2/24'),
 };
+const TERRAFORM = {
+  '/access/users': [{ userid: 'tf@pve', enable: 1, 'realm-type': 'pve', tokens: [{ tokenid: 't', privsep: 0 }] }],
+  '/access/acl': [{ path: '/', roleid: 'Administrator', propagate: 1, ugid: 'tf@pve', type: 'user' }],
+};
 const ON = { '/cluster/firewall/options': { enable: 1 } };
 const OPEN_GROUP = {
   '/nodes/{node}/firewall/rules': [{ type: 'group', action: 'g' }],
@@ -30,6 +34,7 @@ const OPEN_GROUP = {
 test.each<[string, Row, string]>([
   ['a public address', {}, 'warning'],
   ['a private one', address('192.168.1.2/24'), 'info'],
+  ['a user that may have only tokens', TERRAFORM, 'info'],
   ['a public one behind the firewall', ON, 'info'],
   ["which the node's group opens to a set of everyone", { ...ON, ...OPEN_GROUP }, 'warning'],
 ])('%s', async (_what, changes, severity) => {
@@ -37,7 +42,10 @@ test.each<[string, Row, string]>([
   const { session } = stubCall((path) => responses[path] ?? []);
   const options = { form: 'structured', maxChars: 10_000 } as const;
   const review = await runTool(reviewAccess, {}, session, options);
-  const health = await runTool(checkHealth, { check: ['A01'] }, session, options);
-  expect(review.structured?.['findings']).toMatchObject([{ code: 'admin-without-second-factor', severity }]);
-  expect(health.structured?.['findings']).toMatchObject([{ id: 'PVE-A01', severity }]);
+  const health = await runTool(checkHealth, { check: ['A01', 'F11'] }, session, options);
+  expect(review.structured?.['findings']).toContainEqual(
+    expect.objectContaining({ code: 'admin-without-second-factor', severity }),
+  );
+  const ids = '/cluster/firewall/options' in changes ? ['PVE-A01'] : ['PVE-A01', 'PVE-F11'];
+  expect(health.structured?.['findings']).toMatchObject(ids.map((id) => ({ id, severity })));
 });
