@@ -1,6 +1,8 @@
 /** What the rules make of the inbound policy ACCEPT. */
 
+import { isPrivateRange, relationToAny } from '../inventory/ip-ranges.ts';
 import { macroPatterns } from './macros.ts';
+import { rangesOf } from './match.ts';
 import type { FirewallNames } from './names.ts';
 import { coversService, isFromEveryone } from './open-ports.ts';
 import { protoName } from './ports.ts';
@@ -10,7 +12,7 @@ import type { FirewallRule } from './read-rules.ts';
  * - `closed`: a rule drops all the rest, so the policy doesn't matter
  * - `mistaken`: a rule allows something that nothing would drop, as if the rest were closed
  * - `selective`: some ports or interfaces are closed to everyone, which shows that the rest is meant to be open
- * - `open`: at most a block list is kept out
+ * - `open`: at most some sources are kept out
  */
 export type PolicyUse = 'closed' | 'mistaken' | 'selective' | 'open';
 
@@ -24,17 +26,31 @@ export function useOfAcceptPolicy(
   entrances: readonly (readonly string[])[],
 ): PolicyUse {
   const closing = rules.filter((rule) => rule.action !== 'ACCEPT' && isFromEveryone(rule, names));
-  const closed = closing.filter(isForAllTraffic).map(({ iface }) => iface);
-  if (closed.includes(undefined)) return 'closed';
-  if (entrances.length > 0 && entrances.every((own) => own.some((name) => closed.includes(name)))) return 'closed';
+  const isClosed = (entrance: readonly string[]): boolean =>
+    coversEveryPort(closing.filter(({ iface }) => iface === undefined || entrance.includes(iface)));
+  if (entrances.length === 0 ? isClosed([]) : entrances.every(isClosed)) return 'closed';
   const isPointless = (rule: FirewallRule, index: number): boolean => {
     const later = rules.slice(index + 1).filter(({ action }) => action !== 'ACCEPT');
     // A rule for all of a source's traffic can exempt it from a block list.
     if (isForAllTraffic(rule) && rule.source !== undefined) return later.length === 0;
-    return !later.some((drop) => closing.includes(drop) && overlaps(rule, drop, names));
+    return !later.some((drop) => overlaps(rule, drop, names) && (closing.includes(drop) || isExceptionTo(drop, rule, names)));
   };
   if (rules.some((rule, index) => rule.action === 'ACCEPT' && isPointless(rule, index))) return 'mistaken';
   return closing.length > 0 ? 'selective' : 'open';
+}
+
+function coversEveryPort(rules: readonly FirewallRule[]): boolean {
+  const whole = rules.filter((rule) => isForAllTraffic({ ...rule, proto: undefined }));
+  return ['tcp', 'udp'].every((wanted) => whole.some(({ proto }) => proto === undefined || protoName(proto) === wanted));
+}
+
+/** Whether `accept` is there to let some of the sources through that `drop` keeps out. */
+function isExceptionTo(drop: FirewallRule, accept: FirewallRule, names: FirewallNames): boolean {
+  const [dropped, accepted] = [drop, accept].map(({ source }) => (source === undefined ? undefined : rangesOf(source, names)));
+  // An inner network may be limited to a few ports, but nobody opens a port for the members of a block list.
+  if (accept.source === undefined) return dropped !== undefined && dropped.length > 0 && dropped.every(isPrivateRange);
+  if (dropped === undefined || accepted === undefined) return true;
+  return accepted.some((range) => relationToAny(range, dropped) !== 'outside');
 }
 
 function isForAllTraffic({ macro, proto, dport, sport, dest }: FirewallRule): boolean {

@@ -67,6 +67,13 @@ test.each<[string, Row, Row, string, string]>([
   ["and the node's firewall", { [OPTIONS]: { nftables: 1, enable: 0 } }, {}, 'not filtered', "node's firewall is off"],
   ["they can't be read", UNREADABLE, {}, 'unknown', 'n1 forward'],
   ['which does not matter to a bridged guest', { ...UNREADABLE, ...ON_UPLINK }, OUTSIDE, 'not filtered', 'firewall=0'],
+  [
+    'or to neighbours, if the token sees only guests',
+    { ...UNREADABLE, '/access/permissions': { '/vms': { 'VM.Audit': 1 } }, ...wired(100, 'bridge=vmbr2,ip=dhcp'), ...BY_DHCP },
+    {},
+    'not filtered',
+    'firewall=0',
+  ],
   ['neighbours are bridged', wired(100, 'bridge=vmbr2,ip=10.8.2.6/24,gw=10.8.2.1'), {}, 'not filtered', 'does not route'],
   ['also with unknown addresses', { ...wired(100, 'bridge=vmbr2,ip=dhcp'), ...BY_DHCP }, {}, 'not filtered', 'does not route'],
   ['so is a guest on the uplink', ON_UPLINK, OUTSIDE, 'not filtered', 'does not route'],

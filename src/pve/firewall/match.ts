@@ -179,6 +179,13 @@ function resolve(spec: string, names: FirewallNames): Target {
   return { kind: 'known', entries: ranges.map((range) => ({ range, nomatch: false })) };
 }
 
+/** The addresses that a rule's source or destination names, or undefined if they can't all be read. */
+export function rangesOf(spec: string, names: FirewallNames): readonly IpRange[] | undefined {
+  const target = resolve(spec, names);
+  if (target.kind !== 'known' || target.unread !== undefined) return undefined;
+  return target.entries.filter(({ nomatch }) => !nomatch).map(({ range }) => range);
+}
+
 function resolveAlias(reference: string, names: FirewallNames): IpRange | 'hidden' | 'missing' {
   const { scopes, name } = scopesOf(reference);
   for (const scope of scopes) {

@@ -2,6 +2,7 @@
 
 import type { GuestNic } from '../guests/guest-nics.ts';
 import { isPublic, isWithin } from '../inventory/ip-ranges.ts';
+import { isWayOut } from '../nodes/network-faults.ts';
 import type { NodeInterface, NodeNetwork } from '../nodes/read-node-network.ts';
 
 /**
@@ -41,9 +42,9 @@ export function publicUplinks(network: NodeNetwork | undefined): readonly Public
   const live = network?.interfaces.filter(({ active, autostart }) => active || autostart) ?? [];
   const among = (interfaces: readonly NodeInterface[], fits: (address: string) => boolean): readonly PublicUplink[] =>
     interfaces.flatMap((iface) => iface.addresses.filter(fits).map((cidr) => ({ iface, address: cidr.replace(/\/.*/, '') })));
-  const waysOut = live.filter(({ gateways, method }) => method === 'dhcp' || gateways.some((gateway) => !gateway.includes(':')));
+  const waysOut = live.filter(isWayOut);
   if (waysOut.length > 0 || network?.hidesBridges === true) return among(waysOut, isPublicIpv4);
-  // Some providers have the default route set by a command.
+  // A node with only IPv6, or one whose routes are set by commands of another form.
   const routed = live.filter(({ gateways, options }) => gateways.length > 0 || options.some((line) => /\broute\b/.test(line)));
   return among(routed, isPublic);
 }

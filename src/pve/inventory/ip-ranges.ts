@@ -104,6 +104,11 @@ const UNROUTED = [
   'fe80::/10',
 ];
 
+/** Whether the internet routes none of these addresses. */
+export function isPrivateRange(range: IpRange): boolean {
+  return UNROUTED.flatMap((network) => parseIpRange(network) ?? []).some((network) => relationOf(range, network) === 'inside');
+}
+
 /** Whether an address, with or without its prefix length, lies in one of the networks. */
 export function isWithin(address: string, networks: readonly string[]): boolean {
   const own = parseIpRange(address.replace(/\/.*/, ''));

@@ -34,6 +34,16 @@ export function hasAddresses({ addresses, method }: NodeInterface): boolean {
   return addresses.length > 0 || method === 'dhcp';
 }
 
+/** A command that sets a default route for IPv4, as some providers and policy routing need it. */
+const DEFAULT_ROUTE = /\broute (?:add|replace) default (?:via|gw) \d+\./;
+
+/** Whether IPv4 traffic for other networks can leave through this interface. */
+export function isWayOut({ method, gateways, options }: NodeInterface): boolean {
+  return (
+    method === 'dhcp' || gateways.some((gateway) => !gateway.includes(':')) || options.some((line) => DEFAULT_ROUTE.test(line))
+  );
+}
+
 function isBond({ type }: NodeInterface): boolean {
   return type === 'bond' || type === 'OVSBond';
 }
@@ -59,10 +69,17 @@ export function networkFaults({ interfaces, pending }: NodeNetwork): readonly Ne
     if (iface.active || unapplied.has(iface.name)) return [];
     // A bond of Open vSwitch has no device in the kernel, so it is never active.
     if (isBridge(iface) || iface.type === 'bond') return [{ iface, kind: 'down', lost, isCutOff: true }];
-    if (!hasAddresses(iface) || iface.type === 'alias') return [];
+    if (!hasAddresses(iface) || iface.type === 'alias' || isSpareUplink(iface, interfaces)) return [];
     const kind = NIC_TYPES.has(iface.type) ? troubleOf(iface.name) : 'down';
     return kind === undefined ? [] : [{ iface, kind, lost, isCutOff: true }];
   });
+}
+
+/** Wi-Fi or a second NIC that would take an address by DHCP, while the node has another way out. A renamed NIC is not one. */
+function isSpareUplink({ type, exists, addresses }: NodeInterface, interfaces: readonly NodeInterface[]): boolean {
+  // Where the API doesn't recognise Wi-Fi as a NIC, it doesn't say whether it exists.
+  const isIdleNic = type === 'unknown' || (type === 'eth' && exists === true);
+  return isIdleNic && addresses.length === 0 && interfaces.some((other) => other.active && isWayOut(other));
 }
 
 function named(name: string, interfaces: readonly NodeInterface[]): NodeInterface | undefined {

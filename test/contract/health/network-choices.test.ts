@@ -30,6 +30,7 @@ const port = (dport: string, part: Partial<FirewallRule> = {}) => rule({ proto: 
 const drop = (part: Partial<FirewallRule> = {}) => rule({ action: 'DROP', ...part });
 const GROUP = rule({ type: 'group', action: 'g' });
 const OFFICE = { source: '198.51.100.0/24' };
+const CAMERAS = { source: '10.0.50.0/24' };
 const BLOCK_LIST = drop(OFFICE);
 
 function container(wiring: string, options: FirewallOptions, ...rules: FirewallRule[]): GivenFacts {
@@ -54,6 +55,9 @@ function lostPort(bridge: string, part: Partial<NodeInterface> = {}): GivenFacts
   };
 }
 const nic = (name: string, cidr: string) => iface(name, 'eth', { addresses: [cidr] });
+const byCommand = (...addresses: string[]) =>
+  iface('eno2', 'eth', { addresses, options: ['post-up ip route add default via 10.9.9.1'] });
+const idle = (type: string, part: Partial<NodeInterface>) => iface('wlp2s0', type, { method: 'dhcp', active: false, ...part });
 const resolvingTo = (ip: string) => ({
   membership: {
     clustered: false,
@@ -82,6 +86,9 @@ test.each<[string, GivenFacts, string]>([
   ["a provider's NAT", network(uplink('100.70.0.2/10')), 'info'],
   ['DHCP', network(iface('vmbr0', 'bridge', { method: 'dhcp' })), 'info'],
   ['a network that was not read', {}, 'info'],
+  ['a default route that a command sets', network(byCommand('203.0.113.2/32')), 'warning'],
+  ['such a route at home, beside global IPv6', network(byCommand('192.168.1.2/24', '2001:db8::2/64')), 'info'],
+  ['such a route on a second uplink', network(uplink('192.168.1.2/24'), byCommand('203.0.113.2/29')), 'warning'],
   ['a storage network with made-up numbers', network(uplink('192.168.1.2/24'), nic('eno2', '15.15.15.2/24')), 'info'],
 ])('no firewall, a password alone, and %s', (_what, given, severity) => {
   expect(['A01', 'F11'].flatMap((id) => severities(id, { ...AS_INSTALLED, ...given }))).toEqual([severity, severity]);
@@ -99,6 +106,15 @@ test.each<[string, GivenFacts, string]>([
   ['the firewall was not read', {}, 'warning'],
 ])('A01 on a public address: %s', (_what, given, severity) => {
   expect(severities('A01', { ...root(), ...RENTED, ...given })).toEqual([severity]);
+});
+
+test('a rule keeps its fault when another is added above it', () => {
+  const check = healthChecks.find(({ id }) => id === 'PVE-F09') ?? expect.unreachable();
+  const faultAt = (pos: number) => {
+    const facts = factsOf(datacenter({ enable: 1 }, port('22', { pos, errors: 'source: no such alias' })));
+    return check.judge(facts, checkContext(NOW * 1000, {}))?.map(({ fault }) => fault);
+  };
+  expect([faultAt(0), faultAt(1)]).toEqual([['in ACCEPT tcp port 22'], ['in ACCEPT tcp port 22']]);
 });
 
 test.each<[string, string, GivenFacts, string | undefined]>([
@@ -147,6 +163,18 @@ test.each<[string, string, GivenFacts, string | undefined]>([
   ],
   ['F07', 'one port is limited to the office', datacenter(ACCEPTS, port('22', OFFICE), drop({ macro: 'SSH' })), 'info'],
   ['F07', 'a friend is exempt from a block list', datacenter(ACCEPTS, rule({ source: '198.51.100.7' }), BLOCK_LIST), 'info'],
+  ['F07', 'or for one port', datacenter(ACCEPTS, port('22', { source: '198.51.100.7' }), BLOCK_LIST), 'info'],
+  ['F07', 'an inner network may use one port only', datacenter(ACCEPTS, port('53'), drop(CAMERAS)), 'info'],
+  ['F07', 'a port is allowed after it', datacenter(ACCEPTS, drop(CAMERAS), port('53')), 'warning'],
+  ['F07', 'or for another network', datacenter(ACCEPTS, port('53', OFFICE), drop(CAMERAS)), 'warning'],
+  ['F07', 'a port is allowed before a block list', datacenter(ACCEPTS, port('22'), BLOCK_LIST), 'warning'],
+  [
+    'F07',
+    'the rest of TCP and UDP is dropped',
+    { ...datacenter(ACCEPTS, port('22'), drop({ proto: 'tcp' }), drop({ proto: 'udp' })), ...RENTED },
+    undefined,
+  ],
+  ['F07', 'only the rest of UDP is', datacenter(ACCEPTS, port('22'), drop({ proto: 'udp' })), 'warning'],
   ['F07', 'no rules, at home', { ...datacenter(ACCEPTS), ...AT_HOME }, 'info'],
   ['F07', 'no rules, on a public address', { ...datacenter(ACCEPTS), ...RENTED }, 'warning'],
   ['F08', 'global IPv6 behind a router', { ...datacenter({ enable: 1 }, port('22')), ...WITH_IPV6 }, 'info'],
@@ -168,6 +196,15 @@ test.each<[string, string, GivenFacts, string | undefined]>([
     network(iface('eno1', 'eth', { method: 'dhcp', active: false, exists: undefined })),
     'warning',
   ],
+  ['W04', 'unused Wi-Fi beside the uplink', network(uplink('192.168.1.2/24'), idle('eth', { exists: true })), undefined],
+  [
+    'W04',
+    'which the API does not know as a NIC',
+    network(uplink('192.168.1.2/24'), idle('unknown', { exists: undefined })),
+    undefined,
+  ],
+  ['W04', 'a renamed NIC with DHCP beside it', network(uplink('192.168.1.2/24'), idle('eth', { exists: undefined })), 'warning'],
+  ['W04', 'Wi-Fi as the only way out', network(idle('eth', { exists: true })), 'warning'],
   ['W06', 'no guest anywhere has the bridge', lostPort('vmbr0'), 'info'],
   ['W06', 'a guest that was moved away has it', lostPort('vmbr1'), 'warning'],
   ['W06', 'the node has an address on it by DHCP', lostPort('vmbr0', { method: 'dhcp' }), 'critical'],
