@@ -1,14 +1,18 @@
 /** Tells a storage that sleeps from one that has died. A node records a storage only while it is active, so its history has gaps. */
 
-import { DAY } from '../../answer/durations.ts';
+import { DAY, HOUR } from '../../answer/durations.ts';
 import type { Point } from './read-metrics.ts';
 
 /** One earlier outage is no habit. */
 const MIN_RETURNS = 2;
-/** An absence is usual up to this many times the longest earlier one. */
+/** An earlier absence counts while the present one is at most this many times as long. */
 const LEEWAY = 2;
+/** A storage that was away for less than this share of its history is meant to be on, and has had outages. */
+const MIN_ABSENCE = 0.1;
 /** A storage that was there for less than a day, and less than this share of its history, only comes for its job. */
 const MAX_PRESENCE = 0.25;
+/** A single stay that is longer than this looks like a new storage that has died. */
+const MAX_VISIT = 6 * HOUR;
 
 /**
  * Whether a storage that is away now is often away for that long. Undefined if there is no history.
@@ -32,8 +36,17 @@ export function isUsualAbsence(ofStorage: readonly Point[], ofNode: readonly Poi
     away = isThere ? 0 : away + seconds;
     if (isThere) present += seconds;
   }
-  if (earlier.length >= MIN_RETURNS) return away <= LEEWAY * Math.max(...earlier);
+  if (earlier.length >= MIN_RETURNS) {
+    const absent = sumOf(earlier);
+    const alike = earlier.filter((seconds) => away <= LEEWAY * seconds);
+    return alike.length >= MIN_RETURNS && absent >= (absent + present) * MIN_ABSENCE;
+  }
+  if (earlier.length === 0 && present > MAX_VISIT) return false;
   // Up to release 8 a point stands for twelve hours, and a visit of a few hours leaves none.
-  const whole = spans.reduce((sum, { seconds }) => sum + seconds, 0);
+  const whole = sumOf(spans.map(({ seconds }) => seconds));
   return present < Math.min(DAY, whole * MAX_PRESENCE);
+}
+
+function sumOf(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0);
 }

@@ -39,7 +39,8 @@ export async function readAbsences(
       const points = await readMetrics(call, { kind: 'storage', node, storage }, 'month');
       const hasGaps = points.some(({ values }) => values.size === 0);
       const ofNode = await attempt({ node }, async () => (hasGaps ? readMetrics(call, { kind: 'node', node }, 'month') : []));
-      return withGaps(isUsualAbsence(points, ofNode.data ?? []), ofNode);
+      // Without the node's history, its own downtime would pass for the storage's sleep.
+      return withGaps(ofNode.data && isUsualAbsence(points, ofNode.data), ofNode);
     },
   );
   return withGaps(
