@@ -101,6 +101,15 @@ test.each<[Record<string, State>, Record<string, string>]>([
   expect(structured?.['storages']).toEqual(expect.arrayContaining(rows));
 });
 
+test.each([
+  [4_000, 'available'],
+  [10, 'unknown'],
+])('if the list times out on a node that answers in %i ms, list_storage calls a share %s', async (ms, state) => {
+  const { session } = nodeWith({ nas: 'hangs' }, (path) => (path.endsWith('/storage') ? 0 : ms)).call;
+  const { structured } = await runTool(toolNamed('list_storage'), {}, session, { form: 'structured', maxChars: 10_000 });
+  expect(structured?.['storages']).toContainEqual(expect.objectContaining({ storage: 'nas', state }));
+});
+
 test('what failed to respond is never named with a raw placeholder', () => {
   const parts = Object.keys(endpoints).map((path) => String(routeOf(path, { node: 'n1' }).part));
   expect(parts.filter((part) => part.includes('{'))).toEqual([]);

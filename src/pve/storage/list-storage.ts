@@ -9,7 +9,7 @@ import { requireNode } from '../inventory/resolve.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import { node } from '../tool/params.ts';
 import { byFileSystem, isOnRoot } from './file-systems.ts';
-import { readLiveState, withLiveState } from './read-space.ts';
+import { readVerifiedState, withLiveState } from './read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, storageLabel, storagesOf } from './read-storage.ts';
 import { CONTENT_KINDS } from './read-storage-content.ts';
 import { fullnessOf, nodesWithoutMount, sharedInNameOnly, zfsPoolOf } from './storage-health.ts';
@@ -56,7 +56,7 @@ export const listStorage = defineTool({
     const reported = here.filter((s) => args.content === undefined || s.content.includes(args.content));
     // In a search for storages that are out of order, free space doesn't count, and local storages would cost a request per node.
     const wantsSpace = args.state === undefined || args.state === 'available';
-    const live = await readLiveState(call, wantsSpace ? reported : reported.filter((s) => s.shared), inventory);
+    const live = await readVerifiedState(call, wantsSpace ? reported : reported.filter((s) => s.shared), inventory);
     const { free, silent } = live.data;
     const matching = reported.map((s) => withLiveState(s, silent));
     const found = matching.filter((s) => args.state === undefined || s.state === args.state);

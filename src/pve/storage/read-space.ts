@@ -1,9 +1,11 @@
+import type { Params } from '../../api/allow-list.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { boolOf, listOf, numberOf, textOf } from '../../api/lenient.ts';
-import { type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import type { Storage } from './read-storage.ts';
+import { ALL_STORAGES, createStorageWatch, type StorageWatch } from './storage-watch.ts';
 
 /** A storage that the inventory calls available, as it does for about five minutes after a storage has stopped answering. */
 export interface SilentStorage {
@@ -65,6 +67,42 @@ export async function readLiveState(call: Call, storages: readonly Storage[], in
     silent.push({ node, how: 'hangs', suspects: shared.length > 0 ? shared : here });
   }
   return withGaps({ free, silent }, out.gaps);
+}
+
+/**
+ * The same for a call that asks the nodes nothing else. A node that lists its storages too late is asked for the time, because no
+ * storage is to blame if that is slow too.
+ */
+export async function readVerifiedState(
+  call: Call,
+  storages: readonly Storage[],
+  inventory: Inventory,
+): Promise<Reading<LiveState>> {
+  const { watch, suspectsAmong } = createStorageWatch(call.now);
+  const get: Call['get'] = (path, params, query) => {
+    const { node }: Params = params;
+    return watch(String(node), ALL_STORAGES, () => call.get(path, params, query));
+  };
+  const { data, ...gaps } = await readLiveState({ ...call, get }, storages, inventory);
+  const late = data.silent.filter(({ how }) => how === 'hangs');
+  // Only the time that it takes counts, and the node's failure is among the gaps already.
+  const askTime = (node: string) =>
+    attempt({ node }, () => watch(node, undefined, () => call.get('/nodes/{node}/time', { node })));
+  await Promise.all(late.map(({ node }) => askTime(node)));
+  return withGaps({ ...data, silent: withLikelySuspects(data.silent, suspectsAmong) }, gaps);
+}
+
+/** Drops the suspects that a call's other requests have cleared, and the nodes that have none left. */
+export function withLikelySuspects(
+  silent: readonly SilentStorage[],
+  suspectsAmong: StorageWatch['suspectsAmong'],
+): readonly SilentStorage[] {
+  return silent.flatMap((one) => {
+    if (one.how === 'inactive') return [one];
+    const names = one.suspects.map(({ storage }) => storage);
+    const left = suspectsAmong(one.node, names);
+    return left.length === 0 ? [] : [{ ...one, suspects: one.suspects.filter(({ storage }) => left.includes(storage)) }];
+  });
 }
 
 /** Whether the inventory already says that the node can't reach one of its shared storages. */

@@ -6,7 +6,7 @@ import { readReplication } from '../../../pve/ha/read-replication.ts';
 import { type Absence, MAX_ABSENCES, readAbsences } from '../../../pve/metrics/read-absences.ts';
 import { readSpaceOutlooks } from '../../../pve/metrics/read-space-outlooks.ts';
 import { readGuestVolumes } from '../../../pve/storage/read-guest-volumes.ts';
-import { hasDeadStorage, readLiveState, type SilentStorage } from '../../../pve/storage/read-space.ts';
+import { hasDeadStorage, readLiveState, type SilentStorage, withLikelySuspects } from '../../../pve/storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, storagesOf } from '../../../pve/storage/read-storage.ts';
 import { isDetachable } from '../../../pve/storage/storage-health.ts';
 import { clusterFact, completeOnly, type Facts, onlineOnly, RECENT_S, type ReadContext } from '../read/define-fact.ts';
@@ -78,11 +78,5 @@ async function readSilentStorages({ call, base, node, suspectsAmong }: ReadConte
   const rows = inventory.storages.filter((row) => (node ?? row.node) === row.node && !hasDeadStorage(row.node, inventory));
   const shared = mergeStorages({ ...inventory, storages: rows }, []).filter((storage) => storage.shared);
   const { data, ...gaps } = await readLiveState(call.remembering(1000 * FORECAST_S, { refresh: true }), shared, inventory);
-  const silent = data.silent.flatMap((one) => {
-    if (one.how === 'inactive') return [one];
-    const names = one.suspects.map(({ storage }) => storage);
-    const left = suspectsAmong(one.node, names);
-    return left.length === 0 ? [] : [{ ...one, suspects: one.suspects.filter(({ storage }) => left.includes(storage)) }];
-  });
-  return withGaps(silent, gaps, base.storages);
+  return withGaps(withLikelySuspects(data.silent, suspectsAmong), gaps, base.storages);
 }

@@ -8,8 +8,8 @@ import type { Params } from '../../../api/allow-list.ts';
 import { ApiError } from '../../../api/errors.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import type { StorageRow } from '../../../pve/inventory/read-inventory.ts';
+import { ALL_STORAGES, createStorageWatch, isHang, type StorageWatch } from '../../../pve/storage/storage-watch.ts';
 import { createPatience, type Wait } from './patience.ts';
-import { ALL_STORAGES, createStorageWatch, isHang, type StorageWatch } from './storage-watch.ts';
 
 const STORAGE_LIST = '/nodes/{node}/storage';
 const SLOTS = 3;

@@ -1,7 +1,7 @@
-/** Tells a storage that hangs from a node that is merely slow, by how the requests of one health check fared. */
+/** Tells a storage that hangs from a node that is merely slow, by how the requests of one call fared. */
 
-import { toApiError } from '../../../api/errors.ts';
-import type { ApiResponse } from '../../../api/response.ts';
+import { toApiError } from '../../api/errors.ts';
+import type { ApiResponse } from '../../api/response.ts';
 
 /** A read hangs once it has taken this many times as long as the node's other reads usually do. */
 const HANGS_AT = 5;
