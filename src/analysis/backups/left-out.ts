@@ -3,6 +3,7 @@
 import { formatBytes } from '../../answer/units.ts';
 import { propertiesOf } from '../../api/lenient.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import type { FileSystem } from '../../pve/guests/read-agent.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { type StorageDefinition, storageAt } from '../../pve/storage/read-storage.ts';
@@ -40,16 +41,19 @@ export function isScratchPath(path: string): boolean {
   return SCRATCH_NAME.test(path) || SYSTEM_PATH.test(path);
 }
 
+/** @param inside the file systems that a VM's agent reports */
 export function leftOutOf(
   guest: Pick<Guest, 'maxMem'>,
   config: GuestConfig,
   definitions: readonly StorageDefinition[],
+  inside?: readonly FileSystem[],
 ): LeftOut<GuestDisk> {
   const volumes = config.disks.filter(({ backup }) => backup === false);
   if (volumes.length === 0) return NOTHING_LEFT_OUT;
   const isEmpty = keptDisks(config).length === 0;
   const boot = bootDiskOf(config);
-  const data = volumes.filter((disk) => isEmpty || disk === boot || holdsData(disk, config, guest.maxMem ?? 0, definitions));
+  const isVital = (disk: GuestDisk): boolean => isEmpty || disk === boot || dataPathOn(disk, config, inside) !== undefined;
+  const data = volumes.filter((disk) => isVital(disk) || holdsData(disk, config, guest.maxMem ?? 0, definitions));
   return { volumes, data, loss: lossOf(config, data) };
 }
 
@@ -64,7 +68,8 @@ export function lossOf(config: GuestConfig, lost: readonly GuestDisk[]): LeftOut
   return bytesOf(onStorages) > Math.max(SCRATCH_BYTES, bytesOf(kept)) ? 'most' : 'some';
 }
 
-function keptDisks({ disks }: GuestConfig): readonly GuestDisk[] {
+/** The volumes with user data that are in a guest's backups. */
+export function keptDisks({ disks }: GuestConfig): readonly GuestDisk[] {
   return disks.filter(({ backup, kind }) => backup === true && kind !== 'efi' && kind !== 'tpm');
 }
 
@@ -83,7 +88,6 @@ export function hasBackupFlag({ key }: GuestDisk, { values }: GuestConfig): bool
 function holdsData(disk: GuestDisk, config: GuestConfig, memory: number, definitions: readonly StorageDefinition[]): boolean {
   const { kind, volume, mount = '', options, size } = disk;
   if (options.includes('ro=1')) return false;
-  if (dataPathOn(disk, config) !== undefined) return true;
   if (kind === 'disk') return size === undefined || size > Math.max(SCRATCH_BYTES, memory);
   if (kind === 'mount') return !(hasBackupFlag(disk, config) && VOLATILE_PATH.test(mount));
   const isOnServer = options.includes('shared=1') || storageAt(`${volume}/`, definitions)?.shared === true;

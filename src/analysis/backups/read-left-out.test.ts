@@ -18,6 +18,22 @@ test.each([
   expect(judge({ backups: [backup(H)], leftOut }).state).toBe(state);
 });
 
+test.each([
+  ['a database', '/var/lib/mysql', [], 'some'],
+  ['scratch space', '/scratch', [], 'nothing'],
+  ['a database, but agents are spared', '/var/lib/mysql', ['agents'], 'nothing'],
+])('a small excluded disk holds %s', async (_, mountpoint, skip, loss) => {
+  const values = { agent: '1', scsi0: 'tank:vm-100-disk-0,size=64G', scsi1: 'tank:vm-100-disk-1,backup=0,size=8G' };
+  const call = stubCall((path) => {
+    if (path.endsWith('/pending')) return Object.entries(values).map(([key, value]) => ({ key, value }));
+    return path.endsWith('/get-fsinfo') ? { result: [{ mountpoint, 'total-bytes': 8e9 }] } : timeout;
+  });
+  Object.assign(call.session.health, { skip });
+  const inventory = parseInventory([{ type: 'node', node: 'pve1', status: 'online' }]);
+  const { data } = await readLeftOut(call, inventory, [guest()], [job()], []);
+  expect(data.get(100)?.loss).toBe(loss);
+});
+
 test('excluded volumes are grouped by guest, and invalid entries skipped', () => {
   const found = parseIncludedVolumes({
     children: [

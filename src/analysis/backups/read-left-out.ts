@@ -4,9 +4,11 @@ import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
+import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import { compareKeys } from '../../pve/guests/guest-disks.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { readExcludedFileSystems } from '../../pve/storage-map/read-excluded-file-systems.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { type LeftOut, leftOutOf, NOTHING_LEFT_OUT } from './left-out.ts';
 import { readRunningConfig } from './read-creation-times.ts';
@@ -51,7 +53,8 @@ export async function readLeftOut(
     ({ node, vmid }) => ({ node, vmid }),
     (guest) => readRunningConfig(call, guest),
   );
-  for (const { item, data } of configs.results) leftOut.set(item.vmid, leftOutOf(item, data, definitions));
+  const configured = configs.results.map(({ item, data }) => ({ guest: item, config: data }));
+  for (const [vmid, known] of await readLeftOutOf(call, configured, definitions)) leftOut.set(vmid, known);
   return withGaps(
     leftOut,
     opened.gaps,
@@ -61,6 +64,23 @@ export async function readLeftOut(
       `the excluded volumes were only read in full for ${MAX_CONFIGS} of ${wanted.length} guests; use node= or pool=`,
     ),
   );
+}
+
+/**
+ * Judges guests by their configurations, by vmid. A VM with a disk that looks like swap is asked whether it holds a database. An agent
+ * that doesn't answer is no gap: the disk is then judged like that of a VM without one.
+ */
+export async function readLeftOutOf(
+  call: Call,
+  guests: ConfigScan['configs'],
+  definitions: readonly StorageDefinition[],
+): Promise<ReadonlyMap<number, LeftOut>> {
+  const doubtful = guests.filter(({ guest, config }) => {
+    const { volumes, data } = leftOutOf(guest, config, definitions);
+    return data.length < volumes.length;
+  });
+  const { data: inside } = await readExcludedFileSystems(call, doubtful);
+  return new Map(guests.map(({ guest, config }) => [guest.vmid, leftOutOf(guest, config, definitions, inside.get(guest.vmid))]));
 }
 
 /** Parses a job's volumes into what it leaves out, for the guests where it leaves out any. */

@@ -42,6 +42,8 @@ export interface FileSystem {
   readonly total: number | undefined;
   /** The device name inside the guest. */
   readonly device: string | undefined;
+  /** The disks that it lies on, such as `scsi1`. Absent unless the agent shows that for all of them. */
+  readonly diskKeys?: readonly string[] | undefined;
 }
 
 /** CPUs as reported by the guest OS. */
@@ -61,6 +63,11 @@ export interface GuestUser {
 /** Whether the agent is worth querying. It only responds in a running VM, and a timeout takes several seconds. */
 export function canQueryAgent(guest: Guest, enabled: boolean): boolean {
   return guest.type === 'qemu' && guest.status === 'running' && enabled;
+}
+
+/** Whether the settings keep a call from entering guests that it wasn't asked about. */
+export function sparesAgents({ session }: Call): boolean {
+  return session.health.skip?.includes('agents') === true;
 }
 
 /**
@@ -210,9 +217,17 @@ export function parseFileSystems(data: unknown): readonly FileSystem[] {
       used: total === undefined ? undefined : numberOf(row['used-bytes']),
       total,
       device: agentText(rowsOf(row['disk'])[0]?.['dev']) ?? agentText(row['name']),
+      diskKeys: diskKeysOf(row['disk']),
     };
   });
   return found.sort((a, b) => (fullness(b) ?? -1) - (fullness(a) ?? -1) || byText(a.mount, b.mount));
+}
+
+/** A SCSI disk that has no serial number of its own reports its configuration key as one. */
+function diskKeysOf(disks: unknown): readonly string[] | undefined {
+  const all = rowsOf(disks);
+  const keys = all.flatMap(({ serial }) => /(?:^|_)drive-(scsi\d+)$/.exec(agentText(serial) ?? '')?.[1] ?? []);
+  return keys.length > 0 && keys.length === all.length ? keys : undefined;
 }
 
 /**

@@ -14,7 +14,12 @@ const DATABASES = `
 
 const SERVICES = 'home www html mail vmail git gitea forgejo gitlab nextcloud vaultwarden paperless docker/volumes';
 
-const DATABASE_PATH = new RegExp(`^${anyOf(PARENTS)}/${anyOf(wordsOf(DATABASES))}(?:[_-]data)?(?:/|$)`, 'i');
+const DATABASE = `${anyOf(wordsOf(DATABASES))}(?:[_-]data|[_-]?\\d+)?(?:/|$)`;
+/** Such a directory holds what can be made again from a database. */
+const DERIVED = anyOf(wordsOf('backup dump export log cache tmp temp'));
+/** Applications keep their database in a directory of their own, as in `/opt/wiki/postgres`. */
+const APPLICATION = `/(?:srv|opt|data|mnt|docker|home)(?:/(?!(?:[^/]*[_-])?${DERIVED}s?/)[^/]+){1,3}`;
+const DATABASE_PATH = new RegExp(`^${anyOf([...PARENTS, '/docker', APPLICATION])}/${DATABASE}`, 'i');
 /** Not the directories below it, which may hold only downloads or thumbnails. */
 const SERVICE_PATH = new RegExp(
   `^${anyOf([...PARENTS, '/var', '/var/spool', '/var/www'])}/${anyOf(wordsOf(SERVICES))}(?:[/_-]data)?/?$`,
@@ -47,9 +52,13 @@ export function dataPathOn(disk: GuestDisk, config: GuestConfig, inside: readonl
   return mounts.find((mount) => [DATABASE_PATH, SERVICE_PATH, ALL_SERVICES].some((pattern) => pattern.test(mount)));
 }
 
-/** The agent doesn't use the names of the configuration, so a file system is on the disk whose size it has, if no saved one has too. */
+/** If the agent doesn't name a file system's disks, it is on the one whose size it has, unless a saved one has that size too. */
 function mountsOn(disk: GuestDisk, { disks }: GuestConfig, inside: readonly FileSystem[]): readonly string[] {
   const fills = ({ total = 0 }: FileSystem, { size = 0 }: GuestDisk): boolean => total <= size && total >= size * MIN_USABLE;
   const saved = disks.filter(({ backup }) => backup === true);
-  return inside.filter((system) => fills(system, disk) && !saved.some((other) => fills(system, other))).map(({ mount }) => mount);
+  const isOnDisk = (system: FileSystem): boolean => {
+    if (system.diskKeys !== undefined) return system.diskKeys.includes(disk.key);
+    return fills(system, disk) && !saved.some((other) => fills(system, other));
+  };
+  return inside.filter(isOnDisk).map(({ mount }) => mount);
 }

@@ -17,7 +17,7 @@ const container = (vmid: number, ip: string) => ({
 const many = Array.from({ length: 30 }, (_, index) => vm(100 + index));
 
 /** Each guest has the address 192.0.2.VMID. */
-async function search(server: string, configs: StorageMap['configs'], { silent = false, mayAsk = true } = {}) {
+async function search(server: string, configs: StorageMap['configs'], { silent = false, mayAsk = true, isSpared = false } = {}) {
   const asked: unknown[] = [];
   const call = stubCall((path, { vmid }, query) => {
     if (path === '/access/permissions') return { [String(query['path'] ?? '/')]: mayAsk ? { 'VM.GuestAgent.Audit': 1 } : {} };
@@ -27,6 +27,7 @@ async function search(server: string, configs: StorageMap['configs'], { silent =
     const rows = [{ name: 'eth0', 'ip-addresses': [{ 'ip-address': `192.0.2.${vmid}` }] }];
     return path.includes('/lxc/') ? rows : { result: rows };
   });
+  if (isSpared) Object.assign(call.session.health, { skip: ['agents'] });
   const map = { inventory: { nodes: [], guests: [], storages: [] }, definitions: [definition('s', { server })], configs };
   const { data: guestAddresses, coverage } = await readGuestAddresses(call, map, configs);
   return { asked, coverage, server: servedStorages({ ...map, guestAddresses })[0]?.guest?.vmid };
@@ -53,4 +54,8 @@ test.each([
 
 test("a token that can't query agents asks none", async () => {
   expect((await search('192.0.2.100', many, { mayAsk: false })).asked).toEqual([]);
+});
+
+test('no guest is asked if the settings spare them', async () => {
+  expect((await search('192.0.2.100', many, { isSpared: true })).asked).toEqual([]);
 });

@@ -2,7 +2,7 @@
 
 import { type Gaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
-import { agentPrivilege, canQueryAgent } from '../guests/read-agent.ts';
+import { agentPrivilege, canQueryAgent, sparesAgents } from '../guests/read-agent.ts';
 import { agentEnabled, type GuestConfig } from '../guests/read-guest-config.ts';
 import { readContainerAddresses, readVmAddresses } from '../guests/read-guest-network.ts';
 import { parseIpRange } from '../inventory/ip-ranges.ts';
@@ -23,7 +23,7 @@ export function mayHideAddress(guest: Guest, { nics }: GuestConfig): boolean {
 
 /**
  * Asks one guest after the other, those with the most disk space first, until the server of every storage in the map is known.
- * Sends no request if it is known already.
+ * Sends no request if it is known already, or if the settings spare guests.
  *
  * Source: GET .../agent/network-get-interfaces, .../lxc/{vmid}/interfaces.
  */
@@ -35,7 +35,7 @@ export async function readGuestAddresses(
   const guestAddresses = new Map<number, readonly string[]>();
   const isSettled = (): boolean =>
     unplacedStorages({ ...map, guestAddresses }).every(({ server = '' }) => parseIpRange(server) === undefined);
-  if (isSettled()) return withGaps(guestAddresses);
+  if (isSettled() || sparesAgents(call)) return withGaps(guestAddresses);
 
   const askable = await askableAmong(call, candidates);
   const failures: Gaps[] = [];

@@ -44,7 +44,7 @@ function findingsFor(
   pending: readonly PendingChange[],
 ): readonly Finding[] {
   const { guest, config, definitions } = excluding;
-  const { volumes, data } = leftOutOf(guest, config, definitions);
+  const { volumes, data } = leftOutOf(guest, config, definitions, inside);
   const pathOn = (disk: GuestDisk): string | undefined => dataPathOn(disk, config, inside);
   // Tools write `backup=0` by default, so no flag speaks for a volume that holds a database.
   const isForgotten = (disk: GuestDisk): boolean =>

@@ -1,23 +1,19 @@
 /** Facts about the file systems inside VMs. */
 
 import { ApiError } from '../../../api/errors.ts';
-import { fanOut } from '../../../api/fan-out.ts';
-import { type Reading, truncationGaps, withGaps } from '../../../api/reading.ts';
+import { type Reading, withGaps } from '../../../api/reading.ts';
 import type { Call } from '../../../pve/api/call.ts';
-import { agentPrivilege, canQueryAgent, type FileSystem, readFileSystems } from '../../../pve/guests/read-agent.ts';
-import { agentEnabled } from '../../../pve/guests/read-guest-config.ts';
+import { agentPrivilege, type FileSystem, readFileSystems } from '../../../pve/guests/read-agent.ts';
+import { MAX_EXCLUDING_VMS, readExcludedFileSystems } from '../../../pve/storage-map/read-excluded-file-systems.ts';
 import { clusterFact, type Facts, RECENT_S, type ReadContext } from '../read/define-fact.ts';
 import type { GuestDetail } from '../read/guest-detail.ts';
 import { guestFact } from '../read/read-guests.ts';
 import { agents, configsOf, details } from './guests.ts';
 
-/** Maximum number of VMs that are asked what their excluded disks hold. */
-const MAX_LEFT_OUT = 12;
-
 export const fileSystemFacts = {
   fileSystems: guestFact('file systems of running VMs', 1, readVmFileSystems, { from: [details, agents], right: agentPrivilege }),
-  /** The same by vmid, but only for the few VMs with a disk that backups leave out. */
-  leftOutFileSystems: clusterFact('file systems of VMs with excluded disks', MAX_LEFT_OUT, readLeftOutFileSystems, {
+  /** The same by vmid. Beyond what is known already, only a few VMs with a disk that backups leave out are asked. */
+  leftOutFileSystems: clusterFact('file systems of VMs with excluded disks', MAX_EXCLUDING_VMS, readLeftOutFileSystems, {
     from: [details],
     disturbs: 'guests',
     keep: RECENT_S,
@@ -33,18 +29,11 @@ async function readVmFileSystems(call: Call, { guest, config, agent }: GuestDeta
 }
 
 async function readLeftOutFileSystems(context: ReadContext): Promise<Reading<ReadonlyMap<number, readonly FileSystem[]>>> {
-  const { call } = context;
-  const vms = (await configsOf(context))
-    .filter(({ config }) => config.disks.some(({ backup }) => backup === false))
-    .filter(({ guest, config }) => canQueryAgent(guest, agentEnabled(config.values.get('agent'))))
-    .map(({ guest }) => guest);
-  const asked = vms.length === 0 || (await agentPrivilege(call)).held === false ? [] : vms.slice(0, MAX_LEFT_OUT);
-  const { results, gaps } = await fanOut(
-    call,
-    asked,
-    ({ node, vmid }) => ({ node, vmid }),
-    (guest) => readFileSystems(call, guest),
+  const guests = await configsOf(context);
+  const known = guests.flatMap(({ guest, fileSystems }) =>
+    fileSystems === undefined ? [] : [[guest.vmid, fileSystems] as const],
   );
-  const cut = truncationGaps(asked.length < vms.length, `${asked.length} of ${vms.length} VMs were asked for their file systems`);
-  return withGaps(new Map(results.map(({ item, data }) => [item.vmid, data])), gaps, cut);
+  const unasked = guests.filter(({ agent, fileSystems }) => agent !== 'silent' && fileSystems === undefined);
+  const read = await readExcludedFileSystems(context.call, unasked);
+  return withGaps(new Map([...known, ...read.data]), read);
 }

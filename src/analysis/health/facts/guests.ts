@@ -52,9 +52,10 @@ export const guestFacts = {
   fullScan: { from: [details], read: (context: ReadContext) => readFullScan(context, details) },
 } as const satisfies Facts;
 
+/** The guests whose configuration was read, with whatever else this health check has learnt about them. */
 export async function configsOf({ once }: ReadContext) {
   const { data } = await once(details.read);
-  return [...(data?.values() ?? [])].flatMap(({ guest, config }) => (config === undefined ? [] : [{ guest, config }]));
+  return [...(data?.values() ?? [])].flatMap(({ config, ...rest }) => (config === undefined ? [] : [{ ...rest, config }]));
 }
 
 /** HA restarts its guests, and has checks of its own for when it can't. */

@@ -61,5 +61,6 @@ async function readAddresses(context: ReadContext): Promise<Reading<GuestAddress
   const leftOut = configs.filter(
     ({ guest, config }) => inNoJob.has(guest.vmid) || config.disks.some(({ backup, storage }) => backup === false && storage),
   );
-  return readGuestAddresses(call, { inventory: base.inventory, definitions: forBackups, configs }, leftOut);
+  const askable = leftOut.filter(({ agent }) => agent !== 'silent');
+  return readGuestAddresses(call, { inventory: base.inventory, definitions: forBackups, configs }, askable);
 }
