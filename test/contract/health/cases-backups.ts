@@ -240,8 +240,5 @@ export const cases = withFurtherFaults(firstFaults, {
       ]),
     },
   },
-  'PVE-B16': {
-    jobs: [job('b', { storage: 'away', node: 'n2' })],
-    details: details(detail(guest(101, { node: 'n2' }), { scsi0: 'away:101/a.raw,size=1G' })),
-  },
+  'PVE-B16': { details: details(detail(guest(101), { scsi0: 'store:101/a.raw,size=1G' })) },
 });

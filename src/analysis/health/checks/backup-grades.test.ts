@@ -1,6 +1,7 @@
 /** Which ordinary set-ups stay quiet, and which of their twins ring. */
 import { expect, test } from 'vitest';
 import { backup } from '../../../../test/support/backup-facts.ts';
+import { findingsOf } from '../../../../test/support/findings-of.ts';
 import {
   DAY,
   definition,
@@ -263,4 +264,22 @@ test('a sync job without a schedule rings once its copy is far behind', () => {
 test('a guest whose only backup is a verified synced copy is no critical case', () => {
   const given = onServer({ home: [], mirror: [snapshotAt(NOW - DAY, 'ok', 'second')] });
   expect(findings('PVE-B10', given)).toMatchObject([{ severity: 'warning', evidence: expect.stringContaining('second on pbs') }]);
+});
+
+test('each guest with a disk beside its only backups is a fault of its own', () => {
+  const found = findingsOf('B16', {
+    jobs: [job('nightly')],
+    definitions: [definition('store'), definition('away')],
+    details: details(
+      detail(guest(100), { scsi0: 'store:100/a.raw,size=1G' }),
+      detail(guest(101), { scsi0: 'away:101/a.raw,size=1G', scsi1: 'store:101/b.raw,size=1T' }),
+      detail(guest(102, { status: 'stopped' }), { scsi0: 'store:102/a.raw,size=1G' }),
+      detail(guest(103), { efidisk0: 'store:103/a.raw,size=4M', scsi0: 'away:103/b.raw,size=1G' }),
+    ),
+  });
+  expect(found.map(({ fault, severity }) => [fault, severity])).toEqual([
+    ['100', 'warning'],
+    ['101', 'warning'],
+    ['102', 'info'],
+  ]);
 });

@@ -1,14 +1,13 @@
 /** Backups that would be lost together with their guests. */
 
-import { shortList } from '../../../answer/units.ts';
-import { groupBy } from '../../../api/group-by.ts';
-import { onStorage } from '../../../findings/finding.ts';
+import { type Finding, onStorage } from '../../../findings/finding.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import { type BackupJob, targetOf } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { sharesDisk } from '../../../pve/storage-map/storage-map.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../../tool/schedule.ts';
 import type { BackupCopy } from '../../backups/copy.ts';
+import { keptDisks } from '../../backups/left-out.ts';
 import { defineCheck } from './define-check.ts';
 import { usageOf } from './guest-intent.ts';
 import { coverageByVmid } from './judged-backups.ts';
@@ -28,23 +27,24 @@ export const sameDisksCheck = defineCheck({
     const { jobs, details, definitions } = facts;
     const map = facts.storageMap ?? { inventory: { nodes: [], guests: [], storages: [] }, definitions, configs: [] };
     const coverage = coverageByVmid(facts, by);
-    const exposed = [...details.values()].flatMap(({ guest, config }) => {
-      const home = config?.disks.find(({ backup }) => backup === true)?.storage;
-      const isAtHome = (storage: string | undefined): boolean => sharesDisk(map, guest.node, storage, home);
-      const targets = jobs.filter((job) => job.enabled && jobSelects(job, guest)).map((job) => targetOf(job, guest.node));
+    return [...details.values()].flatMap(({ guest, config }): Finding[] => {
+      const { vmid, node } = guest;
+      const targets = jobs.filter((job) => job.enabled && jobSelects(job, guest)).map((job) => targetOf(job, node));
       const [target] = targets;
-      if (target === undefined || !targets.every(isAtHome)) return [];
-      const recent = coverage.get(guest.vmid)?.good.filter((copy) => isRecent(copy, guest, jobs, by.now)) ?? [];
-      const isAtRisk = usageOf(guest, config) !== 'off' && recent.every(({ storage }) => isAtHome(storage));
-      return [{ vmid: guest.vmid, target, home, isAtRisk }];
-    });
-    return [...groupBy(exposed, ({ target }) => target)].map(([target, group]) => {
-      const vmids = group.map(({ vmid }) => vmid);
-      return {
-        on: { ...onStorage(target), vmids },
-        evidence: `the only target for ${shortList(vmids)}, whose disks are on ${group[0].home}`,
-        severity: group.some(({ isAtRisk }) => isAtRisk) ? 'warning' : 'info',
-      };
+      if (config === undefined || target === undefined) return [];
+      const homes = keptDisks(config).map(({ storage }) => storage);
+      const home = homes.find((storage) => targets.every((each) => sharesDisk(map, node, each, storage)));
+      if (home === undefined) return [];
+      const recent = coverage.get(vmid)?.good.filter((copy) => isRecent(copy, guest, jobs, by.now)) ?? [];
+      const hasOtherCopy = recent.some(({ storage }) => !sharesDisk(map, node, storage, home));
+      return [
+        {
+          on: { ...onStorage(target), vmids: [vmid] },
+          fault: String(vmid),
+          evidence: `the only target for guests on ${home}: ${vmid}`,
+          severity: hasOtherCopy || usageOf(guest, config) === 'off' ? 'info' : 'warning',
+        },
+      ];
     });
   },
 });
