@@ -18,6 +18,7 @@ import { withoutJobChecks } from './backup-without-job.ts';
 import { type Check, defineCheck } from './define-check.ts';
 import { type GuestUsage, usageOf } from './guest-intent.ts';
 import { coverageByVmid, FOR_JUDGE, judged, onJob } from './judged-backups.ts';
+import { leftJobFindings } from './left-jobs.ts';
 import { sameDisksCheck } from './storage-same-disks.ts';
 import { hangingBackup } from './tasks.ts';
 
@@ -131,7 +132,7 @@ export const backupChecks: readonly Check[] = [
     judge: (facts, by) => {
       const coverage = judged(facts, by);
       const late = coverage.flatMap(({ guest, lateJobs }) => lateJobs.map((job) => ({ vmid: guest.vmid, ...job })));
-      return [...groupBy(late, ({ job, storage }) => `${job.id} ${storage}`).values()].flatMap((missed) => {
+      const stopped = [...groupBy(late, ({ job, storage }) => `${job.id} ${storage}`).values()].flatMap((missed) => {
         const [{ job }] = missed;
         const { name } = onJob(job);
         const isSaved = ({ targets = [], good, lateJobs }: GuestCoverage): boolean =>
@@ -141,6 +142,7 @@ export const backupChecks: readonly Check[] = [
         if (!coverage.some(isSaved)) return [lateJob(missed, name)];
         return missed.map((one) => lateJob([one], `${name} ${one.vmid}`));
       });
+      return [...stopped, ...leftJobFindings(coverage)];
     },
   }),
   sameDisksCheck,
