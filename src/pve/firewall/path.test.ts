@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { rule } from '../../../test/support/health-facts.ts';
 import { NAMES, ranges } from './firewall-match.fixture.ts';
+import type { FirewallNames } from './names.ts';
 import { type GuestSide, type PathFacts, tracePath, type VnetSide } from './path.ts';
 import type { FirewallRule } from './read-rules.ts';
 
@@ -242,4 +243,31 @@ test('lists evaluated rules in order, including disabled rules but not rules for
     ['0', 'off', false],
     ['2.0', 'match', true],
   ]);
+});
+
+describe('a source that a rule covers only in part', () => {
+  const packet = { family: 4, source: ranges('10.0.0.0/8'), dest: ranges('192.0.2.10'), proto: 'tcp', port: 22 } as const;
+  const withSet = (name: string, entries: ReturnType<FirewallNames['set']>): FirewallNames => ({
+    ...NAMES,
+    set: (scope, wanted) => (wanted === name ? entries : NAMES.set(scope, wanted)),
+  });
+  const office = rule({ source: '10.1.2.0/24', pos: 1 });
+
+  test('the hole in a dropped set is left for later rules', () => {
+    const names = withSet('lab', [
+      { cidr: '10.1.0.0/16', nomatch: false },
+      { cidr: '10.1.2.0/24', nomatch: true },
+    ]);
+    const rules = [rule({ action: 'DROP', source: '+dc/lab' }), office];
+    expect(trace({ packet, ...to(rules, { names }) }).verdict).toBe('blocked, except from some sources');
+  });
+
+  test("a block list gives no verdict if the datacenter's firewall may be off", () => {
+    const rules = [rule({ action: 'DROP', source: '10.1.0.0/16' }), rule({ pos: 1 })];
+    expect(trace({ packet, datacenterOn: undefined, ...to(rules) }).verdict).toBe('unknown');
+  });
+
+  test("an allow list gives none if the blacklist can't be read", () => {
+    expect(trace({ packet, names: withSet('blacklist', 'hidden'), ...to([office]) }).verdict).toBe('unknown');
+  });
 });
