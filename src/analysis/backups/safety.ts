@@ -72,7 +72,7 @@ export interface SafetyFacts {
 export function safetyOf(guest: GuestId, good: readonly BackupCopy[], facts: SafetyFacts): Safety {
   const { listing, now } = facts;
   const [newest] = good;
-  const { mirrors, tapes } = copiesMadeOf(guest, facts);
+  const { mirrors, unseen, tapes } = copiesMadeOf(guest, facts);
   const mirrored = mirrors.flatMap(({ copies }) => copies.filter((copy) => flawOf(copy, now) === undefined));
   const found = [...good, ...mirrored].map((copy) => withSite(copy, listing));
   // Backups of different owners may be of different clusters' guests, so neither stands in for the other.
@@ -82,11 +82,7 @@ export function safetyOf(guest: GuestId, good: readonly BackupCopy[], facts: Saf
   const home = newest && siteOf(withSite(newest, listing));
   const elsewhere = everywhere.filter((copy) => siteOf(copy) !== home);
   const foreign = found.filter((copy) => copy.otherOwner !== newest?.otherOwner && siteOf(copy) !== home);
-  const maybeOn = new Set([
-    ...mirrors.filter(({ state }) => state === 'unseen').map(({ label }) => label),
-    ...tapes.map(({ id }) => `tape (job ${id})`),
-    ...foreign.map(({ storage }) => storage),
-  ]);
+  const maybeOn = new Set([...unseen, ...tapes.map(({ id }) => `tape (job ${id})`), ...foreign.map(({ storage }) => storage)]);
   const isUnjoined = ({ storage }: BackupCopy): boolean => listing.unjoined.has(storage);
   const isBlind = !facts.isAllRead || !listing.seesCopyJobs || maybeOn.size > 0 || good.some(isUnjoined);
   return {
@@ -134,8 +130,8 @@ function copiesMadeOf(guest: GuestId, { listing, creationTimes }: SafetyFacts) {
   });
   const synced = homes.flatMap((home) => syncedFrom(home, listing.copiesOf).map((copy) => ({ home, copy })));
   const mirrors = synced.map(({ home, copy }): GuestMirror => {
-    const { route, place, group } = copy;
-    const label = `${placeText(place)} on ${place.server ?? `remote ${place.remote}`}`;
+    const { route, group } = copy;
+    const label = labelOf(copy);
     const there = group === undefined ? [] : copiesIn(listing, group, label, otherOwnerOf(listing, home));
     const copies = there.filter((one) => isCopyOf(one, guest, creationTimes));
     const exclusions = route.job.filters.filter((filter) => filter.startsWith('exclude:'));
@@ -152,7 +148,21 @@ function copiesMadeOf(guest: GuestId, { listing, creationTimes }: SafetyFacts) {
     };
   });
   const groups = [...homes, ...synced.flatMap(({ copy }) => copy.group ?? [])];
-  return { mirrors, tapes: groups.flatMap((group) => listing.copiesOf(group).tapes).filter(({ last }) => last !== undefined) };
+  const unseen = synced.flatMap(({ copy }) => (isUnseen(copy) ? [labelOf(copy)] : []));
+  return {
+    mirrors,
+    unseen,
+    tapes: groups.flatMap((group) => listing.copiesOf(group).tapes).filter(({ last }) => last !== undefined),
+  };
+}
+
+function labelOf({ place }: SyncedCopy): string {
+  return `${placeText(place)} on ${place.server ?? `remote ${place.remote}`}`;
+}
+
+/** A copy can be known to be behind from its source alone. */
+function isUnseen({ state, group }: SyncedCopy): boolean {
+  return state === 'unseen' || (state === 'behind' && group === undefined);
 }
 
 function stateOf({ state, isFiltered, isOverdue, route: { job } }: SyncedCopy): GuestMirror['state'] {

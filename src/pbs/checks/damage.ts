@@ -55,17 +55,22 @@ export const damageChecks: readonly ServerCheck[] = [
   },
 ];
 
-/** Each snapshot is a fault of its own, so that accepting old damage doesn't hide new. All have the severity of their group. */
+/**
+ * Each snapshot is a fault of its own, so that accepting old damage doesn't hide new. All have the severity of their group. Missing
+ * chunks are one fault, because each garbage collection names the newest snapshot that needs them.
+ */
 function damageFindings(verdict: GroupVerdict, by: Limits): readonly ServerFinding[] {
-  const { damaged, usable, doubtful } = verdict;
+  const { damaged, usable, doubtful, newestWritten } = verdict;
   if (damaged.length === 0) return [];
-  const isNewestSound = !isNewestDamaged(verdict) && usable !== undefined && !doubtful.has(usable);
+  const isNewestSound = usable !== undefined && usable === newestWritten && !doubtful.has(usable);
   const fallback = isNewestSound ? '' : `; ${fallbackText(verdict, by)}`;
   const severity = damageSeverity(verdict, by);
-  return damaged.map((snapshot) => ({
+  const lacking = damaged.find(lacksChunk);
+  const faulty = damaged.filter((snapshot) => snapshot === lacking || !lacksChunk(snapshot));
+  return faulty.map((snapshot) => ({
     ...about(verdict, damageText(snapshot, verdict) + fallback),
-    // This is the snapshot's name on the server.
-    fault: isoTime(snapshot.time),
+    // A snapshot's time is its name on the server.
+    fault: snapshot === lacking ? 'missing-chunk' : isoTime(snapshot.time),
     severity,
     remark: snapshot.hasDamagedManifest
       ? "check the permissions of its index.json.blob; if the file itself is broken, remove the snapshot, which deletes it for good, and back up again; check the backup server's disks"
@@ -73,22 +78,31 @@ function damageFindings(verdict: GroupVerdict, by: Limits): readonly ServerFindi
   }));
 }
 
+function lacksChunk(snapshot: Snapshot): boolean {
+  return damageOf(snapshot) === 'chunk';
+}
+
 function damageText(snapshot: Snapshot, { newestWritten }: GroupVerdict): string {
   const isNewest = snapshot === newestWritten;
   const which = `${isNewest ? 'its newest backup' : 'an older backup'} (${isoTime(snapshot.time)?.slice(0, 10)})`;
   const damage = damageOf(snapshot);
+  if (damage === 'chunk' && snapshot.isHeir)
+    return `garbage collection missed a chunk of a removed backup, which ${which} may need too`;
   if (damage === 'chunk') return `garbage collection misses a chunk of ${which}`;
   if (damage !== 'manifest') return which;
   return `the manifest of ${which} is damaged${isNewest ? ', so backups are refused until that snapshot is removed' : ''}`;
 }
 
-function isNewestDamaged({ damaged, newestWritten }: GroupVerdict): boolean {
-  return newestWritten !== undefined && damaged.includes(newestWritten);
+/** Whether the newest backup is damaged, or has taken over a chunk that is known to be missing. */
+function isNewestLost({ damaged, doubtful, newestWritten }: GroupVerdict): boolean {
+  const known = damaged.filter((snapshot) => !(lacksChunk(snapshot) && snapshot.isHeir));
+  if (newestWritten === undefined) return false;
+  return known.includes(newestWritten) || (doubtful.has(newestWritten) && known.some(lacksChunk));
 }
 
 function damageSeverity(verdict: GroupVerdict, by: Limits): Severity {
   const { group, damaged, usable, verified } = verdict;
-  if (isNewestDamaged(verdict)) return by.retired(group) === 'gone' ? 'warning' : 'critical';
+  if (isNewestLost(verdict)) return by.retired(group) === 'gone' ? 'warning' : 'critical';
   const isNews = damaged.some((snapshot) => by.now - foundAt(snapshot, by.now) < DAMAGE_IS_NEWS);
   const hasPassedSince = usable !== undefined && verified.get(usable) === 'ok';
   return hasPassedSince && !isNews ? 'info' : 'warning';

@@ -6,7 +6,7 @@ import { placeText } from '../datastores/place.ts';
 import { isReadable } from '../datastores/read-datastores.ts';
 import { isSameFileSystem, type Space } from '../datastores/read-space.ts';
 import { isScheduled } from '../jobs/job.ts';
-import { type Loss, lossIn, lossText } from '../survey/lost-backups.ts';
+import { type Loss, lossIn, lossQuestion, lossText } from '../survey/lost-backups.ts';
 import type { DatastoreReport, ServerReport } from '../survey/read-reports.ts';
 import type { ServerSurvey } from '../survey/read-survey.ts';
 import { ageText, type Limits, type ServerCause, type ServerCheck, type ServerFinding } from './check.ts';
@@ -97,7 +97,7 @@ function lossFinding({ datastore, space, isS3, collection }: DatastoreReport, lo
     `it ${lossText(loss)}, but its last garbage collection counted ${counted(loss.counted, 'index file')}${now}`,
     ...(isElsewhere ? [`their ${formatBytes(onDisk)} are not on its file system either`] : []),
   ];
-  const evidence = `${facts.join(', and ')}; is it mounted?`;
+  const evidence = `${facts.join(', and ')}; ${lossQuestion(loss)}`;
   return {
     on: datastore,
     fault: 'emptied',

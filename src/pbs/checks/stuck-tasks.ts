@@ -14,7 +14,8 @@ export const stuckTaskCheck: ServerCheck = {
   stake: 'copy',
   what: 'Job or restore hangs on the backup server',
   why: 'it never fails, so nobody is told; a job starts no further run, and a restore keeps its snapshot locked',
-  remark: 'read its log and check the disks, tape or remote that it waits for; stopping the task breaks off its work',
+  remark:
+    'see whether data still moves, as a very large disk or a mounted backup logs nothing either; if not, check the disks, tape or remote that it waits for; stopping the task breaks off its work',
   next: see('list_backup_server_tasks', 'state=running'),
   parts: ['jobs', 'datastores'],
   judge: (report) => [...stuckJobs(report), ...stuckTasks(report)],

@@ -4,12 +4,21 @@ import { groupBy } from '../../api/group-by.ts';
 import { complete, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { readRights } from '../api/rights.ts';
 import { oncePerCall } from '../api/server-call.ts';
-import { type Place, placeText } from '../datastores/place.ts';
+import { placeText } from '../datastores/place.ts';
 import { readLogs } from '../tasks/read-task-log.ts';
-import { outcomeOf, readTasks, seesAllTasks } from '../tasks/read-tasks.ts';
+import { outcomeOf, readTasks, seesAllTasks, type Task } from '../tasks/read-tasks.ts';
 
-/** When a chunk was found missing, by `snapshotKey`. */
-export type MissingChunks = ReadonlyMap<string, number>;
+export interface MissingChunk {
+  /** As `groupText` names it. */
+  readonly group: string;
+  /** The time of the snapshot that needs it. */
+  readonly time: number;
+  /** When the garbage collection began. */
+  readonly foundAt: number;
+}
+
+/** By group. */
+type MissingChunks = ReadonlyMap<string, readonly MissingChunk[]>;
 
 /** Long enough for a monthly schedule. */
 const LOOK_BACK = 35 * DAY;
@@ -18,36 +27,38 @@ const MAX_TASKS = 1_000;
 const MISSING_CHUNK = /non-existent chunk \S+ required by "(.+)"$/;
 const INDEX_FILE = /((?:\/ns\/[^/]+){0,7})\/((?:vm|ct|host)\/[^/]+)\/([\d:T-]+Z)\/[^/]+$/;
 
-/** @param group such as `vm/100` */
-export function snapshotKey(place: Place, group: string, time: number): string {
-  return `${placeText(place)} ${group} ${time}`;
-}
-
-/** Reads what the last garbage collection of each datastore missed. A run that broke off hasn't seen every snapshot. */
+/** Reads what the last garbage collection of each datastore missed. */
 export const readMissingChunks = oncePerCall(async (call): Promise<Reading<MissingChunks>> => {
   if (!seesAllTasks(await readRights(call))) return complete(new Map());
   const since = Math.floor(call.now() / 1000) - LOOK_BACK;
   const { data: tasks } = await readTasks(call, { typefilter: 'garbage_collection', since }, MAX_TASKS);
-  const completed = tasks.filter(
-    ({ type, status }) => type === 'garbage_collection' && ['ok', 'warning'].includes(outcomeOf(status)),
-  );
-  const newest = [...groupBy(completed, ({ id }) => id).values()].map(([task]) => task);
-  const warned = newest.filter(({ status }) => outcomeOf(status) === 'warning');
+  const ended = tasks.filter(({ type, status }) => type === 'garbage_collection' && status !== undefined);
+  const runs = [...groupBy(ended, ({ id }) => id).values()].flatMap(runsToRead);
   const { data: logs, ...gaps } = await readLogs(
     call,
-    warned.map(({ upid }) => upid),
+    runs.map(({ upid }) => upid),
   );
-  const missing = warned.flatMap(({ upid, id: datastore, start }) =>
-    (logs.get(upid)?.lines ?? []).flatMap(({ text }) => snapshotsNamedBy(text, datastore)).map((key) => [key, start] as const),
-  );
+  const missing = runs.flatMap((run) => (logs.get(run.upid)?.lines ?? []).flatMap(({ text }) => chunksNamedBy(text, run)));
   const isCut = missing.length > 0 && [...logs.values()].some(({ lines, total }) => lines.length < total);
-  return withGaps(new Map(missing), gaps, truncationGaps(isCut, 'garbage collection reports more missing chunks than were read'));
+  const cut = truncationGaps(isCut, 'garbage collection reports more missing chunks than were read');
+  return withGaps(
+    groupBy(missing, ({ group }) => group),
+    gaps,
+    cut,
+  );
 });
 
-function snapshotsNamedBy(line: string, datastore: string): readonly string[] {
+/** A run that broke off hasn't seen every snapshot, so the last complete one still counts. Returns the older one first. */
+function runsToRead(newestFirst: readonly Task[]): readonly Task[] {
+  const completed = newestFirst.find(({ status }) => outcomeOf(status) !== 'failed');
+  const last = newestFirst.filter((run, index) => index === 0 || run === completed);
+  return last.filter(({ status }) => outcomeOf(status) !== 'ok').reverse();
+}
+
+function chunksNamedBy(line: string, { id: datastore, start }: Task): readonly MissingChunk[] {
   const [, path = ''] = MISSING_CHUNK.exec(line) ?? [];
   const [, directories = '', group, date = ''] = INDEX_FILE.exec(path) ?? [];
   if (group === undefined) return [];
   const namespace = directories.replace(/\/ns(\/[^/]+)/g, '$1').slice(1);
-  return [snapshotKey({ datastore, namespace }, group, Date.parse(date) / 1000)];
+  return [{ group: `${placeText({ datastore, namespace })} ${group}`, time: Date.parse(date) / 1000, foundAt: start }];
 }

@@ -8,8 +8,8 @@ import type { ServerCall } from '../api/call.ts';
 import { oncePerCall } from '../api/server-call.ts';
 import { parseUpid } from '../api/upid.ts';
 import { type Place, placeText } from '../datastores/place.ts';
-import { firstLine, type Group, type GroupName, groupName, groupNameOf, MANIFEST } from './read-groups.ts';
-import { type MissingChunks, readMissingChunks, snapshotKey } from './read-missing-chunks.ts';
+import { firstLine, type Group, type GroupName, groupName, groupNameOf, groupText, MANIFEST } from './read-groups.ts';
+import { type MissingChunk, readMissingChunks } from './read-missing-chunks.ts';
 
 interface Verification {
   readonly state: 'ok' | 'failed';
@@ -31,6 +31,8 @@ export interface Snapshot extends GroupName {
   readonly hasDamagedManifest?: boolean | undefined;
   /** When the last garbage collection began, if that missed one of its chunks. */
   readonly missedChunkAt?: number | undefined;
+  /** True if that chunk was a removed snapshot's, so that this one only may need it. */
+  readonly isHeir?: boolean | undefined;
   /** The size of the backed-up data before deduplication and compression. */
   readonly size: number | undefined;
   readonly protected: boolean;
@@ -111,21 +113,29 @@ export async function readSnapshotsOf<G extends Group>(
   const found = new Map<G, readonly Snapshot[]>(wanted.filter(({ count }) => count === 0).map((group) => [group, []]));
   for (const { item, data } of results) {
     const byName = groupBy(data, groupName);
-    for (const group of item.groups) found.set(group, withMissingChunks(group, byName.get(groupName(group)) ?? [], missing.data));
+    for (const group of item.groups)
+      found.set(group, withMissingChunks(byName.get(groupName(group)) ?? [], missing.data?.get(groupText(group))));
   }
   return withGaps(found, gaps, missing);
 }
 
-function withMissingChunks(
-  group: Group,
-  snapshots: readonly Snapshot[],
-  missing: MissingChunks | undefined,
-): readonly Snapshot[] {
-  if (missing === undefined || missing.size === 0) return snapshots;
-  return snapshots.map((snapshot) => ({
-    ...snapshot,
-    missedChunkAt: missing.get(snapshotKey(group, groupName(group), snapshot.time)),
-  }));
+function withMissingChunks(snapshots: readonly Snapshot[], chunks: readonly MissingChunk[] | undefined): readonly Snapshot[] {
+  if (chunks === undefined) return snapshots;
+  const byBearer = groupBy(chunks, (chunk) => bearerOf(chunk, snapshots));
+  return snapshots.map((snapshot) => {
+    const own = byBearer.get(snapshot);
+    if (own === undefined) return snapshot;
+    return { ...snapshot, missedChunkAt: own.at(-1)?.foundAt, isHeir: own.every(({ time }) => time !== snapshot.time) };
+  });
+}
+
+/** The snapshot that needs a missing chunk. Removing it mends nothing, so its nearest relative then takes its place. */
+function bearerOf({ time, foundAt }: MissingChunk, newestFirst: readonly Snapshot[]): Snapshot | undefined {
+  const finished = newestFirst.filter((snapshot) => snapshot.finished);
+  const next = finished.findLast((snapshot) => snapshot.time >= time);
+  if (next === undefined) return finished[0];
+  // Garbage collection begins with the newest, so it would have named a later one that it saw.
+  return next.time === time || next.time > foundAt ? next : undefined;
 }
 
 export function requestsFor<G extends Group>(wanted: readonly G[], all: readonly Group[]): readonly SnapshotRequest<G>[] {

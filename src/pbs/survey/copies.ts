@@ -133,6 +133,12 @@ export function createCopyFinder(
     return newest !== undefined && newest < before ? newest : undefined;
   }
 
+  /** Whether the source alone shows that a copy is behind: the job takes neither the backup that is due nor any later one. */
+  function isStarved(job: SyncJob, original: ServerGroup, due: number | undefined): boolean {
+    if (!job.verifiedOnly || !isScheduled(job) || due === undefined) return false;
+    return due > (newestOf(original, ({ verification }) => verification !== undefined) ?? 0);
+  }
+
   /** Whether the group at a job's target may be another guest's: a second job brings that name there too, or a client writes it. */
   function isOthers(route: CopyRoute, original: ServerGroup, there: ServerGroup): boolean {
     const { owner = there.owner } = route.job;
@@ -160,6 +166,7 @@ export function createCopyFinder(
       return { ...found, state: group?.mayHaveNewer === true && !snapshots.has(group) ? 'unseen' : 'behind' };
     }
     if (isFiltered) return { ...found, state: 'filtered' };
+    if (!isKnown(place) && isStarved(route.job, original, due)) return { ...found, state: 'behind' };
     const isUnread = group !== undefined && group.count > 1 && !snapshots.has(group);
     if (!isKnown(place) || group !== there || isUnread) return { ...found, state: 'unseen' };
     return { ...found, state: due === undefined || selected === undefined ? 'waiting' : 'missing' };

@@ -19,6 +19,8 @@ export interface Loss {
   readonly left: number;
   /** The namespaces that may have held the others. */
   readonly empty: readonly string[];
+  /** True if the token can't read the ACL, so that a NoAccess entry would look the same. */
+  readonly mayBeHidden: boolean;
 }
 
 /** Pruning between two garbage collections seldom leaves less. */
@@ -43,7 +45,8 @@ function lossOf(store: Datastore, server: ListedServer, counted = 0): Loss | und
   const left = server.groups
     .filter((group) => group.datastore === store.datastore && hasFinished(group))
     .reduce((sum, { count, indexFiles = 1 }) => sum + count * Math.max(1, indexFiles), 0);
-  return empty.length > 0 && left < counted * USUALLY_LEFT ? { counted, left, empty } : undefined;
+  const mayBeHidden = server.rights.ownAcl === undefined;
+  return empty.length > 0 && left < counted * USUALLY_LEFT ? { counted, left, empty, mayBeHidden } : undefined;
 }
 
 export function lossIn(store: DatastoreReport, { survey }: ServerReport): Loss | undefined {
@@ -53,6 +56,10 @@ export function lossIn(store: DatastoreReport, { survey }: ServerReport): Loss |
 /** `shows no backups` */
 export function lossText({ left, empty }: Loss): string {
   return left === 0 ? 'shows no backups' : `shows no backups in ${shortList(empty, 3)}`;
+}
+
+export function lossQuestion({ mayBeHidden }: Loss): string {
+  return `is it mounted${mayBeHidden ? ', or does a NoAccess entry hide them from this token' : ''}?`;
 }
 
 /** What was wrong with the lost backups may still be, so every verdict on their datastore is incomplete. */
@@ -79,6 +86,6 @@ export async function readLossGaps(server: ListedServer): Promise<Gaps> {
 
 function gapsOf({ datastore }: Datastore, { server }: ListedServer, loss: Loss | undefined): readonly Gaps[] {
   if (loss === undefined) return [];
-  const message = `It ${lossText(loss)}, although its last garbage collection counted ${loss.left === 0 ? 'some' : 'many more'}: is it mounted?`;
+  const message = `It ${lossText(loss)}, although its last garbage collection counted ${loss.left === 0 ? 'some' : 'many more'}: ${lossQuestion(loss)}`;
   return [{ problems: [{ where: { server, datastore }, kind: 'upstream', message }], coverage: 'partial', hidden: [] }];
 }

@@ -5,7 +5,7 @@ import { counted } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { damageOf } from '../snapshots/damage.ts';
 import { groupName } from '../snapshots/read-groups.ts';
-import { countOf, isUnfinished, SNAPSHOT_BUDGET, type Snapshot, withinBudget } from '../snapshots/read-snapshots.ts';
+import { countOf, SNAPSHOT_BUDGET, type Snapshot, withinBudget } from '../snapshots/read-snapshots.ts';
 import { createCopyFinder, knownGroupsOf, secondCopyOf } from '../survey/copies.ts';
 import type { GroupVerdict } from '../survey/group-verdict.ts';
 import { groupSortKey, type ServerGroup, type Survey } from '../survey/read-survey.ts';
@@ -31,7 +31,8 @@ export interface FoundBackups extends Verdicts {
 
 const SNAPSHOT_FILTERS: Partial<Record<State, (snapshot: Snapshot, verdict: GroupVerdict) => boolean>> = {
   failed: (snapshot) => damageOf(snapshot) !== undefined,
-  unfinished: isUnfinished,
+  // This also finds a damaged manifest, as it always has.
+  unfinished: (snapshot) => !snapshot.finished,
   unverified: (snapshot, { verified }) =>
     snapshot.finished && verified.get(snapshot) !== 'ok' && verified.get(snapshot) !== 'failed',
   protected: (snapshot) => snapshot.protected,

@@ -129,7 +129,8 @@ function copiesOf({ group, copies: { synced, tapes, origin } }: GroupVerdict, no
     if (state === 'current') return [where];
     const skipped = isFiltered ? `, now skipped by ${job.id}` : '';
     const why = obstacle === undefined ? skipped : `, as ${job.id} skips ${obstacle} backups`;
-    if (state === 'behind') return [`${where} (${formatDuration(now - (newest ?? now))} old${why})`];
+    const age = newest === undefined ? 'behind' : `${formatDuration(now - newest)} old`;
+    if (state === 'behind') return [`${where} (${age}${why})`];
     if (state === 'unseen') return [`${where} (unseen, ${result(job.last?.status, job.last !== undefined)})`];
     if (!isScheduled(job)) return [];
     if (state === 'filtered') return [`${where} (skipped by the filter of ${job.id})`];
@@ -156,7 +157,7 @@ function remarksOn(verdict: GroupVerdict, now: number): readonly string[] {
   const checked = lastVerified(verdict);
   return [
     failed.length > 0 && `failed verification: ${days(failed)}`,
-    lacking.length > 0 && `garbage collection misses a chunk: ${days(lacking)}`,
+    lacking.length > 0 && `may need a chunk that garbage collection misses: ${days(lacking)}`,
     unreadable.length > 0 && `damaged manifest: ${days(unreadable)}`,
     newestWritten?.hasDamagedManifest === true && 'backups are refused until that snapshot is removed',
     usable !== undefined &&

@@ -19,20 +19,22 @@ const Report = z.object({ changed: z.boolean(), changes: z.looseObject({ resolve
 function group(id: string, state: 'ok' | 'failed'): ServerGroup {
   const time = Math.floor(demo.now() / 1000) - 3_600;
   const verification = { state, upid: serverTask('verify', 'bulk', time + 60).upid };
+  const snapshot = { time, size: 1e9, archives: ['a.img.fidx'], cryptMode: 'none', verification } as const;
   return {
     type: 'vm',
     id,
     owner: 'root@pam',
-    snapshots: [{ time, size: 1e9, archives: ['a.img.fidx'], cryptMode: 'none', verification }],
+    snapshots: [snapshot, { ...snapshot, time: time - 600 }],
   };
 }
 
-test.each<[string, (store: ServerDatastore) => unknown, string[]]>([
+test.each<[string, (store: ServerDatastore) => unknown, string[] | undefined]>([
   ['its datastore is unmounted', (store) => Object.assign(store, { namespaces: new Map([['', []]]) }), []],
   ['its namespace is unmounted', (store) => store.namespaces.set('office', []), []],
   ['its datastore times out', (store) => Object.assign(store, { trouble: 'hangs' }), []],
   ['its datastore is unplugged', (store) => Object.assign(store, { trouble: 'unplugged' }), []],
-  ['its group was removed', (store) => store.namespaces.get('office')?.pop(), ['PBS-V01']],
+  ['its group was removed', (store) => store.namespaces.get('office')?.pop(), ['PBS-V01', 'PBS-V01']],
+  ['one of two damaged snapshots was pruned', (store) => store.namespaces.get('office')?.at(-1)?.snapshots.pop(), undefined],
 ])('what is resolved if %s', async (_, change, resolved) => {
   const server = await startBackupServer(demo);
   const folder = mkdtempSync(join(tmpdir(), 'lost-'));
@@ -40,7 +42,7 @@ test.each<[string, (store: ServerDatastore) => unknown, string[]]>([
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const [store] = server.world.datastores;
   assert(store);
-  store.collectedFiles = 4;
+  store.collectedFiles = 8;
   store.namespaces = new Map([
     ['', [group('1', 'ok'), group('2', 'ok')]],
     ['office', [group('100', 'ok'), group('101', 'failed')]],
@@ -58,5 +60,5 @@ test.each<[string, (store: ServerDatastore) => unknown, string[]]>([
   await morning();
   change(store);
   const { changed, changes } = Report.parse(JSON.parse((await morning()).stdout));
-  expect([changed, changes.resolved.map(({ id }) => id)]).toEqual([true, resolved]);
+  expect([changed, changes.resolved.map(({ id }) => id)]).toEqual([resolved !== undefined, resolved ?? []]);
 });

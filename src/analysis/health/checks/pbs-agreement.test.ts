@@ -1,6 +1,6 @@
 /** Troubles that the backup server itself shows as green. Every tool must tell the same of each. */
 import { serverTask } from 'fake-proxmox/pbs/tasks.ts';
-import type { ServerDatastore, ServerGroup, ServerJob, ServerSnapshot, ServerWorld } from 'fake-proxmox/pbs/types.ts';
+import type { ServerDatastore, ServerGroup, ServerJob, ServerRole, ServerSnapshot, ServerWorld } from 'fake-proxmox/pbs/types.ts';
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { assert, describe, expect, test } from 'vitest';
 import { dataOf, WHOLE } from '../../../../test/recorded/pbs/answers.ts';
@@ -9,6 +9,8 @@ import { openHarness } from '../../../../test/support/harness.ts';
 import { DAY, HOUR } from '../../../answer/durations.ts';
 import { isoTime } from '../../../answer/units.ts';
 import { rowsOf } from '../../../api/lenient.ts';
+import { checkContext } from '../../../findings/check.ts';
+import { datastoreChecks } from '../../../pbs/checks/datastores.ts';
 import { readReports } from '../../../pbs/survey/read-reports.ts';
 import { headlineOf } from '../../../pbs/tools/briefing-headline.ts';
 
@@ -43,8 +45,8 @@ function night(daysAgo: number, more: Partial<ServerSnapshot> = {}): ServerSnaps
 const UNVERIFIED = { verification: undefined };
 
 /** Asks every tool about a server that is in order, apart from what `change` does. */
-async function tell(change: (scene: Scene) => unknown) {
-  const harness = await openHarness({ demo, backupServer: { timeoutMs: 300 } });
+async function tell(change: (scene: Scene) => unknown, { role, state }: { role?: ServerRole; state?: string } = {}) {
+  const harness = await openHarness({ demo, backupServer: { timeoutMs: 300, ...(role && { role }) } });
   const { world } = harness.backupServer();
   const [store] = world.datastores;
   assert(store);
@@ -58,7 +60,7 @@ async function tell(change: (scene: Scene) => unknown) {
   Object.assign(world, { datastores: [store], jobs: [], tasks: [], remotes: [] });
   change({ world, store, own });
   const briefing = dataOf(await harness.call('get_backup_server', {}, WHOLE));
-  const list = dataOf(await harness.call('list_backup_snapshots', {}, WHOLE));
+  const list = dataOf(await harness.call('list_backup_snapshots', { state }, WHOLE));
   const health = dataOf(await harness.call('check_health', { area: ['backups'], fields: ['id', 'severity', 'faults'] }, WHOLE));
   const coverage = await harness.call('check_backup_coverage', { vmid: 120 }, WHOLE);
   await harness.close();
@@ -74,7 +76,7 @@ async function tell(change: (scene: Scene) => unknown) {
     list,
     alarms: alarms.map(({ severity, id }) => `${severity} ${id}`).sort(),
     faults: alarms.flatMap(({ faults = [] }) => faults),
-    group: list.groups.find(({ datastore }) => datastore === 'main'),
+    group: list.groups?.find(({ datastore }) => datastore === 'main'),
     guest: rowsOf(coverage.structured?.['guests'])[0],
   };
 }
@@ -87,10 +89,10 @@ test('a server that is in order is green everywhere', async () => {
 
 describe('a backup that is known or likely to be broken', () => {
   /** Adds a garbage collection that misses a chunk of the snapshot. */
-  function collect({ world, store }: Scene, { time }: ServerSnapshot, start = NOW - 2 * HOUR): void {
+  function collect({ world, store }: Scene, { time }: ServerSnapshot, start = NOW - 2 * HOUR, status = 'WARNINGS: 1'): void {
     const file = `/mnt/main/ns/prod/ns/pve/vm/120/${isoTime(time)}/drive-scsi0.img.fidx`;
     const log = [`warning: unable to access non-existent chunk ${'ab'.repeat(32)}, required by "${file}"`];
-    const task = serverTask('garbage_collection', 'main', start, { status: 'WARNINGS: 1', log });
+    const task = serverTask('garbage_collection', 'main', start, { status, log });
     world.tasks.push(task);
     if (start > (store.gc.last?.start ?? 0)) store.gc.last = task;
   }
@@ -110,6 +112,52 @@ describe('a backup that is known or likely to be broken', () => {
     const { alarms, group, guest } = await tell((scene) => collect(scene, night(0)));
     expect(alarms).toEqual(['critical PBS-V01', 'warning PBS-S01']);
     expect([group.state, group.usable_verified, guest?.['state']]).toEqual(['doubtful', 'doubtful', 'doubtful']);
+  });
+
+  test.each<[string, (scene: Scene) => unknown, string]>([
+    [
+      'two snapshots are named',
+      (scene) => [collect(scene, night(1)), collect(scene, night(0), NOW - HOUR, 'aborted')],
+      'critical',
+    ],
+    ['the collection failed afterwards', (scene) => collect(scene, night(0), NOW - HOUR, 'aborted'), 'critical'],
+    [
+      'a later collection broke off',
+      (scene) => [
+        collect(scene, night(0)),
+        scene.world.tasks.push(serverTask('garbage_collection', 'main', NOW - HOUR, { status: 'aborted' })),
+      ],
+      'critical',
+    ],
+    [
+      'a backup was built on the named one',
+      (scene) => [collect(scene, night(1), NOW - DAY), scene.own.snapshots.splice(0, 1, night(0, UNVERIFIED))],
+      'critical',
+    ],
+    [
+      'the named one has been pruned',
+      (scene) => [collect(scene, night(1), NOW - DAY), Object.assign(scene.own, { snapshots: [night(0, UNVERIFIED)] })],
+      'warning',
+    ],
+    [
+      'the named one was the newest, and was removed',
+      (scene) => [collect(scene, night(0)), scene.own.snapshots.shift()],
+      'warning',
+    ],
+  ])('has one fault for its missing chunks if %s', async (_, change, severity) => {
+    const { alarms, faults, group } = await tell(change);
+    expect(alarms).toContain(`${severity} PBS-V01`);
+    expect([faults.filter((fault) => /^missing|Z$/.test(fault)), group.usable_verified]).toEqual([['missing-chunk'], 'doubtful']);
+  });
+
+  test('is gone with the old snapshot that alone needed the missing chunk', async () => {
+    const { alarms, group } = await tell((scene) => collect(scene, night(4)));
+    expect([alarms, group.state]).toEqual([['warning PBS-S01'], 'ok']);
+  });
+
+  test.each(['failed', 'unfinished'])('is found by state=%s if its manifest is damaged', async (state) => {
+    const { list } = await tell(({ own }) => own.snapshots.splice(0, 1, night(0, { isDamaged: true })), { state });
+    expect(list.snapshots).toMatchObject([{ state: 'damaged' }]);
   });
 
   test('is sound again once a later garbage collection misses nothing', async () => {
@@ -164,6 +212,25 @@ describe('a datastore without backups', () => {
   test('is new, or was emptied on purpose, if its last garbage collection found none', async () => {
     const { alarms, briefing, list } = await tell(({ store }) => empty(store, 0));
     expect([alarms, briefing.problems, list.problems]).toEqual([[], [], []]);
+  });
+
+  test('has lost nothing if a NoAccess entry hides its backups', async () => {
+    const { alarms } = await tell(({ world, store, own }) => {
+      empty(store, 4).namespaces.set('private', [own]);
+      world.acl.push({ path: '/datastore/main/private', ugid: world.tokens.auditor.id, roleid: 'NoAccess', propagate: true });
+    });
+    expect(alarms).toEqual([]);
+  });
+
+  test("may only be hidden from a token that can't read the ACL", async () => {
+    const change = ({ world, store }: Scene): void => {
+      empty(store, 4);
+      const { id } = world.tokens.noacl;
+      for (const ugid of [id, id.replace(/!.*/, '')])
+        world.acl.push({ path: '/datastore/main', ugid, roleid: 'DatastoreAudit', propagate: true });
+    };
+    const { briefing } = await tell(change, { role: 'noacl' });
+    expect(briefing.findings).toMatchObject([{ id: 'PBS-D01', evidence: expect.stringContaining('NoAccess') }]);
   });
 
   test.each([
@@ -279,6 +346,21 @@ describe("a copy that can't advance", () => {
     expect([alarms, group.second_copy, guest?.['second_copy']]).toEqual([expected, 'behind', 'behind']);
   });
 
+  test.each([
+    [[0, 2, 12], 'behind', BEHIND],
+    [[0, 2, 6], 'unseen', []],
+  ])('on a server that is not configured, with the backups of %j days ago unverified, is %s', async (days, state, expected) => {
+    const config = { store: 'main', remote: 'far', 'remote-ns': undefined, 'sync-direction': 'push', ...ONLY_VERIFIED };
+    const { alarms, group, guest } = await tell((scene) => {
+      syncing({ source: [...nights(days, UNVERIFIED), night(20)], copy: [], config })(scene);
+      scene.world.remotes.push({ name: 'far', host: 'far.example', 'auth-id': 'push@pbs' });
+      scene.world.datastores.pop();
+      scene.world.jobs.pop();
+    });
+    expect([alarms, group.second_copy]).toEqual([expected, state]);
+    expect(guest?.['second_copy']).toBe('unseen');
+  });
+
   test('is missing if nothing has ever verified its source', async () => {
     const { alarms } = await tell(syncing({ source: nights([0, 1, 2, 12], UNVERIFIED), copy: [], config: ONLY_VERIFIED }));
     expect(alarms).toEqual(expect.arrayContaining(BEHIND));
@@ -304,9 +386,21 @@ test('a headline begins with the datastore that did not respond', async () => {
   for (const { summary } of [briefing, list]) expect(summary).toMatch(/^Datastore nas did not respond/);
 });
 
-describe('the headline of a briefing without findings', async () => {
-  const read = await readReports([openRecordedServer().reader()], { datastore: 'main' });
+const read = await readReports([openRecordedServer().reader()], { datastore: 'main' });
 
+test.each([
+  [false, 'critical'],
+  [true, 'warning'],
+])('a datastore without backups, whose file system is empty too (S3: %s), is %s', (isS3, severity) => {
+  const [report] = read.reports;
+  assert(report);
+  const datastores = report.datastores.map((store) => ({ ...store, isS3, space: store.space && { ...store.space, used: 0 } }));
+  const emptied = { ...report, datastores, survey: { ...report.survey, groups: [] } };
+  const by = { ...checkContext(NOW * 1000, {}), retired: () => undefined };
+  expect(datastoreChecks.find(({ id }) => id === 'PBS-D01')?.judge(emptied, by)).toMatchObject([{ fault: 'emptied', severity }]);
+});
+
+describe('the headline of a briefing without findings', () => {
   test('begins with the groups that were not read', () => {
     const reports = read.reports.map(({ groups, ...report }) => ({
       ...report,
