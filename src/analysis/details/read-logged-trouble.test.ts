@@ -15,19 +15,25 @@ let upid = '';
 let earlier = 0;
 let served = { status: 'OK', log: [''], total: 0, type: 'vzdump' };
 
+/** Takes the place of the node's whole list. */
+let listed: readonly object[] | undefined;
+
+const serve = (match: RegExp, body: () => object) =>
+  h.demo.faults.add({ kind: 'changed', match, change: () => ({ status: 200, body: JSON.stringify(body()) }) });
+
 beforeAll(async () => {
   h = await openHarness();
-  const serve = (match: RegExp, body: () => object) =>
-    h.demo.faults.add({ kind: 'changed', match, change: () => ({ status: 200, body: JSON.stringify(body()) }) });
   const starttime = Math.floor(h.demo.now() / 1000) - 600;
   const task = () => ({ upid, node: 'pve1', starttime, endtime: starttime + 60, status: served.status });
   serve(/\/pve1\/tasks$/, () => ({
-    data: Array.from({ length: earlier + 1 }, (_, hours) => ({
-      ...task(),
-      upid: upid.replace(':00000001:vzdump', `:0000000${hours + 1}:vzdump`),
-      starttime: starttime - hours * 3_600,
-      endtime: starttime - hours * 3_600 + 60,
-    })),
+    data:
+      listed ??
+      Array.from({ length: earlier + 1 }, (_, hours) => ({
+        ...task(),
+        upid: upid.replace(':00000001:vzdump', `:0000000${hours + 1}:vzdump`),
+        starttime: starttime - hours * 3_600,
+        endtime: starttime - hours * 3_600 + 60,
+      })),
   }));
   serve(/00ABCDEF.*\/status/, () => ({ data: { ...task(), status: 'stopped', exitstatus: served.status } }));
   serve(/00ABCDEF.*\/log/, () => ({
@@ -41,6 +47,7 @@ let runs = 0;
 function serveTask(log: readonly string[], more: Partial<typeof served> = {}): void {
   served = { status: 'OK', log: [...log], total: 0, type: 'vzdump', ...more };
   earlier = 0;
+  listed = undefined;
   runs += 1;
   upid = `UPID:pve1:${String(runs).padStart(8, '0')}:00ABCDEF:00000001:${served.type}:${served.type === 'vzdump' ? '' : VM}:root@pam:`;
   h.session.clearCache();
@@ -115,4 +122,28 @@ test.each([
   serveTask(part(100));
   earlier = 3;
   expect((await h.call(tool, args)).text).toMatch(/only 3 .* logs/);
+});
+
+test("a guest isn't called unfinished where the reading of a long log stopped", async () => {
+  serveTask([`INFO: Starting Backup of VM ${VM} (qemu)`], { total: 30_000 });
+  expect((await ask('get_guest', { vmid: VM, sections: ['backups'] }))['summary']).not.toContain('backup failed');
+});
+
+test("get_guest and the coverage find the run that made a guest's newest backup behind many others", async () => {
+  serveTask(part(100));
+  const made = Date.parse(z.string().parse((await coverage())?.['last_backup'])) / 1000;
+  const now = Math.floor(h.demo.now() / 1000);
+  const runAt = (starttime: number, mark: string) => ({
+    upid: `UPID:pve1:00000001:${mark}:${starttime.toString(16).toUpperCase()}:vzdump::root@pam:`,
+    node: 'pve1',
+    starttime,
+    endtime: starttime + 120,
+    status: 'OK',
+  });
+  const others = Array.from({ length: 11 }, (_, turn) => runAt(now - 300 * (turn + 1), '00ABCDEF'));
+  listed = [...others, runAt(made - 10, '00FEDCBA')];
+  serve(/00FEDCBA.*\/log/, () => ({ data: part(VM, FREEZE).map((t, at) => ({ n: at + 1, t })) }));
+  h.session.clearCache();
+  expect(await coverage()).toMatchObject({ state: 'doubtful' });
+  expect((await ask('get_guest', { vmid: VM }))['summary']).toContain('guest-fsfreeze-freeze');
 });

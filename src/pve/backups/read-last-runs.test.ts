@@ -4,6 +4,7 @@ import { stubCall } from '../../../test/support/stub-call.ts';
 import { parseInventory } from '../inventory/read-inventory.ts';
 import { readBackupLog, runsByGuest } from './read-backup-log.ts';
 import { isLastLogUnread, readBackupRuns, withRunsThatMade } from './read-backup-runs.ts';
+import { readSavedElsewhere } from './read-elsewhere.ts';
 import { readLastRunOf, readLastRuns } from './read-last-runs.ts';
 import { undeliveredIn } from './undelivered.ts';
 
@@ -96,4 +97,15 @@ test("only a node's latest backup tells whether notifications get out", async ()
   const undelivered = async (...runs: Run[]) => undeliveredIn((await read(runs)).logs);
   expect(await undelivered([1], [5, undefined, refused])).toEqual([]);
   expect(await undelivered([1, undefined, refused], [5])).toEqual([{ node: 'n1', target: 'chat', error: 'http status: 400' }]);
+});
+
+test.each([
+  ['nas', "storage 'nas' is not online", []],
+  ['usb', "storage 'nas' is not online", ['2']],
+  ['usb', "can't acquire lock", []],
+])('a backup to %s follows one that failed with "%s"', async (storage, status, upids) => {
+  const call = serving([[1, '100', [`INFO: starting new backup job: vzdump 100 --storage ${storage}`]]]);
+  const last = task('vzdump', { id: '100', state: 'failed', status, upid: '2' });
+  const streak = { last, count: 1, since: undefined, recovery: task('vzdump', { id: '100', upid: '1' }) };
+  expect([...(await readSavedElsewhere(call, [streak], 3)).data]).toEqual(upids);
 });

@@ -31,6 +31,11 @@ export function taskStreaks(tasks: readonly Task[], states: readonly TaskState[]
     .sort((a, b) => newestTaskFirst(a.last, b.last));
 }
 
+/** The streaks among tasks that ended badly, which the successes among the `latest` tasks can end. */
+export function streaksOf(ended: readonly Task[], latest: readonly Task[], state: TaskState): readonly Streak[] {
+  return taskStreaks([...ended, ...latest.filter((task) => task.state === 'ok')].sort(newestTaskFirst), [state]);
+}
+
 /** A guest is the same on whichever node it runs. */
 function subjectOf(task: Task): string {
   return [task.type, task.id, taskVmid(task) === undefined ? task.node : ''].join(' ');

@@ -63,6 +63,7 @@ test('of a guest whose backup failed, only a failed thaw is left', () => {
 test.each([
   ['guest-fsfreeze-thaw problems - got timeout', 'thaw'],
   ['2027-01-02 03:04:05 ERROR: could not clear the lock', 'error'],
+  ['ERROR: could not notify via target `chat`: refused', 'notification'],
   ['Starting VM 100 failed: no such bridge', 'error'],
   ['hookscript error for 100 on post-start: exit code 1', 'program'],
 ])('in another task: %s', (line, kind) => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { backup, place } from '../../../../test/support/backup-facts.ts';
+import { backup, judge, place } from '../../../../test/support/backup-facts.ts';
 import { findingsOf } from '../../../../test/support/findings-of.ts';
 import { DAY, definition, factsOf, type GivenFacts, guest, job, NOW, node, task } from '../../../../test/support/health-facts.ts';
 import { checkContext } from '../../../findings/check.ts';
@@ -8,6 +8,7 @@ import { parseBackupJobs } from '../../../pve/backups/read-jobs.ts';
 import type { Backup } from '../../../pve/storage/read-backups.ts';
 import type { GuestOutcome } from '../../../pve/tasks/task-failure.ts';
 import { type LocationReading, NO_SERVER } from '../../backups/read-coverage.ts';
+import { backupNow } from './backup-advice.ts';
 import { backupChecks } from './backups.ts';
 
 function severities(id: string, given: GivenFacts) {
@@ -44,6 +45,12 @@ test.each<[string, Partial<GuestOutcome>, string]>([
   const guests = [{ vmid: 100, result: 'failed' as const, why: 'refused', ...part }];
   const failedRuns = [{ job: job('a'), last: task('vzdump'), count: 9, since: NOW - 9 * DAY, isWhole: true, guests }];
   expect(severities('PVE-B14', { failedRuns, guests: [guest(100)] })).toEqual([severity]);
+});
+
+test('a job that keeps failing on a deleted guest stays critical if its log was read only in part', () => {
+  const guests = [{ vmid: 107, result: 'failed' as const, why: 'refused' }];
+  const failedRuns = [{ job: job('a'), last: task('vzdump'), count: 9, since: NOW - 9 * DAY, isWhole: false, guests }];
+  expect(severities('PVE-B14', { failedRuns, guests: [guest(100)] })).toEqual(['critical']);
 });
 
 const endedWith = (status: string) => task('vzdump', { state: 'failed', status });
@@ -93,4 +100,10 @@ test.each<['qemu' | 'lxc', unknown, string]>([
   expect(finding?.change?.steps).toEqual([
     `ssh n1 vzdump 100 --storage store --mode snapshot --compress zstd --bwlimit 5000 ${own}--prune-backups keep-all=1`,
   ]);
+});
+
+test('no backup by hand is advised into a group of another owner', () => {
+  const coverage = judge({ backups: [backup(DAY)] });
+  const copies = coverage.copies.map((copy) => ({ ...copy, otherOwner: 'other@pbs' }));
+  expect([backupNow(coverage), backupNow({ ...coverage, copies })]).toEqual([expect.anything(), undefined]);
 });

@@ -26,15 +26,17 @@ export interface Aftermath {
   readonly guests: FactData['guests'] | undefined;
   readonly latestTasks: FactData['latestTasks'] | undefined;
   readonly failedRuns: FactData['failedRuns'] | undefined;
+  readonly savedElsewhere: FactData['savedElsewhere'] | undefined;
 }
 
 /** Says why a failure needs no action any more; undefined if it may. */
 export function outcomeOf(
   { last, recovery }: Streak,
-  { guests, allGuests, latestTasks = [], failedRuns }: Aftermath,
+  { guests, allGuests, latestTasks = [], failedRuns, savedElsewhere }: Aftermath,
 ): string | undefined {
   if (last.type === 'vzdump') {
-    // The later backup may be another job's, on another storage.
+    // The later backup may be another job's or a script's, on another storage.
+    if (savedElsewhere?.has(last.upid) === true) return undefined;
     const isJobWell = failedRuns?.every((run) => run.last.upid !== last.upid) === true;
     return recovery !== undefined && isJobWell ? 'succeeded later' : undefined;
   }

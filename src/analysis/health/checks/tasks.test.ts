@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { findingsOf, gradesOf } from '../../../../test/support/findings-of.ts';
 import { DAY, type GivenFacts, guest, job, NOW, node, replication, task } from '../../../../test/support/health-facts.ts';
 import { lastRunWith } from '../../../../test/support/last-runs.ts';
+import { survivedErrors } from '../../../pve/tasks/survived-errors.ts';
 
 const failed = (type: string, id = '100', status = 'timeout') =>
   task(type, { id, status, state: 'failed', upid: `${type} ${id}` });
@@ -23,6 +24,11 @@ test.each<[string, GivenFacts, string]>([
   ['a restore that was stopped hours before a shutdown', { ended: [interrupted], latestTasks: [stopAll(9_000)] }, 'info'],
   ['a download', { ended: [failed('download', 'debian.iso')] }, 'info'],
   ['a backup that was repeated', { ended: [backup], latestTasks: [later('vzdump')], failedRuns: [] }, 'info'],
+  [
+    'a backup that was repeated to another storage',
+    { ended: [backup], latestTasks: [later('vzdump')], failedRuns: [], savedElsewhere: new Set([backup.upid]) },
+    'warning',
+  ],
   ["a job's backup, beside another job's", { ended: [backup], latestTasks: [later('vzdump')], failedRuns: [failing] }, 'warning'],
 ])('a failed task: %s', (_, given, severity) => {
   expect(gradesOf('T01', given)).toEqual([severity]);
@@ -121,6 +127,24 @@ test("a later backup whose log wasn't read doesn't hide an error", () => {
   const read = found.byGuest.get(100) ?? [];
   const byGuest = new Map([[100, [...read.map((run) => ({ ...run, errors: undefined })), ...read]]]);
   expect(gradesOf('T05', { lastRuns: { ...found, byGuest }, guests: [guest(100, { uptime: DAY })] })).toEqual(['warning']);
+});
+
+test("an error outside every guest's part is the node's, unless the run failed", () => {
+  const { logs, ...found } = lastRunWith();
+  const errors = survivedErrors([{ n: 1, text: 'ERROR: unheard of' }]);
+  const on = (state: 'ok' | 'failed') =>
+    findingsOf('T05', {
+      lastRuns: { ...found, logs: logs.map((log) => ({ ...log, errors, task: { ...log.task, state } })) },
+      guests: [],
+    }).map((finding) => finding.on.name);
+  expect([on('ok'), on('failed')]).toEqual([['n1'], []]);
+});
+
+test.each([
+  ['vzdump', ['warning']],
+  ['qmigrate', []],
+])('a %s that died, and one that succeeded later', (type, grades) => {
+  expect(gradesOf('T04', { ended: [{ ...failed(type), state: 'unknown' }], latestTasks: [later(type)] })).toEqual(grades);
 });
 
 const copying = (state: Parameters<typeof replication>[2]) => ({

@@ -4,8 +4,9 @@ import { groupBy } from '../../../api/group-by.ts';
 import { see } from '../../../api/words.ts';
 import { overSsh } from '../../../findings/advice.ts';
 import { type Cause, type Finding, onNode, onObject } from '../../../findings/finding.ts';
-import { isConsole, newestTaskFirst, type Task, type TaskState, taskVmid } from '../../../pve/tasks/read-tasks.ts';
-import { type Streak, taskStreaks } from '../../../pve/tasks/streaks.ts';
+import { refusedPlace } from '../../../pve/backups/read-elsewhere.ts';
+import { isConsole, newestTaskFirst, type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
+import { type Streak, streaksOf } from '../../../pve/tasks/streaks.ts';
 import { failedAsOne, type GuestOutcome } from '../../../pve/tasks/task-failure.ts';
 import { shortenError } from '../../../tool/error-line.ts';
 import type { FactData } from '../facts/catalog.ts';
@@ -41,7 +42,7 @@ export const taskChecks: readonly Check[] = [
     why: 'a backup, start or migration may not have happened',
     next: see('list_recent_tasks', 'node=<node> state=failed since=24h'),
     needs: ['ended'],
-    uses: ['latestTasks', 'taskCauses', 'guestOutcomes', 'guests', 'allGuests', 'failedRuns'],
+    uses: ['latestTasks', 'taskCauses', 'guestOutcomes', 'guests', 'allGuests', 'failedRuns', 'savedElsewhere'],
     judge: ({ ended, taskCauses, guestOutcomes, ...since }) =>
       findingsOf(
         streaksOf(ended, since.latestTasks ?? [], 'failed')
@@ -109,10 +110,6 @@ export function hangingBackup(node: string): Cause {
   return { check: 'PVE-T03', name: 'vzdump', node };
 }
 
-function streaksOf(ended: readonly Task[], latest: readonly Task[], state: TaskState): readonly Streak[] {
-  return taskStreaks([...ended, ...latest.filter((task) => task.state === 'ok')].sort(newestTaskFirst), [state]);
-}
-
 function faultOf(streak: Streak, causes?: FactData['taskCauses']): TaskFault {
   const { last } = streak;
   return { streak, fault: nameOf(last), reason: causes?.get(last.upid) ?? last.status };
@@ -143,9 +140,9 @@ function byGuest(whole: TaskFault, outcomes: FactData['guestOutcomes'] | undefin
 }
 
 /** Tells the scripts on a node apart: by the first of a run's guests, or by the place that it couldn't write to. */
-function nameOfRun({ status = '' }: Task, [first]: readonly GuestOutcome[]): string {
+function nameOfRun(task: Task, [first]: readonly GuestOutcome[]): string {
   if (first !== undefined) return `vzdump from ${first.vmid}`;
-  const place = /\b(?:storage|dumpdir) '([\w./-]+)'/.exec(status)?.[1];
+  const place = refusedPlace(task);
   return place === undefined ? 'vzdump' : `vzdump to ${place}`;
 }
 

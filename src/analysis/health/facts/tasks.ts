@@ -1,6 +1,7 @@
 /** Facts about recent tasks and notifications. */
 
 import { complete } from '../../../api/reading.ts';
+import { readSavedElsewhere } from '../../../pve/backups/read-elsewhere.ts';
 import { type LastRuns, readLastRuns } from '../../../pve/backups/read-last-runs.ts';
 import { undeliveredIn } from '../../../pve/backups/undelivered.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
@@ -10,7 +11,7 @@ import { readCrashes } from '../../../pve/tasks/read-crashes.ts';
 import { readLastDayTasks } from '../../../pve/tasks/read-last-day-tasks.ts';
 import { readNotifications } from '../../../pve/tasks/read-notifications.ts';
 import { FAILURES } from '../../../pve/tasks/read-tasks.ts';
-import { taskStreaks } from '../../../pve/tasks/streaks.ts';
+import { streaksOf, taskStreaks } from '../../../pve/tasks/streaks.ts';
 import type { Omission } from '../missing-data.ts';
 import {
   audited,
@@ -25,6 +26,9 @@ import {
 
 /** Maximum number of logs that are read to explain failed tasks. */
 const MAX_CAUSES = 6;
+
+/** Maximum number of repeated backups whose two logs are compared. */
+const MAX_REPEATED = 3;
 
 /** Maximum number of a node's backup runs whose logs are searched for errors. */
 const MAX_RUNS = 3;
@@ -67,6 +71,16 @@ export const taskFacts = {
   latestTasks: derivedFact(tasks, (day) => day.latest),
   taskCauses: derivedFact(failureLogs, ({ causes }) => causes),
   guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes),
+  /** The failed backups whose later success went to another place. It costs nothing until a guest's backup has been repeated. */
+  savedElsewhere: audited(
+    'logs of repeated backups',
+    0,
+    async ({ call, once }) => {
+      const { trouble = [], latest = [] } = (await once(tasks.read)).data ?? {};
+      return readSavedElsewhere(call, streaksOf(trouble, latest, 'failed'), MAX_REPEATED);
+    },
+    { from: [tasks] },
+  ),
   /** The last run of each backup job, with what its log says. */
   lastRuns: {
     from: [lastRuns],
