@@ -85,11 +85,17 @@ async function readPage(call: Call, node: string, upid: string, start: number, l
 function parseTaskLog(data: unknown, total: number | undefined, start: number): TaskLog {
   const lines = listOf(data, 'the task log').map((row, index) => ({
     n: intOf(row['n']) ?? start + index + 1,
-    text: scrubFreeText(cleanText(repairMojibake(textOf(row['t']) ?? ''))).text,
+    text: shownLine(textOf(row['t']) ?? ''),
   }));
   const [only] = lines;
   if (lines.length === 1 && only !== undefined && /^unable to open file - /.test(only.text))
     return { lines: [], total: 0, gone: true };
   if (lines.length === 1 && only?.text === 'no content') return { lines: [], total: 0, gone: false };
   return { lines, total: total ?? start + lines.length, gone: false };
+}
+
+/** Lines arrive redacted. Cleaning turns tabs and line breaks into spaces, which can bring a label and its secret together. */
+function shownLine(line: string): string {
+  const cleaned = cleanText(repairMojibake(line));
+  return cleaned === line ? line : scrubFreeText(cleaned).text;
 }
