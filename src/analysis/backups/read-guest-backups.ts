@@ -20,8 +20,9 @@ import { flawOf, flawsOf } from './backup-flaws.ts';
 import { backupLocations } from './backup-locations.ts';
 import { bestCopy } from './best-copy.ts';
 import { type BackupCopy, copiesByGuest, countOfCopies, otherNameOn } from './copy.ts';
-import { type LeftOut, leftOutOf, NOTHING_LEFT_OUT } from './left-out.ts';
+import { type LeftOut, NOTHING_LEFT_OUT } from './left-out.ts';
 import { readCreationTimes } from './read-creation-times.ts';
+import { readLeftOutOf } from './read-left-out.ts';
 import { isJoined, readLocations, type SearchedStorages } from './read-locations.ts';
 import { type Safety, safetyOf } from './safety.ts';
 import { withServerFacts } from './server-facts.ts';
@@ -174,7 +175,8 @@ async function readGuestLeftOut(call: Call, guest: Guest, config: GuestConfig | 
   // Only the storages' definitions show whether a bind mount lies on a file server.
   const hasBind = config.disks.some(({ kind }) => kind === 'bind');
   const { data = [], ...gaps } = hasBind ? await attemptReading(() => readStorageDefinitions(call)) : withGaps([]);
-  return withGaps(leftOutOf(guest, config, data), gaps);
+  const leftOut = await readLeftOutOf(call, [{ guest, config }], data);
+  return withGaps(leftOut.get(guest.vmid) ?? NOTHING_LEFT_OUT, gaps);
 }
 
 /**

@@ -79,6 +79,17 @@ test.each<[string, number[], number[], string]>([
   expect(severities('PVE-B03', { ...given, jobs, definitions: [] })).toEqual([severity]);
 });
 
+test.each([
+  ['running', ['offsite 100']],
+  ['stopped', []],
+])('a %s guest has left the node of one of its two jobs', (status, faults) => {
+  const on = (storage: string, days: number[]) => days.map((ago) => backup(0, { storage, time: NOW - ago * DAY }));
+  const given = found([...on('store', [1, 8, 15]), ...on('away', [5, 6, 7])]);
+  const jobs = [job('local'), job('offsite', { storage: 'away', node: 'n2' })];
+  const findings = findingsOf('B15', { ...given, guests: [guest(100, { status })], jobs, definitions: [] });
+  expect(findings.map(({ fault }) => fault)).toEqual(faults);
+});
+
 test('without any job, the guests that a script dumps to a directory are not among the faults', () => {
   const run = { task: task('vzdump'), time: NOW - DAY, ok: true, why: undefined, storage: undefined, isOutside: true };
   const given = { guests: [guest(100), guest(101), guest(102)], unscheduledRuns: new Map([[101, [run]]]) };
