@@ -1,5 +1,6 @@
 import { ConfigError, ConfigErrors } from '../config/config-error.ts';
 import type { Settings } from '../config/settings.ts';
+import { hasAlarm } from '../findings/news.ts';
 import { readForReport } from '../server/read-for-report.ts';
 import { createRuntime } from '../server/runtime.ts';
 import { subjectOf } from '../server/serve-view.ts';
@@ -110,10 +111,10 @@ function jsonText(data: object): string {
   return `${JSON.stringify(data, undefined, 2)}\n`;
 }
 
-function exitCodeOf({ worst, isBadNews }: Report, failOn: NonNullable<ReportFlags['failOn']>): ExitCode {
+function exitCodeOf({ worst, isBadNews, news }: Report, failOn: NonNullable<ReportFlags['failOn']>): ExitCode {
   const fails = {
     critical: worst === 'critical',
-    warning: worst === 'critical' || worst === 'warning',
+    warning: hasAlarm(news.saved),
     new: isBadNews,
     never: false,
   };

@@ -169,6 +169,17 @@ describe('out of sight', () => {
     expect(back).toMatchObject({ seenAgain: ['node n2'], changed: true, worsened: false });
   });
 
+  test.each([
+    ['that names no place', vague('guest 100: broken'), false],
+    ['on that node', { ...exact('usb'), host: 'n2' }, false],
+    ['on another node', { ...exact('usb'), host: 'n1' }, true],
+  ])('a node is back, and shows a gap %s', (_name, reason, isLoss) => {
+    const down = { ...exact('n2'), host: 'n2', isWholeHost: true };
+    const before = run([], blindOn('G01', ['n2'], [down]));
+    expect(compare(before, run([], blindOn('G01', [], [reason]))).worsened).toBe(isLoss);
+    expect(compare(before, run([], blindOn('G01', [], [down, reason]))).worsened).toBe(true);
+  });
+
   test('a finding is remembered until it can be checked again, for 30 days', () => {
     const blind = run([], { asOf: DAY, ...blindOn('D01', ['n2']) });
     const second = { ...blind, carried: compare(run(['D01 n2 sda']), blind).carried };
@@ -247,6 +258,12 @@ describe('acceptances', () => {
 
   test('a finding that falls back to its accepted severity is better, not accepted', () => {
     expect(compare(run([critical('G01 100')], inForce), run([accepted('G01 100')])).listed).toEqual(['better G01 100']);
+  });
+
+  test('whoever tags a guest accepts its finding', () => {
+    const tagged = run([{ ...accepted('G01 100'), isByTag: true }]);
+    expect(compare(run(['G01 100'], inForce), tagged).listed).toEqual(['accepted G01 100']);
+    expect([compare(run([], inForce), tagged).listed, compare(tagged, tagged).listed]).toEqual([[], []]);
   });
 
   test('a new entry is news before it has silenced anything', () => {

@@ -71,6 +71,7 @@ export function compareFindings(before: Run, now: Run, nodeOf: (finding: KnownFi
   const newEntries = entriesAdded(before, now);
   const newKeys = new Set(newEntries.map(({ key }) => key));
   const isByNewEntry = ({ acceptedBy = '' }: FreshFinding): boolean => newKeys.has(acceptedBy);
+  const applied = new Set(before.entries?.flatMap(({ key, isSuspended }) => (isSuspended === true ? [] : key)));
   const damaged = now.findings.filter(({ check, accepted }) => check === ENDS_WITH_LAST_FAULT && accepted !== true);
   const stillDamaged = new Set(damaged.map(({ on }) => on));
   // The API leaves out what a token can't see without saying so.
@@ -94,9 +95,10 @@ export function compareFindings(before: Run, now: Run, nodeOf: (finding: KnownFi
     const wasOpen = old.accepted !== true;
     if (isByNewEntry(finding)) return wasOpen || isWorse(finding, old) ? 'accepted' : undefined;
     if (!wasOpen) return undefined;
-    // Without the earlier entries, only a finding that has kept its severity shows that somebody accepted it.
-    if (before.entries === undefined && !isWorse(old, finding)) return 'accepted';
-    return isBetter ? 'better' : undefined;
+    // A milder finding may just have fallen back to the severity at which it was accepted.
+    if (isWorse(old, finding)) return isBetter ? 'better' : undefined;
+    const wasTagged = finding.isByTag === true && applied.has(finding.acceptedBy ?? '');
+    return wasTagged || before.entries === undefined ? 'accepted' : undefined;
   }
 
   function kindOfGone(old: CarriedFinding): ChangeKind | undefined {

@@ -32,9 +32,18 @@ export function hasLostSight({ lostSight, lostPrivileges, lostChecks }: SightCha
 }
 
 /** A namespace whose own mount has gone looks empty, without any error. */
-function emptied(before: Run, { holding, listed = [] }: Run): readonly string[] {
-  const isListed = (place: string): boolean => listed.some((datastore) => `${place}/`.startsWith(`${datastore}/`));
-  return added(holding, before.holding).filter(isListed);
+function emptied(before: Run, now: Run): readonly string[] {
+  return added(now.holding, before.holding).filter((place) => isListed(place, now));
+}
+
+/** A mount most often goes missing when its server restarts, so what a datastore held is remembered while it is out of sight. */
+export function holdingToKeep(now: Run, before: Run | undefined): readonly string[] {
+  const unlisted = (before?.holding ?? []).filter((place) => !isListed(place, now));
+  return [...new Set([...(now.holding ?? []), ...unlisted])];
+}
+
+function isListed(place: string, { listed = [] }: Run): boolean {
+  return listed.some((datastore) => `${place}/`.startsWith(`${datastore}/`));
 }
 
 /** What one run could see. */
@@ -93,8 +102,14 @@ function seesLess(check: string, then: Sight, today: Sight, isSameRelease: boole
   if (!isSameRelease) return false;
   if (old === undefined) return true;
   const oldIds = new Set(old.reasons.map(({ id }) => id));
-  if (oldIds.size > 0 && losses.length > 0) return losses.some(({ id }) => !oldIds.has(id));
+  if (oldIds.size > 0 && losses.length > 0) return losses.some((loss) => !oldIds.has(loss.id) && !cameBackWith(loss, old, gap));
   return old.nodes.length > 0 && (gap.nodes.length === 0 || gap.nodes.some((node) => !old.nodes.includes(node)));
+}
+
+/** A host that is back shows again what can't be read on it. That was out of sight all along. */
+function cameBackWith({ host, isExact }: Reason, old: IncompleteCheck, gap: IncompleteCheck): boolean {
+  const back = old.reasons.filter(({ id, isWholeHost }) => isWholeHost === true && gap.reasons.every((now) => now.id !== id));
+  return back.some((reason) => !isExact || reason.host === host);
 }
 
 /** What only `now` has. Nothing if one of them isn't known. */

@@ -31,7 +31,12 @@ export function knownFindingsOf(
       under: found.check.id === check.id ? undefined : check.id,
     })),
   );
-  const closed = accepted.map((found) => ({ ...knownFinding(found, labelOf), accepted: true, acceptedBy: keyOf(found.entry) }));
+  const closed = accepted.map((found) => ({
+    ...knownFinding(found, labelOf),
+    accepted: true,
+    acceptedBy: keyOf(found.entry),
+    isByTag: found.entry.tag !== undefined,
+  }));
   return [...open, ...closed];
 }
 

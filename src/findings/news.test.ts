@@ -58,6 +58,25 @@ describe('reminders', () => {
   });
 });
 
+describe("a node that doesn't respond", () => {
+  const silent = { unanswered: ['n2 is not responding'] };
+
+  test('is repeated like a critical finding', () => {
+    expect(speaking([...days(16, silent), ...days(8, {})], { remindAfter: 7 * DAY })).toEqual([0, 7, 14]);
+  });
+
+  test('is bad news in a first report, and in a reminder', () => {
+    const later = (asOf: number) => news(run({ ...silent, asOf }), { remindAfter: 7 * DAY, previous: run(silent) });
+    expect([news(run(silent)), later(DAY), later(8 * DAY)].map(hasBadNews)).toEqual([true, false, true]);
+  });
+});
+
+test('backups that vanish while their server is out of sight are missed when it is back, once', () => {
+  const full = { listed: ['pbs main'], holding: ['pbs main', 'pbs main/office'] };
+  const emptied = { ...full, holding: ['pbs main'] };
+  expect(speaking([full, { listed: [], holding: [] }, {}, emptied, emptied])).toEqual([0, 3]);
+});
+
 describe('entries', () => {
   const entry = { key: 'T01 n1', text: '' };
   const broad: Notice = { kind: 'broad', ...entry };
@@ -74,7 +93,9 @@ describe('entries', () => {
 
   test('nobody has accepted anything when a broken file has been mended', () => {
     const broken = { notices: [{ kind: 'broken', key: 'file', text: '' } as const] };
+    const tagged = { entries: [entry], findings: [{ ...critical('a'), accepted: true, acceptedBy: entry.key, isByTag: true }] };
     expect(speaking([{ entries: [entry] }, broken, { entries: [entry] }])).toEqual([0, 1]);
+    expect(speaking([tagged, { ...broken, findings: [critical('a')] }, tagged])).toEqual([0, 1]);
   });
 });
 

@@ -2,12 +2,15 @@
 
 import { MINUTE } from '../answer/durations.ts';
 import { type Comparison, compareFindings, hasChanged, hasWorsened } from './compare-findings.ts';
+import { holdingToKeep } from './compare-sight.ts';
 import type { FreshFinding, KnownEntry, KnownFinding, Notice } from './run-record.ts';
 import { isOtherCluster, type NamedRun } from './subject.ts';
 
 export interface SavedRun extends NamedRun {
   /** The keys of the notices that have been announced. */
   readonly told?: readonly string[] | undefined;
+  /** How long before this run `unanswered` was last announced, in seconds. */
+  readonly unansweredUntoldFor?: number | undefined;
 }
 
 export interface Occasion {
@@ -26,8 +29,10 @@ export interface News {
   /** Set if the earlier report is another cluster's. */
   readonly otherCluster: string | undefined;
   readonly failedSince: number | undefined;
-  /** All critical findings that are still open, if one of them is due to be announced again. */
+  /** All critical findings that are still open, if a reminder is due. */
   readonly reminders: readonly FreshFinding[];
+  /** The nodes that still don't answer, if a reminder is due. */
+  readonly stillUnanswered: readonly string[];
   /** Those that haven't been announced yet. */
   readonly notices: readonly Notice[];
   /** What to save for the next report. */
@@ -41,7 +46,10 @@ export function newsOf(run: NamedRun, occasion: Occasion, nodeOf: (finding: Know
   const before = isOther ? undefined : previous;
   const comparison = before && compareFindings(before, run, nodeOf);
   const untold = comparison?.untold ?? new Map<FreshFinding, number>();
-  const isDue = remindAfter !== undefined && [...untold.values()].some((age) => age >= remindAfter - leewayFor(remindAfter));
+  const stillUnanswered = (run.unanswered ?? []).filter((outage) => before?.unanswered?.includes(outage));
+  const outageAge = before && stillUnanswered.length > 0 ? (before.unansweredUntoldFor ?? 0) + run.asOf - before.asOf : undefined;
+  const ages = [...untold.values(), outageAge].filter((age) => age !== undefined);
+  const isDue = remindAfter !== undefined && ages.some((age) => age >= remindAfter - leewayFor(remindAfter));
   const entries = entriesToKeep(run, before);
   const wasTold = new Set(before?.told);
   const { notices = [] } = run;
@@ -52,11 +60,14 @@ export function newsOf(run: NamedRun, occasion: Occasion, nodeOf: (finding: Know
     otherCluster: isOther ? (previous.cluster ?? 'another cluster') : undefined,
     failedSince,
     reminders: isDue ? [...untold.keys()] : [],
+    stillUnanswered: isDue ? stillUnanswered : [],
     notices: notices.filter(({ key }) => !wasTold.has(key)),
     saved: {
       ...run,
       findings: run.findings.map((finding) => ({ ...finding, untoldFor: isDue ? undefined : untold.get(finding) })),
       carried: comparison?.carried ?? [],
+      unansweredUntoldFor: isDue ? undefined : outageAge,
+      holding: holdingToKeep(run, before),
       entries,
       told: [...new Set([...stillTold, ...notices.map(({ key }) => key)])],
     },
@@ -71,17 +82,27 @@ function leewayFor(period: number): number {
 /** The entries of a file that is broken today aren't new when it has been mended. */
 function entriesToKeep({ entries = [], notices = [] }: NamedRun, before: SavedRun | undefined): readonly KnownEntry[] {
   if (notices.every(({ kind }) => kind !== 'broken')) return entries;
-  const all = [...(before?.entries ?? []), ...entries];
+  const suspended = (before?.entries ?? []).map((entry) => ({ ...entry, isSuspended: true }));
+  const all = [...suspended, ...entries];
   return [...new Map(all.map((entry) => [entry.key, entry])).values()];
 }
 
 /** Whether there is anything to tell that the last report didn't. */
-export function hasNews({ comparison, failedSince, reminders, notices }: News): boolean {
-  return comparison === undefined || hasChanged(comparison) || failedSince !== undefined || reminders.length + notices.length > 0;
+export function hasNews(news: News): boolean {
+  const { comparison, failedSince, notices } = news;
+  return comparison === undefined || hasChanged(comparison) || failedSince !== undefined || notices.length > 0 || reminds(news);
 }
 
 /** Whether somebody has to act. To a first report, every alarm is new. */
-export function hasBadNews({ comparison, reminders, saved }: News): boolean {
-  if (comparison === undefined) return saved.findings.some(({ severity, accepted }) => severity !== 'info' && accepted !== true);
-  return hasWorsened(comparison) || reminders.length > 0;
+export function hasBadNews(news: News): boolean {
+  return news.comparison === undefined ? hasAlarm(news.saved) : hasWorsened(news.comparison) || reminds(news);
+}
+
+/** Whether a warning or a critical finding is open, or a node doesn't answer. */
+export function hasAlarm({ findings, unanswered = [] }: NamedRun): boolean {
+  return unanswered.length > 0 || findings.some(({ severity, accepted }) => severity !== 'info' && accepted !== true);
+}
+
+function reminds({ reminders, stillUnanswered }: News): boolean {
+  return reminders.length + stillUnanswered.length > 0;
 }

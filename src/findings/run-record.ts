@@ -34,6 +34,8 @@ export interface FreshFinding extends KnownFinding {
   readonly namesFault?: boolean | undefined;
   /** The key of the entry that accepts it. */
   readonly acceptedBy?: string | undefined;
+  /** True if that entry is for a tag. */
+  readonly isByTag?: boolean | undefined;
   readonly figures?: string | undefined;
   /** A shell command that only looks. */
   readonly command?: string | undefined;
@@ -55,6 +57,10 @@ export interface Reason {
   readonly isExact: boolean;
   readonly words: string;
   readonly needs?: Requirement | undefined;
+  /** The node or backup server on which the data is missing. */
+  readonly host?: string | undefined;
+  /** True if it is missing for that host as a whole, and not for one storage, guest or datastore. */
+  readonly isWholeHost?: boolean | undefined;
 }
 
 /** A check that didn't see everything. */
@@ -71,6 +77,8 @@ export interface KnownEntry {
   readonly key: string;
   /** Its name for people, e.g. `B13 502:scsi1`. */
   readonly text: string;
+  /** True if it is only remembered, because its file is broken. */
+  readonly isSuspended?: boolean | undefined;
 }
 
 /** Something that is wrong with the entries: one is too `broad`, is `skipped` or is for `another-address`, or their file is `broken`. */
@@ -91,6 +99,8 @@ export interface Run {
   readonly incomplete: readonly IncompleteCheck[];
   /** Names of the nodes, storages, guests and servers that were out of sight. */
   readonly unseen: readonly string[] | undefined;
+  /** The nodes that count as online but don't answer, e.g. `pve2 is not responding`. No finding stands for them. */
+  readonly unanswered?: readonly string[] | undefined;
   /** The privileges that a read needed and the token lacked. */
   readonly denied: readonly Requirement[] | undefined;
   readonly permissions?: Permissions | undefined;

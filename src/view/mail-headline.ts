@@ -7,12 +7,13 @@ import { type ChangeSection, countedAs, findingsIn, openLines, sectionsOf } from
 import { count } from './format.ts';
 
 /** What has happened, the gravest first: `2 new critical, 1 resolved`. Empty if nothing has. */
-export function happenings({ comparison, otherCluster, failedSince, reminders }: News): readonly string[] {
+export function happenings({ comparison, otherCluster, failedSince, reminders, stillUnanswered }: News): readonly string[] {
   return [
     ...(failedSince === undefined ? [] : ['can be read again']),
     ...(otherCluster === undefined ? [] : ["the earlier report is another cluster's"]),
     ...(comparison !== undefined && hasChanged(comparison) ? changesIn(comparison) : []),
-    ...(reminders.length === 0 ? [] : [`${openLines(reminders).length} critical still open`]),
+    ...(reminders.length === 0 ? [] : [`${findingsIn(openLines(reminders))} critical still open`]),
+    ...(stillUnanswered.length === 0 ? [] : [`${shortList(stillUnanswered)} (reminder)`]),
   ];
 }
 

@@ -51,9 +51,12 @@ function noticeLines({ notices, saved }: News, configured: string | undefined): 
 }
 
 function changeLines(comparison: Comparison): readonly string[] {
-  // What can't be checked is only counted: it would be the same list every morning.
-  const sections = sectionsOf(comparison).filter(({ kind }) => kind !== 'unchecked');
-  return sections.flatMap(({ kind, heading, lines }) => {
+  return sectionsOf(comparison).flatMap(({ kind, heading, lines }) => {
+    // It would be the same list in every mail. But no reminder covers these, so the critical ones are named.
+    if (kind === 'unchecked') {
+      const critical = lines.filter(({ severity }) => severity === 'critical');
+      return listed(heading, critical, MAX_UNCERTAIN, (line) => [named(line)]);
+    }
     const isBad = BAD_NEWS.includes(kind);
     const isUncertain = UNCERTAIN.includes(kind);
     const urgent = lines.filter(({ severity }) => isBad && (isUncertain ? severity === 'critical' : severity !== 'info'));

@@ -22,6 +22,7 @@ export function jsonOf(cluster: string, replies: Replies, news: News): object {
     counts: { ...Object.fromEntries(counts), accepted: acceptedCount(health) },
     complete: record(health?.['verdict'])['complete'] === true,
     not_seen: run.unseen,
+    unanswered: run.unanswered,
     missing_privileges: deniedPrivileges(replies),
     troubles: troubles.map(({ id, severity, what, own, others }) => ({
       id,

@@ -37,6 +37,32 @@ test('the first line counts what happened, and a new finding has its figures', (
   expect(text).toContain(worn?.figures);
 });
 
+test("a mail names a critical finding that can't be checked now, and no lesser one", () => {
+  const { text } = reportAfter((findings) => [
+    ...findings,
+    { check: 'PVE-X01', on: 'a', label: 'hidden-critical', what: '', severity: 'critical' },
+    { check: 'PVE-X02', on: 'b', label: 'hidden-warning', what: '', severity: 'warning' },
+  ]);
+  expect(text.match(/hidden-\w+/g)).toEqual(['hidden-critical']);
+});
+
+test('a reminder counts findings, as the mail that announced them did', () => {
+  const findings = ['a', 'b'].map((on): FreshFinding => ({ check: 'PVE-D01', on, label: on, what: '', severity: 'critical' }));
+  const two = { ...data, checked: { ...data.checked, findings } };
+  expect(reportOf(two, reportOf(two).saved, { remindAfter: 0 }).text.split('\n')[0]).toBe('demo: 2 critical still open');
+});
+
+test('the page keeps what the next report must know of ages, gaps and entries', () => {
+  const reasons = [{ id: 'x', isExact: true, words: '', host: 'pve2', isWholeHost: true }];
+  const lasting = { unanswered: ['pve2 is not responding'], incomplete: [{ check: 'PVE-D01', nodes: [], reasons }] };
+  const notices = [{ kind: 'broken', key: 'file', text: '' } as const];
+  const today = { ...data, checked: { ...data.checked, ...lasting, notices } };
+  const yesterday = reportOf(today).news.saved;
+  const { saved } = reportOf(today, { ...yesterday, asOf: yesterday.asOf - 60, entries: [{ key: 'k', text: '' }] });
+  expect(saved).toMatchObject({ ...lasting, unansweredUntoldFor: 60, entries: [{ isSuspended: true }], told: ['file'] });
+  expect(saved?.findings.find(({ severity }) => severity === 'critical')?.untoldFor).toBe(60);
+});
+
 describe('log text', () => {
   test('none reaches the mail or the JSON, whichever finding is new', () => {
     const quoting = first.html.match(new RegExp(`<small>[^<]*${REASON}`, 'g'));

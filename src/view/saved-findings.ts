@@ -5,7 +5,7 @@ import { checkJsonLimits } from '../api/json-limits.ts';
 import type { Permissions } from '../api/permissions.ts';
 import type { Requirement } from '../api/requirement.ts';
 import type { SavedRun } from '../findings/news.ts';
-import type { CarriedFinding, IncompleteCheck, KnownFinding, Reason } from '../findings/run-record.ts';
+import type { CarriedFinding, IncompleteCheck, KnownEntry, KnownFinding, Reason } from '../findings/run-record.ts';
 import { items, number, type Row, record, text, texts } from './answers.ts';
 import { earlierFindingsIn, JUDGED_IN_FORMAT_1 } from './earlier-reports.ts';
 import { type Element, h, unescapeHtml } from './tree.ts';
@@ -28,7 +28,7 @@ export function savedFindingsTag({ findings, permissions, notices: _, ...run }: 
   const saved = {
     format: FORMAT,
     ...run,
-    findings: findings.map(({ formerNames, namesFault, acceptedBy, figures, command, ...known }) => known),
+    findings: findings.map(({ formerNames, namesFault, acceptedBy, isByTag, figures, command, ...known }) => known),
     permissions: permissions && Object.fromEntries([...permissions].map(([path, held]) => [path, Object.fromEntries(held)])),
   };
   return h('meta', { name: META_NAME, content: JSON.stringify(saved) });
@@ -54,13 +54,12 @@ export function parseSavedFindings(html: string): SavedRun | undefined {
     judged: 'judged' in saved ? texts(saved, 'judged') : [...JUDGED_IN_FORMAT_1, ...new Set(findings.map(({ check }) => check))],
     incomplete: list('incomplete', incompleteIn),
     unseen: ifSaved('unseen', texts(saved, 'unseen')),
+    unanswered: texts(saved, 'unanswered'),
+    unansweredUntoldFor: number(saved, 'unansweredUntoldFor'),
     denied: ifSaved('denied', items(saved['denied']).map(requirementIn)),
     permissions: ifSaved('permissions', permissionsIn(record(saved['permissions']))),
     holding: ifSaved('holding', texts(saved, 'holding')),
-    entries: ifSaved(
-      'entries',
-      list('entries', (row) => ({ key: word(row, 'key'), text: word(row, 'text') })),
-    ),
+    entries: ifSaved('entries', list('entries', entryIn)),
     told: texts(saved, 'told'),
   };
 }
@@ -112,6 +111,10 @@ function carriedIn(row: Row): CarriedFinding {
   return { ...findingIn(row), seenAt: timeIn(row, 'seenAt'), despite: texts(row, 'despite') };
 }
 
+function entryIn(row: Row): KnownEntry {
+  return { key: word(row, 'key'), text: word(row, 'text'), isSuspended: row['isSuspended'] === true };
+}
+
 function incompleteIn(row: Row): IncompleteCheck {
   return { check: word(row, 'check'), nodes: texts(row, 'nodes'), reasons: items(row['reasons']).map(reasonIn) };
 }
@@ -120,7 +123,13 @@ function incompleteIn(row: Row): IncompleteCheck {
 function reasonIn(saved: unknown): Reason {
   if (typeof saved === 'string') return { id: '', isExact: false, words: saved };
   const row = record(saved);
-  return { id: word(row, 'id'), isExact: row['isExact'] === true, words: word(row, 'words') };
+  return {
+    id: word(row, 'id'),
+    isExact: row['isExact'] === true,
+    words: word(row, 'words'),
+    host: text(row, 'host'),
+    isWholeHost: row['isWholeHost'] === true,
+  };
 }
 
 /** Format 3 has `VM.Audit on /vms`. */

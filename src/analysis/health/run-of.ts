@@ -1,6 +1,7 @@
 /** What the report keeps of a verdict. */
 
 import { groupBy } from '../../api/group-by.ts';
+import { brokenIn } from '../../api/outage.ts';
 import type { Gaps, Where } from '../../api/reading.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
 import type { FindingTarget } from '../../findings/finding.ts';
@@ -22,11 +23,18 @@ export function checkedOf({ verdict, gaps, acceptedFault }: Result, labelOf: (on
     findings: knownFindingsOf(verdict, labelOf),
     judged: verdict.run.map(({ id }) => id),
     incomplete: incompleteChecksOf(verdict),
+    unanswered: unansweredIn(verdict),
     denied: uniqueBy(denied, requirementText),
     ...verdict.servers,
     entries: knownEntriesOf(verdict.entries),
     notices: noticesOf(verdict, acceptedFault),
   };
+}
+
+/** A node that is known to be down has a finding, which can be accepted. */
+function unansweredIn({ unchecked }: HealthVerdict): readonly string[] {
+  const down = new Set(unchecked.flatMap(({ isDown, nodes = [] }) => (isDown === true ? nodes : [])));
+  return brokenIn(unchecked).flatMap(({ node = '', what }) => (down.has(node) ? [] : what));
 }
 
 export function incompleteChecksOf({ unchecked }: Pick<HealthVerdict, 'unchecked'>): readonly IncompleteCheck[] {
@@ -49,12 +57,18 @@ function reasonsOf({ why, what = 'data', needs, nodes, places, skipped }: Unchec
   if (needs !== undefined)
     return [{ id: `${what} needs ${requirementText(needs)}`, isExact: true, words, needs: requirementIn(needs) }];
   const wheres = places ?? nodes?.map((node) => ({ node }));
-  if (wheres !== undefined) return wheres.map((where) => ({ id: `${what} @ ${placeKey(where)}`, isExact: true, words }));
+  if (wheres !== undefined)
+    return wheres.map((where) => ({ id: `${what} @ ${placeKey(where)}`, isExact: true, words, ...hostOf(where) }));
   return [{ id: skipped === undefined ? what : `${what} (${skipped})`, isExact: skipped !== undefined, words }];
 }
 
 function placeKey({ node, storage, vmid, server, datastore }: Where): string {
   return [node, storage, vmid, server, datastore].join('/');
+}
+
+function hostOf({ node, server, storage, vmid, datastore }: Where): Pick<Reason, 'host' | 'isWholeHost'> {
+  const host = node ?? server;
+  return { host, isWholeHost: host !== undefined && (storage ?? vmid ?? datastore) === undefined };
 }
 
 /** Leaves out the other fields of what extends a requirement. */
