@@ -157,6 +157,10 @@ test.each([
   expect(severities('PVE-B11', cluster([made(age, { unfinished: true }), made(DAY)]))).toEqual([severity]);
 });
 
+test('a backup that failed its verification still matters beside a later whole one', () => {
+  expect(severities('PVE-B11', cluster([made(DAY), made(3 * DAY, { verification: 'failed' })]))).toEqual(['warning']);
+});
+
 const SYSTEM = { qemu: { scsi0: 'tank:vm-100-disk-0,size=32G' }, lxc: { rootfs: 'tank:subvol-100-disk-0,size=8G' } };
 const DATA = 'tank:vm-100-disk-1,backup=0,size=500G';
 

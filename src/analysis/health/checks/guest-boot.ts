@@ -23,6 +23,7 @@ export const startAtBootCheck = defineCheck({
   },
   needs: ['details'],
   uses: ['nodes', 'neighbours'],
+  quotesNothing: true,
   judge: ({ details, nodes = [], neighbours = [] }) => {
     const own = [...details.values()].flatMap(({ guest, config }) => (config === undefined ? [] : [{ guest, config }]));
     const running = [...own, ...neighbours].filter(({ guest }) => guest.status === 'running');

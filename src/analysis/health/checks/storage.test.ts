@@ -167,3 +167,7 @@ describe('causes', () => {
     expect(findingsOf('D02', given)).toMatchObject([{ causedBy: [{ check: 'PVE-D01', name: 'n1 /dev/sda' }] }]);
   });
 });
+
+test('a local storage that is away keeps the name that earlier releases gave it', () => {
+  expect(findingsOf('S01', { storages: inactive('zfspool') })).toMatchObject([{ on: { formerNames: ['s'] } }]);
+});
