@@ -56,9 +56,19 @@ export type Topic =
   | 'target storage'
   | 'VLAN';
 
-export interface Obstacle extends MoveVerdicts {
-  readonly what: Topic;
+/** One of the disks, devices or networks that an obstacle is about. */
+export interface ObstaclePart {
+  readonly key: string;
   readonly detail: string;
+}
+
+export interface Evidence {
+  readonly detail: string;
+  readonly parts?: readonly ObstaclePart[];
+}
+
+export interface Obstacle extends MoveVerdicts, Evidence {
+  readonly what: Topic;
 }
 
 /**
@@ -76,7 +86,7 @@ export type Rule<S> = readonly [
   live: MoveVerdict,
   offline: MoveVerdict,
   recovery: MoveVerdict,
-  find: (input: S) => string | undefined,
+  find: (input: S) => string | Evidence | undefined,
   onlyFor?: readonly Purpose[],
 ];
 
@@ -100,9 +110,10 @@ export function tableOf<S>(rules: readonly Rule<S>[]): Table<S> {
 /** Adds the rows that apply to `found`, and returns it. */
 export function applyRows<S>(rows: Rows<S>, input: S, found: Obstacle[]): Obstacle[] {
   for (const row of rows) {
-    const detail = row.find(input);
-    if (detail !== undefined)
-      found.push({ what: row.what, live: row.live, offline: row.offline, recovery: row.recovery, detail });
+    const given = row.find(input);
+    if (given === undefined) continue;
+    const evidence = typeof given === 'string' ? { detail: given } : given;
+    found.push({ what: row.what, live: row.live, offline: row.offline, recovery: row.recovery, ...evidence });
   }
   return found;
 }
@@ -128,4 +139,13 @@ export function detailsOf(obstacles: readonly Obstacle[]): string {
 /** Builds a row's evidence from the items that it applies to, or returns undefined if there are none. */
 export function ifAny<T>(items: readonly T[], describe: (items: readonly T[]) => string): string | undefined {
   return items.length === 0 ? undefined : describe(items);
+}
+
+/** Like `ifAny`, where each item is a fault of its own. */
+export function forEachOf<T extends { readonly key: string }>(
+  items: readonly T[],
+  describe: (items: readonly T[]) => string,
+): Evidence | undefined {
+  if (items.length === 0) return undefined;
+  return { detail: describe(items), parts: items.map((item) => ({ key: item.key, detail: describe([item]) })) };
 }

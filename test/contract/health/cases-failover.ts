@@ -25,6 +25,15 @@ const unrecoverable = (config: Record<string, unknown>) =>
   });
 const pair = (part: SmallGuest, nodes?: SmallCluster['nodes']) =>
   given({ guests: { 100: { ha: 'started', ...part }, 101: { ha: 'started', ...part } }, ...(nodes && { nodes }) });
+const withLocalDisks = (config: Record<string, unknown>) =>
+  given({
+    guests: {
+      100: { ha: 'started', config },
+      101: { ha: 'started', config: { scsi0: 'tank:a' }, replicas: { n2: { last_sync: 0 } } },
+      102: { ha: 'started', config: { scsi0: 'tank:a', scsi1: 'tank:b,replicate=0' }, replicas: { n2: {} } },
+      103: { ha: 'started', config: { scsi0: 'tank:a', scsi1: 'lvm:c' }, replicas: { n2: {} } },
+    },
+  });
 
 export const cases: Cases = {
   'PVE-H13': {
@@ -89,7 +98,7 @@ export const cases: Cases = {
     second: given({
       guests: {
         100: { ha: 'started', config: { hostpci0: '0000:01:00.0' } },
-        200: { ha: 'started', type: 'lxc', config: { dev0: '/dev/ttyUSB0', mp0: '/srv/x,mp=/x' } },
+        200: { ha: 'started', type: 'lxc', config: { dev0: '/dev/ttyUSB0', dev1: '/dev/ttyUSB1' } },
         201: { ha: 'started', type: 'lxc', config: { mp0: '/srv/x,mp=/x' } },
       },
     }),
@@ -100,18 +109,9 @@ export const cases: Cases = {
   },
   'PVE-G18': {
     // No replication job, a job that never succeeded, a disk with `replicate=0`, and a disk that can't be replicated.
-    fires: given({
-      guests: {
-        100: { ha: 'started', config: onTank },
-        101: { ha: 'started', config: { scsi0: 'tank:a' }, replicas: { n2: { last_sync: 0 } } },
-        102: { ha: 'started', config: { scsi0: 'tank:a', scsi1: 'tank:b,replicate=0' }, replicas: { n2: {} } },
-        103: { ha: 'started', config: { scsi0: 'tank:a', scsi1: 'lvm:c' }, replicas: { n2: {} } },
-      },
-    }),
+    fires: withLocalDisks(onTank),
     on: ['100', '101', '102', '103'],
-    second: given({
-      guests: Object.fromEntries([100, 101, 102, 103, 104].map((vmid) => [vmid, { ha: 'started', config: onTank }])),
-    }),
+    second: withLocalDisks({ ...onTank, scsi1: 'tank:vm-100-disk-1' }),
     near: [
       managed({ config: { ide2: 'local:iso/a.iso,media=cdrom' } }),
       managed({ config: onTank, replicas: { n2: {} } }),
@@ -123,10 +123,7 @@ export const cases: Cases = {
   'PVE-W20': {
     fires: unmanaged(voice, { n1: {}, n2: narrow }),
     on: ['100'],
-    second: {
-      ...given({ nodes: { n1: {}, n2: narrow }, guests: { 100: {}, 101: {} } }),
-      details: details(detail(guest(100), voice), detail(guest(101), voice)),
-    },
+    second: unmanaged({ ...voice, net1: 'virtio=BC:24:11:00:00:02,bridge=vmbr0,tag=50' }, { n1: {}, n2: narrow }),
     near: [
       unmanaged(voice, { n1: {}, n2: { vmbr0: { bridge_vids: '10 30-50' } } }),
       unmanaged(voice, { n1: narrow, n2: narrow }),

@@ -16,7 +16,7 @@ import {
 } from '../../placement/ha-review.ts';
 import { missingVlansOf } from '../../placement/missing-vlans.ts';
 import type { Recovery } from '../../placement/node-loss.ts';
-import { detailsOf, type Obstacle, type Topic } from '../../placement/verdict.ts';
+import type { Obstacle, Topic } from '../../placement/verdict.ts';
 import { type Check, defineCheck } from './define-check.ts';
 
 const HARDWARE: readonly Topic[] = ['host devices', 'devices', 'host drive'];
@@ -134,12 +134,13 @@ function findings({ model, recoveries }: HaReview, pick: (recovery: Recovery) =>
   });
 }
 
-/** Each kind of obstacle is a fault of its own: whoever knows of the local disk may not know of the missing VLAN. */
+/** Each disk, device and network is a fault of its own, and so is each other kind of obstacle. */
 function eachFault(guest: Guest, obstacles: readonly Obstacle[]): Finding[] {
-  return [...groupBy(obstacles, ({ what }) => what)].map(([fault, same]) => ({
+  const parts = obstacles.flatMap(({ what, detail, parts }) => parts ?? [{ key: what, detail }]);
+  return [...groupBy(parts, ({ key }) => key)].map(([fault, same]) => ({
     on: onGuest(guest),
     fault,
-    evidence: detailsOf(same),
+    evidence: same.map(({ detail }) => detail).join('; '),
   }));
 }
 

@@ -4,19 +4,25 @@ import { shortList } from '../../../answer/units.ts';
 import { holdsVlan } from '../../../pve/guests/guest-nics.ts';
 import type { NodeInterface } from '../../../pve/nodes/read-node-network.ts';
 import { type SdnObject, zoneNodes } from '../../../pve/sdn/read-sdn.ts';
-import type { Rule } from '../verdict.ts';
+import type { ObstaclePart, Rule } from '../verdict.ts';
 import type { Link } from './links.ts';
 import type { GuestOnTarget } from './parsed-guest.ts';
 
-/** A row's test: applies to the first link for which `find` returns evidence. */
+/** A row's test: applies if `find` returns evidence for a link. The first such link stands for them. */
 function anyLink(find: (link: Link, onTarget: GuestOnTarget) => string | undefined): Rule<GuestOnTarget>[4] {
   return (onTarget) => {
+    const parts: ObstaclePart[] = [];
     for (const link of onTarget.parsed.links) {
-      const found = find(link, onTarget);
-      if (found !== undefined) return found;
+      const detail = find(link, onTarget);
+      if (detail !== undefined) parts.push({ key: nameOf(link), detail });
     }
-    return undefined;
+    return parts[0] && { detail: parts[0].detail, parts };
   };
+}
+
+/** `vmbr0.40` for a tagged interface. */
+function nameOf({ name, vlans }: Link): string {
+  return vlans.length === 1 ? `${name}.${vlans[0]}` : name;
 }
 
 // Columns: topic, live, offline, recovery, test. Without its bridge a guest doesn't start; without its VLAN it starts, cut off.

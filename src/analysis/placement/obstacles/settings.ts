@@ -7,7 +7,7 @@ import { isActive } from '../../../pve/inventory/guest-state.ts';
 import type { MappingEntry } from '../../../pve/nodes/read-mappings.ts';
 import { storageAt } from '../../../pve/storage/read-storage.ts';
 import { snippetsOf } from '../../../pve/storage-map/storage-map.ts';
-import { ifAny, type Rule } from '../verdict.ts';
+import { type Evidence, forEachOf, ifAny, type Rule } from '../verdict.ts';
 import { passesHostCpu } from './cpu.ts';
 import { unknownSettings } from './known-settings.ts';
 import { keysOf, type ParsedGuest } from './parsed-guest.ts';
@@ -54,19 +54,19 @@ function container({ config, guest }: ParsedGuest): string | undefined {
   return isActive(guest) ? 'can only migrate in restart mode' : "containers can't be live-migrated";
 }
 
-function hostDevices({ config, devices }: ParsedGuest): string | undefined {
+function hostDevices({ config, devices }: ParsedGuest): Evidence | undefined {
   if (config.type !== 'qemu') return undefined;
   const own = [
     ...devices.filter(({ mapping }) => mapping === undefined),
     ...(config.values.has('ivshmem') ? [{ key: 'ivshmem' }] : []),
   ];
-  return ifAny(own, () => `${keysOf(own)}: passed through without a mapping`);
+  return forEachOf(own, (some) => `${keysOf(some)}: passed through without a mapping`);
 }
 
 /** Proxmox VE migrates such a container without looking, and then can't start it unless the target has the same device. */
-function containerDevices({ config, devices }: ParsedGuest): string | undefined {
+function containerDevices({ config, devices }: ParsedGuest): Evidence | undefined {
   const own = config.type === 'lxc' ? devices.filter(({ device }) => !EVERYWHERE.test(device)) : [];
-  return ifAny(own, () => `${keysOf(own)}: a device of this node`);
+  return forEachOf(own, (some) => `${keysOf(some)}: a device of this node`);
 }
 
 function rawMounts({ config, model }: ParsedGuest): string | undefined {

@@ -5,7 +5,7 @@ import { groupBy } from '../../../api/group-by.ts';
 import { volumeName } from '../../../pve/storage/read-guest-volumes.ts';
 import { storageAt } from '../../../pve/storage/read-storage.ts';
 import { isNeeded } from '../guest-dependencies.ts';
-import { ifAny, type Rule } from '../verdict.ts';
+import { type Evidence, forEachOf, ifAny, type Rule } from '../verdict.ts';
 import { volumeKeys } from '../volume-use.ts';
 import {
   copiedVolumes,
@@ -24,7 +24,7 @@ const COPYABLE: ReadonlySet<string | undefined> = new Set(['dir', 'btrfs', 'zfsp
 /** A row's test: names the volumes for which `applies` holds, followed by the reason. */
 function where(applies: (volume: Volume, parsed: ParsedGuest) => boolean, reason: string): Rule<ParsedGuest>[4] {
   return (parsed) =>
-    ifAny(
+    forEachOf(
       parsed.volumes.filter((volume) => applies(volume, parsed)),
       (found) => `${volumeNames(found)}: ${reason}`,
     );
@@ -183,10 +183,11 @@ function isReplicationUnread({ model, volumes }: ParsedGuest): boolean {
   return model.facts.replicas === undefined && volumes.some(isReplicable);
 }
 
-function unreplicated(parsed: ParsedGuest): string | undefined {
+function unreplicated(parsed: ParsedGuest): Evidence | undefined {
   const hasJob = parsed.replicas.length > 0 || isReplicationUnread(parsed);
   const tied = localDisks(parsed.needed).filter((volume) => !hasJob || !isReplicable(volume));
-  return ifAny(tied, () => `disks ${parsed.replicas.length > 0 ? 'not replicated' : 'only on this node'}: ${volumeNames(tied)}`);
+  const state = parsed.replicas.length > 0 ? 'not replicated' : 'only on this node';
+  return forEachOf(tied, (some) => `disks ${state}: ${volumeNames(some)}`);
 }
 
 function toCopy(parsed: ParsedGuest): string | undefined {
