@@ -7,7 +7,7 @@
  * 4. unchecked.ts turns those back into the `Gaps` of the answer, which is all that the view gets.
  */
 
-import type { ErrorKind } from '../../api/errors.ts';
+import { type ErrorKind, isAnswer } from '../../api/errors.ts';
 import type { Outage } from '../../api/outage.ts';
 import type { Where } from '../../api/reading.ts';
 import type { Requirement } from '../../api/requirement.ts';
@@ -45,6 +45,12 @@ export interface Omission {
   readonly skipped?: 'budget' | 'off' | 'spared' | 'unable' | 'asked' | 'absent' | undefined;
   /** Number of guests that the budget didn't reach. */
   readonly guests?: number | undefined;
+}
+
+/** Whether the data was asked for, and an error or nothing came back. */
+export function hasFailed({ kind, isLate, skipped }: Omission): boolean {
+  if (skipped !== undefined) return false;
+  return isLate === true || (kind !== undefined && !isAnswer(kind));
 }
 
 /** One piece of data that a check had to do without. */

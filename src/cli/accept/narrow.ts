@@ -1,9 +1,8 @@
 /** Replaces each entry that would also silence later faults by entries for the faults that it accepts today. */
 
 import type { HealthVerdict } from '../../analysis/health/judge.ts';
-import type { Unchecked } from '../../analysis/health/missing-data.ts';
+import { hasFailed, type Unchecked } from '../../analysis/health/missing-data.ts';
 import { counted } from '../../answer/units.ts';
-import { isAnswer } from '../../api/errors.ts';
 import type { HealthIgnore } from '../../config/settings.ts';
 import { entryText } from '../../findings/accept-text.ts';
 import type { BroadEntry } from '../../findings/accepted-entries.ts';
@@ -36,12 +35,8 @@ export async function narrow(context: AcceptContext): Promise<ExitCode> {
 function silenceOver({ id, on = '' }: HealthIgnore, { unchecked, around }: HealthVerdict): Unchecked | undefined {
   const node = around.guests.get(Number(on))?.node ?? nodeInName(on, around.nodes);
   return unchecked
-    .filter((gap) => gap.check.id === id && isUnanswered(gap))
+    .filter((gap) => gap.check.id === id && (gap.isDown === true || hasFailed(gap)))
     .find(({ nodes }) => nodes === undefined || node === undefined || nodes.includes(node));
-}
-
-function isUnanswered({ isDown, isLate, kind }: Unchecked): boolean {
-  return isDown === true || isLate === true || (kind !== undefined && !isAnswer(kind));
 }
 
 async function replace(

@@ -24,6 +24,16 @@ test('a degraded pool that stops has a new fault', () => {
   expect([faultsIn('DEGRADED'), faultsIn('SUSPENDED')]).toEqual([['a'], ['SUSPENDED a']]);
 });
 
+test('a device is the same fault once it is listed by its GUID', () => {
+  const path = '/dev/disk/by-id/ata-X-part1';
+  const faultOf = (device: ReturnType<typeof vdev>) =>
+    findingsOf('D03', pool(zfsPool([vdev('mirror-0', {}, device, vdev('b'))], { state: 'DEGRADED' })))[0]?.fault;
+  expect([faultOf(vdev(path, { state: 'FAULTED' })), faultOf(vdev('1234', { state: 'UNAVAIL', msg: `was ${path}` }))]).toEqual([
+    'ata-X-part1',
+    'ata-X-part1',
+  ]);
+});
+
 test('a disk that answers UNKNOWN gets the hint about controllers, and a readable one does not', async () => {
   const notesWith = async (body?: string) => {
     const harness = await openHarness();

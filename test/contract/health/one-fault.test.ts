@@ -48,6 +48,7 @@ describe.each(withSecond)('$id', ({ check, fires, second }) => {
     const both = judged(check, second).alarms.map(identityOf);
     const further = both.filter((identity) => !known.map(identityOf).includes(identity));
     expect(known).not.toEqual([]);
+    expect(both).toEqual(expect.arrayContaining(known.map(identityOf)));
     expect(further).not.toEqual([]);
     expect(both, 'two faults share an identity').toEqual([...new Set(both)]);
 

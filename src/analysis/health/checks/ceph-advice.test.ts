@@ -17,6 +17,10 @@ test('another flag is unset only while all OSDs are up', () => {
   expect(stepsFor(['noout'], 5)).toEqual([['noout', undefined]]);
 });
 
+test.each(['noup', 'pause'])("%s can be unset while OSDs are down, since waiting wouldn't help", (flag) => {
+  expect(stepsFor([flag], 5)).toEqual([[flag, [`ceph osd unset ${flag}`]]]);
+});
+
 test('unsetting pause has a risk of its own', () => {
   const [pause, noout] = findingsOf('E03', { ceph: ceph({}, ['pause', 'noout']) });
   expect(pause?.change?.risk).not.toBe(noout?.change?.risk);

@@ -27,11 +27,9 @@ export function unsetting(flag: string, flags: readonly string[], { osds, osdsUp
   if (flag === 'nodown')
     return { change: { steps, risk: `${WORK_DONE}. Dead OSDs are then marked down, and Ceph may start to recover their data` } };
   if (flags.includes('nodown')) return { remark: 'nodown keeps dead OSDs marked up: unset that flag alone, then look again' };
+  if (flag === 'noup') return { change: { steps, risk: `${WORK_DONE}. OSDs that are running then join again` } };
+  if (flag.startsWith('pause')) return { change: { steps, risk: `${WORK_DONE}. The I/O of all guests on Ceph resumes at once` } };
   // The flags may be all that keeps Ceph from copying the data of the missing OSDs until the others are full.
-  if (osds === undefined || osdsUp !== osds)
-    return { remark: 'bring all OSDs up before you unset a flag that holds back recovery' };
-  const effect = flag.startsWith('pause')
-    ? 'The I/O of all guests on Ceph resumes at once'
-    : 'Ceph may then move much data, which slows guests';
-  return { change: { steps, risk: `${WORK_DONE}. ${effect}` } };
+  if (osds === undefined || osdsUp !== osds) return { remark: 'bring all OSDs up before you unset this flag' };
+  return { change: { steps, risk: `${WORK_DONE}. Ceph may then move much data, which slows guests` } };
 }

@@ -28,6 +28,8 @@ const FULLNESS = /^(?:OSD|POOL)_(?:NEAR_?|BACKFILL)?FULL$/;
 const HALTING_FLAGS: ReadonlySet<string> = new Set(['pause', 'pauserd', 'pausewr', 'full']);
 /** Flags that affect the data or its redundancy; the others only pause background work such as scrubbing. */
 const DATA_FLAGS: ReadonlySet<string> = new Set(['noup', 'nodown', 'noin', 'noout', 'norecover', 'nobackfill', 'norebalance']);
+/** The daemon or pool that a detail of Ceph's health is about. */
+const NAMED = /^(?:osd|mon|mgr|mds|client)\.[\w-]+|\bpool '[^']+'/;
 const USAGE = 'ceph df; ceph osd df';
 const POOLS = 'ceph osd pool ls detail';
 
@@ -233,10 +235,10 @@ function causesOf({ check }: CephCheck, flags: readonly string[]): readonly Caus
   return gravest.map((fault) => ({ check: cause, fault }));
 }
 
-/** One of Ceph's checks stands for all the daemons or pools that have its fault. Its details begin with their names. */
+/** One of Ceph's checks stands for all the daemons or pools that have its fault. Its details name them. */
 function faultsOf({ check, details }: CephCheck): readonly string[] {
   if (EXPLAINED_BY[check] !== undefined) return [check];
-  const names = new Set(details.flatMap((line) => /^\s*((?:osd|mon|mgr|mds)\.[\w-]+|pool '[^']+')/.exec(line)?.[1] ?? []));
+  const names = new Set(details.flatMap((line) => NAMED.exec(line)?.[0] ?? []));
   return names.size === 0 ? [check] : [...names].map((name) => `${check} ${name.replaceAll("'", '')}`);
 }
 

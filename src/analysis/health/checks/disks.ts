@@ -76,9 +76,10 @@ export const diskChecks: readonly Check[] = [
           const mild = signs.filter((sign) => !faults.includes(sign)).map(({ text }) => text);
           if (faults.length === 0) return [{ on, evidence: mild.join(', '), severity: 'info', remark }];
           const severity = signs.some((sign) => sign.severity === 'critical') ? 'critical' : 'warning';
+          const advice = { remark: severity === 'critical' ? 'replace the disk' : remark };
           const load = storageMap && loadOnDisk(storageMap, one.node, one.disk);
           return faults.map(({ what, text }) =>
-            withLoad({ on, fault: what, evidence: [text, ...mild, ...inPools].join('; '), severity, remark }, load),
+            withLoad({ on, fault: what, evidence: [text, ...mild, ...inPools].join('; '), severity, ...advice }, load),
           );
         }),
   }),

@@ -164,5 +164,7 @@ function deviceFault(node: string, device: ZfsDevice, disks: readonly Disk[], be
 
 /** Unlike the disk's name, this is the same whether or not the node's disks were read. */
 function nameInPool(device: ZfsDevice): string {
-  return deviceName(device, []);
+  // After a reboot, a device that is gone is listed by its GUID.
+  const name = /^was (\/dev\/disk\/\S+)$/.exec(device.message ?? '')?.[1] ?? device.name;
+  return deviceName({ ...device, name }, []);
 }

@@ -99,7 +99,9 @@ export function explainedRows(groups: readonly FindingGroup[], context: RowConte
   return groups.map((group) => {
     const { check, members } = group;
     const change = members[0] && adviceFor(check, members[0].finding).change;
-    const targets = members.slice(0, MAX_SPLIT).map(({ finding }) => ({ name: finding.on.name, fault: finding.fault }));
+    // Without names, `accept` shows all the check's findings and asks.
+    const named = members.length > MAX_SPLIT ? [] : members;
+    const targets = named.map(({ finding }) => ({ name: finding.on.name, fault: finding.fault }));
     return {
       ...dataRow(group, context),
       change: change && changeText(change),

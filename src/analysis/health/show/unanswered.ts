@@ -1,11 +1,10 @@
 /** Keeps a headline from beginning with an all-clear when something that normally answers didn't. */
 
 import { counted, inSentence } from '../../../answer/units.ts';
-import { isAnswer } from '../../../api/errors.ts';
 import type { Outage } from '../../../api/outage.ts';
 import { bySeverity } from '../../../findings/priority.ts';
 import type { HealthVerdict } from '../judge.ts';
-import type { Unchecked } from '../missing-data.ts';
+import { hasFailed, type Unchecked } from '../missing-data.ts';
 
 const MAX_NAMED = 2;
 
@@ -33,11 +32,6 @@ function failedReads(unchecked: readonly Unchecked[]): readonly string[] {
   const data = inSentence(names, 'and', MAX_NAMED) || 'data';
   const isOnNodes = failed.every(({ nodes }) => nodes !== undefined);
   return [isOnNodes ? `Couldn't read ${data} on ${nodesOf(failed)}` : `Couldn't read all ${data}`];
-}
-
-function hasFailed({ kind, isLate, skipped }: Unchecked): boolean {
-  if (skipped !== undefined) return false;
-  return isLate === true || (kind !== undefined && !isAnswer(kind));
 }
 
 function nodesOf(unchecked: readonly Unchecked[]): string {
