@@ -33,7 +33,11 @@ const ANY_USER: readonly RegExp[] = [
 const USUAL_NAME =
   /^(?:root|admin|administrator|user|test|guest|unknown|ubuntu|debian|pi|git|oracle|postgres|ftp|backup|monitor|monitoring|sync|api)$/i;
 
-function isUnusual({ value }: Candidate): boolean {
+const ABOUT_LOGIN = /sshd|dropbear|\bpam_|\blog-?in|\bauth|password|\bsu(?:do)?\b/i;
+
+function isTypedName({ value, rest }: Candidate, isAboutLogin: boolean): boolean {
+  // Other programs end a line like this, too, and it is their reason: `unknown user 'ceph' in statoverride file`.
+  if (value === rest && !isAboutLogin) return false;
   return !USUAL_NAME.test(value);
 }
 
@@ -44,8 +48,11 @@ function isNoAccountName({ value }: Candidate): boolean {
 
 export function scrubFailedLogins(line: string): Scrubbed {
   if (!/user|FAILED LOGIN|acct=/i.test(line)) return { text: line, redacted: 0 };
+  const isAboutLogin = ABOUT_LOGIN.test(line);
   return applyScrubbers(line, [
-    ...UNKNOWN_USER.map((pattern) => (text: string) => hideAfterPrefix(text, pattern, isUnusual)),
+    ...UNKNOWN_USER.map(
+      (pattern) => (text: string) => hideAfterPrefix(text, pattern, (found) => isTypedName(found, isAboutLogin)),
+    ),
     ...ANY_USER.map((pattern) => (text: string) => hideAfterPrefix(text, pattern, isNoAccountName)),
   ]);
 }

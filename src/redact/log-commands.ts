@@ -21,7 +21,7 @@ export function commandIn(line: string): Span | undefined {
 }
 
 /** Their arguments are sentences or names. */
-const TAKES_TEXT = /(?:^|\/)(?:echo|printf|log(?:ger)?|mkdir|grep|for)$/;
+const TAKES_TEXT = /(?:^|\/)(?:echo|printf|log(?:ger)?|mkdir|grep|for|rbd|rados)$/;
 
 /** An option or a setting that takes a password as the next argument. `token` and `passwd` are more often subcommands. */
 function takesPassword(word: string): boolean {

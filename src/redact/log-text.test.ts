@@ -61,9 +61,20 @@ test.each([
   ['update VM 100: -args -cpu host owl -cores 2', 'update VM 100: -args -cpu host [redacted] -cores 2'],
   ['args: -no-hpet -append owl', 'args: -no-hpet -append [redacted]'],
   ["command 'qm set 100 --args -append owl' failed: locked", "command 'qm set 100 --args -append [redacted]' failed: locked"],
+  ['args:  -D /tmp/q.log -append owl', 'args:  -D [redacted] -append [redacted]'],
+  ["qm set 100 '--args' '-append owl'", "qm set 100 '--args' '-append [redacted]'"],
+  ['{"key":"args","value":"-append owl"}', '{"key":"args","value":"-append [redacted]"}'],
+  ['│ args    │ -append owl │', '│ args    │ -append [redacted]'],
   ['bad args: --storage nas', 'bad args: --storage nas'],
 ])("a VM's args are judged wherever they are quoted: %j", (text, description) => {
   expect(notes(text)).toEqual({ description });
+});
+
+test('a logged change of smbios1 shows what the setting itself would', () => {
+  const logged = (serial: string) => `update VM 100: -smbios1 base64=1,serial=${btoa(serial)} -cores 2`;
+  const shown = (msg: string) => redactPve('/cluster/log', { data: [{ msg }] }).value.data;
+  expect(shown(logged('ds=nocloud;s=http://seed/?owl'))).toEqual([{ msg: logged('ds=nocloud;s=http://seed/?[redacted]') }]);
+  expect(shown(logged('ds=nocloud;h=web1'))).toEqual([{ msg: logged('ds=nocloud;h=web1') }]);
 });
 
 test('of a huge line, only the start and the end are kept, and no part of a secret at either cut', () => {

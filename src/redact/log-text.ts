@@ -7,9 +7,10 @@ import { scrubLoggedValues, scrubQuotedAssignments } from './log-values.ts';
 import type { Scrubbed } from './marker.ts';
 import { scrubQemuCommands } from './qemu-lines.ts';
 import { scrubFreeText } from './scrub-text.ts';
+import { scrubQuotedSmbios } from './smbios.ts';
 
 /** Where a value's place says that all of it is secret. The rules for free text might hide a part, and so blur that place. */
-const BY_PLACE = [scrubKeyLine, scrubFailedLogins, scrubQemuCommands, scrubQuotedAssignments];
+const BY_PLACE = [scrubKeyLine, scrubFailedLogins, scrubQemuCommands, scrubQuotedSmbios, scrubQuotedAssignments];
 const BY_LOOK = [scrubLoggedUrls, scrubLoggedValues, scrubLoggedCommand];
 
 /**

@@ -10,12 +10,17 @@ import { isSecretParameter } from './url-secrets.ts';
 const ORIGIN = [
   String.raw`(?<![\w+.-])(?<scheme>[A-Za-z][A-Za-z\d+.-]{0,30}):\\?/\\?/(?<host>[^\s"'/\\?#<>]*)`,
   String.raw`(?<![^\s"'(=])(?:[a-z\d-]{1,63}\.){1,8}(?:[a-z]{2,12}|\d{1,3})(?::\d{1,5})?(?=/)`,
+  // A volume id looks like a host and a port: `local:100/vm-100-disk-0.raw`.
+  String.raw`(?<![^\s"'(=])(?:localhost|[a-z][a-z\d-]{0,62}:\d{2,5})(?=/(?!(?:vm|base|subvol)-))`,
   String.raw`\b(?:GET|POST|PUT|PATCH|HEAD|DELETE|ur[li]:|UR[LI]:|:path:) (?=/)`,
 ].join('|');
-const URL_PATH = new RegExp(String.raw`(?<origin>${ORIGIN})(?<path>[^\s"'<>?#]*)`, 'g');
+const URL_PATH = new RegExp(String.raw`(?<origin>${ORIGIN})(?<path>[^\s"'<>?]*)`, 'g');
 
 /** Their paths name files, shares and images. */
 const STORAGE_SCHEME = /^(?:file|unix|iscsi|nfs|smb|cifs|gluster\S*|nbd\S*|docker|oci|ssh|rsync)$/i;
+
+/** Their hosts are hosts. Under other schemes, notification tools write a token there: `pover://user@token`. */
+const NETWORK_SCHEME = /^(?:http|ws|s?ftp|ldap|tcp|udp|tls|smtp)/i;
 
 /** After one of these, a short key is likely enough. */
 const TAKES_KEY = /^(?:(?:web)?hooks?|push|ping|heartbeat|check[-_]?in|keys?|tokens?)$/i;
@@ -35,7 +40,8 @@ function isSecretSegment(segments: readonly string[], at: number): boolean {
   // Home Assistant and others let people choose a webhook's id, and it is the only credential.
   if (before.at(-1) === 'webhook' && segment.length >= 12) return true;
   if (TAKES_KEY.test(before.at(-1) ?? '') && MANY_CAPITALS.test(segment)) return true;
-  const isLikelyPlace = at === 1 || before.some((name) => TAKES_KEY.test(name));
+  // A short abbreviation has as many odd pairs of letters as a key.
+  const isLikelyPlace = (at === 1 && /[A-Z\d]/.test(segment)) || before.some((name) => TAKES_KEY.test(name));
   return looksRandom(segment, isLikelyPlace ? 6 : 8) || looksLikeToken(segment, 10);
 }
 
@@ -48,8 +54,7 @@ function scrubPaths(line: string): Scrubbed {
   const text = line.replace(URL_PATH, (url, origin: string, scheme = 'https', host = '', rest: string) => {
     // The paths of Proxmox's API hold only names and ids.
     if (STORAGE_SCHEME.test(scheme) || rest.startsWith('/api2/')) return url;
-    // Notification tools write a token where the host would be: `pover://user@token`.
-    const hasToken = !/^(?:http|ws|s?ftp)/i.test(scheme) && looksRandom(host, host.includes('.') ? 16 : 8);
+    const hasToken = !NETWORK_SCHEME.test(scheme) && looksRandom(host, host.includes('.') ? 16 : 8);
     const [, path = '', punctuation = ''] = /^(.*?)([)\].,;:]{0,4})$/.exec(rest) ?? [];
     const separator = path.includes('\\/') ? '\\/' : '/';
     const segments = path.split(separator);

@@ -54,6 +54,9 @@ export function looksRandom(word: string, shortest = 8): boolean {
   return UUID.test(word) || runsOf(word).some((run) => run.length >= shortest && isRandom(run));
 }
 
+/** A guest's disk, which may be followed by a snapshot's name. */
+const VOLUME = /^(?:vm|base|subvol|basevol)-\d+-/;
+
 /** LVM's UUIDs, the names of disks and labelled digests: the common identifiers that look like tokens. */
 const IDENTIFIER = /^(?:\w{6}(?:-\w{4}){5}-\w{6}$|(?:ata|nvme|scsi|usb|wwn|dm|lvm|LVM|CRYPT|mpath|sha\d+)-)/;
 
@@ -78,7 +81,7 @@ const SHELL_SYNTAX = /[/\s<>|]|^[$+%-]|\$[({]|\*(?:$|[.-])|[.-]\*|%\w.*%\w|@[\w.
 
 /** Whether an argument of a command looks like a password that somebody chose: `Autumn2025!`, `P@ssw0rd`. */
 export function looksChosen(word: string): boolean {
-  if (word.length < 8 || word.length > 64 || SHELL_SYNTAX.test(word)) return false;
+  if (word.length < 8 || word.length > 64 || SHELL_SYNTAX.test(word) || VOLUME.test(word)) return false;
   const hasSymbol = /[!#$%&*?^]/.test(word) || (/^[^.]*@[^.]*$/.test(word) && /[A-Z]/.test(word));
   return hasSymbol && /[a-z]{2}/i.test(word) && /\d/.test(word);
 }

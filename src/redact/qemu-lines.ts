@@ -23,9 +23,14 @@ function redactAfter(text: string, lead: RegExp, spanAt: (start: number) => Span
   return { text: out + text.slice(position), redacted };
 }
 
-/** The setting as an option, a line of a file or a field. Other programs have `args` too, so what follows must look like QEMU's options. */
-const ARGS =
-  /(?<![\w-])(?:--?args[ =]|args\\?["']?(?:: ?|=| => ))(?=\\?["']?(?:-[A-Za-z][\w-]|-[mkMS] |--(?:object|device|fw_cfg|smbios) ))| -args (?<=\bVM \d{1,9}:.{7,200})/g;
+/** The setting as an option, a line of a file, a field, or a row that pvesh prints. */
+const SETTING = String.raw`--?args["']?[ =]|args\\?["']?(?:: {0,8}|=| => |, ?"(?:value|pending)": ?| {1,40}│ )`;
+/** Other programs have `args` too, so what follows must look like QEMU's options. */
+const FIRST_OPTION = String.raw`-[A-Za-z][\w-]|-[dDkLmMS] |--(?:append|object|device|fw_cfg|smbios) `;
+const ARGS = new RegExp(
+  String.raw`(?<![\w-])(?:${SETTING})(?=\\?["']?(?:${FIRST_OPTION}))| -args (?<=\bVM \d{1,9}:.{7,200})`,
+  'g',
+);
 
 /** Settings that can follow `args` in a logged change, and that QEMU has no option for. */
 const NEXT_SETTING = new RegExp(

@@ -38,3 +38,17 @@ export function scrubSmbios(text: string): Scrubbed {
   });
   return { text: parts.join(','), redacted };
 }
+
+const QUOTED_SETTING = /(?<=\bsmbios1:? '?)[^\s']+/g;
+
+/** Shows of a logged `smbios1` setting what its own field would show. */
+export function scrubQuotedSmbios(line: string): Scrubbed {
+  if (!line.includes('smbios1')) return { text: line, redacted: 0 };
+  let redacted = 0;
+  const text = line.replace(QUOTED_SETTING, (setting) => {
+    const result = scrubSmbios(setting);
+    redacted += result.redacted;
+    return result.text;
+  });
+  return { text, redacted };
+}
