@@ -23,7 +23,12 @@ test.each([
   [cluster, '/nodes/{node}/tasks/{upid}/log', [{ t: PING }]],
   [backupServer, '/nodes/localhost/tasks', [{ status: PING }]],
   [backupServer, '/nodes/localhost/tasks/{upid}/log', [{ t: PING }]],
-  [backupServer, '/admin/sync', [{ 'last-run-state': PING }]],
+  [backupServer, '/nodes/localhost/tasks/{upid}/status', { exitstatus: PING }],
+  ...['/admin/gc', '/admin/prune', '/admin/sync', '/admin/verify', '/tape/backup'].map((path) => [
+    backupServer,
+    path,
+    [{ 'last-run-state': PING }],
+  ]),
 ])('case %#: log text is judged by its look', (rules, path, data) => {
   const shown = JSON.stringify(redactResponse(rules, path, { data }).value.data);
   expect(shown).toBe(JSON.stringify(data).replace(KEY, '[redacted]'));

@@ -69,3 +69,12 @@ test('a cluster that allows no task tools gives no excerpt, though another clust
   expect(await quotes(both, ADMIN, 'get_guest', { ...FAILED_START, cluster: 'lab' })).toBe(true);
   expect(await quotes(both, ADMIN, 'get_guest', { ...FAILED_START, cluster: 'prod' })).toBe(false);
 });
+
+test('the setting reaches a call to all clusters', async () => {
+  const [cluster] = usual.runtime.settings.clusters.values();
+  if (cluster === undefined) throw new Error('the harness has no cluster');
+  const clusters = new Map(['lab', 'prod'].map((name) => [name, { ...cluster, name }]));
+  const args = { state: 'failed', cluster: 'all' };
+  expect(await quotes(await open({ settings: { clusters } }), ADMIN, 'list_recent_tasks', args)).toBe(true);
+  expect(await quotes(await open({ settings: { clusters, logExcerpts: false } }), ADMIN, 'list_recent_tasks', args)).toBe(false);
+});
