@@ -35,9 +35,9 @@ function growsTooFast(scrub: Scrub, shape: Shape): boolean {
 
 const SHAPES = fc.sample(shapesFor(SAMPLES), { seed: SEED, numRuns: Math.ceil(RUNS / 4) });
 
-test.each([scrubLogText, scrubCloudConfig, scrubGuestConfigText, redactPropertyString])(
-  '$name takes no more than linear time',
-  (scrub) => {
+test.each(Object.entries({ scrubLogText, scrubCloudConfig, scrubGuestConfigText, redactPropertyString }))(
+  '%s takes no more than linear time',
+  (_, scrub) => {
     expect(SHAPES.filter((shape) => growsTooFast(scrub, shape))).toEqual([]);
   },
   300_000,
