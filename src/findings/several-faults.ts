@@ -12,6 +12,7 @@ export const FINDS_SEVERAL_FAULTS: ReadonlySet<string> = new Set<CheckId>([
   'PVE-B13',
   'PVE-B14',
   'PVE-B15',
+  'PVE-B16',
   'PVE-C01',
   'PVE-C02',
   'PVE-D03',

@@ -2,7 +2,6 @@ import { afterEach, expect, test } from 'vitest';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
 import { createCall } from '../../pve/api/call.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
-import { scopeRuntime } from '../../server/caller.ts';
 import { dispatch } from '../../server/dispatch.ts';
 import { checkHealth } from './check-health.ts';
 import { examine } from './examine.ts';
@@ -71,14 +70,14 @@ test('a caller that lacks a cluster is told only of entries that name its own', 
     skipped: [undefined, 'production', 'demo'].map((cluster, index) => ({ position: index + 1, cluster, problem: 'p' })),
     fault: 'broken-line',
   });
-  const told = async (configured: number) => {
-    const runtime = scopeRuntime(harness.runtime, { name: 'c', clusters: new Set(['demo']) });
-    const options = { form: 'text', maxChars: 10_000, whole: true, configured };
+  const told = async (lacksClusters: boolean) => {
+    const runtime = { ...harness.runtime, lacksClusters };
+    const options = { form: 'text', maxChars: 10_000, whole: true };
     const all = JSON.stringify(await dispatch(checkHealth, { check: ['G03'], ignored: true }, runtime, options));
     return [...secrets, 'G03 ours'].filter((word) => all.includes(word));
   };
-  expect(await told(1)).toEqual([...secrets, 'G03 ours']);
-  expect(await told(2)).toEqual(['G03 ours']);
+  expect(await told(false)).toEqual([...secrets, 'G03 ours']);
+  expect(await told(true)).toEqual(['G03 ours']);
   expect((await verdictOf(FULL.id, false)).entries).toMatchObject({ skipped: [{ position: 1 }, { position: 3 }] });
   expect((await verdictOf(FULL.id, true)).entries).toMatchObject({
     skipped: [{ position: 3 }],

@@ -17,7 +17,10 @@ const Page = z.object({
   cursor: z.string().optional(),
 });
 
-async function coverage(h: Harness, args: Record<string, unknown>, budgetMs?: number) {
+/** More than a test may take, so that a busy machine makes no healthy request late. */
+const budgetMs = 600_000;
+
+async function coverage(h: Harness, args: Record<string, unknown>) {
   return Page.parse(
     (await h.call('check_backup_coverage', args, { form: 'structured', maxChars: 100_000, budgetMs })).structured,
   );
@@ -37,10 +40,10 @@ test('if the snapshots are too many for one answer, the pages read them in turn 
 });
 
 test('a datastore that hangs costs only the copies on it', async () => {
-  const h = await openHarness({ backupServer: {} });
+  const h = await openHarness({ backupServer: { timeoutMs: 20 } });
   const second = h.backupServer().world.datastores.find(({ name }) => name === 'second');
   Object.assign(second ?? {}, { trouble: 'hangs' });
-  const { guests, problems } = await coverage(h, { vmid: 120 }, 6_000);
+  const { guests, problems } = await coverage(h, { vmid: 120 });
   await h.close();
   expect(guests).toMatchObject([{ state: 'covered', copy_verified: 'yes', second_copy: 'unseen' }]);
   expect(JSON.stringify(problems)).toContain('second');
