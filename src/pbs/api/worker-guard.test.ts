@@ -294,9 +294,16 @@ describe('large datastores', () => {
     return { ...server, addBackupTasks, walks };
   }
 
-  test('are not walked, even while a job reads them', async () => {
+  const running = (type: string, id: string) => serverTask(type, id, SECONDS - 60, { status: null });
+
+  test.each([
+    ['verificationjob', 'nas1:daily'],
+    ['syncjob', '-:nas1:main::copy'],
+    ['syncjob', 'offsite:far:nas1::push'],
+  ])('are not walked, even while the %s %s reads them', async (type, id) => {
     const { world, newSession, walks } = largeNas();
-    world.tasks.push(serverTask('verificationjob', 'nas1:daily', SECONDS - 60, { status: null }));
+    world.jobs.push({ kind: 'sync', config: { id: 'push', store: 'nas1', remote: 'offsite', 'sync-direction': 'push' } });
+    world.tasks.push(running(type, id));
     expect(statesIn(await ask(newSession()))).toMatchObject({ nas1: 'available', nas2: 'available' });
     expect(walks()).toEqual([]);
   });
@@ -331,6 +338,20 @@ describe('large datastores', () => {
     expect([silenceIn(await ask(newSession())), world.blockedWorkers]).toEqual([BOTH_SILENT, 1]);
   });
 
+  test.each([
+    ['syncjob', 'offsite:far:nas1::pull'],
+    ['syncjob', '-:main:nas1::copy'],
+    ['syncjob', 'offsite:nas1:main::pull'],
+    ['verify', 'main:nas1'],
+  ])("take one worker while the %s %s runs, which doesn't explain the lost request", async (type, id) => {
+    const { world, nas, hang, newSession } = largeNas();
+    world.tasks.push(running(type, id));
+    hang({ on: 'open' }, [nas[0]]);
+    for (let run = 0; run < 2; run += 1)
+      await expect(readerOn(newSession()).get(NAMESPACES, { store: 'nas1' })).rejects.toMatchObject({ kind: 'timeout' });
+    expect(world.blockedWorkers).toBe(1);
+  });
+
   test('take one worker if a part hangs that the sample misses', async () => {
     const { world, hang, newSession, addBackupTasks } = largeNas();
     addBackupTasks();
@@ -338,6 +359,55 @@ describe('large datastores', () => {
     await ask(newSession());
     expect([silenceIn(await ask(newSession())), world.blockedWorkers]).toEqual([BOTH_SILENT, 1]);
   });
+
+  test("take no second worker from a process whose token can't see the count of readers", async () => {
+    const { world, nas, token, clock, hang, newSession } = largeNas();
+    world.acl.push(
+      ...world.acl.flatMap((entry) =>
+        token('namespace').id.startsWith(entry.ugid) ? [{ ...entry, path: '/datastore/nas1/site' }] : [],
+      ),
+    );
+    const session = newSession('namespace');
+    const readGroups = () => readerOn(session).get(GROUPS, { store: 'nas1' }, { ns: 'site' });
+    await readGroups();
+    hang({ only: 'site/vm/101' }, [nas[0]]);
+    clock.now += LATER_MS;
+    await expect(readGroups()).rejects.toMatchObject({ kind: 'timeout' });
+    clock.now += LATER_MS;
+    await expect(readGroups()).rejects.toMatchObject({ kind: 'timeout' });
+    expect(world.blockedWorkers).toBe(1);
+  });
+});
+
+test.each([
+  ['/nas1/status?verbose', 2_000, false],
+  ['/nas1/status?verbose', 4_000, true],
+  ['/nas1/groups', 7_000, false],
+  ['/nas1/groups', 9_000, true],
+])('whether waiting at %s for %i ms is silence: %s', async (part, ms, isSilent) => {
+  const { clock, hooks, newSession } = serverWithNas();
+  const call = readerOn(newSession());
+  const whileWaiting: boolean[] = [];
+  hooks.before = (target) => {
+    if (!target.includes(part)) return;
+    clock.now += ms;
+    whileWaiting.push(call.silence.isSilent('nas1'));
+  };
+  await call.get(NAMESPACES, { store: 'nas1' });
+  await call.get(GROUPS, { store: 'nas1' });
+  expect([whileWaiting, call.silence.isSilent('nas1')]).toEqual([[isSilent], false]);
+});
+
+test("requests that wait for one datastore don't take the slots of another", async () => {
+  const { hooks, newSession } = serverWithNas();
+  const call = readerOn(newSession());
+  const list = (store: string, id: string) => call.get('/admin/datastore/{store}/snapshots', { store }, { 'backup-id': id });
+  await call.release();
+  // Those of nas1 are answered only after the one that is sent last.
+  hooks.before = (target) => target.includes('/nas1/') && last;
+  const waiting = ['1', '2', '3'].map((id) => list('nas1', id));
+  const last = list('main', '1');
+  expect(await Promise.all([...waiting, last])).toHaveLength(4);
 });
 
 test('a caller who disconnects pauses nothing, and the request keeps its turn until it is answered', async () => {

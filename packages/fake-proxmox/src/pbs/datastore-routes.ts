@@ -9,6 +9,8 @@ import {
   type ServerRequest,
   type ServerRoutes,
   type ServerSnapshot,
+  type ServerTask,
+  type ServerWorld,
 } from './types.ts';
 
 const AUDIT = 'Datastore.Audit';
@@ -64,10 +66,10 @@ export const datastoreRoutes: ServerRoutes = {
   '/admin/datastore/{store}/active-operations': {
     handle: ({ world, values: { store = '' }, may }) => {
       if (!may(datastorePath(store), AUDIT)) throw new ServerError(403, 'permission check failed');
-      const readers = world.tasks.filter(
-        ({ type, id, status }) => status === undefined && /^(?:verif|reader)/.test(type) && id.split(':')[0] === store,
-      );
-      return { data: { read: readers.length + (world.datastores.find(({ name }) => name === store)?.stuck ?? 0), write: 0 } };
+      const uses = world.tasks.filter(({ status }) => status === undefined).map((task) => storesUsedBy(world, task));
+      const stuck = world.datastores.find(({ name }) => name === store)?.stuck ?? 0;
+      const read = uses.filter(({ reads }) => reads === store).length + stuck;
+      return { data: { read, write: uses.filter(({ writes }) => writes === store).length } };
     },
   },
   '/admin/datastore/{store}/namespace': {
@@ -237,4 +239,12 @@ function filesOf({ type }: ServerGroup, { size, archives, cryptMode }: ServerSna
     file('index.json.blob', 618, cryptMode === 'none' ? 'none' : 'sign-only'),
     { filename: 'client.log.blob' },
   ];
+}
+
+/** The datastores that a running task keeps open. */
+function storesUsedBy({ jobs }: ServerWorld, { type, id }: ServerTask): Partial<Record<'reads' | 'writes', string | undefined>> {
+  const [first, otherStore, ownStore, , jobId] = id.split(':');
+  if (type !== 'syncjob') return /^(?:verif|reader|tape-backup)/.test(type) ? { reads: first } : {};
+  if (jobs.some((job) => job.config.id === jobId && job.config['sync-direction'] === 'push')) return { reads: ownStore };
+  return { reads: first === '-' ? otherStore : undefined, writes: ownStore };
 }
