@@ -1,11 +1,20 @@
-import { chmodSync, existsSync, lstatSync, mkdtempSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  lstatSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { runCliInProcess } from '../../test/support/run-cli.ts';
-// The command loads this when it runs, which would count against the first test's time.
-import './report.ts';
+import { runReport } from './report.ts';
 
 let demo: DemoCluster;
 let folder: string;
@@ -61,6 +70,39 @@ test("a cluster that can't be read is never silent, keeps its report, and is ann
   expect((await morning()).stdout.split('\n')[0]).toMatch(/^\w+: can be read again$/);
   expect(await morning()).toEqual(SILENCE);
   expect(readdirSync(folder).sort()).toEqual(['ca.pem', 'report.html']);
+});
+
+test.skipIf(process.platform === 'win32')('a first report is private, and --fail-on warning fails it', async () => {
+  const out = join(folder, 'new.html');
+  const { code } = await report(['--out', out, '--fail-on', 'warning']);
+  expect([code, statSync(out).mode & 0o777]).toEqual([4, 0o600]);
+});
+
+/** Settings with two names for the demo cluster. */
+function twins(): string {
+  const { id: tokenId, secret } = demo.token('auditor');
+  const cluster = { urls: [demo.entryNodes[0]?.url], tokenId, tokenSecretFile: 'secret', caFile: 'ca.pem' };
+  writeFileSync(join(folder, 'secret'), secret, { mode: 0o600 });
+  writeFileSync(join(folder, 'twins.json'), JSON.stringify({ clusters: { prod: cluster, lab: cluster } }));
+  return join(folder, 'twins.json');
+}
+
+test("the report of another cluster in the settings isn't compared", async () => {
+  const reportOn = (...flags: string[]) =>
+    runCliInProcess(['report', '--config', twins(), '--cluster', ...flags], { HOME: folder });
+  await reportOn('prod', '--out', page);
+  const { stdout } = await reportOn('lab', '--previous', page, '--json');
+  expect(JSON.parse(stdout)).toMatchObject({ other_cluster: 'prod', changes: null });
+});
+
+test('the summary comes before any notice, because a push may show only the first line', async () => {
+  const order: string[] = [];
+  for (const stream of ['stdout', 'stderr'] as const) {
+    const spy = vi.spyOn(process[stream], 'write').mockImplementation(() => order.push(stream) > 0);
+    onTestFinished(() => spy.mockRestore());
+  }
+  await runReport({ config: twins(), cluster: 'lab', previous: join(folder, 'missing.html'), ifChanged: true });
+  expect([...new Set(order)]).toEqual(['stdout', 'stderr']);
 });
 
 test('--remind repeats an open critical finding, and needs an earlier report and a length of time', async () => {

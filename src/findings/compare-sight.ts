@@ -5,6 +5,8 @@ import { deniedOnlyIn, had } from './compare-privileges.ts';
 import type { CarriedFinding, IncompleteCheck, KnownFinding, Reason, Run } from './run-record.ts';
 
 export interface SightChange {
+  /** The nodes that have stopped answering, e.g. `pve2 is not responding`. */
+  readonly newlyUnanswered: readonly string[];
   readonly lostSight: readonly string[];
   readonly lostPrivileges: readonly string[];
   /** Ids of the checks that see less than they did. */
@@ -20,6 +22,7 @@ export function compareSight(before: Run, now: Run, isSameRelease: boolean): Sig
   const places = isBlinder ? [] : added(now.unseen, before.unseen);
   const privileges = isBlinder ? [] : deniedOnlyIn(before, now);
   return {
+    newlyUnanswered: added(before.unanswered, now.unanswered),
     lostSight: [...added(before.unseen, now.unseen), ...emptied(before, now).map((place) => `the backups in ${place}`)],
     lostPrivileges: deniedOnlyIn(now, before),
     lostChecks,
@@ -27,8 +30,8 @@ export function compareSight(before: Run, now: Run, isSameRelease: boolean): Sig
   };
 }
 
-export function hasLostSight({ lostSight, lostPrivileges, lostChecks }: SightChange): boolean {
-  return lostSight.length + lostPrivileges.length + lostChecks.length > 0;
+export function hasLostSight({ newlyUnanswered, lostSight, lostPrivileges, lostChecks }: SightChange): boolean {
+  return newlyUnanswered.length + lostSight.length + lostPrivileges.length + lostChecks.length > 0;
 }
 
 /** A namespace whose own mount has gone looks empty, without any error. */

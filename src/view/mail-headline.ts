@@ -50,8 +50,10 @@ function reliefIn({ kind, lines }: ChangeSection): readonly string[] {
   return number === 0 ? [] : [countedAs(kind, number)];
 }
 
-function lossIn({ lostSight, lostPrivileges, lostChecks }: Comparison): readonly string[] {
+function lossIn({ newlyUnanswered, lostSight, lostPrivileges, lostChecks }: Comparison): readonly string[] {
+  if (newlyUnanswered.length > 0) return [shortList(newlyUnanswered)];
   if (lostPrivileges.length > 0) return [`the token lost ${shortList(lostPrivileges, 1)}`];
-  if (lostSight.length > 0) return [`lost sight of ${shortList(lostSight, 1)}`];
+  // One failed read is enough to put a node on this list.
+  if (lostSight.length > 0) return [`lost sight of data on ${shortList(lostSight, 1)}`];
   return lostChecks.length === 0 ? [] : [`${count(lostChecks.length, 'check sees', 'checks see')} less`];
 }

@@ -63,6 +63,40 @@ test('the page keeps what the next report must know of ages, gaps and entries', 
   expect(saved?.findings.find(({ severity }) => severity === 'critical')?.untoldFor).toBe(60);
 });
 
+describe('the next morning', () => {
+  const withChecked = (more: Partial<ReportData['checked']>): ReportData => ({ ...data, checked: { ...data.checked, ...more } });
+
+  test('a node that has stopped answering begins the mail', () => {
+    const { text, isBadNews } = reportOf(withChecked({ unanswered: ['pve2 is not responding'] }), first.saved);
+    expect([text.split('\n')[0], isBadNews]).toEqual(['demo: pve2 is not responding', true]);
+  });
+
+  test('a run that can check nothing is never silent', () => {
+    const blind = withChecked({ findings: [], judged: [] });
+    expect(reportOf(blind, reportOf(blind).saved).isNews).toBe(true);
+  });
+
+  test("the page has the cluster's own names, which tell it from another", () => {
+    expect(first.saved?.own).toEqual({ cluster: 'demo', nodes: ['pve1', 'pve2'] });
+  });
+
+  test("a guest's finding isn't resolved because the guest moved to where its check can't look", () => {
+    const guest = {
+      check: 'PVE-G01',
+      on: '100',
+      fault: 'x',
+      label: '',
+      what: '',
+      vmid: 100,
+      node: 'old',
+      severity: 'warning',
+    } as const;
+    const incomplete = [{ check: 'PVE-G01', nodes: ['pve1', 'pve2'], reasons: [] }];
+    const before = reportOf(withChecked({ findings: [guest], incomplete })).saved;
+    expect(reportOf(withChecked({ findings: [], incomplete }), before).changes).toEqual(['unchecked PVE-G01 100']);
+  });
+});
+
 describe('log text', () => {
   test('none reaches the mail or the JSON, whichever finding is new', () => {
     const quoting = first.html.match(new RegExp(`<small>[^<]*${REASON}`, 'g'));

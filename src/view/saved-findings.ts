@@ -54,7 +54,7 @@ export function parseSavedFindings(html: string): SavedRun | undefined {
     judged: 'judged' in saved ? texts(saved, 'judged') : [...JUDGED_IN_FORMAT_1, ...new Set(findings.map(({ check }) => check))],
     incomplete: list('incomplete', incompleteIn),
     unseen: ifSaved('unseen', texts(saved, 'unseen')),
-    unanswered: texts(saved, 'unanswered'),
+    unanswered: ifSaved('unanswered', texts(saved, 'unanswered')),
     unansweredUntoldFor: number(saved, 'unansweredUntoldFor'),
     denied: ifSaved('denied', items(saved['denied']).map(requirementIn)),
     permissions: ifSaved('permissions', permissionsIn(record(saved['permissions']))),
