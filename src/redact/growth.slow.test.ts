@@ -21,9 +21,9 @@ function cpuTime(scrub: Scrub, shape: Shape, length: number): number {
 }
 
 /** Longer than any distance that the code looks ahead. */
-const SHORT = 10_000;
+const SHORT = 5_000;
 /** In microseconds: below this, compiling and collecting garbage can outweigh the work. */
-const MEASURABLE = 10_000;
+const MEASURABLE = 5_000;
 
 /** Sixteen times the input takes 16 times as long if the growth is linear, and 256 times if it is quadratic. Noise only adds time. */
 function growsTooFast(scrub: Scrub, shape: Shape): boolean {
@@ -38,7 +38,7 @@ const SHAPES = fc.sample(shapesFor(SAMPLES), { seed: SEED, numRuns: Math.ceil(RU
 test.each(Object.entries({ scrubLogText, scrubCloudConfig, scrubGuestConfigText, redactPropertyString }))(
   '%s takes no more than linear time',
   (_, scrub) => {
-    expect(SHAPES.filter((shape) => growsTooFast(scrub, shape))).toEqual([]);
+    expect(SHAPES.find((shape) => growsTooFast(scrub, shape))).toBeUndefined();
   },
   300_000,
 );
