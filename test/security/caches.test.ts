@@ -13,7 +13,10 @@ const SAFE: Readonly<Record<string, string>> = {
   vlansByBridge: 'by a parsed response, and holds only what follows from it',
   known: 'pauses of schedules, which follow from the key alone',
   guarded: "by one call's part on a backup server",
-  trafficByServer: 'queues and pauses of datastores; holds nothing that was read',
+  values: 'by backup server; each of its users is listed here',
+  workersOf: "a backup server's queue, and the request that it lost; no answer shows it",
+  sharedBy: 'pauses of datastores, and requests that are under way; holds nothing that was read',
+  largeOn: 'which datastores are large; it only picks the proof',
   clean: 'texts in which no pattern found a secret; it changes no answer',
   callers: 'by HTTP request',
   accounts: 'rate limits, by caller; holds no answers',
@@ -25,6 +28,7 @@ const LASTING = [
   // A map keyed by a call ends with that call.
   /(\w+)(?::[^=\n]+)? =\s+new Weak(?:Map|Set)(?!<(?:Server)?Call\b)/g,
   /(\w+)(?::[^=\n]+)? =\s+new LRUCache\b/g,
+  /(\w+) = perServer\b/g,
   // At the top level of a module: a variable, or a collection that starts empty and isn't declared read-only or named as a constant.
   /^(?:export )?let (\w+)/gm,
   /^(?:export )?const ([a-z]\w*)(?:: (?!readonly|Readonly)[^=\n]+)? =\s+(?:new (?:Map|Set)(?:<.*>)?\(\)|\[\]|\{\});/gm,

@@ -40,7 +40,7 @@ describe('judgeHealth', () => {
     const [group] = judge(['PVE-G01'], locked).groups;
     expect(group?.names).toEqual(['20', '100', '1000']);
     expect(group).toMatchObject({ on: ['20 (snapshot)', '100 mail (backup)', '1000 (backup)'], evidence: undefined });
-    expect(group).toMatchObject({ command: 'ssh n1 pvenode task list --vmid 20 --source all', remark: '2 more like it' });
+    expect(group).toMatchObject({ command: 'ssh n1 pvenode task list --vmid 20 --source all; ssh n1 pvenode task list --typefilter vzdump --source all', remark: '2 more like it' });
   });
 
   test('moves the evidence to a separate cell if it does not fit beside the names', () => {
@@ -98,7 +98,7 @@ describe('judgeHealth', () => {
     const ids = ['PVE-S01', 'PVE-S02'];
     for (const name of ['n1', 'n2'])
       expect(judge(ids, facts, { node: name }).groups.map((g) => [g.id, g.names[0]])).toEqual([
-        ['PVE-S01', 'local'],
+        ['PVE-S01', `${name}/local`],
         ['PVE-S02', 'nfs'],
       ]);
     expect(judge(ids, facts, { node: 'n3' }).groups).toEqual([]);

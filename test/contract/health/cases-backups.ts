@@ -236,7 +236,7 @@ export const cases = withFurtherFaults(firstFaults, {
       ...twoJobs(0).backups,
       backups: [100, 101].flatMap((vmid) => [
         backup(vmid, NOW - HOUR),
-        backup(vmid, NOW - (vmid === 100 ? 40 : 4) * DAY, { storage: 'away' }),
+        backup(vmid, NOW - 40 * DAY, { storage: 'away' }),
       ]),
     },
   },
