@@ -5,6 +5,7 @@ import { serverTask } from 'fake-proxmox/pbs/tasks.ts';
 import type { ServerOptions } from 'fake-proxmox/pbs/types.ts';
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { assert, expect, onTestFinished, test } from 'vitest';
+import { openHarness } from '../../support/harness.ts';
 import { runCli } from '../../support/run-cli.ts';
 
 async function start(cluster: { guests?: number }, options: ServerOptions = {}) {
@@ -30,6 +31,11 @@ function ping({ url, ca }: DemoBackupServer): Promise<number | undefined> {
   });
 }
 
+/** The ids of the groups whose snapshots were asked for. */
+function openedIn(requests: DemoBackupServer['requests']): readonly string[] {
+  return requests.flatMap(({ target }) => /backup-id=(\d+)/.exec(target)?.[1] ?? []);
+}
+
 test('/ping still answers after ten overviews from ten processes', { timeout: 240_000 }, async () => {
   const { server, env } = await start({});
   Object.assign(server.world.datastores.find(({ name }) => name === 'second') ?? {}, { trouble: 'hangs' });
@@ -41,7 +47,7 @@ test('/ping still answers after ten overviews from ten processes', { timeout: 24
   expect(await ping(server)).toBe(200);
 });
 
-test('of 500 groups with 20,000 snapshots, the overview reads a sample and check_health all', { timeout: 240_000 }, async () => {
+test('of 500 groups with 20,000 snapshots, the overview reads a sample', { timeout: 240_000 }, async () => {
   const { server, env, now } = await start({ guests: 563 }, { history: 40 });
   const groups = server.world.datastores.flatMap(({ namespaces }) => [...namespaces.values()].flat());
   const damaged = groups.at(-1);
@@ -54,16 +60,18 @@ test('of 500 groups with 20,000 snapshots, the overview reads a sample and check
   });
   server.world.tasks.push(task);
   damaged.snapshots[0].verification = { state: 'failed', upid: task.upid };
-  const requestsOf = async (tool: string) => {
-    server.requests.length = 0;
-    await runCli(['call', tool], env);
-    return server.requests.map(({ target }) => target);
-  };
-  const opened = (targets: readonly string[]) => targets.flatMap((target) => /backup-id=(\d+)/.exec(target)?.[1] ?? []);
+  await runCli(['call', 'get_cluster_overview'], env);
+  expect(server.requests.length).toBeLessThanOrEqual(140);
+  expect(openedIn(server.requests)).toContain(damaged.id);
+});
 
-  const overview = await requestsOf('get_cluster_overview');
-  expect(overview.length).toBeLessThanOrEqual(140);
-  expect(opened(overview)).toContain(damaged.id);
+// In-process, because the program's time for a call is fixed, and on a busy machine it leaves some groups to the next page.
+test('of 500 groups with 20,000 snapshots, check_health reads all', { timeout: 240_000 }, async () => {
+  const h = await openHarness({ guests: 563, backupServer: { history: 40 } });
+  onTestFinished(() => h.close());
+  await h.call('check_health', {}, { budgetMs: 600_000 });
+  const { world, requests } = h.backupServer();
+  const groups = world.datastores.flatMap(({ namespaces }) => [...namespaces.values()].flat());
   // The guard may open one of them again, as its proof that the datastore responds.
-  expect(new Set(opened(await requestsOf('check_health')))).toEqual(new Set(groups.map(({ id }) => id)));
+  expect(new Set(openedIn(requests))).toEqual(new Set(groups.map(({ id }) => id)));
 });
