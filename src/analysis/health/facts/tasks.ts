@@ -60,7 +60,7 @@ const lastRuns = onlineOnly(
 function unsearchedOmissions(unsearched: readonly Guest[], vmid: number | undefined): readonly Omission[] {
   const guests = unsearched.filter((guest) => (vmid ?? guest.vmid) === guest.vmid && guest.status !== 'stopped');
   if (guests.length === 0) return [];
-  const why = `only ${MAX_RUNS} backup logs per node were searched for errors; get_guest finds a guest's own`;
+  const why = `only ${MAX_RUNS} backup logs per node were searched for errors`;
   return [{ why, nodes: [...new Set(guests.map(({ node }) => node))] }];
 }
 

@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
 import { finds, verdictOn } from '../../../../test/support/findings.ts';
 import { type Harness, openHarness } from '../../../../test/support/harness.ts';
-import { onNode } from '../../../findings/finding.ts';
+import { onNode, onStorage } from '../../../findings/finding.ts';
 import { NO_QUORUM } from '../../../pve/api/outages.ts';
 import type { Unchecked } from '../missing-data.ts';
 import { unansweredFirst } from './unanswered.ts';
@@ -14,9 +14,9 @@ const lacking = (part: Partial<Unchecked>, checks: (typeof check)[] = []) => ({
 });
 
 test.each<[Partial<Unchecked>, string]>([
-  [{ kind: 'timeout', nodes: ['n2'] }, "Couldn't read disks on n2"],
-  [{ kind: 'upstream', nodes: ['n1', 'n2', 'n3'] }, "Couldn't read disks on 3 nodes"],
-  [{ isLate: true, nodes: ['n2'] }, "Couldn't read disks on n2"],
+  [{ kind: 'timeout', nodes: ['n2'] }, "Couldn't read disks from n2"],
+  [{ kind: 'upstream', nodes: ['n1', 'n2', 'n3'] }, "Couldn't read disks from 3 nodes"],
+  [{ isLate: true, nodes: ['n2'] }, "Couldn't read disks from n2"],
   [{ kind: 'unreachable' }, "Couldn't read all disks"],
   [{ isDown: true, nodes: ['n2'] }, 'No answer from n2'],
 ])('%j comes before an all-clear', (part, first) => {
@@ -37,6 +37,17 @@ test('an outage or a critical finding keeps the first place', () => {
   expect(unansweredFirst({ verdict: lacking({ kind: 'timeout' }, [check]), outages: [] }, 'x')).toBe('x');
 });
 
+test('a storage that is usually away is no news, but one that has just gone is', () => {
+  const headlineWith = (severity: 'info' | 'warning') => {
+    const away = finds('S01', 'storage', severity, { on: onStorage('usb'), evidence: 'x' });
+    return unansweredFirst(
+      { verdict: lacking({ kind: 'unreachable', places: [{ storage: 'usb' }] }, [away]), outages: [] },
+      CLEAR,
+    );
+  };
+  expect([headlineWith('info'), headlineWith('warning')]).toEqual([CLEAR, `Couldn't read all disks. ${CLEAR}`]);
+});
+
 let harness: Harness | undefined;
 afterEach(() => harness?.close());
 
@@ -48,7 +59,7 @@ test("check_health names a node that failed to answer first, in its headline and
     { check: ['N13'], node: 'pve2' },
     { form: 'structured', whole: true },
   );
-  const first = expect.stringMatching(/^Couldn't read [^.]* on pve2\./);
+  const first = expect.stringMatching(/^Couldn't read [^.]* from pve2\./);
   expect(structured).toMatchObject({ summary: first });
   expect(whole).toMatchObject({ verdict: { says: first } });
 });
