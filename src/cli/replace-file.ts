@@ -51,7 +51,7 @@ async function requireWritable(path: string, { mode }: Stats): Promise<void> {
 }
 
 /** Follows links, also to a file that doesn't exist yet. */
-export async function targetOf(path: string): Promise<string> {
+async function targetOf(path: string): Promise<string> {
   const existing = await unlessMissing(realpath(path));
   if (existing !== undefined) return existing;
   const link = await unlessMissing(readlink(path));

@@ -6,7 +6,7 @@ import type { Found } from './check.ts';
 import { CLUSTER, type FindingTarget } from './finding.ts';
 import { FINDS_SEVERAL_FAULTS } from './several-faults.ts';
 
-export interface EntryInForce {
+interface EntryInForce {
   /** The same in every run, also after the entry's reason, expiry or severity, or the cluster's address, has changed. */
   readonly key: string;
   readonly entry: HealthIgnore;

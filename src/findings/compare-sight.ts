@@ -116,7 +116,7 @@ function cameBackWith({ host, isExact }: Reason, old: IncompleteCheck, gap: Inco
 }
 
 /** What only `now` has. Nothing if one of them isn't known. */
-export function added(before: readonly string[] | undefined, now: readonly string[] | undefined): readonly string[] {
+function added(before: readonly string[] | undefined, now: readonly string[] | undefined): readonly string[] {
   if (before === undefined || now === undefined) return [];
   const old = new Set(before);
   return now.filter((name) => !old.has(name));

@@ -3,7 +3,7 @@
 import type { Run } from './run-record.ts';
 
 /** What a report is about, by the names that it gives itself. A name in the settings or an address can change at any time. */
-export interface OwnNames {
+interface OwnNames {
   /** Undefined for a node that is in no cluster, or if the token can't see it. */
   readonly cluster: string | undefined;
   readonly nodes: readonly string[];

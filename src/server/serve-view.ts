@@ -18,7 +18,7 @@ const HOST = '127.0.0.1';
 const MAX_TEXT = 1_000;
 
 /** Calls a tool as a client would, but returns the complete structured answer instead of text. */
-export async function callForView(runtime: Runtime, question: Question, options: CallOptions = {}): Promise<Reply> {
+async function callForView(runtime: Runtime, question: Question, options: CallOptions = {}): Promise<Reply> {
   return (await callWhole(runtime, question, options)).reply;
 }
 

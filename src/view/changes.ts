@@ -123,7 +123,7 @@ export function sinceLine(comparison: Comparison): string {
 const MAX_NAMED = 8;
 
 /** Names what has gone out of sight, wholly or in part. */
-export function lostSightOf({ lostSight, lostPrivileges, lostChecks }: Comparison): string | undefined {
+function lostSightOf({ lostSight, lostPrivileges, lostChecks }: Comparison): string | undefined {
   const checks = lostChecks.length > 3 ? count(lostChecks.length, 'check') : `check ${lostChecks.join(', ')}`;
   const parts = [
     shortList(lostSight, MAX_NAMED),

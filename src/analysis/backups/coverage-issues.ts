@@ -55,7 +55,7 @@ export function loggedErrorsText({ errors }: GuestCoverage): string | undefined 
 }
 
 /** A run that the storages show nothing of. */
-export function dumpText({ dump, good: [newest] }: GuestCoverage): string | undefined {
+function dumpText({ dump, good: [newest] }: GuestCoverage): string | undefined {
   if (dump === undefined || (newest?.time ?? 0) >= dump.time - MINUTE) return undefined;
   return `saved outside the storages on ${isoTime(dump.time)?.slice(0, 10)}, where the backup can't be checked`;
 }
