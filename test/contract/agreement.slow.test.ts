@@ -155,18 +155,15 @@ describe.each<[seed: number, role: DemoRole]>([
     const failed = rows(listed, 'tasks');
     expect(Number.parseInt(listed.summary, 10)).toBe(Number(counted));
     const nodes = [...new Set(failed.map((t) => t['node']))].sort();
-    const asked = { check: ['T01'], severity: 'info', fields: ['names', 'evidence'] };
+    const asked = { check: ['T01'], severity: 'info', fields: ['names', 'faults'] };
     const findings = rows(await ask('check_health', asked), 'findings');
     expect([...new Set(findings.flatMap((f) => f['names']))].sort()).toEqual(nodes);
-    let total = 0;
     for (const node of nodes) {
-      for (const found of rows(await ask('check_health', { ...asked, node }), 'findings')) {
-        // The evidence counts different tasks, or the runs of one task, or names a single run.
-        const [, tasks, runs] = /^(\d+) tasks: |\((\d+) times/.exec(String(found['evidence'])) ?? [];
-        total += Number(tasks ?? runs ?? 1);
-      }
+      const found = rows(await ask('check_health', { ...asked, node }), 'findings');
+      // A job's run has no id, and its fault names the job.
+      const named = failed.filter((t) => t['node'] === node).map((t) => `${t['type']} ${t['id'] ?? 'backup-nightly'}`);
+      expect(found.flatMap((f) => f['faults']).sort()).toEqual(named.sort());
     }
-    expect(total).toBe(Number(counted));
   });
 
   test('all tools agree on which guests are backed up', async () => {

@@ -46,10 +46,11 @@ let larger: Harness;
 let examples: Examples;
 beforeAll(async () => {
   small = await openHarness({ nodes: 3, guests: 60 });
-  large = await openHarness({ nodes: 3, guests: 600 });
-  larger = await openHarness({ nodes: 3, guests: 1_200 });
+  // Large enough for a health check to reach each of its limits, such as that on the guests asked for their addresses.
+  large = await openHarness({ nodes: 3, guests: 900 });
+  larger = await openHarness({ nodes: 3, guests: 1_500 });
   examples = examplesFor(worldOf(small.demo));
-}, 60_000);
+});
 afterAll(async () => {
   await small.close();
   await large.close();

@@ -45,7 +45,7 @@ export const BASEMENT_QUESTIONS: Readonly<Record<string, readonly Args[]>> = {
     { vmid: 302, source: '203.0.113.7', port: 22 },
   ],
   review_access: [{}, { on: '310' }],
-  check_token_access: [{}],
+  check_token_access: [{}, { risky: true }],
   list_pools: [{}, { pool: 'office' }, { pool: 'infra' }],
   get_metrics: [
     { node: 'pve1', timeframe: 'hour' },

@@ -38,13 +38,20 @@ it('every tool except those for Ceph is tested, and sends only recorded requests
   // There is no Ceph in this cluster.
   const left = clusterTools.map(({ name }) => name).filter((name) => BASEMENT_QUESTIONS[name] === undefined);
   expect(left).toEqual(['get_ceph_status', 'list_ceph_osds']);
-  // Only the last lines of these journals were recorded, not the timeline's period. Nor was the size of 302's balloon.
+  // Only the last lines of these journals were recorded, not the timeline's period. Nor were the size of 302's balloon,
+  // the history of the absent disk, and the log of a migration that ended OK.
   const missing = [...new Set(sessions.server.missing)].map((request) => request.replace(/\?since=.*/, ''));
   expect(missing.sort()).toEqual([
     'GET /nodes/pve1/journal',
     'GET /nodes/pve1/qemu/302/status/current as admin',
     'GET /nodes/pve1/qemu/302/status/current as audit',
+    'GET /nodes/pve1/storage/usbdisk/rrddata?cf=AVERAGE&timeframe=month as admin',
+    'GET /nodes/pve1/storage/usbdisk/rrddata?cf=AVERAGE&timeframe=month as audit',
     'GET /nodes/pve2/journal',
+    ...['admin', 'audit'].map(
+      (role) =>
+        `GET /nodes/pve2/tasks/UPID:pve2:00005646:0001D29E:6B237D84:qmigrate:312:root@pam!boot:/log?limit=5000&start=0 as ${role}`,
+    ),
   ]);
 });
 
@@ -75,7 +82,9 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('every node is listed with the failed tasks that nothing has made up for', () => {
-    expect(answer(role, 'check_health')).toMatch(/\tpve1: 17 tasks: .*; pve2: 7 tasks: /);
+    expect(answer(role, 'check_health')).toMatch(
+      /\tpve1: vzdump 9101 .*vzdump 401 \(6 times.*vzdump 302 \(5 times.* and 1 more; pve2: vzdump 311 \(6 times.*qmrestore 310 /,
+    );
   });
 
   it('a replica that was never created is reported as missing', () => {
@@ -121,7 +130,9 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
 
   it('a task that failed and then succeeded is not reported as failed', () => {
     // The backup of 401, the start of 402 and the migration of 312 all succeeded at the second attempt.
-    for (const vmid of [401, 402, 312]) expect(answer(role, 'get_guest', { vmid }).split('\n')[0]).not.toContain('failed');
+    const failuresOf = (vmid: number) => headlineOf(answer(role, 'get_guest', { vmid })).match(/\w+ failed/g);
+    // The last backup of 312 did fail.
+    expect([401, 402, 312].map(failuresOf)).toEqual([null, null, ['backup failed']]);
   });
 
   it('the overview and the search both say that HA fences the other node', () => {
@@ -132,7 +143,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   it("a missing disk for monthly backups doesn't hide nine failed nightly ones", () => {
     expect(answer(role, 'check_backup_coverage', { state: 'stale' })).toMatch(/^302\t/m);
     expect(answer(role, 'check_health', { vmid: 302 })).toMatch(/\tPVE-B14\t.*\tB09 /);
-    const nights = /office-nightly\W+9 failures in a row since 2026-12-08 on pve1; 302 fileserv: .*No space left on device/;
+    const nights = /office-nightly\W+9 failures in a row since 2026-12-08 on pve1: 302 fileserv: .*No space left on device/;
     expect(answer(role, 'get_cluster_overview')).toMatch(nights);
   });
 
@@ -266,7 +277,7 @@ it("if access to a guest's configuration is denied, its checks are skipped rathe
   const { checks, run, why } = Incomplete.parse(data?.['incomplete_checks']);
   const row = checks.findIndex((ids) => ids.includes('G11'));
   expect([run[row], why[row]]).toEqual(['no', expect.stringContaining('guest 402: needs VM.Config.Options')]);
-  expect(health).toMatch(/^Hidden: .*G11, .*needs VM.Config.Options on \/vms\/402$/m);
+  expect(health).toMatch(/^Hidden: .*G11, .*needs VM.Config.Options on \/vms\/402 \(also allows changes\)$/m);
   expect(health).toContain('PVE-F06');
 });
 
@@ -288,7 +299,9 @@ it("answers to a token that sees two guests don't claim to cover all guests", ()
 describe('as saver, who can see two guests and a storage', () => {
   it('checks that could not be run are not reported as passed', () => {
     const { length } = healthChecks.filter(({ id, area }) => id.startsWith('PVE-') && area === 'backups');
-    expect(headlineOf(answer('saver', 'check_health', { area: ['backups'] }))).toBe(`None of the ${length} checks could be run`);
+    expect(headlineOf(answer('saver', 'check_health', { area: ['backups'] }))).toBe(
+      `No answer from pve3. None of the ${length} checks could be run`,
+    );
   });
 
   it('data that needs another privilege is reported as hidden', () => {
@@ -322,9 +335,9 @@ describe('a token with privileges on individual guests', () => {
 
   it('is warned where its existing permissions would override a suggested grant', () => {
     const direct = 'set directly';
-    expect(answer('saver', 'check_token_access')).toContain(`${direct} on /storage/vault override`);
-    expect(answer('saver', 'check_token_access')).toContain(`${direct} on /vms/301, /vms/401 override`);
-    expect(answer('audit', 'check_token_access')).not.toContain(direct);
+    expect(answer('saver', 'check_token_access', { risky: true })).toContain(`${direct} on /storage/vault override`);
+    expect(answer('saver', 'check_token_access', { risky: true })).toContain(`${direct} on /vms/301, /vms/401 override`);
+    expect(answer('audit', 'check_token_access', { risky: true })).not.toContain(direct);
   });
 
   it('does not see backups of hidden guests as orphans', () => {

@@ -70,7 +70,7 @@ it('a backup that Proxmox VE calls good and that failed verification shows in co
 it("health names the containers that the sync job's filter misses, and the VMs that it hasn't copied", async () => {
   const missed = await ask('auditplus', 'check_health', { check: 'PBS-J02' });
   expect(missed.rows('findings')).toMatchObject([
-    { on: ['sync job copy-office'], evidence: expect.stringMatching(/^520, 521, 551, 553 /) },
+    { on: ['sync job copy-office'], evidence: expect.stringMatching(/: 520, 521, 551, 553;/) },
   ]);
   const behind = await ask('auditplus', 'check_health', { check: 'PBS-J03' });
   expect(behind.rows('findings')).toMatchObject([

@@ -9,7 +9,7 @@ import { openHarness } from '../support/harness.ts';
 import { pagesFor } from '../support/two-callers.ts';
 
 const NOW = Date.UTC(2026, 10, 30, 12);
-const h = await openHarness({ backupServer: {}, now: NOW, clock: () => NOW, role: 'full' });
+const h = await openHarness({ backupServer: {}, now: NOW, frozenClock: true, clock: () => NOW, role: 'full' });
 afterAll(() => h.close());
 const examples = examplesFor(h.demo.world);
 const { id, secret } = h.demo.token('scoped');

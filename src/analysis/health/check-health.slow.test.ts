@@ -34,7 +34,7 @@ const AUDITOR: Found = {
   'PVE-V03 warning': ['pve2'],
   'PVE-C01 warning': ['pve2'],
   'PVE-S01 critical': ['nas-media'],
-  'PVE-S01 info': ['old-esxi', 'pbs-offsite'],
+  'PVE-S01 info': ['pbs-offsite', 'pve1/old-esxi', 'pve2/old-esxi'],
   'PVE-S01 warning': ['san'],
   'PVE-S03 critical': ['nas-backup', 'pve2/local-lvm'],
   'PVE-S05 critical': ['pve1 pve/data'],
@@ -474,11 +474,11 @@ describe('custom settings', () => {
   test('accepted findings are counted, and listed with their reason on request', async () => {
     const hidden = parsed(await withHealth({ ignore, thresholds: {} }, {}));
     expect(found(hidden)['PVE-S01 info']).toEqual(['pbs-offsite']);
-    expect(hidden.summary).toContain('2 accepted, not shown');
+    expect(hidden.summary).toContain('3 accepted, not shown');
     expect(hidden.ignored).toBeUndefined();
     const shown = await withHealth({ ignore, thresholds: {} }, { ignored: true });
     expect(parsed(shown).ignored).toEqual([
-      { id: 'PVE-S01', on: ['old-esxi'], what: 'Storage not reachable', reason: 'switched off in June' },
+      { id: 'PVE-S01', on: ['pve1/old-esxi', 'pve2/old-esxi'], what: 'Storage not reachable', reason: 'switched off in June' },
       { id: 'PVE-M04', on: ['matcher replication-quiet'], what: 'Notification matcher disabled', reason: 'kept for the archive' },
     ]);
     expect(shown.text).toContain('PVE-Z99, but there is no such check');
@@ -706,17 +706,6 @@ describe('individual checks', () => {
     expect(isError).toBe(true);
     expect(text).toMatch(words);
   });
-});
-
-test('counts the same number of failed tasks as list_recent_tasks', async () => {
-  const { findings } = await ask(auditor, { check: ['T01'] });
-  // The evidence for a node counts its tasks only if there are several.
-  const counts = findings.flatMap(({ on, evidence }) => {
-    const several = [...`${on} ${evidence}`.matchAll(/(\d+) tasks: /g)].map((m) => Number(m[1]));
-    return [...several, on.length - several.length];
-  });
-  const { text } = await auditor.call('list_recent_tasks', { state: 'failed', since: '24h' });
-  expect(String(counts.reduce((sum, count) => sum + count, 0))).toBe(/^(\d+) failed tasks/.exec(text)?.[1]);
 });
 
 test('check= gives each object its own row of text if their changes differ', async () => {

@@ -40,7 +40,10 @@ describe('judgeHealth', () => {
     const [group] = judge(['PVE-G01'], locked).groups;
     expect(group?.names).toEqual(['20', '100', '1000']);
     expect(group).toMatchObject({ on: ['20 (snapshot)', '100 mail (backup)', '1000 (backup)'], evidence: undefined });
-    expect(group).toMatchObject({ command: 'ssh n1 pvenode task list --vmid 20 --source all; ssh n1 pvenode task list --typefilter vzdump --source all', remark: '2 more like it' });
+    expect(group).toMatchObject({
+      command: 'ssh n1 pvenode task list --vmid 20 --source all; ssh n1 pvenode task list --typefilter vzdump --source all',
+      remark: '2 more like it',
+    });
   });
 
   test('moves the evidence to a separate cell if it does not fit beside the names', () => {

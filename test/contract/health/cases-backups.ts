@@ -234,10 +234,7 @@ export const cases = withFurtherFaults(firstFaults, {
     jobs: [job('for-101', { storage: 'away', selection: { kind: 'guests', vmids: [101] } })],
     backups: {
       ...twoJobs(0).backups,
-      backups: [100, 101].flatMap((vmid) => [
-        backup(vmid, NOW - HOUR),
-        backup(vmid, NOW - 40 * DAY, { storage: 'away' }),
-      ]),
+      backups: [100, 101].flatMap((vmid) => [backup(vmid, NOW - HOUR), backup(vmid, NOW - 40 * DAY, { storage: 'away' })]),
     },
   },
   'PVE-B16': { details: details(detail(guest(101), { scsi0: 'store:101/a.raw,size=1G' })) },

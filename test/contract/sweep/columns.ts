@@ -52,6 +52,12 @@ export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
     'get_guest backup_safety.last_verified_backup',
     'get_guest backups.verified_elsewhere',
   ],
+  'what the sweep accepts has no parts': [
+    'check_health accepted.fault',
+    'check_health ignored.faults',
+    'get_cluster_overview accepted.fault',
+  ],
+  'none of its tasks ended OK after an error': ['get_task guests.errors', 'get_task task.logged_errors'],
   'only the text has them': ['check_health findings.leads_to', 'get_cluster_overview findings.leads_to'],
   'deprecated, and never filled any more': ['list_updates updates.security'],
   'its node has been down for so long that the API has forgotten the names': ['get_node_status guests_on_node.name'],

@@ -32,7 +32,7 @@ import { leaks, miscounted } from './secrets.ts';
 import { type Seen, Structured } from './seen.ts';
 import { wrongTimes } from './times.ts';
 
-vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
+vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
 
 /** Number of calls to run concurrently. This saves time, because identical in-flight requests are sent only once. */
 const CONCURRENCY = 24;

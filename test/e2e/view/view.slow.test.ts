@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { callForView, serveView, type ViewServer } from '../../../src/server/serve-view.ts';
-import { makeReport, reportQuestions } from '../../../src/view/report.ts';
+import { serveView, type ViewServer } from '../../../src/server/serve-view.ts';
+import { makeReport } from '../../../src/view/report.ts';
 import { parseSavedFindings } from '../../../src/view/saved-findings.ts';
 import { type Harness, openHarness } from '../../support/harness.ts';
+import { dataOf } from '../../support/reports.ts';
 import { barriers, launch, open, overflows, PATIENCE_MS } from './browser.ts';
 
 const WIDTHS = [360, 640, 1080, 1600];
@@ -80,13 +81,10 @@ describe('the view in a browser', { timeout: PATIENCE_MS }, () => {
   });
 
   test('the report fits a phone and is accessible, with every card open', async () => {
-    const asked = Object.entries(reportQuestions('cluster')).map(
-      async ([name, question]) => [name, await callForView(harness.runtime, question)] as const,
-    );
-    const replies = Object.fromEntries(await Promise.all(asked));
+    const data = await dataOf({});
     const previous = parseSavedFindings(readFileSync('test/contract/releases/saved/7de973b1/report.html', 'utf8'));
     const page = await browser.newPage({ viewport: { width: 360, height: 900 } });
-    await page.setContent(makeReport(replies, { name: '', release: '1', previous }).html);
+    await page.setContent(makeReport(data, { name: '', version: '1', previous }).html);
     await page.evaluate('for (const part of document.querySelectorAll("details")) part.open = true');
     expect(await overflows(page)).toBe(false);
     expect(await barriers(page)).toEqual([]);
