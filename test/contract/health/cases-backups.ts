@@ -230,11 +230,16 @@ export const cases = withFurtherFaults(firstFaults, {
     ),
   },
   'PVE-B15': {
-    guests: [guest(101)],
-    jobs: [job('for-101', { storage: 'away', selection: { kind: 'guests', vmids: [101] } })],
+    jobs: [job('monthly', { storage: 'far', schedule: 'monthly' })],
     backups: {
       ...twoJobs(0).backups,
-      backups: [100, 101].flatMap((vmid) => [backup(vmid, NOW - HOUR), backup(vmid, NOW - 40 * DAY, { storage: 'away' })]),
+      places: [
+        ...twoJobs(0).backups.places,
+        ...twoJobs(0)
+          .backups.places.slice(0, 1)
+          .map((place) => ({ ...place, storage: 'far' })),
+      ],
+      backups: [...twoJobs(40 * DAY).backups.backups, backup(100, NOW - 200 * DAY, { storage: 'far' })],
     },
   },
   'PVE-B16': { details: details(detail(guest(101), { scsi0: 'store:101/a.raw,size=1G' })) },
