@@ -133,9 +133,17 @@ function failedIn(replies: Replies): readonly { readonly name: string; readonly 
 /** Names the replies for which something that normally answers didn't. */
 export function unansweredIn(replies: Replies): readonly string[] {
   return Object.entries(replies).flatMap(([name, reply]) => {
-    const failures = reply === undefined ? [] : 'error' in reply ? [reply] : items(reply.answer['problems']).map(record);
-    return failures.some(({ kind }) => kind !== undefined && !isAnswer(kind)) ? name.toLowerCase() : [];
+    if (reply === undefined) return [];
+    const failures = 'error' in reply ? [{ kind: reply.kind }] : items(reply.answer['problems']).map(record);
+    return failures.some(isUnanswered) ? name.toLowerCase() : [];
   });
+}
+
+/** Whether a storage that isn't active is news is for the health check to judge: it may be away on purpose. */
+function isUnanswered({ kind, where }: Row): boolean {
+  const places = items(where).map(record);
+  if (kind === 'unreachable' && places.length > 0 && places.every(({ storage }) => storage !== undefined)) return false;
+  return kind !== undefined && !isAnswer(kind);
 }
 
 function placeName({ node, storage, vmid, server, datastore }: Row): readonly string[] {

@@ -90,7 +90,7 @@ export function verdict(replies: Replies): string {
   const judged = record(health.answer['verdict']);
   const says = text(judged, 'says') ?? text(health.answer, 'summary') ?? '';
   // The health check knows only of its own reads.
-  const unanswered = judged['all_clear'] === true ? unansweredIn(replies) : [];
+  const unanswered = judged['all_clear'] === true ? unansweredIn({ ...replies, Health: undefined }) : [];
   return unanswered.length === 0 ? says : `Couldn't read all data on ${inSentence(unanswered)}. ${says}`;
 }
 
