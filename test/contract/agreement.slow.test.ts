@@ -155,15 +155,20 @@ describe.each<[seed: number, role: DemoRole]>([
     const failed = rows(listed, 'tasks');
     expect(Number.parseInt(listed.summary, 10)).toBe(Number(counted));
     const nodes = [...new Set(failed.map((t) => t['node']))].sort();
-    const asked = { check: ['T01'], severity: 'info', fields: ['names', 'faults'] };
+    const asked = { check: ['T01'], severity: 'info', fields: ['names', 'faults', 'evidence'] };
     const findings = rows(await ask('check_health', asked), 'findings');
     expect([...new Set(findings.flatMap((f) => f['names']))].sort()).toEqual(nodes);
+    let total = 0;
     for (const node of nodes) {
       const found = rows(await ask('check_health', { ...asked, node }), 'findings');
       // A job's run has no id, and its fault names the job.
       const named = failed.filter((t) => t['node'] === node).map((t) => `${t['type']} ${t['id'] ?? 'backup-nightly'}`);
-      expect(found.flatMap((f) => f['faults']).sort()).toEqual(named.sort());
+      const faults = found.flatMap((f) => f['faults']);
+      expect(faults.sort()).toEqual([...new Set(named)].sort());
+      const repeats = found.flatMap((f) => [...String(f['evidence']).matchAll(/\((\d+) times/g)]);
+      total += repeats.reduce((sum, [, times]) => sum + Number(times) - 1, faults.length);
     }
+    expect(total).toBe(Number(counted));
   });
 
   test('all tools agree on which guests are backed up', async () => {

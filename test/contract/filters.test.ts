@@ -2,13 +2,11 @@
  * Checks every tool's filter and name arguments. If a value matches nothing, the tool must reject it or report that it doesn't
  * exist. A bare empty list would suggest that the pool, tag or user exists but has no entries.
  */
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
 import { worldOf } from '../support/demo-world.ts';
 import { type Args, coveredTools, type Examples, examplesFor, examplesOf } from '../support/examples.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 /** Exempt arguments: any search text is valid, and a deleted guest's vmid may still appear in tasks and on storages. */
 const FREE: ReadonlySet<string> = new Set([

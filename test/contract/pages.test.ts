@@ -1,12 +1,10 @@
 /** Cursor paging: every page reports the total for the whole list, and no tool accepts a forged cursor. */
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { typical } from '../support/combinations.ts';
 import { worldOf } from '../support/demo-world.ts';
 import { coveredTools, type Examples, examplesFor, examplesOf } from '../support/examples.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
 import { cursorOf } from '../support/read-answer.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 let harness: Harness;
 let examples: Examples;

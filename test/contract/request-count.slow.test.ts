@@ -3,15 +3,13 @@
  * same nodes, a call may send only a few more requests, unless it needs details of each guest. A full health check reads
  * guests within a budget, so its requests stop growing once that is spent.
  */
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { healthChecks } from '../../src/analysis/health/checks/catalog.ts';
 import { FULLY_CHECKED, requestsPerGuest } from '../../src/analysis/health/read/budget.ts';
 import { typical } from '../support/combinations.ts';
 import { worldOf } from '../support/demo-world.ts';
 import { coveredTools, type Examples, examplesFor, examplesOf } from '../support/examples.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
-
-vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 /**
  * Number of extra requests allowed on a larger cluster, to cover additional groups, pools or pages. It is too small to allow one

@@ -3,15 +3,13 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { afterAll, afterEach, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { demoClusterSettings } from '../../src/cli/demo-settings.ts';
 import type { ClusterSettings } from '../../src/config/settings.ts';
 import { createRuntime, type Runtime } from '../../src/server/runtime.ts';
 import { runTool, type ToolOutcome } from '../../src/tool/run-tool.ts';
 import { settingsFor } from '../support/harness.ts';
 import { toolNamed } from '../support/tool-named.ts';
-
-vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 const DEAD = 'https://127.0.0.1:9';
 

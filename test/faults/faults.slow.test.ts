@@ -5,7 +5,7 @@
 
 import { createLocalCluster, type DemoCluster, type LocalCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import type { FaultKind } from 'fake-proxmox/types.ts';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { fillPath } from '../../src/api/allow-list.ts';
 import { segments } from '../../src/pve/api/segments.ts';
@@ -17,8 +17,6 @@ import { type Harness, openHarness } from '../support/harness.ts';
 import { type SpySession, spyOn } from '../support/spy-session.ts';
 import { toolNamed } from '../support/tool-named.ts';
 import { readsOf } from '../support/tool-reads.ts';
-
-vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 /** The request timeout. It must be long enough that healthy nodes don't time out when the test process is busy. */
 const TIMEOUT_MS = 2_000;

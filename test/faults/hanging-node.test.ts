@@ -5,12 +5,10 @@
  */
 
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
 import type { ToolOutcome } from '../../src/tool/run-tool.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
-
-vi.setConfig({ testTimeout: 90_000, hookTimeout: 90_000 });
 
 /** Cluster-wide calls that query the nodes, each with a pattern for the data expected from the healthy node. */
 const QUESTIONS: readonly (readonly [tool: string, args: Readonly<Record<string, unknown>>, from: RegExp])[] = [

@@ -1,15 +1,13 @@
 /** Tokens on the same cluster never see each other's rows, however their calls are interleaved. */
 
 import type { DemoRole } from 'fake-proxmox/types.ts';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Session } from '../../src/api/session.ts';
 import { runTool } from '../../src/tool/run-tool.ts';
 import { type Args, coveredTools, examplesFor, examplesOf } from '../support/examples.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
 import { toolNamed } from '../support/tool-named.ts';
 import { readsOf } from '../support/tool-reads.ts';
-
-vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 let h: Harness;
 beforeAll(async () => {

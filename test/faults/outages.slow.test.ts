@@ -1,10 +1,8 @@
 /** Runs each outage in outage-table.ts without an MCP server, advancing the clock instead of waiting. */
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { openHarness } from '../support/harness.ts';
 import { CLUSTER_AND_NODES, isCostly, KINDS, lacksIn, type Question, TABLE, wrongLines } from './outage-table.ts';
-
-vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 let demo: DemoCluster;
 beforeAll(async () => {

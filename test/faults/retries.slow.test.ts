@@ -9,7 +9,7 @@
 
 import { createLocalCluster, type LocalCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import type { DemoRole, LoggedRequest } from 'fake-proxmox/types.ts';
-import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { fillPath } from '../../src/api/allow-list.ts';
 import { segments } from '../../src/pve/api/segments.ts';
 import { Secret } from '../../src/redact/secret.ts';
@@ -18,8 +18,6 @@ import { typical } from '../support/combinations.ts';
 import { coveredTools, type Examples, examplesFor, examplesOf } from '../support/examples.ts';
 import { type HarnessOptions, openHarness } from '../support/harness.ts';
 import { spyOn } from '../support/spy-session.ts';
-
-vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 let demo: LocalCluster;
 let examples: Examples;

@@ -74,7 +74,7 @@ it("health names the containers that the sync job's filter misses, and the VMs t
   ]);
   const behind = await ask('auditplus', 'check_health', { check: 'PBS-J03' });
   expect(behind.rows('findings')).toMatchObject([
-    { on: ['sync job copy-office'], evidence: expect.stringMatching(/ of 550, 570$/) },
+    { on: ['sync job copy-office'], evidence: expect.stringMatching(/: 550, 570$/) },
   ]);
 });
 

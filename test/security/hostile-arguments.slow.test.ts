@@ -3,15 +3,13 @@
  * the result is an answer or a short error, and no request goes to an unintended path.
  */
 
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { catalog } from '../../src/catalog.ts';
 import { pbs } from '../../src/pbs/api/product.ts';
 import { worldOf } from '../support/demo-world.ts';
 import { coveredTools, type Examples, examplesFor, examplesOf } from '../support/examples.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
 import { faultsOf, hostileCalls, ODD, parametersOf, TRICKS, WHOLE, wrongWith } from './hostile-calls.ts';
-
-vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 let harness: Harness;
 let examples: Examples;

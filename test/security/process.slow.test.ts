@@ -5,14 +5,12 @@
 
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import pLimit from 'p-limit';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { typical } from '../support/combinations.ts';
 import { worldOf } from '../support/demo-world.ts';
 import { coveredTools, examplesFor, examplesOf } from '../support/examples.ts';
 import { encodingsOf } from '../support/secret-encodings.ts';
 import { serverEnv, spawnRaw } from '../support/server-process.ts';
-
-vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 let demo: DemoCluster;
 beforeAll(async () => {

@@ -4,7 +4,7 @@
  */
 
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { toolsOf } from '../../../src/catalog.ts';
 import { DEFAULT_TOOLSETS } from '../../../src/config/toolsets.ts';
@@ -14,8 +14,6 @@ import { representatives } from '../../support/combinations.ts';
 import { worldOf } from '../../support/demo-world.ts';
 import { coveredTools, type Examples, examplesFor, examplesOf } from '../../support/examples.ts';
 import { type ConnectedClient, connectClient, ERAS, serverEnv } from '../../support/server-process.ts';
-
-vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 let demo: DemoCluster;
 let examples: Examples;

@@ -4,12 +4,10 @@
  */
 
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { toolsOf } from '../../../src/catalog.ts';
 import { describeTool } from '../../../src/server/list-tools.ts';
 import { connectClient, ERAS, type RawServer, serverEnv, spawnRaw } from '../../support/server-process.ts';
-
-vi.setConfig({ testTimeout: 60_000, hookTimeout: 60_000 });
 
 let demo: DemoCluster;
 beforeAll(async () => {
