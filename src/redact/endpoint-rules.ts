@@ -1,6 +1,7 @@
 import {
   base64FreeText,
   configText,
+  containerSetting,
   encryptionKey,
   environment,
   type FieldRule,
@@ -48,7 +49,7 @@ export const GENERAL_FIELDS: ReadonlyMap<string, FieldRule> = new Map<string, Fi
   ['lxc', lxcPairs],
   ['sshkeys', sshKeys],
   ['smbios1', smbios],
-  ['entrypoint', configText],
+  ['entrypoint', containerSetting('entrypoint')],
   ['otel-headers', otelHeaders],
   ['encryption-key', encryptionKey],
   ['keyring', keyring],

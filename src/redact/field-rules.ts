@@ -111,8 +111,13 @@ function lxcPair(pair: unknown, hide: Hide): unknown {
 function lxcValue(key: string, text: string, hide: Hide): unknown {
   if (/^lxc\.environment/i.test(key)) return hideAssignment(text, hide);
   if (isSecretName(key)) return hideAll(text, hide);
+  return containerSetting(key)(text, hide);
+}
+
+/** A container's setting that can be a command, such as `entrypoint`. */
+export function containerSetting(key: string): FieldRule {
   const command = scrubbedBy((value) => scrubLxcCommand(key, value));
-  return configText(command(text, hide), hide);
+  return (value, hide) => configText(command(value, hide), hide);
 }
 
 /** `sshkeys`: replaces the percent-encoded public keys with a list of `{type, fingerprint, comment}`. */

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { scrubGuestConfigText } from './config-text.ts';
+import { GENERAL_FIELDS } from './endpoint-rules.ts';
 import { lxcPairs } from './field-rules.ts';
 import { scrubLogText } from './log-text.ts';
 import { REDACTED } from './marker.ts';
@@ -11,6 +12,7 @@ describe.each([
   ['lxc.hook.start-host', `sh -c "modprobe tun && /opt/vpn/up '⟪sword⟫ ⟪fish⟫'"`],
   ['lxc.hook.post-stop', '/usr/bin/python3 -u /root/notify.py ⟪swordfish⟫'],
   ['lxc.init.cmd', './start ⟪swordfish⟫'],
+  ['lxc.hook.pre-start', '/root/unlock /tank/Media ⟪/aB3x/Q9rTz0⟫'],
   ['lxc.net.0.script.up', '/etc/lxc/up.sh ⟪swordfish⟫'],
   ['lxc.hook.pre-start', '/usr/bin/unlock ⟪swordfish⟫ ⟪$wordfish⟫'],
   ['lxc.hook.pre-start', 'bash unlock.sh ⟪swordfish⟫'],
@@ -40,6 +42,23 @@ describe.each([
 
   test('in the configuration that a backup holds', () => {
     expect(scrubGuestConfigText(`${key}: ${value}`)).toEqual({ text: `${key}: ${shown}`, redacted: count });
+  });
+});
+
+describe.each([
+  '/opt/app/serve ⟪swordfish⟫ --port 80 --config /etc/app.yml',
+  'sh -c "exec /opt/app/serve ⟪swordfish⟫"',
+  '/sbin/init',
+])('the entrypoint %s', (marked) => {
+  const value = marked.replace(/[⟪⟫]/g, '');
+  const shown = marked.replace(/⟪.*?⟫/g, REDACTED);
+
+  test('in a configuration', () => {
+    expect(GENERAL_FIELDS.get('entrypoint')?.(value, () => {})).toBe(shown);
+  });
+
+  test('in the configuration that a backup holds', () => {
+    expect(scrubGuestConfigText(`entrypoint: ${value}`).text).toBe(`entrypoint: ${shown}`);
   });
 });
 

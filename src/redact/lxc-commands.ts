@@ -1,9 +1,9 @@
-/** The commands that a container's raw settings run. Of an unknown program, only its author knows which argument is a password. */
+/** The commands that a container's settings run. Of an unknown program, only its author knows which argument is a password. */
 
 import { hideWords } from './hide.ts';
 import { REDACTED, type Scrubbed } from './marker.ts';
 
-const RUNS_COMMAND = /^lxc\.(?:hook\.|(?:init|execute)\.cmd$|net\.\d+\.script\.)/;
+const RUNS_COMMAND = /^entrypoint$|^lxc\.(?:hook\.|(?:init|execute)\.cmd$|net\.\d+\.script\.)/;
 
 const WORD = /[^\s;&|<>()`"']+/g;
 const BEGINS_COMMAND = /[;&|(`]/;
@@ -24,8 +24,8 @@ const TOOLS: ReadonlySet<string> = new Set(
 );
 const LXC_OWN_HOOK = /^\/usr\/share\/lxc(?:fs)?\//;
 
-/** A path, a variable, an option's name, a letter, a small number or an owner. */
-const HARMLESS = /^(?:\/[\w.-]+\/[\w./-]*|\$\{?[A-Z_]+\}?(?:\/[\w./-]*)?|-?[A-Za-z]|--[a-z-]+|\d{1,3}|\d{1,7}:\d{1,7})$/;
+/** A path, a variable, an option's name, a letter, a small number or an owner. A key in base64 can have slashes, but has capitals too. */
+const HARMLESS = /^(?:\/[a-z\d_.-]+\/[\w./-]*|\$\{?[A-Z_]+\}?(?:\/[\w./-]*)?|-?[A-Za-z]|--[a-z-]+|\d{1,3}|\d{1,7}:\d{1,7})$/;
 /** LXC passes these to every hook. */
 const OCCASION = /^(?:lxc|pre-start|pre-mount|autodev|start|start-host|stop|post-stop)$/;
 
