@@ -1,6 +1,6 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
-import { tableOf } from '../../../test/support/read-answer.ts';
+import { headlineOf, tableOf } from '../../../test/support/read-answer.ts';
 import { nextForJobs } from './list-replication.ts';
 
 describe('list_replication', () => {
@@ -158,4 +158,48 @@ test('a failing job leads to its log and from there to the timeline, a late one 
   expect(toolAfter('failing', false)).toEqual(['list_replication']);
   expect([...toolAfter('failing', true), ...toolAfter('late', false)]).toEqual(Array(2).fill('get_incident_timeline'));
   expect(toolAfter('ok', false)).toEqual([]);
+});
+
+describe('a run in progress', () => {
+  /** Serves pve1's jobs, each as [seconds since its last sync, seconds that its run has lasted]. */
+  async function answersWith(...jobs) {
+    const h = await openHarness({ frozenClock: true, coarseHistory: true });
+    onTestFinished(() => h.close());
+    const now = Math.floor(h.demo.now() / 1000);
+    const rows = jobs.map(([lag, running], at) => ({
+      ...{ id: `100-${at}`, guest: 100, source: 'pve1', target: 'pve2', schedule: '*/15' },
+      ...{ last_sync: lag && now - lag, last_try: now - (running ?? lag), pid: running && 4711 },
+    }));
+    const serve = (match, data) =>
+      h.demo.faults.add({ kind: 'changed', match, change: () => ({ body: JSON.stringify({ data }) }) });
+    serve(/\/(?:cluster|pve1)\/replication$/, rows);
+    return { h, text: (await h.call('list_replication')).text };
+  }
+
+  test('that makes its job late is named', async () => {
+    const { h, text } = await answersWith([3 * 3600, 2 * 3600]);
+    expect(tableOf(text, 'jobs')).toMatchObject([{ state: 'late', running_for: '2 h' }]);
+    expect(headlineOf(text)).toMatch(/100-0.*2 h/);
+    expect((await h.call('check_health', { check: ['R02'] })).text).toContain('running for 2 h');
+  });
+
+  test('of a first copy is named only if another job of its node waits for it', async () => {
+    const [alone, beside] = [await answersWith([0, 7200]), await answersWith([0, 7200], [7800])];
+    expect([alone, beside].map(({ text }) => headlineOf(text).includes('100-0'))).toEqual([false, true]);
+  });
+
+  test("that has only just begun doesn't explain why its job is late", async () => {
+    const { text } = await answersWith([3 * 3600, 60]);
+    expect(headlineOf(text)).not.toContain('100-0');
+  });
+});
+
+test.each([
+  ['a', false, ['job=140-0', 'node=c']],
+  ['a', true, ['node=c']],
+  ['b', false, ['node=b']],
+])('beside a long run on node a, a job that is late on node %s (log shown: %s) leads to %j', (source, showsLog, steps) => {
+  const long = { job: '140-0', state: 'running', source: 'a', target: 'c', overrun: 7200 };
+  const late = { job: '141-0', state: 'late', source, target: 'd' };
+  expect(nextForJobs([late, long], showsLog).map((step) => String(step).split(' ')[1])).toEqual(steps);
 });

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { duration, int, prose, table, text, time } from '../../answer/spec.ts';
-import { shortList } from '../../answer/units.ts';
+import { formatDuration, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
@@ -14,7 +14,7 @@ import { defineTool } from '../tool/define-tool.ts';
 import { node } from '../tool/params.ts';
 import { neverSynced, type Replication, readReplication } from './read-replication.ts';
 import { failsVaguely, readReplicationLogs } from './read-replication-logs.ts';
-import { REPLICATION_STATUSES, replicationStatus } from './replication-status.ts';
+import { overrunOf, REPLICATION_STATUSES, replicationStatus, runningFor } from './replication-status.ts';
 
 export const listReplication = defineTool({
   name: 'list_replication',
@@ -43,6 +43,7 @@ export const listReplication = defineTool({
       interval: duration('longest interval of the schedule'),
       last_sync: time(),
       took: duration(),
+      running_for: duration('of the run in progress'),
       failures: int('consecutive failures'),
       error: text(),
       why: text('the first specific error in the log'),
@@ -76,7 +77,7 @@ export const listReplication = defineTool({
     const ailing = inTrouble(needs.data);
     const counts = headline(rows, visiblePrefix(coverage), args.node, reading.problems.length > 0);
     return {
-      headline: [counts, ...describeFaults(ailing, undefined)].join('; '),
+      headline: [counts, ...overrunClause(rows), ...describeFaults(ailing, undefined)].join('; '),
       sections: {
         jobs: {
           rows,
@@ -118,11 +119,31 @@ function noSuchJob(id: string, jobs: readonly Replication[], gaps: Gaps): ApiErr
 }
 
 type JobRow = ReturnType<typeof toRow>;
+type JobState = Pick<JobRow, 'job' | 'state' | 'source' | 'target' | 'overrun'>;
+
+/** A long run is ordinary for a first copy, so it is only worth a word if a job is late. */
+function longestOverrun(rows: readonly JobState[]): JobState | undefined {
+  const waiting = new Set(rows.filter(({ state }) => state === 'late').map(({ source }) => source));
+  const overrunning = rows.filter(({ overrun, source }) => overrun !== undefined && waiting.has(source));
+  return overrunning.toSorted((a, b) => (b.overrun ?? 0) - (a.overrun ?? 0))[0];
+}
+
+function overrunClause(rows: readonly JobState[]): readonly string[] {
+  const row = longestOverrun(rows);
+  if (row?.overrun === undefined) return [];
+  return [`${row.job} has been running for ${formatDuration(row.overrun)}, and ${row.source} runs one job at a time`];
+}
 
 /** For the jobs that nothing they need explains. A late job has no log of the runs that it missed. */
-export function nextForJobs(rows: readonly Pick<JobRow, 'job' | 'state' | 'source'>[], showsLog: boolean): readonly Words[] {
+export function nextForJobs(rows: readonly JobState[], showsLog: boolean): readonly Words[] {
   const failing = rows.find(({ state }) => state === 'failing');
   if (failing !== undefined && !showsLog) return [see('list_replication', `job=${failing.job} shows the log of its last run.`)];
+  const overrunning = longestOverrun(rows);
+  if (overrunning?.target !== undefined) {
+    const toLog = see('list_replication', `job=${overrunning.job} shows how far its run has come.`);
+    const toTarget = see('get_incident_timeline', `node=${overrunning.target} since=24h shows whether the target has stalled.`);
+    return showsLog ? [toTarget] : [toLog, toTarget];
+  }
   const source = (failing ?? rows.find(({ state }) => state === 'late'))?.source;
   if (source === undefined) return [];
   return [see('get_incident_timeline', `node=${source} since=24h shows what else happened on the source.`)];
@@ -147,6 +168,8 @@ function toRow({ job, state, interval }: Replication, inventory: Inventory, now:
     interval,
     last_sync: state?.lastSync,
     took: state?.duration,
+    running_for: runningFor({ state }, now),
+    overrun: overrunOf({ job, state, interval }, now),
     failures: state === undefined || state.failCount === 0 ? undefined : state.failCount,
     error: state?.error && [state.error, state.advice].filter(Boolean).join('. '),
     next: job.disabled ? undefined : state?.nextSync,

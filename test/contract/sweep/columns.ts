@@ -46,6 +46,7 @@ export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
     'get_sdn controllers.changes',
     'get_sdn fabrics.changes',
     'get_sdn subnets.changes',
+    'list_replication jobs.running_for_s',
     'list_storage storages.unreachable_from',
   ],
   'the guests and periods that the sweep asks about have nothing of the kind': [

@@ -3,7 +3,7 @@ import type { CheckContext } from '../../../findings/check.ts';
 import { type Cause, type Change, type Finding, type FindingTarget, onObject } from '../../../findings/finding.ts';
 import { shortenError } from '../../../logs/error-line.ts';
 import type { Replication, ReplicationReading } from '../../../pve/ha/read-replication.ts';
-import { isFailing, type ReplicationStatus, replicationStatus } from '../../../pve/ha/replication-status.ts';
+import { isFailing, type ReplicationStatus, replicationStatus, runningFor } from '../../../pve/ha/replication-status.ts';
 import { isOnline } from '../../../pve/inventory/read-inventory.ts';
 import { see } from '../../../words/phrase.ts';
 import { type Check, defineCheck } from './define-check.ts';
@@ -57,6 +57,7 @@ export const replicationChecks: readonly Check[] = [
     why: 'after a failover, the guest would start with old data',
     command: 'ssh <node> pvesr status; ssh <node> systemctl status pvescheduler',
     change: RUN_NOW,
+    next: see('list_replication', 'shows whether a run in progress holds it up'),
     needs: ['replication'],
     thresholds: ['replication-intervals'],
     judge: ({ replication }, by) =>
@@ -64,11 +65,13 @@ export const replicationChecks: readonly Check[] = [
         const last = r.state?.lastSync;
         if (last === undefined || r.interval === undefined) return [];
         const age = ageOf(last, replication, by);
+        const running = runningFor(r, by.now + replication.clockOffset / 1000);
+        const run = running === undefined ? '' : `, running for ${formatDuration(running)}`;
         return statusOf(r, replication, by) === 'late'
           ? [
               {
                 on: onJob(r),
-                evidence: `last sync ${formatDuration(age)} ago, due every ${formatDuration(r.interval)}`,
+                evidence: `last sync ${formatDuration(age)} ago, due every ${formatDuration(r.interval)}${run}`,
                 causedBy: offlineEnds(r),
               },
             ]
