@@ -4,6 +4,7 @@ import { type Cause, type Finding, type FindingTarget, onObject, related } from 
 import type { Severity } from '../../../findings/severity.ts';
 import { hasTooFewMonitors, poolRisks } from '../../../pve/ceph/ceph-risks.ts';
 import { type CephCheck, isGrave } from '../../../pve/ceph/read-ceph.ts';
+import { see, type Words } from '../../../words/phrase.ts';
 import type { CephFacts } from '../facts/ceph.ts';
 import { cephNodeOf, onCephNode, unsetting } from './ceph-advice.ts';
 import { type Check, defineCheck, limitCheck } from './define-check.ts';
@@ -76,6 +77,7 @@ export const cephChecks: readonly Check[] = [
         fault: osd,
         evidence: `${share}: ${host === undefined ? osd : `${osd} on ${host}`}${allHosts}`,
         causedBy: ifOffline(host),
+        next: whatWasLogged(host),
       }));
     },
   ),
@@ -131,6 +133,7 @@ export const cephChecks: readonly Check[] = [
         severity,
         evidence: `not in quorum: ${monitor}`,
         causedBy: ifOffline(monitor),
+        next: whatWasLogged(),
       }));
     },
   ),
@@ -141,7 +144,8 @@ export const cephChecks: readonly Check[] = [
     'without an active manager, statistics and balancing stop',
     'ceph status',
     ({ status }) => {
-      if (status.managerAvailable === false) return [{ on: CEPH, severity: 'critical', evidence: 'no active manager' }];
+      if (status.managerAvailable === false)
+        return [{ on: CEPH, severity: 'critical', evidence: 'no active manager', next: whatWasLogged() }];
       return status.standbyManagers === 0 && status.monitors.length > 1
         ? [{ on: CEPH, severity: 'info', evidence: 'no standby manager' }]
         : [];
@@ -263,6 +267,12 @@ function downOsds(checks: readonly CephCheck[]): readonly { readonly osd: string
     const [, osd = line, host] = /^(\S+) \(.*host=([^,)]+).*\) is down$/.exec(line) ?? [];
     return { osd, host };
   });
+}
+
+/** Ceph says that a daemon is down, and only the journal of its node says why. */
+function whatWasLogged(node?: string): Words {
+  const where = node === undefined ? '' : `node=${node} `;
+  return see('get_incident_timeline', `${where}since=24h shows what Ceph's daemons and the disks logged`);
 }
 
 function ifOffline(node: string | undefined): readonly Cause[] | undefined {

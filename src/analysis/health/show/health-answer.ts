@@ -8,6 +8,7 @@ import { type Gaps, mergeGaps } from '../../../api/reading.ts';
 import { groupBy } from '../../../collections/group-by.ts';
 import { nonEmpty } from '../../../collections/non-empty.ts';
 import { acceptedNotes, faultName } from '../../../findings/accept-text.ts';
+import { adviceFor } from '../../../findings/advice.ts';
 import { linkedChecks, relationsOf, type Trouble } from '../../../findings/causes.ts';
 import { shortId } from '../../../findings/check.ts';
 import { titleOf } from '../../../findings/finding.ts';
@@ -148,8 +149,10 @@ function paged(rows: readonly FindingRow[], { keyPrefix = [], unfinished }: Show
 function explaining([worst]: readonly FindingGroup<Trouble>[]): readonly Words[] {
   const [trouble] = worst?.members ?? [];
   if (trouble === undefined) return [];
-  const id = shortId((relationsOf(trouble).causes[0] ?? trouble).check);
-  return [see('check_health', `check=${id} explains that finding (works with any id)`)];
+  const { check, finding } = relationsOf(trouble).causes[0] ?? trouble;
+  const { next } = adviceFor(check, finding);
+  const explains = see('check_health', `check=${shortId(check)} explains that finding (works with any id)`);
+  return next === undefined || trouble.severity === 'info' ? [explains] : [explains, next];
 }
 
 /** A long answer to a plain call leaves out its info findings, and then shortens the lists in its warnings if that makes it brief. */
