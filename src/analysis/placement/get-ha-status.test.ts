@@ -1,7 +1,9 @@
 import { TaskList } from 'fake-proxmox/world/tasks-data.ts';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
-import { headlineOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
+import { headlineOf, linesOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
+import { resourceRule, reviewFrom } from '../../../test/support/small-cluster.ts';
+import { unmovedOf } from './ha-review.ts';
 
 describe('get_ha_status', () => {
   let h: Harness;
@@ -156,4 +158,33 @@ test('the headline names a node in maintenance, and the guests that have left it
   expect(await clause()).toEqual(['pve1']);
   rewrite(/\/ha\/status\/current/, (row) => (row.sid === 'vm:100' ? { ...row, node: 'pve2' } : row));
   expect(await clause()).toEqual(['pve1', 'vm:100']);
+});
+
+test('a guest that still runs on a node in maintenance is named, and leads to what can hold it there', async () => {
+  const h = await openHarness({ release: '8.4', frozenClock: true, coarseHistory: true });
+  onTestFinished(() => h.close());
+  const rewrite = (match, change) =>
+    h.demo.faults.add({
+      kind: 'changed',
+      match,
+      change: ({ body }) => ({ status: 200, body: JSON.stringify({ data: change(JSON.parse(String(body)).data) }) }),
+    });
+  rewrite(/\/cluster\/resources/, (rows) =>
+    rows.map((row) => (row.id === 'node/pve1' ? { ...row, hastate: 'maintenance' } : row)),
+  );
+  rewrite(/\/ha\/status\/current/, (rows) => rows.filter(({ sid }) => sid === undefined || sid === 'vm:100'));
+  const { text } = await callAs(h.demo, 'auditor', 'get_ha_status');
+  expect(headlineOf(text)).toMatch(/ 100 off pve1/);
+  expect(linesOf(text, 'Next').join()).toContain('vmid=100 sections=migration');
+});
+
+test.each([
+  ['a rule leaves it no node', 'started', 'maintenance mode', [resourceRule('negative', 'vm:100,vm:101,vm:102')], [[100, true]]],
+  ['no rule holds it', 'started', 'maintenance mode', [], [[100, false]]],
+  ['it is on its way', 'migrate', 'maintenance mode', [], []],
+  ['its node is at work', 'started', 'active', [resourceRule('negative', 'vm:100,vm:101,vm:102')], []],
+])('whether a guest counts as unmoved if %s', (_, ha, lrm, rules, expected) => {
+  const guests = { 100: { ha }, 101: { ha: 'started', node: 'n2' }, 102: { ha: 'started', node: 'n3' } };
+  const unmoved = unmovedOf(reviewFrom({ nodes: { n1: { lrm }, n2: {}, n3: {} }, guests, rules }));
+  expect(unmoved.map(({ guest, byRule }) => [guest.vmid, byRule !== undefined])).toEqual(expected);
 });

@@ -24,7 +24,7 @@ import { defineTool } from '../../pve/tool/define-tool.ts';
 import { see } from '../../words/phrase.ts';
 import { isRestless, movesText, readRecentMoves } from './ha-moves.ts';
 import { type HaOutlook, haOutlookOf } from './ha-outlook.ts';
-import { readHaReview } from './ha-review.ts';
+import { readHaReview, type Unmoved, unmovedOf } from './ha-review.ts';
 import { failsBack, preferredNodes } from './ha-rules.ts';
 import type { Model } from './model.ts';
 import { readHaLines, readHaNeeds, reasonClause } from './read-ha-needs.ts';
@@ -115,10 +115,12 @@ export const getHaStatus = defineTool({
         ? await Promise.all([readHaNeeds(call, inventory.data, ailing), readHaLines(call, inventory.data, suspects)])
         : [NOT_ASKED, NOT_ASKED];
     const states = needs.data ?? [];
+    const unmoved = review === undefined ? [] : unmovedOf(review.data);
     const clauses = [
       ...describeFaults(states, undefined),
       ...reasonClause(journal.data ?? [], call.now()),
       ...maintenanceClause(review?.data.model.ha?.resting, resources),
+      ...unmovedClauses(unmoved),
       ...(outlook?.clauses ?? []),
       ...(restless.length === 0 ? [] : [`repeated migrations in the last day: ${sids(restless)}`]),
     ];
@@ -128,6 +130,10 @@ export const getHaStatus = defineTool({
     const toGuest = ailing
       .slice(0, 1)
       .map(({ vmid }) => see('get_guest', `vmid=${vmid} shows its last tasks, and why they failed.`));
+    const toObstacles = unmoved
+      .filter(({ byRule }) => byRule === undefined)
+      .slice(0, 1)
+      .map(({ guest }) => see('get_guest', `vmid=${guest.vmid} sections=migration shows what can keep it from moving.`));
     return {
       headline: [headline(status, resources, managers, rules), ...clauses].join('; '),
       sections: {
@@ -166,7 +172,7 @@ export const getHaStatus = defineTool({
           : [`With failback on, HA moves ${sids(returning)} back to a preferred node whenever one is available.`]),
         ...(states.some(({ name }) => HA_SERVICES.has(name)) ? [WATCHDOG_NOTE] : []),
       ],
-      next: steps.length > 0 ? steps : toGuest,
+      next: [...(steps.length > 0 ? steps : toGuest), ...toObstacles],
     };
   },
 });
@@ -183,6 +189,16 @@ function maintenanceClause(
   );
   const effect = displaced.length === 0 ? '' : `, which keeps ${sids(displaced)} from a preferred node`;
   return [`in maintenance mode: ${shortList([...resting])}${effect}`];
+}
+
+function unmovedClauses(unmoved: readonly Unmoved[]): readonly string[] {
+  if (unmoved.length === 0) return [];
+  const nodes = [...new Set(unmoved.map(({ guest }) => guest.node))];
+  const ruled = unmoved.find(({ byRule }) => byRule !== undefined);
+  return [
+    `HA hasn't moved ${shortList(unmoved.map(({ guest }) => guest.vmid))} off ${inSentence(nodes)}`,
+    ...(ruled === undefined ? [] : [`${ruled.guest.vmid} has nowhere to go: ${ruled.byRule}`]),
+  ];
 }
 
 const WATCHDOG_NOTE =

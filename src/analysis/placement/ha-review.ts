@@ -116,3 +116,18 @@ export function describeStray({ guest, rule, preferred, failsBack }: Stray): str
   const why = failsBack ? "HA hasn't moved it back" : 'failback is off';
   return `runs on ${guest.node}, but ${rule} prefers ${inSentence(preferred, 'or', 3)}; ${why}`;
 }
+
+/** A guest that still runs on a node in maintenance. */
+export interface Unmoved {
+  readonly guest: Guest;
+  /** How HA's rules leave it no other node, if they do. */
+  readonly byRule: string | undefined;
+}
+
+/** HA marks a guest as migrating as soon as it has a node for it, so one that is still "started" has none, or has failed to move. */
+export function unmovedOf({ model: { ha }, recoveries }: HaReview): readonly Unmoved[] {
+  return recoveries.flatMap(({ guest, obstacles }) => {
+    if (ha?.resting.has(guest.node) !== true || ha.resources.get(guest.vmid)?.state !== 'started') return [];
+    return [{ guest, byRule: obstacles.find(({ what }) => what === 'HA rule')?.detail }];
+  });
+}
