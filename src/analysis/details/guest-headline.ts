@@ -25,6 +25,7 @@ import { startsByItself } from '../health/checks/guest-intent.ts';
 import { describeMigration, type Migration } from '../placement/migration.ts';
 import { shortModel } from '../placement/obstacles/cpu.ts';
 import { describeLastChange, wentDownUnasked, wentDownWithNode } from './guest-last-change.ts';
+import { leftDiskOf } from './guest-left-disk.ts';
 import { findingRows } from './guest-rows.ts';
 import { decidingSettings, seemsUnbooted } from './guest-settings.ts';
 import { isUnwell, ongoingTrouble, taskBeforeTrouble } from './guest-unwell.ts';
@@ -51,6 +52,7 @@ export function guestHeadline(review: GuestReview, { migration, nowMs, threshold
     stateText(review),
     ...endText(review, nowMs),
     starting,
+    leftDiskText(review),
     loopText(review, nowMs),
     ...strains,
     ...unwellText(review, nowMs),
@@ -115,6 +117,14 @@ function unwellText(review: GuestReview, nowMs: number): readonly string[] {
     ...(neighbours.length === 0 ? [] : [`its node's load rose with guest ${companionsText(neighbours.slice(0, 1), 1)}`]),
     ...(task?.start === undefined ? [] : [`${task.type} ran ${ago(task.start, nowMs)}`]),
   ];
+}
+
+function leftDiskText(review: GuestReview): string | undefined {
+  const left = leftDiskOf(review);
+  if (left === undefined) return undefined;
+  const place = `${left.disk.key} is on ${left.disk.storage}, which is not shared`;
+  if (left.cameFrom === undefined) return `${place}, so the disk may be on another node`;
+  return `${place}, and the guest came from ${left.cameFrom} without a migration, so the disk may still be there`;
 }
 
 function moveText({ riskyMove }: GuestReview): readonly string[] {

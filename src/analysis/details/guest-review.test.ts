@@ -526,3 +526,9 @@ test('a journal that hangs is given up long before the call runs out of time', a
   expect(linesOf(text, 'Coverage').join()).toContain('the journal of pve1');
   expect(sectionsOf(text)).toEqual(expect.arrayContaining(['guest', 'disks']));
 });
+
+test("the headline says where a local disk that a start didn't find may be", async () => {
+  configure(OFF, { ...SOUND_VM, scsi0: 'local-lvm:vm-108-disk-0,size=8G' });
+  giveTasks(OFF, ['pve1', 'qmstart', 600, 'no such logical volume pve/vm-108-disk-0'], ['pve2', 'qmstart', HOUR, 'OK']);
+  expect(headlineOf(await textOf(OFF))).toMatch(/scsi0 is on local-lvm.* from pve2/);
+});

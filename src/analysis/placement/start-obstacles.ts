@@ -48,7 +48,10 @@ export interface StartObstacle {
 /** Locks that don't prevent a start. Starting a hibernated guest simply resumes it. */
 const HARMLESS_LOCKS: ReadonlySet<string> = new Set(['suspended']);
 
-const GONE = /no such file|does not exist|not found/i;
+/** Whether the reason of a failed start says that a file or volume is missing. */
+export function saysIsGone(reason: string): boolean {
+  return /no such (?:file|logical volume)|does not exist|not found/i.test(reason);
+}
 
 /** Returns the disks and images that must exist for a guest to start. */
 export function volumesToStart({ disks }: GuestConfig): readonly GuestDisk[] {
@@ -117,7 +120,7 @@ export function describeStartObstacles(facts: StartFacts, nowMs: number): string
   if (failure !== undefined) {
     const why = reasonOf(failure);
     // If the last start failed because a file or volume was missing, assume that the next one will fail too.
-    return GONE.test(why) ? `CAN'T START: ${why} (last attempt${agoText(failure, nowMs)})` : failedStartText(failure, nowMs);
+    return saysIsGone(why) ? `CAN'T START: ${why} (last attempt${agoText(failure, nowMs)})` : failedStartText(failure, nowMs);
   }
   const free = shortMemory(facts);
   return free === undefined

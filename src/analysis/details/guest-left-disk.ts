@@ -1,0 +1,52 @@
+/** HA, and a configuration that is moved by hand, take a guest to another node without its local disks. */
+
+import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import { hasSucceeded, isMigration, isStart, type Task } from '../../pve/tasks/read-tasks.ts';
+import { saysIsGone } from '../placement/start-obstacles.ts';
+import type { GuestReview } from './read-guest-review.ts';
+
+export interface LeftDisk {
+  readonly disk: GuestDisk;
+  /** The node that the guest left without a migration, if its tasks show one. */
+  readonly cameFrom: string | undefined;
+}
+
+type Facts = Pick<GuestReview, 'guest' | 'inventory' | 'dossier' | 'open' | 'causes' | 'obstacles'>;
+
+/** These run on the node that has the guest. */
+const AT_HOME = /^(?:qm|vz)(?:start|stop|shutdown|reboot|create|restore)$/;
+
+/** Finds a disk on a node's own storage that a stopped guest of a cluster can't find there. */
+export function leftDiskOf({ guest, inventory, dossier, open, causes, obstacles }: Facts): LeftDisk | undefined {
+  if (guest.status !== 'stopped' || inventory.nodes.length < 2) return undefined;
+  const local = inventory.storages.filter(({ node, shared, status }) => node === guest.node && !shared && status === 'available');
+  const disks = (dossier.config?.disks ?? []).filter(
+    (disk) => disk.kind !== 'cdrom' && local.some(({ storage }) => storage === disk.storage),
+  );
+  const cameFrom = leftWithoutMigration(guest.node, dossier.tasks ?? []);
+  const lost = disks.find((disk) => obstacles.some(({ kind, key }) => kind === 'volume' && key === disk.key));
+  if (lost !== undefined) return { disk: lost, cameFrom };
+  // The recommended token can't list disks, so the failed start is all that shows one to be missing.
+  const failed = open.find((task) => isStart(task) && task.state === 'failed' && task.node === guest.node);
+  const reason = (failed && (causes.get(failed.upid) ?? failed.status)) ?? '';
+  if (cameFrom === undefined && !saysIsGone(reason)) return undefined;
+  const named = disks.find((disk) => namesVolume(reason, disk));
+  return named && { disk: named, cameFrom };
+}
+
+function namesVolume(reason: string, { volume }: GuestDisk): boolean {
+  const name = volume.split(/[:/]/).at(-1);
+  return reason.split(/[^\w.-]+/).some((word) => word === name);
+}
+
+/** @param tasks newest first */
+function leftWithoutMigration(home: string, tasks: readonly Task[]): string | undefined {
+  const migrations = tasks.filter(isMigration);
+  // A migration starts the guest on its target, and stops it there if it fails.
+  const isOfMigration = ({ start = 0 }: Task): boolean =>
+    migrations.some((migration) => start >= (migration.start ?? 0) && start <= (migration.end ?? Number.POSITIVE_INFINITY));
+  const last = tasks.find(
+    (task) => hasSucceeded(task) && (isMigration(task) || (AT_HOME.test(task.type) && !isOfMigration(task))),
+  );
+  return last === undefined || isMigration(last) || last.node === home ? undefined : last.node;
+}
