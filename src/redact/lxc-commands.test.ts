@@ -48,6 +48,10 @@ describe.each([
 describe.each([
   '/opt/app/serve ⟪swordfish⟫ --port 80 --config /etc/app.yml',
   'sh -c "exec /opt/app/serve ⟪swordfish⟫"',
+  'env LOGIN=⟪swordfish⟫ /opt/app/serve',
+  `sh -c "DB='⟪sword⟫ ⟪fish⟫' /opt/app/serve"`,
+  'env DEBUG=1 DATA=/srv/app serve ⟪swordfish⟫',
+  '/usr/bin/mount -t cifs -o password=⟪swordfish⟫',
   '/sbin/init',
 ])('the entrypoint %s', (marked) => {
   const value = marked.replace(/[⟪⟫]/g, '');

@@ -33,14 +33,17 @@ function nameOf(program: string): string {
   return program.replace(/^(?:\/usr)?\/s?bin\//, '');
 }
 
-/** Where the name of the first program ends that is neither a launcher nor a usual tool. */
-function endOfUnknownProgram(command: string): number | undefined {
+/** Where a secret can first stand: after the name of a variable, or of a program that is neither a launcher nor a usual tool. */
+function endOfKnownPart(command: string): number | undefined {
   let expectsProgram = true;
   let end = 0;
   for (const { 0: word, index } of command.matchAll(WORD)) {
     if (BEGINS_COMMAND.test(command.slice(end, index))) expectsProgram = true;
     end = index + word.length;
-    if (!expectsProgram || LAUNCHERS.has(nameOf(word)) || OF_LAUNCHER.test(word) || word.includes('=')) continue;
+    if (!expectsProgram || LAUNCHERS.has(nameOf(word)) || OF_LAUNCHER.test(word)) continue;
+    const valueAt = word.indexOf('=') + 1;
+    if (valueAt > 0 && HARMLESS.test(word.slice(valueAt))) continue;
+    if (valueAt > 0) return index + valueAt;
     if (!TOOLS.has(nameOf(word)) && !LXC_OWN_HOOK.test(word)) return end;
     expectsProgram = false;
   }
@@ -54,7 +57,7 @@ function isHarmlessWord(word: string): boolean {
 
 /** Goes on to the end of the line, because a password can hold a semicolon. */
 function scrubCommand(command: string): Scrubbed {
-  const end = endOfUnknownProgram(command) ?? command.length;
+  const end = endOfKnownPart(command) ?? command.length;
   const rest = hideWords(command.slice(end), WORD, (word) => !isHarmlessWord(word));
   return { ...rest, text: command.slice(0, end) + rest.text };
 }
