@@ -124,7 +124,7 @@ function leftDiskText(review: GuestReview): string | undefined {
   if (left === undefined) return undefined;
   const place = `${left.disk.key} is on ${left.disk.storage}, which is not shared`;
   if (left.cameFrom === undefined) return `${place}, so the disk may be on another node`;
-  return `${place}, and the guest came from ${left.cameFrom} without a migration, so the disk may still be there`;
+  return `${place}, and the guest came from ${left.cameFrom} without a migration, so the disk may still be on ${left.cameFrom}`;
 }
 
 function moveText({ riskyMove }: GuestReview): readonly string[] {

@@ -17,8 +17,10 @@ function found({
   state = 'stopped',
   obstacles = [],
   on = 'n1',
+  last = {},
+  cause = undefined,
 }) {
-  const failed = ran('qmstart', on, 60, { state: 'failed', status });
+  const failed = ran('qmstart', on, 60, { state: 'failed', status, ...last });
   const left = leftDiskOf({
     guest: guest(100, { node: 'n1', status: state }),
     inventory: {
@@ -30,7 +32,7 @@ function found({
       tasks: [failed, ...earlier],
     },
     open: [failed],
-    causes: new Map(),
+    causes: new Map(cause === undefined ? [] : [[failed.upid, cause]]),
     obstacles,
   });
   return left && [left.disk.key, left.cameFrom];
@@ -41,7 +43,23 @@ const ON_N2 = ran('qmstart', 'n2', 9000);
 test.each([
   ['it last ran on another node', { earlier: [ON_N2] }, ['scsi1', 'n2']],
   ['its tasks show no other node', {}, ['scsi1', undefined]],
-  ['it has run here since', { earlier: [ran('qmstart', 'n1', 600), ON_N2] }, ['scsi1', undefined]],
+  ['it has run here since', { earlier: [ran('qmstart', 'n1', 600), ON_N2] }, undefined],
+  ['it has been stopped here since', { earlier: [ran('qmstop', 'n1', 600), ON_N2] }, ['scsi1', undefined]],
+  ['it ran here before it ran on another node', { earlier: [ON_N2, ran('qmstart', 'n1', 20_000)] }, ['scsi1', 'n2']],
+  ['it was last stopped on another node', { earlier: [ran('qmstop', 'n2', 600), ran('qmstart', 'n1', 9000)] }, ['scsi1', 'n2']],
+  [
+    'it has migrated since it ran here',
+    { earlier: [ran('qmigrate', 'n1', 600), ran('qmstart', 'n1', 9000)] },
+    ['scsi1', undefined],
+  ],
+  ['an earlier migration took it to that node', { earlier: [ON_N2, ran('qmigrate', 'n3', 20_000)] }, ['scsi1', 'n2']],
+  ['a migration back was aborted', { earlier: [ran('qmigrate', 'n1', 600, { state: 'failed' }), ON_N2] }, ['scsi1', 'n2']],
+  [
+    'a migration brought it, but ended with problems',
+    { earlier: [ran('qmigrate', 'n2', 600, { state: 'failed', status: 'migration problems' }), ON_N2] },
+    ['scsi1', undefined],
+  ],
+  ['only the log names the volume', { status: 'exit code 1', cause: GONE }, ['scsi1', undefined]],
   ['a migration brought it', { earlier: [ran('qmigrate', 'n2', 600), ON_N2] }, ['scsi1', undefined]],
   [
     'a migration that failed had started it on another node',
@@ -49,12 +67,17 @@ test.each([
     ['scsi1', undefined],
   ],
   ['another node only passed on a request to HA', { earlier: [ran('hastart', 'n2', 70)] }, ['scsi1', undefined]],
-  ['its storage does not list it', { status: 'x', obstacles: [{ kind: 'volume', key: 'scsi0' }] }, ['scsi0', undefined]],
+  ['its storage does not list it', { status: 'x', obstacles: [{ kind: 'volume', key: 'scsi1' }] }, ['scsi1', undefined]],
   ['it waited for a zvol after a move', { status: NO_ZVOL, earlier: [ON_N2] }, ['scsi1', 'n2']],
   ['it waited for a zvol without a move', { status: NO_ZVOL }, undefined],
   ['the error is about another volume', { status: `${GONE}0`, earlier: [ON_N2] }, undefined],
   ['an image is missing', { status: "volume 'lvm:iso/a.iso' does not exist" }, undefined],
   ['the storage is shared', { storage: { shared: true } }, undefined],
+  ['only another node has the storage', { storage: { node: 'n2' } }, undefined],
+  ['only another storage is local', { storage: { storage: 'tank' } }, undefined],
+  ['the obstacle is not a missing volume', { status: 'x', obstacles: [{ kind: 'storage', key: 'scsi0' }] }, undefined],
+  ['it was a backup that failed', { last: { type: 'vzdump' } }, undefined],
+  ['the start has not ended', { last: { state: 'running' }, earlier: [ON_N2] }, undefined],
   ['the storage is down', { storage: { status: 'unknown' } }, undefined],
   ['the start failed on another node', { on: 'n2' }, undefined],
   ['there is one node', { nodes: ['n1'] }, undefined],

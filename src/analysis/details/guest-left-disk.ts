@@ -15,6 +15,8 @@ type Facts = Pick<GuestReview, 'guest' | 'inventory' | 'dossier' | 'open' | 'cau
 
 /** These run on the node that has the guest. */
 const AT_HOME = /^(?:qm|vz)(?:start|stop|shutdown|reboot|create|restore)$/;
+/** A migration also ends like this if it moved the guest, and only its clean-up failed. */
+const MAY_HAVE_MOVED = 'migration problems';
 
 /** Finds a disk on a node's own storage that a stopped guest of a cluster can't find there. */
 export function leftDiskOf({ guest, inventory, dossier, open, causes, obstacles }: Facts): LeftDisk | undefined {
@@ -23,7 +25,13 @@ export function leftDiskOf({ guest, inventory, dossier, open, causes, obstacles 
   const disks = (dossier.config?.disks ?? []).filter(
     (disk) => disk.kind !== 'cdrom' && local.some(({ storage }) => storage === disk.storage),
   );
-  const cameFrom = leftWithoutMigration(guest.node, dossier.tasks ?? []);
+  const past = whereabouts(dossier.tasks ?? []);
+  const isHere = (task: Task): boolean => task.node === guest.node && !isMigration(task);
+  // A guest that has started here since it came had its disks here.
+  const lastRun = past.find((task) => isStart(task) || !isHere(task));
+  if (lastRun !== undefined && isHere(lastRun)) return undefined;
+  const [last] = past;
+  const cameFrom = last === undefined || isMigration(last) || isHere(last) ? undefined : last.node;
   const lost = disks.find((disk) => obstacles.some(({ kind, key }) => kind === 'volume' && key === disk.key));
   if (lost !== undefined) return { disk: lost, cameFrom };
   // The recommended token can't list disks, so the failed start is all that shows one to be missing.
@@ -39,14 +47,15 @@ function namesVolume(reason: string, { volume }: GuestDisk): boolean {
   return reason.split(/[^\w.-]+/).some((word) => word === name);
 }
 
-/** @param tasks newest first */
-function leftWithoutMigration(home: string, tasks: readonly Task[]): string | undefined {
+/** The tasks that show which node had the guest, or that can have moved it. */
+function whereabouts(tasks: readonly Task[]): readonly Task[] {
   const migrations = tasks.filter(isMigration);
   // A migration starts the guest on its target, and stops it there if it fails.
   const isOfMigration = ({ start = 0 }: Task): boolean =>
     migrations.some((migration) => start >= (migration.start ?? 0) && start <= (migration.end ?? Number.POSITIVE_INFINITY));
-  const last = tasks.find(
-    (task) => hasSucceeded(task) && (isMigration(task) || (AT_HOME.test(task.type) && !isOfMigration(task))),
+  return tasks.filter((task) =>
+    isMigration(task)
+      ? hasSucceeded(task) || task.status === MAY_HAVE_MOVED
+      : hasSucceeded(task) && AT_HOME.test(task.type) && !isOfMigration(task),
   );
-  return last === undefined || isMigration(last) || last.node === home ? undefined : last.node;
 }

@@ -530,5 +530,9 @@ test('a journal that hangs is given up long before the call runs out of time', a
 test("the headline says where a local disk that a start didn't find may be", async () => {
   configure(OFF, { ...SOUND_VM, scsi0: 'local-lvm:vm-108-disk-0,size=8G' });
   giveTasks(OFF, ['pve1', 'qmstart', 600, 'no such logical volume pve/vm-108-disk-0'], ['pve2', 'qmstart', HOUR, 'OK']);
-  expect(headlineOf(await textOf(OFF))).toMatch(/scsi0 is on local-lvm.* from pve2/);
+  expect(headlineOf(await textOf(OFF))).toMatch(/scsi0 is on local-lvm.* from pve2.* on pve2/);
+  reset();
+  configure(OFF, { ...SOUND_VM, scsi0: 'local-lvm:vm-108-disk-0,size=8G' });
+  giveTasks(OFF, ['pve1', 'qmstart', 600, 'no such logical volume pve/vm-108-disk-0']);
+  expect(headlineOf(await textOf(OFF))).toMatch(/scsi0 is on local-lvm.* another node/);
 });
