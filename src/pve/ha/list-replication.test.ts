@@ -161,13 +161,13 @@ test('a failing job leads to its log and from there to the timeline, a late one 
 });
 
 describe('a run in progress', () => {
-  /** Serves pve1's jobs, each as [seconds since its last sync, seconds that its run has lasted]. */
+  /** Serves pve1's jobs, each as [seconds since its last sync, seconds that its run has lasted, schedule]. */
   async function answersWith(...jobs) {
     const h = await openHarness({ frozenClock: true, coarseHistory: true });
     onTestFinished(() => h.close());
     const now = Math.floor(h.demo.now() / 1000);
-    const rows = jobs.map(([lag, running], at) => ({
-      ...{ id: `100-${at}`, guest: 100, source: 'pve1', target: 'pve2', schedule: '*/15' },
+    const rows = jobs.map(([lag, running, schedule = '*/15'], at) => ({
+      ...{ id: `100-${at}`, guest: 100, source: 'pve1', target: 'pve2', schedule },
       ...{ last_sync: lag && now - lag, last_try: now - (running ?? lag), pid: running && 4711 },
     }));
     const serve = (match, data) =>
@@ -188,6 +188,18 @@ describe('a run in progress', () => {
     expect([alone, beside].map(({ text }) => headlineOf(text).includes('100-0'))).toEqual([false, true]);
   });
 
+  test('is measured against the schedule of the job that waits, not against its own', async () => {
+    const daily = await answersWith([26 * 3600, 7200, '02:00'], [7800]);
+    const brief = await answersWith([0, 1200], [9 * 86_400, undefined, '02:00']);
+    expect([daily, brief].map(({ text }) => headlineOf(text).includes('100-0'))).toEqual([true, false]);
+  });
+
+  test('is not made up for a job that rests', async () => {
+    const { h, text } = await answersWith([3 * 3600]);
+    expect(headlineOf(text)).not.toContain('100-0');
+    expect((await h.call('check_health', { check: ['R02'] })).text).toMatch(/100-0.*every 15 min\t/);
+  });
+
   test("that has only just begun doesn't explain why its job is late", async () => {
     const { text } = await answersWith([3 * 3600, 60]);
     expect(headlineOf(text)).not.toContain('100-0');
@@ -199,7 +211,7 @@ test.each([
   ['a', true, ['node=c']],
   ['b', false, ['node=b']],
 ])('beside a long run on node a, a job that is late on node %s (log shown: %s) leads to %j', (source, showsLog, steps) => {
-  const long = { job: '140-0', state: 'running', source: 'a', target: 'c', overrun: 7200 };
-  const late = { job: '141-0', state: 'late', source, target: 'd' };
+  const long = { job: '140-0', state: 'running', source: 'a', target: 'c', running_for: 7200 };
+  const late = { job: '141-0', state: 'late', source, target: 'd', interval: 900 };
   expect(nextForJobs([late, long], showsLog).map((step) => String(step).split(' ')[1])).toEqual(steps);
 });

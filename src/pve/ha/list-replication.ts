@@ -14,7 +14,7 @@ import { defineTool } from '../tool/define-tool.ts';
 import { node } from '../tool/params.ts';
 import { neverSynced, type Replication, readReplication } from './read-replication.ts';
 import { failsVaguely, readReplicationLogs } from './read-replication-logs.ts';
-import { overrunOf, REPLICATION_STATUSES, replicationStatus, runningFor } from './replication-status.ts';
+import { REPLICATION_STATUSES, replicationStatus, runningFor } from './replication-status.ts';
 
 export const listReplication = defineTool({
   name: 'list_replication',
@@ -119,19 +119,21 @@ function noSuchJob(id: string, jobs: readonly Replication[], gaps: Gaps): ApiErr
 }
 
 type JobRow = ReturnType<typeof toRow>;
-type JobState = Pick<JobRow, 'job' | 'state' | 'source' | 'target' | 'overrun'>;
+type JobState = Pick<JobRow, 'job' | 'state' | 'source' | 'target' | 'interval' | 'running_for'>;
 
-/** A long run is ordinary for a first copy, so it is only worth a word if a job is late. */
+/** A long run is ordinary for a first copy, so it is only worth a word if a late job of its node was due meanwhile. */
 function longestOverrun(rows: readonly JobState[]): JobState | undefined {
-  const waiting = new Set(rows.filter(({ state }) => state === 'late').map(({ source }) => source));
-  const overrunning = rows.filter(({ overrun, source }) => overrun !== undefined && waiting.has(source));
-  return overrunning.toSorted((a, b) => (b.overrun ?? 0) - (a.overrun ?? 0))[0];
+  const late = rows.filter(({ state }) => state === 'late');
+  const overrunning = rows.filter(({ source, running_for: running = 0 }) =>
+    late.some((job) => job.source === source && running > (job.interval ?? Number.POSITIVE_INFINITY)),
+  );
+  return overrunning.toSorted((a, b) => (b.running_for ?? 0) - (a.running_for ?? 0))[0];
 }
 
 function overrunClause(rows: readonly JobState[]): readonly string[] {
   const row = longestOverrun(rows);
-  if (row?.overrun === undefined) return [];
-  return [`${row.job} has been running for ${formatDuration(row.overrun)}, and ${row.source} runs one job at a time`];
+  if (row?.running_for === undefined) return [];
+  return [`job ${row.job} has been running for ${formatDuration(row.running_for)}, and ${row.source} runs one job at a time`];
 }
 
 /** For the jobs that nothing they need explains. A late job has no log of the runs that it missed. */
@@ -141,7 +143,7 @@ export function nextForJobs(rows: readonly JobState[], showsLog: boolean): reado
   const overrunning = longestOverrun(rows);
   if (overrunning?.target !== undefined) {
     const toLog = see('list_replication', `job=${overrunning.job} shows how far its run has come.`);
-    const toTarget = see('get_incident_timeline', `node=${overrunning.target} since=24h shows whether the target has stalled.`);
+    const toTarget = see('get_incident_timeline', `node=${overrunning.target} since=24h shows what happened on the target.`);
     return showsLog ? [toTarget] : [toLog, toTarget];
   }
   const source = (failing ?? rows.find(({ state }) => state === 'late'))?.source;
@@ -169,7 +171,6 @@ function toRow({ job, state, interval }: Replication, inventory: Inventory, now:
     last_sync: state?.lastSync,
     took: state?.duration,
     running_for: runningFor({ state }, now),
-    overrun: overrunOf({ job, state, interval }, now),
     failures: state === undefined || state.failCount === 0 ? undefined : state.failCount,
     error: state?.error && [state.error, state.advice].filter(Boolean).join('. '),
     next: job.disabled ? undefined : state?.nextSync,

@@ -13,12 +13,6 @@ export function runningFor({ state }: Pick<Replication, 'state'>, now: number): 
   return state?.running === true && state.lastTry !== undefined ? Math.max(0, now - state.lastTry) : undefined;
 }
 
-/** How long the current run has lasted, if the job's next run was due meanwhile. Until it ends, its node starts no other job. */
-export function overrunOf(replication: Replication, now: number): number | undefined {
-  const running = runningFor(replication, now);
-  return running !== undefined && running > (replication.interval ?? Number.POSITIVE_INFINITY) ? running : undefined;
-}
-
 /**
  * @param now seconds since the epoch, by the cluster's clock
  * @param intervals the `replication-intervals` threshold
