@@ -160,7 +160,8 @@ test('the headline names a node in maintenance, and the guests that have left it
   expect(await clause()).toEqual(['pve1', 'vm:100']);
 });
 
-test('a guest that still runs on a node in maintenance is named, and leads to what can hold it there', async () => {
+/** The answer if vm:100 is HA's only guest, and still runs on pve1, which is in maintenance. */
+async function whileUnmoved(groups: readonly object[], hastate = 'maintenance') {
   const h = await openHarness({ release: '8.4', frozenClock: true, coarseHistory: true });
   onTestFinished(() => h.close());
   const rewrite = (match, change) =>
@@ -169,13 +170,26 @@ test('a guest that still runs on a node in maintenance is named, and leads to wh
       match,
       change: ({ body }) => ({ status: 200, body: JSON.stringify({ data: change(JSON.parse(String(body)).data) }) }),
     });
-  rewrite(/\/cluster\/resources/, (rows) =>
-    rows.map((row) => (row.id === 'node/pve1' ? { ...row, hastate: 'maintenance' } : row)),
+  rewrite(/\/cluster\/resources/, (rows) => rows.map((row) => (row.id === 'node/pve1' ? { ...row, hastate } : row)));
+  rewrite(/\/ha\/status\/current/, (rows) =>
+    rows.flatMap((row) => (row.sid === undefined ? row : row.sid === 'vm:100' ? { ...row, group: 'own' } : [])),
   );
-  rewrite(/\/ha\/status\/current/, (rows) => rows.filter(({ sid }) => sid === undefined || sid === 'vm:100'));
-  const { text } = await callAs(h.demo, 'auditor', 'get_ha_status');
+  rewrite(/\/ha\/groups/, () => groups);
+  return (await callAs(h.demo, 'auditor', 'get_ha_status')).text;
+}
+
+test('a guest that its group holds on a node in maintenance is named with that group, and needs no further call', async () => {
+  const text = await whileUnmoved([{ group: 'own', type: 'group', nodes: 'pve1', restricted: 1 }]);
+  expect(headlineOf(text)).toMatch(/; 100 [^;]*group own/);
+  expect(linesOf(text, 'Next').filter((line) => line.includes('sections=migration'))).toEqual([]);
+});
+
+test('a guest that still runs on a node in maintenance is named, and leads to what can hold it there', async () => {
+  const text = await whileUnmoved([]);
   expect(headlineOf(text)).toMatch(/ 100 off pve1/);
   expect(linesOf(text, 'Next').join()).toContain('vmid=100 sections=migration');
+  const saysUnmoved = (answer: string) => headlineOf(answer).includes("hasn't moved");
+  expect([text, await whileUnmoved([], 'online')].map(saysUnmoved)).toEqual([true, false]);
 });
 
 test.each([
