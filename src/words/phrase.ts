@@ -51,6 +51,17 @@ export function see(tool: string, rest: string): Phrase {
   return onlyWith(tool, `${tool} ${rest}`);
 }
 
+/** Whether some of the words are advice about this tool. */
+export function names(words: Words | undefined, tool: string): boolean {
+  return words instanceof Phrase && words.parts.some(({ tools }) => tools?.includes(tool));
+}
+
+/** Adds to the last part, so that a caller who lacks its tool gets neither. */
+export function extended(words: Words, more: string): Phrase {
+  const parts = partsOf(words);
+  return new Phrase(parts.map((part, at) => (at < parts.length - 1 ? part : { ...part, text: part.text + more })));
+}
+
 export function variable(kind: Variable, value: string | number): Phrase {
   return new Phrase([{ text: String(value), variable: kind }]);
 }

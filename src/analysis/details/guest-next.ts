@@ -12,7 +12,7 @@ import { inTrouble, nextForNeeds } from '../../pve/needs/need-rows.ts';
 import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { widened } from '../../time/period.ts';
-import { asClause, joinWords, Phrase, see, type Words } from '../../words/phrase.ts';
+import { asClause, joinWords, names, see, type Words } from '../../words/phrase.ts';
 import { RECENT_SECONDS } from '../backups/read-guest-backups.ts';
 import { wentDownUnasked } from './guest-last-change.ts';
 import { ignoredShutdown } from './guest-shutdown.ts';
@@ -107,8 +107,4 @@ function stepsForASoundGuest({ guest, dossier, inherited, journal, lastChange }:
 function adviceStep({ guest, findings }: GuestReview): readonly Words[] {
   const hasAdvice = findings.some(({ check, finding }) => !names(finding.next ?? check.next, 'get_guest'));
   return hasAdvice ? [see('check_health', `vmid=${guest.vmid} runs all checks, and says what to do.`)] : [];
-}
-
-function names(next: Words | undefined, tool: string): boolean {
-  return next instanceof Phrase && next.parts.some(({ tools }) => tools?.includes(tool));
 }

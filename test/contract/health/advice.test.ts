@@ -1,7 +1,11 @@
 /** Advice fits the object that it is given for, and a change is offered only where the data shows that it is safe. */
 import { expect, test } from 'vitest';
+import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
+import { adviceFor } from '../../../src/findings/advice.ts';
+import { checkContext } from '../../../src/findings/check.ts';
+import { Phrase } from '../../../src/words/phrase.ts';
 import { findingsOf } from '../../support/findings-of.ts';
-import { ceph, iface, rule } from '../../support/health-facts.ts';
+import { ceph, factsOf, HOUR, iface, NOW, replication, rule } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';
 
 test.each([
@@ -32,4 +36,24 @@ test.each([
   const interfaces = [iface('bond0', type, { ports: ['a', 'b'] }), iface('a', 'eth'), iface('b', 'eth', { active: false })];
   const found = findingsOf('W05', { networks: new Map([['n1', { interfaces, pending: undefined }]]) });
   expect(found.map((finding) => finding.command)).toEqual([command]);
+});
+
+test("every check's next step is filled in, and marks its tool", () => {
+  const steps = healthChecks.flatMap((check) => {
+    const findings = check.judge(factsOf(CASES[check.id]?.fires ?? {}), checkContext(NOW * 1000, {})) ?? [];
+    return findings.flatMap((finding) => adviceFor(check, finding).next ?? []);
+  });
+  const isSound = (step) =>
+    step instanceof Phrase && step.parts.every(({ text, tools }) => tools && !/<\w+>|undefined/.test(text));
+  expect(steps.length).toBeGreaterThan(40);
+  expect(steps.filter((step) => !isSound(step)).map(String)).toEqual([]);
+});
+
+test.each([
+  [HOUR, '2 h'],
+  [-2 * HOUR, '0 s'],
+])("if the cluster's clock is %i s ahead, a run that began an hour ago by ours has lasted %s", (ahead, lasted) => {
+  const jobs = [replication('100-0', {}, { lastSync: NOW - 9 * HOUR, lastTry: NOW - HOUR, running: true })];
+  const [{ evidence }] = findingsOf('R02', { replication: { jobs, clockOffset: ahead * 1000 } });
+  expect(evidence).toContain(`running for ${lasted}`);
 });

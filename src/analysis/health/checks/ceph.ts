@@ -272,7 +272,10 @@ function downOsds(checks: readonly CephCheck[]): readonly { readonly osd: string
 /** Ceph says that a daemon is down, and only the journal of its node says why. */
 function whatWasLogged(node?: string): Words {
   const where = node === undefined ? '' : `node=${node} `;
-  return see('get_incident_timeline', `${where}since=24h shows what Ceph's daemons and the disks logged`);
+  return see(
+    'get_incident_timeline',
+    `${where}since=24h shows what else happened, and what Ceph logged if the journal can be read`,
+  );
 }
 
 function ifOffline(node: string | undefined): readonly Cause[] | undefined {

@@ -41,7 +41,7 @@ export const haChecks: readonly Check[] = [
     what: 'HA resource in error state',
     why: 'HA has given up on it',
     command: 'ha-manager status',
-    next: see('get_guest', 'vmid=<vmid> shows why it failed to start'),
+    next: see('get_guest', 'vmid=<vmid> shows its last tasks, and why they failed'),
     needs: ['ha'],
     judge: ({ ha: { status } }) => inStates(status, ['error']).map((r) => ({ ...stateOf(r), change: clearError(r) })),
   }),

@@ -57,7 +57,7 @@ export const replicationChecks: readonly Check[] = [
     why: 'after a failover, the guest would start with old data',
     command: 'ssh <node> pvesr status; ssh <node> systemctl status pvescheduler',
     change: RUN_NOW,
-    next: see('list_replication', 'shows whether a run in progress holds it up'),
+    next: see('list_replication', 'shows whether a run in progress delays job <name>'),
     needs: ['replication'],
     thresholds: ['replication-intervals'],
     judge: ({ replication }, by) =>

@@ -14,7 +14,7 @@ import { shortId } from '../../../findings/check.ts';
 import { titleOf } from '../../../findings/finding.ts';
 import { compareNames, type FindingGroup, groupsOf, troubleGroups } from '../../../findings/groups.ts';
 import { rankOf, type Severity } from '../../../findings/severity.ts';
-import { see, type Words } from '../../../words/phrase.ts';
+import { extended, names as namesTool, see, type Words } from '../../../words/phrase.ts';
 import type { HealthVerdict } from '../judge.ts';
 import { checkedOf, incompleteChecksOf } from '../run-of.ts';
 import { type CheckSelection, namesChecks } from '../select-checks.ts';
@@ -133,7 +133,7 @@ export function healthAnswer(result: HealthResult, showing: Showing): HealthAnsw
       mergeGaps(result.gaps, gapsOf(verdict.unchecked, hiddenData, result.gaps.hidden)),
     ),
     notes: [...showing.notes, ...acceptedNotes(isPart ? [] : verdict.lapsed, result.acceptedFault, verdict.entries.skipped)],
-    next: [...(isDetailed ? [] : explaining(troubles)), ...showing.next],
+    next: [...(isDetailed ? [] : explaining(troubles, showing)), ...showing.next],
   };
   if (!folds) return answer;
   const forms = () => everShorter(answer, troubles, showing);
@@ -146,13 +146,19 @@ function paged(rows: readonly FindingRow[], { keyPrefix = [], unfinished }: Show
   return { rows, key: (row) => [...keyPrefix, rankOf(row.severity), row.priority, row.id, firstOf(row)], unfinished };
 }
 
-function explaining([worst]: readonly FindingGroup<Trouble>[]): readonly Words[] {
+const ENDS_WITH_ARGUMENT = /=\S*$/;
+
+function explaining([worst]: readonly FindingGroup<Trouble>[], { vmid, area }: CheckSelection): readonly Words[] {
   const [trouble] = worst?.members ?? [];
   if (trouble === undefined) return [];
   const { check, finding } = relationsOf(trouble).causes[0] ?? trouble;
   const { next } = adviceFor(check, finding);
   const explains = see('check_health', `check=${shortId(check)} explains that finding (works with any id)`);
-  return next === undefined || trouble.severity === 'info' ? [explains] : [explains, next];
+  // get_guest leads here with the vmid alone, and mustn't be led back to.
+  const leadsBack = vmid !== undefined && area === undefined && namesTool(next, 'get_guest');
+  if (next === undefined || trouble.severity === 'info' || leadsBack) return [explains];
+  // In a finding's row, a call needn't say what it is for.
+  return [explains, ENDS_WITH_ARGUMENT.test(String(next)) ? extended(next, ' shows more about it') : next];
 }
 
 /** A long answer to a plain call leaves out its info findings, and then shortens the lists in its warnings if that makes it brief. */
