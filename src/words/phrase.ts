@@ -56,12 +56,6 @@ export function names(words: Words | undefined, tool: string): boolean {
   return words instanceof Phrase && words.parts.some(({ tools }) => tools?.includes(tool));
 }
 
-/** Adds to the last part, so that a caller who lacks its tool gets neither. */
-export function extended(words: Words, more: string): Phrase {
-  const parts = partsOf(words);
-  return new Phrase(parts.map((part, at) => (at < parts.length - 1 ? part : { ...part, text: part.text + more })));
-}
-
 export function variable(kind: Variable, value: string | number): Phrase {
   return new Phrase([{ text: String(value), variable: kind }]);
 }

@@ -45,8 +45,8 @@ describe("the worst alarm's own step", () => {
     return linesOf((await h.call('check_health', args, options)).text, 'Next').filter((line) => line.startsWith(tool));
   }
 
-  test('names its object, and says what it is for', async () => {
-    expect(await stepsTo('list_replication', { area: ['replication'] })).toEqual([expect.stringMatching(/ job=112-0 \w+ /)]);
+  test('names its object', async () => {
+    expect(await stepsTo('list_replication', { area: ['replication'] })).toEqual([expect.stringMatching(/ job=112-0$/)]);
     expect(await stepsTo('list_replication', { vmid: 203 })).toEqual([expect.stringMatching(/ 203-0$/)]);
   });
 

@@ -14,7 +14,7 @@ import { shortId } from '../../../findings/check.ts';
 import { titleOf } from '../../../findings/finding.ts';
 import { compareNames, type FindingGroup, groupsOf, troubleGroups } from '../../../findings/groups.ts';
 import { rankOf, type Severity } from '../../../findings/severity.ts';
-import { extended, names as namesTool, see, type Words } from '../../../words/phrase.ts';
+import { names as namesTool, see, type Words } from '../../../words/phrase.ts';
 import type { HealthVerdict } from '../judge.ts';
 import { checkedOf, incompleteChecksOf } from '../run-of.ts';
 import { type CheckSelection, namesChecks } from '../select-checks.ts';
@@ -146,8 +146,6 @@ function paged(rows: readonly FindingRow[], { keyPrefix = [], unfinished }: Show
   return { rows, key: (row) => [...keyPrefix, rankOf(row.severity), row.priority, row.id, firstOf(row)], unfinished };
 }
 
-const ENDS_WITH_ARGUMENT = /=\S*$/;
-
 function explaining([worst]: readonly FindingGroup<Trouble>[], { vmid, area }: CheckSelection): readonly Words[] {
   const [trouble] = worst?.members ?? [];
   if (trouble === undefined) return [];
@@ -157,8 +155,7 @@ function explaining([worst]: readonly FindingGroup<Trouble>[], { vmid, area }: C
   // get_guest leads here with the vmid alone, and mustn't be led back to.
   const leadsBack = vmid !== undefined && area === undefined && namesTool(next, 'get_guest');
   if (next === undefined || trouble.severity === 'info' || leadsBack) return [explains];
-  // In a finding's row, a call needn't say what it is for.
-  return [explains, ENDS_WITH_ARGUMENT.test(String(next)) ? extended(next, ' shows more about it') : next];
+  return [explains, next];
 }
 
 /** A long answer to a plain call leaves out its info findings, and then shortens the lists in its warnings if that makes it brief. */
