@@ -127,6 +127,27 @@ describe('interpreting error responses', () => {
       /does not exist/,
     ],
     [
+      'a storage whose listing fails is not missing',
+      '/nodes/{node}/storage/{storage}/content',
+      answer(500, 'rbd error: rbd: listing images failed: (2) No such file or directory'),
+      'upstream',
+      /listing images failed/,
+    ],
+    [
+      'a storage whose dataset is gone is not missing',
+      '/nodes/{node}/storage/{storage}/content',
+      answer(500, "zfs error: cannot open 'tank/vms': dataset does not exist"),
+      'upstream',
+      /tank\/vms/,
+    ],
+    [
+      'a storage that does not exist',
+      '/nodes/{node}/storage/{storage}/content',
+      answer(500, "storage 'nfs' does not exist"),
+      'not-found',
+      /does not exist/,
+    ],
+    [
       'a node that does not exist',
       '/nodes/{node}/status',
       answer(500, "hostname lookup 'nope' failed - failed to get address info for: nope: Name or service not known"),

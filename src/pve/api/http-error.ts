@@ -57,6 +57,8 @@ export function errorFromResponse(path: string, params: Params, response: HostRe
 
 /** API error messages that mean "not found". */
 const NOT_FOUND = /does not exist|no such |not found|unable to find|doesn't exist|no rule at position|not defined/i;
+/** The storage exists, and its program has failed, whatever that says is missing. */
+const STORAGE_FAILED = /^(?:rbd|zfs) error: /;
 const NOT_CONFIGURED = [
   {
     pattern: /ceph.*(not installed|not initialized|not fully)|binary not installed|rados_\w+ failed - No such file/i,
@@ -105,6 +107,7 @@ function applicationError(params: Params, detail: Detail): ApiError {
     return new ApiError('timeout', 'The guest agent is not responding.', detail);
   if (/\b(?:VM|CT|guest|container)\b.*not running/i.test(apiMessage))
     return new ApiError('not-configured', phrase`The guest is not running (${quoted}).`, detail);
+  if (STORAGE_FAILED.test(apiMessage)) return new ApiError('upstream', quoted, detail);
   if (NOT_FOUND.test(apiMessage)) return new ApiError('not-found', quoted, detail);
   return new ApiError('upstream', apiMessage === '' ? `Proxmox VE returned ${detail.status} without a message.` : quoted, detail);
 }
