@@ -1,6 +1,7 @@
 /** HA, and a configuration that is moved by hand, take a guest to another node without its local disks. */
 
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
 import { hasSucceeded, isMigration, isStart, type Task } from '../../pve/tasks/read-tasks.ts';
 import { saysIsGone } from '../placement/start-obstacles.ts';
 import type { GuestReview } from './read-guest-review.ts';
@@ -43,7 +44,7 @@ export function leftDiskOf({ guest, inventory, dossier, open, causes, obstacles 
 }
 
 function namesVolume(reason: string, { volume }: GuestDisk): boolean {
-  const name = volume.split(/[:/]/).at(-1);
+  const name = volumeName(volume);
   return reason.split(/[^\w.-]+/).some((word) => word === name);
 }
 

@@ -137,31 +137,8 @@ test('a cluster without HA is not an error', async () => {
   await h.close();
 });
 
-test('the headline names a node in maintenance, and the guests that have left it', async () => {
-  const h = await openHarness({ release: '8.4', frozenClock: true, coarseHistory: true });
-  onTestFinished(() => h.close());
-  const rewrite = (match, change) =>
-    h.demo.faults.add({
-      kind: 'changed',
-      match,
-      change: ({ body }) => ({ status: 200, body: JSON.stringify({ data: JSON.parse(String(body)).data.map(change) }) }),
-    });
-  const clause = async () => {
-    const { text } = await callAs(h.demo, 'auditor', 'get_ha_status');
-    return headlineOf(text)
-      .split('; ')
-      .find((part) => part.includes('maintenance'))
-      ?.match(/pve\d|vm:100/g);
-  };
-  expect(await clause()).toBeUndefined();
-  rewrite(/\/cluster\/resources/, (row) => (row.id === 'node/pve1' ? { ...row, hastate: 'maintenance' } : row));
-  expect(await clause()).toEqual(['pve1']);
-  rewrite(/\/ha\/status\/current/, (row) => (row.sid === 'vm:100' ? { ...row, node: 'pve2' } : row));
-  expect(await clause()).toEqual(['pve1', 'vm:100']);
-});
-
-/** The answer if vm:100 is HA's only guest, and still runs on pve1, which is in maintenance. */
-async function whileUnmoved(groups: readonly object[], hastate = 'maintenance') {
+/** A cluster of release 8.4. `rewrite` changes the rows of one of its responses. */
+async function openRewritable() {
   const h = await openHarness({ release: '8.4', frozenClock: true, coarseHistory: true });
   onTestFinished(() => h.close());
   const rewrite = (match, change) =>
@@ -170,6 +147,30 @@ async function whileUnmoved(groups: readonly object[], hastate = 'maintenance') 
       match,
       change: ({ body }) => ({ status: 200, body: JSON.stringify({ data: change(JSON.parse(String(body)).data) }) }),
     });
+  return { h, rewrite };
+}
+
+test('the headline names a node in maintenance, and the guests that have left it', async () => {
+  const { h, rewrite } = await openRewritable();
+  const clause = async () => {
+    const { text } = await callAs(h.demo, 'auditor', 'get_ha_status');
+    return headlineOf(text)
+      .split('; ')
+      .find((part) => part.includes('maintenance'))
+      ?.match(/pve\d|vm:100/g);
+  };
+  expect(await clause()).toBeUndefined();
+  rewrite(/\/cluster\/resources/, (rows) =>
+    rows.map((row) => (row.id === 'node/pve1' ? { ...row, hastate: 'maintenance' } : row)),
+  );
+  expect(await clause()).toEqual(['pve1']);
+  rewrite(/\/ha\/status\/current/, (rows) => rows.map((row) => (row.sid === 'vm:100' ? { ...row, node: 'pve2' } : row)));
+  expect(await clause()).toEqual(['pve1', 'vm:100']);
+});
+
+/** The answer if vm:100 is HA's only guest, and still runs on pve1, which is in maintenance. */
+async function whileUnmoved(groups: readonly object[], hastate = 'maintenance') {
+  const { h, rewrite } = await openRewritable();
   rewrite(/\/cluster\/resources/, (rows) => rows.map((row) => (row.id === 'node/pve1' ? { ...row, hastate } : row)));
   rewrite(/\/ha\/status\/current/, (rows) =>
     rows.flatMap((row) => (row.sid === undefined ? row : row.sid === 'vm:100' ? { ...row, group: 'own' } : [])),

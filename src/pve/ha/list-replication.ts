@@ -124,9 +124,10 @@ type JobState = Pick<JobRow, 'job' | 'state' | 'source' | 'target' | 'interval' 
 /** A long run is ordinary for a first copy, so it is only worth a word if a late job of its node was due meanwhile. */
 function longestOverrun(rows: readonly JobState[]): JobState | undefined {
   const late = rows.filter(({ state }) => state === 'late');
-  const overrunning = rows.filter(({ source, running_for: running = 0 }) =>
-    late.some((job) => job.source === source && running > (job.interval ?? Number.POSITIVE_INFINITY)),
-  );
+  const overrunning = rows.filter(({ source, running_for: running }) => {
+    if (running === undefined) return false;
+    return late.some((job) => job.source === source && running > (job.interval ?? Number.POSITIVE_INFINITY));
+  });
   return overrunning.toSorted((a, b) => (b.running_for ?? 0) - (a.running_for ?? 0))[0];
 }
 

@@ -65,7 +65,7 @@ export const replicationChecks: readonly Check[] = [
         const last = r.state?.lastSync;
         if (last === undefined || r.interval === undefined) return [];
         const age = ageOf(last, replication, by);
-        const running = runningFor(r, by.now + replication.clockOffset / 1000);
+        const running = runningFor(r, clusterTime(replication, by));
         const run = running === undefined ? '' : `, running for ${formatDuration(running)}`;
         return statusOf(r, replication, by) === 'late'
           ? [
@@ -144,17 +144,21 @@ function offlineEnds({ job }: Replication): readonly Cause[] {
   return [job.source, job.target].flatMap((node): Cause[] => (node === undefined ? [] : [{ check: 'PVE-Q02', node }]));
 }
 
-/** Age in seconds of a timestamp from a node, measured against the cluster's clock rather than ours. */
-function ageOf(time: number, { clockOffset }: ReplicationReading, { now }: CheckContext): number {
-  return now + clockOffset / 1000 - time;
+/** A node's timestamps are measured against the cluster's clock rather than ours. In seconds. */
+function clusterTime({ clockOffset }: ReplicationReading, { now }: CheckContext): number {
+  return now + clockOffset / 1000;
+}
+
+function ageOf(time: number, replication: ReplicationReading, by: CheckContext): number {
+  return clusterTime(replication, by) - time;
 }
 
 function active(jobs: readonly Replication[]): readonly Replication[] {
   return jobs.filter((r) => !r.job.disabled);
 }
 
-function statusOf(r: Replication, { clockOffset }: ReplicationReading, by: CheckContext): ReplicationStatus {
-  return replicationStatus(r, by.now + clockOffset / 1000, by.threshold('replication-intervals'));
+function statusOf(r: Replication, replication: ReplicationReading, by: CheckContext): ReplicationStatus {
+  return replicationStatus(r, clusterTime(replication, by), by.threshold('replication-intervals'));
 }
 
 function onJob(r: Replication): FindingTarget {
