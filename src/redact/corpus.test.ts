@@ -16,7 +16,7 @@ function measure(file: string): {
   readonly inexact: number;
   readonly faults: readonly string[];
 } {
-  const entries = readFileSync(new URL(`corpus/${file}`, import.meta.url), 'utf8')
+  const entries = readFileSync(new URL(`../../test/corpus/${file}`, import.meta.url), 'utf8')
     .trim()
     .split(/\n{2,}/);
   const faults: string[] = [];
@@ -66,7 +66,7 @@ const JOURNAL_HEAD = /^\w{3} [ \d]\d [\d:]{8} \S+ .*?: /;
 
 /** The same for lines of a task's log. Here, too, no pattern is changed because of a line in the held-out file. */
 function measureLog(file: string): { readonly figures: string; readonly faults: readonly string[] } {
-  const samples = logSamples(new URL(`corpus/${file}`, import.meta.url), 1);
+  const samples = logSamples(new URL(`../../test/corpus/${file}`, import.meta.url), 1);
   // A cursor has no message, and is passed on as it is.
   const shownAs = (line: string): string => journalMessages([line])[0] ?? line;
   const secret = samples.filter(({ secrets }) => secrets.length > 0);

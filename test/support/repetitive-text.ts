@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { logSamples } from './log-samples.ts';
 
-const corpus = (name: string): URL => new URL(`../../src/redact/corpus/${name}`, import.meta.url);
+const corpus = (name: string): URL => new URL(`../corpus/${name}`, import.meta.url);
 
 export const SEED = Number(process.env['GROWTH_SEED'] ?? 40);
 /** Inputs for each pattern. To search for longer, raise it with GROWTH_RUNS, and vitest's --testTimeout with it. */
