@@ -11,6 +11,8 @@ export interface GuestStatus {
   readonly status: string;
   /** QEMU's state: `running`, `paused`, `prelaunch`, `postmigrate`, ...; VMs only. */
   readonly qmpStatus: string | undefined;
+  /** True if the VM has a process, but its monitor didn't answer within the API's 3 s. `qmpStatus` is then a guess. */
+  readonly isMonitorSilent: boolean;
   /** CPUs available to the guest, capped at the host's count. May be fractional if a CPU limit is set. */
   readonly cpus: number | undefined;
   /** In bytes. */
@@ -61,6 +63,9 @@ interface Pressure {
   readonly memoryFull: number | undefined;
 }
 
+/** The fields that only QEMU's monitor can supply, in every release from 7 on. */
+const FROM_MONITOR = ['running-qemu', 'running-machine', 'blockstat', 'proxmox-support', 'ballooninfo'];
+
 /**
  * Reads a guest's live status.
  *
@@ -84,6 +89,7 @@ export function parseGuestStatus(data: unknown, type: GuestType): GuestStatus {
     name: cleaned(row['name']),
     status,
     qmpStatus: type === 'qemu' ? textOf(row['qmpstatus']) : undefined,
+    isMonitorSilent: type === 'qemu' && row['qmpstatus'] === 'running' && FROM_MONITOR.every((key) => row[key] === undefined),
     cpus: numberOf(row['cpus']),
     mem: whileLive(row['mem']),
     maxMem: numberOf(row['maxmem']),

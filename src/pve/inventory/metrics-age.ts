@@ -11,6 +11,11 @@ const NORMAL_AGE_S = 30;
 /** The API never returns metrics older than this. */
 const OLDEST_S = 300 + NORMAL_AGE_S;
 
+/** Whether metrics that seem this many seconds old are stale. A greater age than the API allows has another explanation. */
+export function isOverdue(age: number): boolean {
+  return age > NORMAL_AGE_S && age <= OLDEST_S;
+}
+
 /**
  * Works out the age of a node's metrics if they are stale. When a node stops reporting, the API keeps returning the same uptime,
  * which can only be detected by comparing it with an earlier sample.

@@ -1,0 +1,59 @@
+/** Lays guests' live status over the inventory, which is only pvestatd's copy of it. */
+
+import { HALTED } from '../inventory/guest-state.ts';
+import { isOverdue } from '../inventory/metrics-age.ts';
+import type { Guest, Inventory } from '../inventory/read-inventory.ts';
+import type { GuestStatus } from './read-guest-status.ts';
+
+/** Returns the guest as its node reports it now. */
+export function withLiveStatus(guest: Guest, live: GuestStatus): Guest {
+  if (live.status === 'unknown') return guest;
+  const status = stateOf(guest, live);
+  const ifRunning = (value: number | undefined) => (status === 'running' ? value : undefined);
+  return {
+    ...guest,
+    name: live.name ?? guest.name,
+    status,
+    template: live.template || guest.template,
+    lock: live.lock,
+    // Each API worker reports no CPU usage the first time it is asked, so a current copy is the better source.
+    cpu: ifRunning(ageOfCopy(guest, live) === undefined ? guest.cpu : undefined),
+    maxCpu: guest.maxCpu ?? live.cpus,
+    mem: ifRunning(live.mem),
+    maxMem: live.maxMem ?? guest.maxMem,
+    memHost: ifRunning(live.memHost),
+    disk: ifRunning(live.disk),
+    maxDisk: live.maxDisk ?? guest.maxDisk,
+    uptime: ifRunning(live.uptime),
+  };
+}
+
+/** Returns the inventory with these guests as they are now, and `reportedAgo` set on nodes whose copy they show to be stale. */
+export function withLiveGuests(inventory: Inventory, statuses: ReadonlyMap<number, GuestStatus>): Inventory {
+  const ages = new Map<string, number>();
+  const guests = inventory.guests.map((guest) => {
+    const live = statuses.get(guest.vmid);
+    if (live === undefined) return guest;
+    const age = ageOfCopy(guest, live);
+    if (age !== undefined) ages.set(guest.node, age);
+    return withLiveStatus(guest, live);
+  });
+  const nodes = inventory.nodes.map((node) => {
+    const reportedAgo = ages.get(node.node);
+    return reportedAgo === undefined ? node : { ...node, reportedAgo };
+  });
+  return { ...inventory, guests, nodes };
+}
+
+/** If QEMU doesn't answer, the API says "running" of any VM that has a process. Then the copy may know better. */
+function stateOf(guest: Guest, live: GuestStatus): string {
+  if (live.isMonitorSilent && HALTED.has(guest.status)) return guest.status;
+  return live.qmpStatus ?? live.status;
+}
+
+/** In seconds; undefined unless the copy is stale. */
+function ageOfCopy(guest: Guest, live: GuestStatus): number | undefined {
+  if (guest.uptime === undefined || live.uptime === undefined) return undefined;
+  const age = live.uptime - guest.uptime;
+  return isOverdue(age) ? age : undefined;
+}
