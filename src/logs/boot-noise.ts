@@ -2,22 +2,22 @@
 
 import { groupBy } from '../collections/group-by.ts';
 import { DAY, MINUTE } from '../time/durations.ts';
+import type { BootSession } from './boot-sessions.ts';
 import { lastWordsIn } from './last-words.ts';
 import { linesIn } from './line-group.ts';
-import type { Life } from './lives.ts';
 import { isSlowLink } from './slow-links.ts';
 import { isSpawnFailure } from './spawn-failures.ts';
-import type { Statement } from './statements.ts';
-import type { Run } from './tally.ts';
-import { isPassing, isTrouble } from './tone.ts';
+import type { Bucket } from './tally.ts';
+import type { Template } from './templates.ts';
+import { isTransient, isTrouble } from './tone.ts';
 
 interface BootLines {
   /** They are judged like the lines of any other time. */
-  readonly telling: readonly Run[];
+  readonly significant: readonly Bucket[];
   /** Trouble that the previous boot had too. */
-  readonly repeated: readonly Run[];
+  readonly repeated: readonly Bucket[];
   /** Complaints that a healthy boot may or may not have. They are shown, but not as trouble. */
-  readonly doubtful: readonly Run[];
+  readonly doubtful: readonly Bucket[];
 }
 
 const UNIT_FAILED =
@@ -45,65 +45,69 @@ const MAX_SHARE_OF_NEW = 0.1;
 /** A healthy boot's kernel complains of a thing and moves on. It keeps at one that is broken. */
 const KEEPING_AT = { seconds: 10, lines: 3 };
 
-export function siftBoot(life: Life, previous: Life | undefined): BootLines {
-  const before = new Set(previous?.boot.map(({ statement }) => statement.shape));
-  const isNew = ({ statement }: Run): boolean => !before.has(statement.shape);
-  const isComparable = before.size > 0 && life.boot.filter(isNew).length <= life.boot.length * MAX_SHARE_OF_NEW;
+export function classifyBootLines(session: BootSession, previous: BootSession | undefined): BootLines {
+  const before = new Set(previous?.boot.map(({ template }) => template.shape));
+  const isNew = ({ template }: Bucket): boolean => !before.has(template.shape);
+  const isComparable = before.size > 0 && session.boot.filter(isNew).length <= session.boot.length * MAX_SHARE_OF_NEW;
   // A second reboot within a day is often an attempt to mend what the first one broke.
-  const isSameDay = (life.bootedAt ?? 0) - (previous?.bootedAt ?? 0) < DAY;
-  const goingOn = stillSaidAfterBoot(life);
-  const complaints = new Set(life.boot.filter(({ statement }) => isTrouble(statement.tone) && !NEVER_NEWS.test(statement.text)));
-  const ofKernel = [...complaints].filter(({ statement }) => statement.family === 'kernel');
+  const isSameDay = (session.bootedAt ?? 0) - (previous?.bootedAt ?? 0) < DAY;
+  const goingOn = stillSaidAfterBoot(session);
+  const complaints = new Set(session.boot.filter(({ template }) => isTrouble(template.tone) && !NEVER_NEWS.test(template.text)));
+  const ofKernel = [...complaints].filter(({ template }) => template.family === 'kernel');
   const keptAt = keptAtIn(ofKernel);
-  const lastWords = lastWordsIn(life.boot);
+  const lastWords = lastWordsIn(session.boot);
   // The kernel has long found its hardware when Proxmox's daemons start.
-  const probed = life.boot.find(({ statement }) => statement.program === 'pvedaemon')?.place ?? Number.POSITIVE_INFINITY;
+  const probed = session.boot.find(({ template }) => template.program === 'pvedaemon')?.place ?? Number.POSITIVE_INFINITY;
 
-  function kindOf(run: Run): keyof BootLines | undefined {
-    const { fault, tone, family, program, text } = run.statement;
-    if (fault !== undefined || (isTrouble(tone) && goingOn.has(run.statement))) return 'telling';
-    if (family === 'kernel' && isSlowLink(run.statement)) return 'telling';
-    const isSuspect = family === 'kernel' && complaints.has(run) && (run.place > probed || keptAt.has(run));
+  function kindOf(bucket: Bucket): keyof BootLines | undefined {
+    const { fault, tone, family, program, text } = bucket.template;
+    if (fault !== undefined || (isTrouble(tone) && goingOn.has(bucket.template))) return 'significant';
+    if (family === 'kernel' && isSlowLink(bucket.template)) return 'significant';
+    const isSuspect = family === 'kernel' && complaints.has(bucket) && (bucket.place > probed || keptAt.has(bucket));
     // It asks every ten seconds, so what it says only once or twice was merely not up yet.
-    if (program === 'pvestatd' && isFaultAtAnyBoot(run) && run.count <= 2) return 'doubtful';
-    if (isFaultAtAnyBoot(run) || lastWords.has(run) || (isSuspect && STORAGE_OR_NETWORK_DRIVER.test(text)))
-      return isNew(run) || isSameDay ? 'telling' : 'repeated';
-    if (!complaints.has(run) || !isNew(run)) return undefined;
-    if (isComparable) return 'telling';
+    if (program === 'pvestatd' && isFaultAtAnyBoot(bucket) && bucket.count <= 2) return 'doubtful';
+    if (isFaultAtAnyBoot(bucket) || lastWords.has(bucket) || (isSuspect && STORAGE_OR_NETWORK_DRIVER.test(text)))
+      return isNew(bucket) || isSameDay ? 'significant' : 'repeated';
+    if (!complaints.has(bucket) || !isNew(bucket)) return undefined;
+    if (isComparable) return 'significant';
     const hasTrace = family === 'kernel' && text.startsWith('WARNING: CPU');
     return isSuspect || hasTrace || family === 'time' || family === 'power' ? 'doubtful' : undefined;
   }
 
-  const kinds = groupBy(life.boot, kindOf);
-  return { telling: kinds.get('telling') ?? [], repeated: kinds.get('repeated') ?? [], doubtful: kinds.get('doubtful') ?? [] };
+  const kinds = groupBy(session.boot, kindOf);
+  return {
+    significant: kinds.get('significant') ?? [],
+    repeated: kinds.get('repeated') ?? [],
+    doubtful: kinds.get('doubtful') ?? [],
+  };
 }
 
-function keptAtIn(complaints: readonly Run[]): ReadonlySet<Run> {
-  const ofThings = groupBy(complaints, ({ statement }) => statement.names[0] ?? statement.shape);
-  const lasting = [...ofThings.values()].filter((runs) => {
-    const seconds = Math.max(...runs.map(({ last }) => last)) - runs[0].first;
-    return seconds >= KEEPING_AT.seconds && linesIn(runs) >= KEEPING_AT.lines;
+function keptAtIn(complaints: readonly Bucket[]): ReadonlySet<Bucket> {
+  const byDevice = groupBy(complaints, ({ template }) => template.names[0] ?? template.shape);
+  const lasting = [...byDevice.values()].filter((buckets) => {
+    const seconds = Math.max(...buckets.map(({ last }) => last)) - buckets[0].first;
+    return seconds >= KEEPING_AT.seconds && linesIn(buckets) >= KEEPING_AT.lines;
   });
   return new Set(lasting.flat());
 }
 
-function stillSaidAfterBoot({ boot, work }: Life): ReadonlySet<Statement> {
+function stillSaidAfterBoot({ boot, work }: BootSession): ReadonlySet<Template> {
   const end = (boot.at(-1)?.last ?? 0) + 5 * MINUTE;
-  return new Set(work.filter(({ first }) => first < end).map(({ statement }) => statement));
+  return new Set(work.filter(({ first }) => first < end).map(({ template }) => template));
 }
 
-function isFaultAtAnyBoot({ statement: { family, program, tone, text } }: Run): boolean {
+function isFaultAtAnyBoot({ template: { family, program, tone, text } }: Bucket): boolean {
   if (family === 'kernel') {
     return KERNEL_LACKS.test(text) || (STORAGE_OR_NETWORK_DRIVER.test(text) && DRIVER_GAVE_UP.test(text));
   }
   if (family === 'systemd') return UNIT_FAILED.test(text) || isSpawnFailure(text);
-  if (!isTrouble(tone) || isPassing(text) || WHILE_STARTING.test(text)) return false;
+  if (!isTrouble(tone) || isTransient(text) || WHILE_STARTING.test(text)) return false;
   // These two complain of every device that they can't use.
   if (program === 'smartd' || program === 'multipathd') return DISK_IS_FAILING.test(text);
   if (family === 'proxmox') return program !== 'pmxcfs';
   return family === 'storage' || family === 'network' || (family === 'guests' && program !== 'lxcfs');
 }
 
-export function tellingInShutdown({ shutdown }: Life): readonly Run[] {
-  return shutdown.filter(({ statement }) => statement.fault !== undefined || SLOW_TO_STOP.test(statement.text));
+export function significantInShutdown({ shutdown }: BootSession): readonly Bucket[] {
+  return shutdown.filter(({ template }) => template.fault !== undefined || SLOW_TO_STOP.test(template.text));
 }

@@ -1,11 +1,11 @@
 /** Says how the node went down before each boot. */
 
 import { MINUTE } from '../time/durations.ts';
+import { type BootSession, isKernelsFirstLine } from './boot-sessions.ts';
 import type { Boot, LineGroup } from './digest.ts';
 import { endingOf } from './last-lines.ts';
 import { groupOf } from './line-group.ts';
-import { isKernelsFirstLine, type Life } from './lives.ts';
-import type { Run } from './tally.ts';
+import type { Bucket } from './tally.ts';
 
 /** Who or what can ask for a shutdown, the most telling first. */
 const REQUESTS: readonly RegExp[] = [
@@ -15,47 +15,52 @@ const REQUESTS: readonly RegExp[] = [
   /requested from client/,
 ];
 
-/** The journal's own verdict on the files that the previous life left. */
+/** The journal's own verdict on the files that the previous session left. */
 const LEFT_OPEN = /system\.journal corrupted or uncleanly shut down/;
 
-export function bootOf(time: number, life: Life, previous: Life | undefined, guestOf: (run: Run) => number | undefined): Boot {
-  const shown = (run: Run): LineGroup => groupOf([run], 'rare', guestOf(run));
-  const after = endOf(previous, life);
+export function bootOf(
+  time: number,
+  session: BootSession,
+  previous: BootSession | undefined,
+  guestOf: (bucket: Bucket) => number | undefined,
+): Boot {
+  const shown = (bucket: Bucket): LineGroup => groupOf([bucket], 'rare', guestOf(bucket));
+  const after = endOf(previous, session);
   const request = previous && requestIn(previous);
-  const ending = previous === undefined || after === 'clean' ? undefined : endingOf(previous, life);
+  const ending = previous === undefined || after === 'clean' ? undefined : endingOf(previous, session);
   return {
     time,
     after,
-    lastSeen: previous?.all.reduce((newest, run) => (run.lastPlace > newest.lastPlace ? run : newest)).last,
+    lastSeen: previous?.all.reduce((newest, bucket) => (bucket.lastPlace > newest.lastPlace ? bucket : newest)).last,
     askedBy: request && shown(request),
     lastLines: ending?.lines.map(shown) ?? [],
     wasQuiet: ending?.isQuiet === true && previous?.shutdown.length === 0,
-    kernels: previous && kernelChange(previous, life),
+    kernels: previous && kernelChange(previous, session),
   };
 }
 
-function endOf(previous: Life | undefined, life: Life): Boot['after'] {
+function endOf(previous: BootSession | undefined, session: BootSession): Boot['after'] {
   if (previous?.isShutDown) return 'clean';
-  const wasLeftOpen = life.boot.some(({ statement }) => statement.family === 'systemd' && LEFT_OPEN.test(statement.text));
+  const wasLeftOpen = session.boot.some(({ template }) => template.family === 'systemd' && LEFT_OPEN.test(template.text));
   if (wasLeftOpen) return 'abrupt';
   // A shutdown that began can have hung, or the journal can have lost its disk before the end.
   return previous === undefined || previous.shutdown.length > 0 ? 'unknown' : 'abrupt';
 }
 
-function requestIn({ all, shutdown: [start] }: Life): Run | undefined {
+function requestIn({ all, shutdown: [start] }: BootSession): Bucket | undefined {
   if (start === undefined) return undefined;
-  const near = all.filter(({ statement, last }) => statement.family !== undefined && Math.abs(start.first - last) < 2 * MINUTE);
-  return REQUESTS.map((pattern) => near.find(({ statement }) => pattern.test(statement.text))).find(Boolean);
+  const near = all.filter(({ template, last }) => template.family !== undefined && Math.abs(start.first - last) < 2 * MINUTE);
+  return REQUESTS.map((pattern) => near.find(({ template }) => pattern.test(template.text))).find(Boolean);
 }
 
-function kernelChange(previous: Life, life: Life): Boot['kernels'] {
+function kernelChange(previous: BootSession, session: BootSession): Boot['kernels'] {
   const before = kernelOf(previous);
-  const after = kernelOf(life);
+  const after = kernelOf(session);
   return before === undefined || after === undefined || before === after ? undefined : { before, after };
 }
 
-function kernelOf({ boot }: Life): string | undefined {
+function kernelOf({ boot }: BootSession): string | undefined {
   const banner = boot.find(isKernelsFirstLine);
-  // A statement's text is that of any boot.
+  // A template's text is that of any boot.
   return banner && /^Linux version ([\w.+-]+)/.exec(groupOf([banner], 'rare', undefined).example ?? '')?.[1];
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row, repeated } from '../../test/support/digest.ts';
 import { DAY, HOUR } from '../time/durations.ts';
-import { glanceLines, groupText } from './digest-lines.ts';
+import { groupText, summaryLines } from './digest-lines.ts';
 
 const digest = (...rows: readonly Row[]) => digestOfRows([...ordinaryDays(), ...rows]);
 const examples = (...rows: readonly Row[]) => digest(...rows).news.map(({ example }) => example);
@@ -49,9 +49,9 @@ describe('the report of a fault', () => {
     },
   );
 
-  test('stands once in a glance, though it is a last line too', () => {
+  test('stands once in a summary, though it is a last line too', () => {
     const { news, boots } = digest(...ofKernel('Oops: 0002', 'Call Trace:'), BOOT);
-    expect(glanceLines(news, boots, 0).filter((line) => line.includes('Oops'))).toHaveLength(1);
+    expect(summaryLines(news, boots, 0).filter((line) => line.includes('Oops'))).toHaveLength(1);
   });
 });
 

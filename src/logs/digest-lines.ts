@@ -68,7 +68,7 @@ function endText({ time, after, lastSeen, askedBy, wasQuiet }: Boot): string {
  *
  * @param lines most telling first
  */
-export function glanceLines(lines: readonly LineGroup[], boots: readonly Boot[], nowMs: number): readonly string[] {
+export function summaryLines(lines: readonly LineGroup[], boots: readonly Boot[], nowMs: number): readonly string[] {
   const boot = boots.at(-1);
   const shown = lines.slice(0, MAX_LINES);
   const before = boot?.lastLines.slice(-MAX_LAST_LINES) ?? [];
@@ -108,4 +108,9 @@ export function countsText(digests: readonly Digest[], shown: readonly LineGroup
   if (read === 0) return `${counts}.`;
   if (baseline < HOUR) return `${counts}. No earlier days were read to compare with, so lines that are shown may be ordinary.`;
   return `${counts}, after comparing with the ${formatDuration(baseline)} before.`;
+}
+
+/** HA reports what became of a guest: that it didn't start, or was moved. Why is in other lines. */
+export function isHaReport({ program, example = '' }: LineGroup): boolean {
+  return program.startsWith('pve-ha-') && /\bservice '?(?:vm|ct):\d/.test(example);
 }

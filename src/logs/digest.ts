@@ -32,7 +32,7 @@ export interface Fault {
 }
 
 /** Why lines are shown: they are an unmistakable fault, or unlike this node's ordinary days, or an error that is there every day. */
-export type Standing = 'fault' | 'new' | 'rare' | 'burst' | 'chronic';
+export type Category = 'fault' | 'new' | 'rare' | 'burst' | 'chronic';
 
 /** The lines of one shape. */
 export interface LineGroup {
@@ -46,7 +46,7 @@ export interface LineGroup {
   readonly count: number;
   readonly first: number;
   readonly last: number;
-  readonly standing: Standing;
+  readonly category: Category;
   /** When lines that come every day began, if that was seen. */
   readonly onset?: number | undefined;
   /** `info` is for lines that are unusual, but don't report trouble. */
@@ -68,7 +68,7 @@ export interface LineGroup {
 
 export interface Boot {
   readonly time: number;
-  /** How the run before this boot ended. */
+  /** How the session before this boot ended. */
   readonly after: 'clean' | 'abrupt' | 'unknown';
   /** The time of the last line before the boot. */
   readonly lastSeen: number | undefined;

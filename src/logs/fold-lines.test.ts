@@ -50,7 +50,7 @@ test("programs that aren't quoted are never taken to say the same", () => {
 test('nor are the same words from the units of two guests', () => {
   const candidate = (vmid) => ({
     group: { program: 'QEMU', level: 'error', count: 1, example: 'kvm: write failed', first: 0, vmids: [vmid] },
-    run: { first: 0 },
+    bucket: { first: 0 },
   });
   expect(withoutCopies([candidate(100), candidate(101)])).toHaveLength(2);
 });

@@ -15,18 +15,18 @@ const UNIT = /[\w@.\\:-]+\.(?:service|scope|mount|swap|socket|target|device)\b/;
 type Some = readonly [Candidate, ...Candidate[]];
 
 export function foldSiblings(candidates: readonly Candidate[]): readonly Candidate[] {
-  const ofShapes = groupBy(inOrder(candidates), kinOf);
+  const ofShapes = groupBy(inOrder(candidates), mergeKeyOf);
   return [...ofShapes.values()].flatMap((siblings) =>
     siblings.length <= MAX_APART && siblings[0].group.example !== undefined ? siblings : [merged(siblings)],
   );
 }
 
-function kinOf({ group, run: { statement } }: Candidate): string {
+function mergeKeyOf({ group, bucket: { template } }: Candidate): string {
   // A program that isn't quoted has nothing to tell its lines apart by.
   if (group.example === undefined) return `${group.program} ${group.level}`;
   // Hangs and kills name ever other processes.
-  if (statement.fault !== undefined && statement.fault.device === undefined) return statement.fault.kind;
-  return `${statement.shape} ${group.level} ${group.fault}`;
+  if (template.fault !== undefined && template.fault.device === undefined) return template.fault.kind;
+  return `${template.shape} ${group.level} ${group.fault}`;
 }
 
 function merged(siblings: Some): Candidate {
@@ -39,12 +39,12 @@ function merged(siblings: Some): Candidate {
     count: linesIn(groups),
     last: groups.reduce((time, { last }) => Math.max(time, last), 0),
     vmids: [...new Set(groups.flatMap(({ vmids }) => vmids))],
-    alike: [...new Set(groups.flatMap(thingsIn))].filter((name) => !thingsIn(first.group).includes(name)),
+    alike: [...new Set(groups.flatMap(subjectsOf))].filter((name) => !subjectsOf(first.group).includes(name)),
   };
   return { ...first, group };
 }
 
-function thingsIn({ names, vmids }: LineGroup): readonly string[] {
+function subjectsOf({ names, vmids }: LineGroup): readonly string[] {
   return vmids.length > 0 ? vmids.map((vmid) => `guest ${vmid}`) : names;
 }
 
@@ -61,21 +61,21 @@ function isCopy({ group }: Candidate, { group: original }: Candidate): boolean {
 }
 
 export function foldReports(candidates: readonly Candidate[]): readonly Candidate[] {
-  const ofAuthors = groupBy(inOrder(candidates), ({ run, group }) => {
-    const unit = run.statement.family === 'systemd' ? UNIT.exec(run.statement.text)?.[0] : undefined;
-    return `${group.program} ${unit} ${run.statement.family === 'kernel' ? '' : group.vmids}`;
+  const ofAuthors = groupBy(inOrder(candidates), ({ bucket, group }) => {
+    const unit = bucket.template.family === 'systemd' ? UNIT.exec(bucket.template.text)?.[0] : undefined;
+    return `${group.program} ${unit} ${bucket.template.family === 'kernel' ? '' : group.vmids}`;
   });
   return inOrder([...ofAuthors.values()].flatMap((ofAuthor) => splitAtPauses(ofAuthor, REPORT_SECONDS).flatMap(foldReport)));
 }
 
 function foldReport(report: Some): readonly Candidate[] {
-  const [lead = report[0], ...others] = mostTellingOf(report);
+  const [lead = report[0], ...others] = keyLinesOf(report);
   const kept = [lead, ...others];
   const end = Math.max(...kept.map(({ group }) => group.last)) + REPORT_SECONDS;
   const rest = report.filter((candidate) => !kept.includes(candidate));
   // A line that goes on after the report, or is about another guest, only happened to begin with it.
-  const isApart = ({ group, run }: Candidate): boolean =>
-    run.statement.tone !== 'detail' && (group.last > end + HOUR || isTroubleOfOtherGuest(group, kept));
+  const isApart = ({ group, bucket }: Candidate): boolean =>
+    bucket.template.tone !== 'detail' && (group.last > end + HOUR || isTroubleOfOtherGuest(group, kept));
   const related = linesIn(rest.filter((candidate) => !isApart(candidate)).map(({ group }) => group));
   return [{ ...lead, group: { ...lead.group, related } }, ...others, ...rest.filter(isApart)];
 }
@@ -85,21 +85,21 @@ function isTroubleOfOtherGuest({ level, vmids }: LineGroup, kept: readonly Candi
 }
 
 /** In the journal's order. */
-function mostTellingOf(report: Some): readonly Candidate[] {
+function keyLinesOf(report: Some): readonly Candidate[] {
   const trouble = report.filter(({ group }) => group.level !== 'info');
   const faults = trouble.filter(({ group }) => group.fault !== undefined);
   if (faults.length > 0) {
-    const unlike = groupBy(faults, ({ run }) => `${run.statement.fault?.kind} ${run.statement.fault?.device}`);
+    const unlike = groupBy(faults, ({ bucket }) => `${bucket.template.fault?.kind} ${bucket.template.fault?.device}`);
     const firstOfEach = [...unlike.values()].map(([first]) => first).slice(0, KEPT_OF_REPORT.faults);
     // What went wrong just before a fault is often its cause.
     return [...new Set([...trouble.slice(0, 1), ...firstOfEach, ...outcomeOf(report, firstOfEach)])];
   }
   if (trouble.length === 0) {
-    const unexplained = report.filter(({ run: { statement } }) => statement.family === 'kernel' && statement.tone === 'plain');
-    const first = report.filter(({ run }) => run.statement.tone !== 'detail').slice(0, 1);
+    const unexplained = report.filter(({ bucket: { template } }) => template.family === 'kernel' && template.tone === 'plain');
+    const first = report.filter(({ bucket }) => bucket.template.tone !== 'detail').slice(0, 1);
     return [...new Set([...first, ...unexplained.slice(-1)])];
   }
-  if (report[0].run.statement.family === 'systemd') return trouble.slice(0, 1);
+  if (report[0].bucket.template.family === 'systemd') return trouble.slice(0, 1);
   const firstError = trouble.filter(({ group }) => group.level === 'error').slice(0, 1);
   // The last line says what came of it.
   return inOrder([...new Set([...trouble.slice(0, KEPT_OF_REPORT.others), ...firstError, ...trouble.slice(-1)])]);
@@ -109,16 +109,16 @@ function mostTellingOf(report: Some): readonly Candidate[] {
 function outcomeOf(report: Some, firstFaults: readonly Candidate[]): readonly Candidate[] {
   // The first line of a crash has only an address. This one names the function and the module.
   if (report.some(({ group }) => group.fault === 'kernel-crash'))
-    return report.filter(({ run }) => run.statement.text.startsWith('RIP: ')).slice(0, 1);
+    return report.filter(({ bucket }) => bucket.template.text.startsWith('RIP: ')).slice(0, 1);
   const later = report.slice(report.findLastIndex((line) => firstFaults.includes(line)) + 1);
   // A further hang or kill is more of the same.
-  const ofDevices = later.filter(({ run }) => run.statement.fault?.device !== undefined);
+  const ofDevices = later.filter(({ bucket }) => bucket.template.fault?.device !== undefined);
   const errors = later.filter(({ group }) => group.level === 'error' && group.fault === undefined);
   return (ofDevices.length > 0 ? ofDevices : errors).slice(-1);
 }
 
 export function inOrder(candidates: readonly Candidate[]): readonly Candidate[] {
-  return candidates.toSorted((a, b) => a.run.place - b.run.place);
+  return candidates.toSorted((a, b) => a.bucket.place - b.bucket.place);
 }
 
 /** Cuts a list wherever the next group begins more than `seconds` after the one before. */
@@ -126,9 +126,9 @@ function splitAtPauses(candidates: readonly Candidate[], seconds: number): reado
   const parts: [Candidate, ...Candidate[]][] = [];
   let previous = Number.NEGATIVE_INFINITY;
   for (const candidate of candidates) {
-    if (Math.abs(candidate.run.first - previous) > seconds) parts.push([candidate]);
+    if (Math.abs(candidate.bucket.first - previous) > seconds) parts.push([candidate]);
     else parts.at(-1)?.push(candidate);
-    previous = candidate.run.first;
+    previous = candidate.bucket.first;
   }
   return parts;
 }

@@ -35,7 +35,7 @@ test('a shutdown that hung is no quiet end', () => {
   expect(lastBoot(...sessions, [2_200, 'systemd[1]: Stopped target multi-user.target.'])).toMatchObject({ wasQuiet: false });
 });
 
-test('what every boot prints is no trouble, even as the last line of a short life', () => {
+test('what every boot prints is no trouble, even as the last line of a short session', () => {
   const levels = (...rows: Row[]) => lastBoot(...rows)?.lastLines.map(({ level }) => level);
   const cutShort = boot(2_400).slice(0, 2);
   expect(levels(...cutShort)).toEqual(['info']);

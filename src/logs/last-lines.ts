@@ -2,15 +2,15 @@
 
 import { groupBy } from '../collections/group-by.ts';
 import { HOUR, MINUTE } from '../time/durations.ts';
-import { siftBoot } from './boot-noise.ts';
+import { classifyBootLines } from './boot-noise.ts';
+import type { BootSession } from './boot-sessions.ts';
 import { linesIn } from './line-group.ts';
-import type { Life } from './lives.ts';
-import type { Run } from './tally.ts';
-import { isPassing, isTrouble } from './tone.ts';
+import type { Bucket } from './tally.ts';
+import { isTransient, isTrouble } from './tone.ts';
 
 interface Ending {
   /** The last line outside a call trace, and the most telling ones before it. Oldest first. */
-  readonly lines: readonly Run[];
+  readonly lines: readonly Bucket[];
   /** True if its last minutes were read, and had only the usual lines. */
   readonly isQuiet: boolean;
 }
@@ -25,55 +25,56 @@ const USUAL_LINES = 5;
 /** The bridges log a dozen lines for each guest that starts or stops. */
 const PORT_CHATTER = /\b(?:entered|left) \w+ (?:state|mode)$/;
 
-/** @param next the life that followed, whose boot shows what every boot prints */
-export function endingOf(life: Life, next: Life): Ending {
-  const ofShapes = groupBy(life.all, ({ statement }) => statement.shape);
-  const newestFirst = life.all.filter(({ statement }) => statement.tone !== 'detail').sort((a, b) => b.lastPlace - a.lastPlace);
+/** @param next the session that followed, whose boot shows what every boot prints */
+export function endingOf(session: BootSession, next: BootSession): Ending {
+  const ofShapes = groupBy(session.all, ({ template }) => template.shape);
+  const newestFirst = session.all.filter(({ template }) => template.tone !== 'detail').sort((a, b) => b.lastPlace - a.lastPlace);
   const end = newestFirst[0]?.last ?? 0;
-  const isSeldom = ({ statement }: Run): boolean => end - (ofShapes.get(statement.shape)?.[0].first ?? end) < HOUR;
-  const isUsual = (run: Run): boolean => !isSeldom(run) && linesIn(ofShapes.get(run.statement.shape) ?? []) >= USUAL_LINES;
-  const noise = bootNoiseIn(life, next);
-  const isRecent = (run: Run): boolean => end - run.last < LAST_SECONDS && !noise.has(run);
-  const recent = newestFirst.filter((run) => isRecent(run) && !PORT_CHATTER.test(run.statement.text));
+  const isSeldom = ({ template }: Bucket): boolean => end - (ofShapes.get(template.shape)?.[0].first ?? end) < HOUR;
+  const isUsual = (bucket: Bucket): boolean =>
+    !isSeldom(bucket) && linesIn(ofShapes.get(bucket.template.shape) ?? []) >= USUAL_LINES;
+  const noise = bootNoiseIn(session, next);
+  const isRecent = (bucket: Bucket): boolean => end - bucket.last < LAST_SECONDS && !noise.has(bucket);
+  const recent = newestFirst.filter((bucket) => isRecent(bucket) && !PORT_CHATTER.test(bucket.template.text));
   // A guest's start is routine, and yet can be what froze the node.
-  const notable = recent.filter(({ statement }) => statement.tone !== 'routine' || statement.vmid !== undefined);
+  const notable = recent.filter(({ template }) => template.tone !== 'routine' || template.vmid !== undefined);
   const seldom = recent.filter(isQuoted).filter(isSeldom);
   const hasComplained = notable.some(complains);
   // A node can freeze in the middle of a report, before the line that sums it up.
-  const unfinished = hasComplained ? [] : life.all.filter((run) => run.statement.tone === 'detail' && isRecent(run));
-  const wasRead = life.bootedAt !== undefined || life.all.some(({ first }) => end - first >= LAST_SECONDS);
-  const mostTellingFirst = [
-    ...newestFirst.slice(0, 1).map((run) => (noise.has(run) ? asRoutine(run) : run)),
-    ...recent.filter(({ statement }) => statement.fault !== undefined),
+  const unfinished = hasComplained ? [] : session.all.filter((bucket) => bucket.template.tone === 'detail' && isRecent(bucket));
+  const wasRead = session.bootedAt !== undefined || session.all.some(({ first }) => end - first >= LAST_SECONDS);
+  const byRelevance = [
+    ...newestFirst.slice(0, 1).map((bucket) => (noise.has(bucket) ? asRoutine(bucket) : bucket)),
+    ...recent.filter(({ template }) => template.fault !== undefined),
     ...unfinished.slice(0, 1),
-    ...seldom.filter(({ statement }) => isTrouble(statement.tone)),
+    ...seldom.filter(({ template }) => isTrouble(template.tone)),
     ...seldom,
     ...notable.filter(isQuoted),
     ...notable.filter(isSeldom),
   ];
-  const unlike = [...groupBy(mostTellingFirst, ({ statement }) => statement.shape).values()].map(([run]) => run);
+  const unlike = [...groupBy(byRelevance, ({ template }) => template.shape).values()].map(([bucket]) => bucket);
   return {
     lines: unlike.slice(0, LAST_LINES).sort((a, b) => a.lastPlace - b.lastPlace),
     isQuiet: wasRead && !hasComplained && unfinished.length === 0 && notable.every(isUsual) && linesIn(notable) < MANY_LINES,
   };
 }
 
-/** A life that ends within minutes ends among the lines of its own boot. */
-function bootNoiseIn(life: Life, next: Life): ReadonlySet<Run> {
-  const printedAgain = new Set(next.boot.map(({ statement }) => statement.shape));
-  const { telling, doubtful } = siftBoot(life, undefined);
-  const suspect = new Set([...telling, ...doubtful]);
-  return new Set(life.boot.filter((run) => printedAgain.has(run.statement.shape) && !suspect.has(run)));
+/** A session that ends within minutes ends among the lines of its own boot. */
+function bootNoiseIn(session: BootSession, next: BootSession): ReadonlySet<Bucket> {
+  const printedAgain = new Set(next.boot.map(({ template }) => template.shape));
+  const { significant, doubtful } = classifyBootLines(session, undefined);
+  const suspect = new Set([...significant, ...doubtful]);
+  return new Set(session.boot.filter((bucket) => printedAgain.has(bucket.template.shape) && !suspect.has(bucket)));
 }
 
-function asRoutine(run: Run): Run {
-  return { ...run, statement: { ...run.statement, tone: 'routine' } };
+function asRoutine(bucket: Bucket): Bucket {
+  return { ...bucket, template: { ...bucket.template, tone: 'routine' } };
 }
 
-function isQuoted({ statement }: Run): boolean {
-  return statement.family !== undefined;
+function isQuoted({ template }: Bucket): boolean {
+  return template.family !== undefined;
 }
 
-function complains({ statement: { tone, text } }: Run): boolean {
-  return isTrouble(tone) && !isPassing(text);
+function complains({ template: { tone, text } }: Bucket): boolean {
+  return isTrouble(tone) && !isTransient(text);
 }

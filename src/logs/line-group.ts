@@ -1,17 +1,17 @@
 /** Makes the lines of one shape presentable. No text from the journal gets into a digest in any other way. */
 
 import { HOUR } from '../time/durations.ts';
-import { withoutBookkeeping } from './bookkeeping.ts';
-import type { FaultKind, LineGroup, Standing } from './digest.ts';
+import type { Category, FaultKind, LineGroup } from './digest.ts';
 import { shortenError } from './error-line.ts';
 import { startsContainer } from './guests-of-lines.ts';
 import { firstLineOf, namesIn } from './line-shape.ts';
 import { quotablePartOf } from './quoted-programs.ts';
-import type { Statement } from './statements.ts';
-import type { Run } from './tally.ts';
-import { isPassing } from './tone.ts';
+import { isRefusal } from './refusals.ts';
+import type { Bucket } from './tally.ts';
+import type { Template } from './templates.ts';
+import { isTransient } from './tone.ts';
 
-export type Runs = readonly [Run, ...Run[]];
+export type Buckets = readonly [Bucket, ...Bucket[]];
 
 const MAX_EXAMPLE_CHARS = 180;
 /** So many lines are trouble where one or two are not. */
@@ -19,24 +19,33 @@ const MANY_LINES = 10;
 const SHARE = /\b\d{1,3}(?:\.\d+)?%/;
 const MILD_FAULTS: ReadonlySet<FaultKind> = new Set(['limit-oom', 'corrected-error', 'bad-sectors']);
 
-/** @param runs oldest first */
-export function groupOf(runs: Runs, standing: Standing, vmid: number | undefined): LineGroup {
-  const [{ statement, process }] = runs;
-  const { program, priority, fault } = statement;
-  const quote = quoteOf(runs[0]);
-  const count = linesIn(runs);
-  const first = runs.reduce((time, run) => Math.min(time, run.first), Number.POSITIVE_INFINITY);
-  const last = runs.reduce((time, run) => Math.max(time, run.last), 0);
+const FIGURES: readonly RegExp[] = [
+  // Ceph repeats the time, and adds its thread and level.
+  /^\d{4}-\d\d-\d\dT[\d:.+-]+ [\da-f]+ +-?\d+ /,
+  / delays?=[\d./]+,| dsn=[\d.]+,/g,
+  / ip:? ?[\da-f]{8,} sp:? ?[\da-f]{8,}/,
+  / total-vm:.*/,
+];
+const FIGURES_OF_REFUSAL = /^audit: type=1400 audit\(\S+\): | (?:class|namespace|pid|fsuid|ouid|requested_mask)=\S+/g;
+
+/** @param buckets oldest first */
+export function groupOf(buckets: Buckets, category: Category, vmid: number | undefined): LineGroup {
+  const [{ template, process }] = buckets;
+  const { program, priority, fault } = template;
+  const quote = quoteOf(buckets[0]);
+  const count = linesIn(buckets);
+  const first = buckets.reduce((time, bucket) => Math.min(time, bucket.first), Number.POSITIVE_INFINITY);
+  const last = buckets.reduce((time, bucket) => Math.max(time, bucket.last), 0);
   return {
     program,
     priority,
-    example: quote && shortenError(withoutBookkeeping(quote), MAX_EXAMPLE_CHARS),
-    lastShare: lastShareOf(quote, runs),
+    example: quote && shortenError(withoutFigures(quote), MAX_EXAMPLE_CHARS),
+    lastShare: lastShareOf(quote, buckets),
     count,
     first,
     last,
-    standing,
-    level: levelOf(statement, { count, first, last, standing }),
+    category,
+    level: levelOf(template, { count, first, last, category }),
     vmids: vmid === undefined ? [] : [vmid],
     process,
     fault: fault?.kind,
@@ -46,36 +55,42 @@ export function groupOf(runs: Runs, standing: Standing, vmid: number | undefined
   };
 }
 
-function quoteOf({ statement: { family }, message }: Run): string | undefined {
+function quoteOf({ template: { family }, message }: Bucket): string | undefined {
   return family && quotablePartOf(family, firstLineOf(message.text));
 }
 
+/** Long lines are shortened in the middle, which is where they say what happened unless their figures go first. */
+function withoutFigures(message: string): string {
+  if (isRefusal(message)) return message.replace(FIGURES_OF_REFUSAL, '');
+  return FIGURES.reduce((text, pattern) => text.replace(pattern, ''), message);
+}
+
 /** A pool that was 80% full in the example can be full by the last line. */
-function lastShareOf(quote: string | undefined, runs: Runs): string | undefined {
+function lastShareOf(quote: string | undefined, buckets: Buckets): string | undefined {
   const first = quote?.match(SHARE)?.[0];
   if (first === undefined) return undefined;
-  const last = quoteOf(runs.at(-1) ?? runs[0])?.match(SHARE)?.[0];
+  const last = quoteOf(buckets.at(-1) ?? buckets[0])?.match(SHARE)?.[0];
   return last === first ? undefined : last;
 }
 
-export function linesIn(runs: readonly { readonly count: number }[]): number {
-  return runs.reduce((lines, { count }) => lines + count, 0);
+export function linesIn(buckets: readonly { readonly count: number }[]): number {
+  return buckets.reduce((lines, { count }) => lines + count, 0);
 }
 
 function levelOf(
-  { tone, family, fault, text }: Statement,
-  { count, first, last, standing }: Pick<LineGroup, 'count' | 'first' | 'last' | 'standing'>,
+  { tone, family, fault, text }: Template,
+  { count, first, last, category }: Pick<LineGroup, 'count' | 'first' | 'last' | 'category'>,
 ): LineGroup['level'] {
   if (fault !== undefined) return MILD_FAULTS.has(fault.kind) ? 'warning' : 'error';
   const perHour = count / Math.max((last - first) / HOUR, 1);
-  const isSudden = (standing === 'new' || standing === 'burst') && perHour >= MANY_LINES;
+  const isSudden = (category === 'new' || category === 'burst') && perHour >= MANY_LINES;
   // What suddenly repeats is suspect, whatever its words.
   if (tone === 'plain' && family !== undefined && isSudden) return 'warning';
   if (isSudden && startsContainer({ family, text })) return 'warning';
   // QEMU keeps no log: what it prints is a complaint, in whatever words.
   if (tone === 'plain' && family === 'guests' && text.startsWith('kvm: ')) return 'warning';
   if (tone !== 'error' && tone !== 'warning') return 'info';
-  if (isPassing(text)) return count < MANY_LINES ? 'info' : 'warning';
+  if (isTransient(text)) return count < MANY_LINES ? 'info' : 'warning';
   if (family !== undefined) return tone;
   // Nobody can check a line that isn't quoted, so it counts one level less.
   return tone === 'error' || count >= MANY_LINES ? 'warning' : 'info';

@@ -19,7 +19,7 @@ describe('what is news', () => {
 
   test('a line that suddenly repeats stands once, whatever its words', () => {
     const { news } = digest(...repeated(40, 3_000, 10, (n) => `kernel: widget 3: phase ${n} renegotiated`));
-    expect(news).toMatchObject([{ example: 'widget 3: phase 0 renegotiated', count: 40, standing: 'new', level: 'warning' }]);
+    expect(news).toMatchObject([{ example: 'widget 3: phase 0 renegotiated', count: 40, category: 'new', level: 'warning' }]);
     expect(news.map(({ first, last }) => last - first)).toEqual([390]);
   });
 
@@ -63,20 +63,20 @@ describe('what is news', () => {
   test('an error of every day is chronic, until it bursts or is said of something else', () => {
     const absent = (storage: string) => `pvestatd[9]: storage '${storage}' is not online`;
     const daily = repeated(5, 4 * DAY + HOUR, DAY, () => absent('nas1'));
-    expect(digest(...daily)).toMatchObject({ news: [], chronic: [{ count: 1, standing: 'chronic' }] });
-    expect(digest(...daily, ...repeated(50, 9 * HOUR, 10, () => absent('nas1'))).news).toMatchObject([{ standing: 'burst' }]);
-    expect(digest(...daily, [500, absent('nas2')]).news).toMatchObject([{ standing: 'new', names: ["storage 'nas2'"] }]);
+    expect(digest(...daily)).toMatchObject({ news: [], chronic: [{ count: 1, category: 'chronic' }] });
+    expect(digest(...daily, ...repeated(50, 9 * HOUR, 10, () => absent('nas1'))).news).toMatchObject([{ category: 'burst' }]);
+    expect(digest(...daily, [500, absent('nas2')]).news).toMatchObject([{ category: 'new', names: ["storage 'nas2'"] }]);
   });
 
   test('trouble that began shortly before the period is still news', () => {
     const { news } = digest(...repeated(160, DAY + 2 * HOUR, 10 * MINUTE, () => 'pvestatd[9]: mount error: refused'));
-    expect(news).toMatchObject([{ standing: 'new' }]);
+    expect(news).toMatchObject([{ category: 'new' }]);
   });
 
   test('a fault is shown however long it has lasted, behind what is new', () => {
     const old = repeated(100, 4 * DAY + HOUR, HOUR, () => 'kernel: I/O error, dev sdc2, sector 8 op 0x0:(READ)');
     const { news, faults } = digest(...old, [500, 'pvestatd[9]: mount error: refused']);
-    expect(news.map(({ standing }) => standing)).toEqual(['new', 'fault']);
+    expect(news.map(({ category }) => category)).toEqual(['new', 'fault']);
     expect(faults).toMatchObject([{ kind: 'disk', device: 'sdc' }]);
   });
 
@@ -86,7 +86,7 @@ describe('what is news', () => {
 
   test('a flood is a burst, however harmless', () => {
     expect(digest(...repeated(1_000, 900, 0.5, () => 'kernel: perf: interrupt took 9 ns')).news).toMatchObject([
-      { standing: 'burst' },
+      { category: 'burst' },
     ]);
   });
 
@@ -103,7 +103,7 @@ describe('what is news', () => {
 
   test('without earlier days nothing is called new, and the counts say so', () => {
     const alone = digestOfRows([[500, 'pvestatd[9]: mount error: refused']]);
-    expect(alone).toMatchObject({ news: [{ standing: 'rare' }], baseline: 0, linesRead: 1 });
+    expect(alone).toMatchObject({ news: [{ category: 'rare' }], baseline: 0, linesRead: 1 });
     expect(countsText([alone], [])).toMatchInlineSnapshot(
       `"Read 1 line of the journal, and left out 1. No earlier days were read to compare with, so lines that are shown may be ordinary."`,
     );

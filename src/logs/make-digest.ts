@@ -2,61 +2,67 @@
 
 import { groupBy } from '../collections/group-by.ts';
 import type { Period } from '../time/period.ts';
-import { siftBoot, tellingInShutdown } from './boot-noise.ts';
+import { classifyBootLines, significantInShutdown } from './boot-noise.ts';
+import { bootSessionsIn } from './boot-sessions.ts';
 import { bootOf } from './boots.ts';
 import type { Digest, Fault } from './digest.ts';
 import { foldReports, foldSiblings, withoutCopies } from './fold-lines.ts';
 import { containerStartsIn, endsGuest, guestFinder } from './guests-of-lines.ts';
 import { groupOf, linesIn } from './line-group.ts';
-import { livesIn } from './lives.ts';
 import { withLostPorts } from './lost-ports.ts';
 import { echoesOfPlannedWork } from './planned-work.ts';
 import { ranked } from './rank-lines.ts';
 import { withSlowLinks } from './slow-links.ts';
-import type { Run } from './tally.ts';
+import type { Bucket } from './tally.ts';
 import { type Candidate, type Scope, unusualIn } from './unusual-lines.ts';
 import { usbDevicesIn } from './usb-ports.ts';
 
 /** @param tallied oldest first; those before the period show what is ordinary */
-export function digestOf(tallied: readonly Run[], period: Period): Digest {
-  const runs = withSlowLinks(withLostPorts(tallied));
-  const inPeriod = ({ first }: Run): boolean => first >= period.from;
-  const read = { from: runs[0]?.first ?? period.from, to: period.to };
-  const scope: Scope = { period, read, guestOf: guestFinder(runs) };
+export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
+  const buckets = withSlowLinks(withLostPorts(tallied));
+  const inPeriod = ({ first }: Bucket): boolean => first >= period.from;
+  const read = { from: buckets[0]?.first ?? period.from, to: period.to };
+  const scope: Scope = { period, read, guestOf: guestFinder(buckets) };
 
-  const lives = livesIn(runs);
-  const sifted = lives.map((life, at) => ({ life, ...siftBoot(life, lives[at - 1]) }));
-  const judged = sifted.flatMap(({ life, telling }) => [...telling, ...life.work, ...tellingInShutdown(life)]);
-  const echoes = echoesOfPlannedWork(runs);
+  const sessions = bootSessionsIn(buckets);
+  const classified = sessions.map((session, at) => ({ session, ...classifyBootLines(session, sessions[at - 1]) }));
+  const judged = classified.flatMap(({ session, significant }) => [
+    ...significant,
+    ...session.work,
+    ...significantInShutdown(session),
+  ]);
+  const echoes = echoesOfPlannedWork(buckets);
   const unusual = unusualIn(
-    judged.filter((run) => !echoes.has(run)),
+    judged.filter((bucket) => !echoes.has(bucket)),
     scope,
   );
   const doubtful = unusualIn(
-    [...sifted.flatMap((boot) => boot.doubtful), ...judged.filter((run) => echoes.has(run))].sort((a, b) => a.place - b.place),
+    [...classified.flatMap((boot) => boot.doubtful), ...judged.filter((bucket) => echoes.has(bucket))].sort(
+      (a, b) => a.place - b.place,
+    ),
     scope,
   );
-  const atEveryBoot = sifted
+  const atEveryBoot = classified
     .flatMap(({ repeated }) => repeated.filter(inPeriod))
-    .map((run): Candidate => ({ run, group: groupOf([run], 'chronic', scope.guestOf(run)), isOld: true }));
+    .map((bucket): Candidate => ({ bucket, group: groupOf([bucket], 'chronic', scope.guestOf(bucket)), isOld: true }));
 
-  const boots = lives.flatMap((life, at) => {
-    const time = life.bootedAt;
-    return time === undefined || time < period.from ? [] : [bootOf(time, life, lives[at - 1], scope.guestOf)];
+  const boots = sessions.flatMap((session, at) => {
+    const time = session.bootedAt;
+    return time === undefined || time < period.from ? [] : [bootOf(time, session, sessions[at - 1], scope.guestOf)];
   });
   const ends = boots.flatMap(({ after, lastSeen }) => (after === 'clean' ? [] : (lastSeen ?? [])));
-  const news = [...unusual, ...doubtful.map(asInfo)].filter(({ group }) => group.standing !== 'chronic');
-  const chronic = [...unusual.filter(({ group }) => group.standing === 'chronic'), ...foldReports(atEveryBoot)];
-  const ofPeriod = runs.filter(inPeriod);
+  const news = [...unusual, ...doubtful.map(asInfo)].filter(({ group }) => group.category !== 'chronic');
+  const chronic = [...unusual.filter(({ group }) => group.category === 'chronic'), ...foldReports(atEveryBoot)];
+  const ofPeriod = buckets.filter(inPeriod);
   const linesAbout = pickerOf(news, chronic, ends);
   return {
     ...linesAbout(() => true),
     linesAbout,
     faults: faultsIn(ofPeriod, scope),
     boots,
-    guestStops: new Map(ofPeriod.filter(endsGuest).map(({ statement, last }) => [statement.vmid ?? 0, last])),
+    guestStops: new Map(ofPeriod.filter(endsGuest).map(({ template, last }) => [template.vmid ?? 0, last])),
     containerStarts: containerStartsIn(ofPeriod),
-    ...usbDevicesIn(runs),
+    ...usbDevicesIn(buckets),
     linesRead: linesIn(ofPeriod),
     baseline: Math.max(period.from - read.from, 0),
   };
@@ -75,10 +81,12 @@ function pickerOf(news: readonly Candidate[], chronic: readonly Candidate[], end
   });
 }
 
-function faultsIn(runs: readonly Run[], { guestOf }: Scope): readonly Fault[] {
-  const faults = runs.flatMap((run) => {
-    const { fault } = run.statement;
-    return fault === undefined ? [] : [{ ...fault, vmid: guestOf(run), count: run.count, first: run.first, last: run.last }];
+function faultsIn(buckets: readonly Bucket[], { guestOf }: Scope): readonly Fault[] {
+  const faults = buckets.flatMap((bucket) => {
+    const { fault } = bucket.template;
+    return fault === undefined
+      ? []
+      : [{ ...fault, vmid: guestOf(bucket), count: bucket.count, first: bucket.first, last: bucket.last }];
   });
   const alike = groupBy(faults, ({ kind, device, vmid }) => `${kind} ${device} ${vmid}`);
   return [...alike.values()].map((all) => ({ ...all[0], count: linesIn(all), last: (all.at(-1) ?? all[0]).last }));

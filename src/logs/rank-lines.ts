@@ -1,4 +1,4 @@
-/** Puts unusual lines in order: the gravest incident first, and in each incident the first cause ahead of its effects. */
+/** Puts unusual lines in order: the most severe incident first, and in each incident the first cause ahead of its effects. */
 
 import { groupBy } from '../collections/group-by.ts';
 import { MINUTE } from '../time/durations.ts';
@@ -36,14 +36,16 @@ export function ranked(candidates: readonly Candidate[], ends: readonly number[]
     quotedFirst(inOrder([...new Set([...firstQuoted(lines), ...heaviest])].slice(0, FIRST_OF_INCIDENT))),
   );
   const others = heaviestFirst(candidates.filter(({ group }) => group.level === 'info'));
-  const onset = firstOfEach[0]?.run;
+  const onset = firstOfEach[0]?.bucket;
   const unexplained = others.filter(unexplainedAmong(candidates)).slice(0, MAX_UNEXPLAINED);
   const order = [
     ...firstOfEach,
-    ...others.filter(({ group }) => group.standing === 'burst'),
+    ...others.filter(({ group }) => group.category === 'burst'),
     ...unexplained,
     // A cause needn't sound like trouble.
-    ...others.filter(({ run }) => onset !== undefined && run.place < onset.place && onset.first - run.first < INCIDENT_SECONDS),
+    ...others.filter(
+      ({ bucket }) => onset !== undefined && bucket.place < onset.place && onset.first - bucket.first < INCIDENT_SECONDS,
+    ),
     ...incidents.flatMap(({ lines }) => lines),
     ...others,
   ];
@@ -56,8 +58,8 @@ function unexplainedAmong(all: readonly Candidate[]): (candidate: Candidate) => 
   const bySlot = groupBy(all, slotOf);
   const programsIn = new Map([...bySlot].map(([slot, lines]) => [slot, new Set(lines.map(({ group }) => group.program))]));
   return (candidate) => {
-    const { tone, family } = candidate.run.statement;
-    if (tone !== 'plain' || candidate.group.standing !== 'new') return false;
+    const { tone, family } = candidate.bucket.template;
+    if (tone !== 'plain' || candidate.group.category !== 'new') return false;
     // These tell of what people and timers do.
     if (family === undefined || family === 'proxmox' || family === 'systemd') return false;
     const near = [-1, 0, 1].flatMap((step) => [...(programsIn.get(slotOf(candidate) + step) ?? [])]);
@@ -98,13 +100,13 @@ function quotedFirst(lines: readonly Candidate[]): readonly Candidate[] {
 }
 
 function weightOf(candidate: Candidate, ends: readonly number[]): number {
-  const { group, run, isOld } = candidate;
+  const { group, bucket, isOld } = candidate;
   if (isOld) return LEVEL_WEIGHT[group.level] - 1;
   let weight = LEVEL_WEIGHT[group.level] + Math.min(Math.log10(group.count), 2);
   if (group.fault !== undefined && group.level === 'error') weight += 4;
-  if (group.standing === 'rare') weight -= 0.5;
-  if (run.statement.family === 'kernel') weight += 1;
-  if (run.statement.tone === 'harmless') weight -= 1.5;
+  if (group.category === 'rare') weight -= 0.5;
+  if (bucket.template.family === 'kernel') weight += 1;
+  if (bucket.template.tone === 'harmless') weight -= 1.5;
   if (!isQuoted(candidate)) weight -= 2;
   if (ends.some((end) => group.last <= end && end - group.last < BEFORE_END_SECONDS)) weight += 2;
   return weight;

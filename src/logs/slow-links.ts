@@ -2,8 +2,8 @@
 
 import { groupBy } from '../collections/group-by.ts';
 import { MINUTE } from '../time/durations.ts';
-import type { Statement } from './statements.ts';
-import type { Run } from './tally.ts';
+import type { Bucket } from './tally.ts';
+import type { Template } from './templates.ts';
 
 const LINK = /\blink (?:is )?(?:up|down)\b/i;
 const SPEED = /\blink (?:is )?up\b\D{0,12}([\d.]+) ?([MG])b/i;
@@ -16,30 +16,30 @@ interface Mode {
   readonly isHalf: boolean;
 }
 
-/** Returns the same runs, with those of a port that slowed down and stayed slow as trouble. */
-export function withSlowLinks(runs: readonly Run[]): readonly Run[] {
-  const end = runs.at(-1);
-  if (end === undefined) return runs;
-  const links = runs.filter(
-    ({ statement: { family, names, text } }) => family === 'kernel' && names.length > 0 && LINK.test(text),
+/** Returns the same buckets, with those of a port that slowed down and stayed slow as trouble. */
+export function withSlowLinks(buckets: readonly Bucket[]): readonly Bucket[] {
+  const end = buckets.at(-1);
+  if (end === undefined) return buckets;
+  const links = buckets.filter(
+    ({ template: { family, names, text } }) => family === 'kernel' && names.length > 0 && LINK.test(text),
   );
-  const ofPorts = groupBy(links, ({ statement }) => statement.names.at(-1));
+  const ofPorts = groupBy(links, ({ template }) => template.names.at(-1));
   const slow = new Set([...ofPorts.values()].flatMap((ofPort) => slowdownIn(ofPort, end) ?? []));
-  return runs.map((run) => (slow.has(run) ? asTrouble(run) : run));
+  return buckets.map((bucket) => (slow.has(bucket) ? asTrouble(bucket) : bucket));
 }
 
-export function isSlowLink({ tone, text }: Statement): boolean {
+export function isSlowLink({ tone, text }: Template): boolean {
   return tone === 'warning' && SPEED.test(text);
 }
 
-function slowdownIn(ofPort: readonly Run[], end: Run): Run | undefined {
+function slowdownIn(ofPort: readonly Bucket[], end: Bucket): Bucket | undefined {
   const last = ofPort.toSorted((a, b) => a.lastPlace - b.lastPlace).at(-1);
-  // A run keeps only its first line, so of several the final speed isn't known.
+  // A bucket keeps only its first line, so of several the final speed isn't known.
   if (last === undefined || last.count > 1) return undefined;
   if (last.boot !== end.boot || end.last - last.last < LASTING_SECONDS) return undefined;
   const now = modeOf(last);
   if (now === undefined) return undefined;
-  const earlier = ofPort.flatMap((run) => modeOf(run) ?? []);
+  const earlier = ofPort.flatMap((bucket) => modeOf(bucket) ?? []);
   return earlier.some((before) => isSetback(before, now)) ? last : undefined;
 }
 
@@ -48,13 +48,13 @@ function isSetback(before: Mode, now: Mode): boolean {
   return now.isHalf && !before.isHalf && now.mbps <= before.mbps;
 }
 
-function modeOf({ message: { text } }: Run): Mode | undefined {
+function modeOf({ message: { text } }: Bucket): Mode | undefined {
   const [, figure, unit] = SPEED.exec(text) ?? [];
   if (figure === undefined) return undefined;
   return { mbps: Number(figure) * (unit === 'G' ? 1_000 : 1), isHalf: /\bhalf\b/i.test(text) };
 }
 
 /** With a shape of its own, so that the same words at full speed don't make it ordinary. */
-function asTrouble(run: Run): Run {
-  return { ...run, statement: { ...run.statement, tone: 'warning', shape: `${run.statement.shape} slow` } };
+function asTrouble(bucket: Bucket): Bucket {
+  return { ...bucket, template: { ...bucket.template, tone: 'warning', shape: `${bucket.template.shape} slow` } };
 }

@@ -4,11 +4,11 @@ import type { SealedText } from '../redact/sealed-text.ts';
 import { MINUTE } from '../time/durations.ts';
 import type { Period } from '../time/period.ts';
 import type { JournalEntry } from './journal-entry.ts';
-import { createSorter, type Statement } from './statements.ts';
+import { createSorter, type Template } from './templates.ts';
 
-/** The lines of one statement within a minute. */
-export interface Run {
-  readonly statement: Statement;
+/** The lines of one template within a minute. */
+export interface Bucket {
+  readonly template: Template;
   readonly boot: number;
   /** The process that the lines are from or about, where that tells which guest they concern. */
   readonly process: number | undefined;
@@ -26,37 +26,37 @@ interface Tally {
   /** Takes a journal's entries, newest first. */
   add(entry: JournalEntry): void;
   /** Oldest first. */
-  runs(): readonly Run[];
+  buckets(): readonly Bucket[];
 }
 
 export function createTally(period: Period): Tally {
-  const statementOf = createSorter();
-  const openRuns = new Map<Statement, Run>();
-  const runs: Run[] = [];
+  const templateOf = createSorter();
+  const openBuckets = new Map<Template, Bucket>();
+  const buckets: Bucket[] = [];
   let place = 0;
 
-  function continues(run: Run, { time, boot }: JournalEntry, process: number | undefined): boolean {
-    const isSameSide = time < period.from === run.last < period.from;
-    return run.boot === boot && run.process === process && isSameSide && Math.abs(run.last - time) < MINUTE;
+  function continues(bucket: Bucket, { time, boot }: JournalEntry, process: number | undefined): boolean {
+    const isSameSide = time < period.from === bucket.last < period.from;
+    return bucket.boot === boot && bucket.process === process && isSameSide && Math.abs(bucket.last - time) < MINUTE;
   }
 
   function add(entry: JournalEntry): void {
     place -= 1;
     const { time, boot, message } = entry;
-    const statement = statementOf(entry);
-    const process = statement.family === 'guests' ? entry.pid : statement.process;
-    const run = openRuns.get(statement);
-    if (run !== undefined && continues(run, entry, process)) {
-      run.place = place;
-      run.first = time;
-      run.count += 1;
-      run.message = message;
+    const template = templateOf(entry);
+    const process = template.family === 'guests' ? entry.pid : template.process;
+    const bucket = openBuckets.get(template);
+    if (bucket !== undefined && continues(bucket, entry, process)) {
+      bucket.place = place;
+      bucket.first = time;
+      bucket.count += 1;
+      bucket.message = message;
       return;
     }
-    const begun: Run = { statement, boot, process, place, lastPlace: place, first: time, last: time, count: 1, message };
-    openRuns.set(statement, begun);
-    runs.push(begun);
+    const begun: Bucket = { template, boot, process, place, lastPlace: place, first: time, last: time, count: 1, message };
+    openBuckets.set(template, begun);
+    buckets.push(begun);
   }
 
-  return { add, runs: () => runs.toSorted((a, b) => a.place - b.place) };
+  return { add, buckets: () => buckets.toSorted((a, b) => a.place - b.place) };
 }

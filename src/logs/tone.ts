@@ -92,7 +92,7 @@ const BAD_STATE = anyOf(
   /^DegradedArray |active paths: 0$|^(?:nvme|sd)\w+: detected capacity change from \d+ to 0$|^Disabling IRQ|^eid=\d+ class=.* err=[1-9]/,
 );
 
-const PASSING = anyOf(
+const TRANSIENT = anyOf(
   /[Aa]uthentication fail|pam_\w+\(|\[preauth\]|kex_exchange|problem with client|'guest-(?:ping|info|\S*get-\S+)' failed|\bnot running\b/,
   /_(?:initialize|dispatch) failed|can't initialize service|ipcc_send_rec|^Use of uninitialized value|: reset [\w-]+ USB device/,
   /^libceph: osd\d+ \S+ socket closed \(con state OPEN\)|\[TOTEM \] Retransmit List/,
@@ -128,8 +128,8 @@ export function toneOf({ program, priority }: JournalEntry, family: ProgramFamil
 }
 
 /** Whether a line is trouble only if it comes again and again: a mistyped password, an agent that isn't up yet, a restart's echo. */
-export function isPassing(message: string): boolean {
-  return PASSING.test(message);
+export function isTransient(message: string): boolean {
+  return TRANSIENT.test(message);
 }
 
 /** A cheap guess, for lines that are too many to judge one by one. */

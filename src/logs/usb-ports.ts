@@ -2,7 +2,7 @@
 
 import type { Digest, UsbLoss } from './digest.ts';
 import { matchIn } from './guests-of-lines.ts';
-import type { Run } from './tally.ts';
+import type { Bucket } from './tally.ts';
 
 const FOUND = /^usb ([\d.-]+): New USB device found, idVendor=(\w{4}), idProduct=(\w{4})/;
 const GONE = /^usb ([\d.-]+): USB disconnect/;
@@ -16,31 +16,31 @@ interface Sighting {
 /**
  * The port at which each id was last found. An id that two devices share has none: the journal doesn't say which one a guest got.
  *
- * @param runs oldest first
+ * @param buckets oldest first
  */
-export function usbDevicesIn(runs: readonly Run[]): Pick<Digest, 'usbPorts' | 'usbLosses'> {
+export function usbDevicesIn(buckets: readonly Bucket[]): Pick<Digest, 'usbPorts' | 'usbLosses'> {
   const atPorts = new Map<string, Sighting>();
   const ports = new Map<string, string>();
   const shared = new Set<string>();
-  for (const run of runs) {
-    const [, left = ''] = matchIn(run, 'kernel', GONE);
+  for (const bucket of buckets) {
+    const [, left = ''] = matchIn(bucket, 'kernel', GONE);
     const gone = atPorts.get(left);
     if (gone !== undefined) atPorts.set(left, { ...gone, isGone: true });
 
-    const [, port, vendor, product] = matchIn(run, 'kernel', FOUND);
+    const [, port, vendor, product] = matchIn(bucket, 'kernel', FOUND);
     if (port === undefined) continue;
     const id = `${vendor}:${product}`;
     atPorts.delete(port);
-    const hasTwin = [...atPorts.values()].some((other) => other.id === id && other.boot === run.boot && !other.isGone);
+    const hasTwin = [...atPorts.values()].some((other) => other.id === id && other.boot === bucket.boot && !other.isGone);
     if (hasTwin) shared.add(id);
-    atPorts.set(port, { id, boot: run.boot, isGone: false });
+    atPorts.set(port, { id, boot: bucket.boot, isGone: false });
     ports.set(id, port);
   }
   const single = [...ports].filter(([id]) => !shared.has(id));
   const usbLosses = new Map<string, UsbLoss>();
   for (const [id, port] of single) {
     const now = atPorts.get(port);
-    if (now === undefined || now.boot !== runs.at(-1)?.boot) continue;
+    if (now === undefined || now.boot !== buckets.at(-1)?.boot) continue;
     if (now.isGone || now.id !== id) usbLosses.set(id, { port, successor: now.isGone ? undefined : now.id });
   }
   return { usbPorts: new Map(single.filter(([id, port]) => atPorts.get(port)?.id === id)), usbLosses };

@@ -67,13 +67,13 @@ describe('sealed text', () => {
     expect(found).toEqual([true, true, true, false, false, false]);
   });
 
-  test('only the sorting of statements passes a function that sees raw text, as SECURITY.md says', () => {
+  test('only the sorting into templates passes a function that sees raw text, as SECURITY.md says', () => {
     const src = new URL('..', import.meta.url);
     const users = readdirSync(src, { recursive: true, encoding: 'utf8' })
       .map((name) => name.replaceAll('\\', '/'))
       .filter((name) => /(?<!\.test)\.ts$/.test(name))
       .filter((name) => readFileSync(new URL(name, src), 'utf8').includes('.sorter('));
-    expect(users).toEqual(['logs/statements.ts']);
+    expect(users).toEqual(['logs/templates.ts']);
   });
 
   test('sorting by shape and a search without a match redact nothing; reading redacts once', () => {

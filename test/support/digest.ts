@@ -17,7 +17,7 @@ export function digestOfRows(rows: readonly Row[]): Digest {
     tally.add(journalEntry(NOW - ago, line, { priority, boot }));
     if (line.startsWith('kernel: Linux version')) boot += 1;
   }
-  return digestOf(tally.runs(), period);
+  return digestOf(tally.buckets(), period);
 }
 
 export function repeated(count: number, firstAgo: number, every: number, line: (n: number) => string): Row[] {

@@ -24,6 +24,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   'src/analysis': ['details search timeline', 'health', 'backups placement'],
   'src/pve': [
     'backups ha access metrics hardware maintenance',
+    'related-lines',
     'firewall needs',
     'sdn',
     'storage-map',

@@ -2,8 +2,8 @@
 
 import { describe, expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row, repeated } from '../../../test/support/digest.ts';
-import { type GuestPast, guestJournalIn } from '../../pve/needs/guest-journal.ts';
-import { linesAboutGuest } from '../../pve/needs/guest-lines.ts';
+import { type GuestPast, guestJournalIn } from '../../pve/related-lines/guest-journal.ts';
+import { linesAboutGuest } from '../../pve/related-lines/guest-lines.ts';
 import { parseTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { linesOfTask } from './read-task-journal.ts';

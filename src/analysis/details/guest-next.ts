@@ -7,8 +7,8 @@ import { isOffline, offlineNodeHint } from '../../pve/guests/get-guest-status.ts
 import { unquotedStep } from '../../pve/logs/unquoted-step.ts';
 import { timeArguments } from '../../pve/metrics/metrics-period.ts';
 import { historyNext } from '../../pve/metrics/read-recent-history.ts';
-import { BOOT_SECONDS, failedStartsSince } from '../../pve/needs/guest-node-lines.ts';
 import { inTrouble, nextForNeeds } from '../../pve/needs/need-rows.ts';
+import { BOOT_SECONDS, failedStartsSince } from '../../pve/related-lines/guest-node-lines.ts';
 import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { widened } from '../../time/period.ts';

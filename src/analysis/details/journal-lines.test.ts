@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row } from '../../../test/support/digest.ts';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
 import { troubleIn } from '../../logs/digest-lines.ts';
-import { linesAboutGuest } from '../../pve/needs/guest-lines.ts';
-import { isBelowLocalStorage } from '../../pve/needs/read-need-lines.ts';
+import { linesAboutGuest } from '../../pve/related-lines/guest-lines.ts';
+import { isBelowLocalStorage } from '../../pve/related-lines/read-lines-about.ts';
 import { DAY } from '../../time/durations.ts';
 
 const digest = (...rows: readonly Row[]) => digestOfRows([...ordinaryDays(), ...rows]);

@@ -4,7 +4,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { guestCoverage, type Inventory, type Node, offlineGaps, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { readNodeHistory } from '../../pve/metrics/read-recent-history.ts';
-import { namesAny, readLinesAbout } from '../../pve/needs/read-need-lines.ts';
+import { namesAny, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { see } from '../../words/phrase.ts';
 import { type LostGuest, readLostGuests } from './read-lost-guests.ts';
 import { historyText } from './read-node-past.ts';

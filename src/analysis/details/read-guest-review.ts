@@ -7,17 +7,17 @@ import { TIMED_OUT, withTimeout } from '../../promises/with-timeout.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
-import { glanceAtJournals } from '../../pve/logs/read-digest.ts';
+import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import type { Companion } from '../../pve/metrics/companions.ts';
 import type { Explained } from '../../pve/metrics/explain.ts';
 import { ceilingsOf } from '../../pve/metrics/guest-limits.ts';
 import { readGuestHistory } from '../../pve/metrics/read-recent-history.ts';
-import { type GuestJournal, guestJournalIn } from '../../pve/needs/guest-journal.ts';
-import { linesAboutGuest } from '../../pve/needs/guest-lines.ts';
 import { factsInInventory, judgeNeeds } from '../../pve/needs/judge-needs.ts';
 import { type NeedState, needsOfGuest } from '../../pve/needs/needs.ts';
-import { readLoggedGuest } from '../../pve/needs/read-logged-guest.ts';
 import { readNeeds } from '../../pve/needs/read-needs.ts';
+import { type GuestJournal, guestJournalIn } from '../../pve/related-lines/guest-journal.ts';
+import { linesAboutGuest } from '../../pve/related-lines/guest-lines.ts';
+import { readLoggedGuest } from '../../pve/related-lines/read-logged-guest.ts';
 import { isTroubled, readEvidence } from '../../pve/tasks/read-causes.ts';
 import { openTasks, RECENT, recentTasks, taskToQuote, withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
@@ -120,7 +120,7 @@ export async function readGuestReview(call: Call, question: GuestQuestion): Prom
     looksAround ? inTime(`the pools and services of ${guest.node}`, readNeeds(call, inventory, needed)) : NOT_ASKED,
     isDefault && !isBrief ? inTime('its history', readGuestHistory(call, inventory, guest, present)) : NOT_ASKED,
     looksAround && isOnline(inventory.nodes, guest.node)
-      ? inTime(`the journal of ${guest.node}`, glanceAtJournals(call, [guest.node]))
+      ? inTime(`the journal of ${guest.node}`, readLastDayDigests(call, [guest.node]))
       : NOT_ASKED,
   ]);
   const digest = digests.data?.[0];

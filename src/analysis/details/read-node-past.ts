@@ -3,11 +3,11 @@
 import { formatAge } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Boot, LineGroup } from '../../logs/digest.ts';
-import { bootText, glanceLines, groupText, troubleIn } from '../../logs/digest-lines.ts';
+import { bootText, groupText, summaryLines, troubleIn } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
-import { glanceAtJournals } from '../../pve/logs/read-digest.ts';
+import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import { isCpuRise } from '../../pve/metrics/cpu-rise.ts';
 import type { Explained } from '../../pve/metrics/explain.ts';
 import { historyLine } from '../../pve/metrics/observation-text.ts';
@@ -32,14 +32,14 @@ interface JournalGlance {
 const HEADLINE_CHARS = 140;
 
 export async function readNodePast(call: Call, inventory: Inventory, node: string): Promise<Reading<NodePast>> {
-  const [history, digests] = await Promise.all([readNodeHistory(call, inventory, node), glanceAtJournals(call, [node])]);
+  const [history, digests] = await Promise.all([readNodeHistory(call, inventory, node), readLastDayDigests(call, [node])]);
   const [digest] = digests.data;
   const journal = digest && { lines: troubleIn(digest.news), boots: digest.boots, isWhole: digest.isWhole };
   return withGaps({ history: history.data, journal }, history, digests);
 }
 
 export function pastSections({ history, journal }: NodePast, nowMs: number) {
-  const lines = journal === undefined || onlyBoot(journal) !== undefined ? [] : glanceLines(journal.lines, journal.boots, nowMs);
+  const lines = journal === undefined || onlyBoot(journal) !== undefined ? [] : summaryLines(journal.lines, journal.boots, nowMs);
   return {
     history: historyText(history, nowMs),
     journal: lines.length === 0 ? undefined : lines.join('\n'),

@@ -7,8 +7,8 @@ import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, isOnline, type StorageRow } from '../../pve/inventory/read-inventory.ts';
 import { distinctNeeds } from '../../pve/needs/judge-needs.ts';
 import type { NeedState } from '../../pve/needs/needs.ts';
-import { isBelowLocalStorage, namesAny, readLinesAbout } from '../../pve/needs/read-need-lines.ts';
 import { readNeeds } from '../../pve/needs/read-needs.ts';
+import { isBelowLocalStorage, namesAny, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import type { SilentStorage } from '../../pve/storage/read-space.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 

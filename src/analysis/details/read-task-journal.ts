@@ -5,10 +5,10 @@ import type { Digest, LineGroup } from '../../logs/digest.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
-import { glanceAtJournals } from '../../pve/logs/read-digest.ts';
-import { type LoggedGuest, linesAboutGuest } from '../../pve/needs/guest-lines.ts';
-import { cameIn, echoes, failedStartsSince, linesAtTheTime, linesOfBoot } from '../../pve/needs/guest-node-lines.ts';
-import { readPickedLines } from '../../pve/needs/read-need-lines.ts';
+import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
+import { type LoggedGuest, linesAboutGuest } from '../../pve/related-lines/guest-lines.ts';
+import { cameIn, echoes, failedStartsSince, linesAtTheTime, linesOfBoot } from '../../pve/related-lines/guest-node-lines.ts';
+import { readPickedLines } from '../../pve/related-lines/read-lines-about.ts';
 import type { Involved } from '../../pve/tasks/involved.ts';
 import { isStart, reachesBackTo, type Task, type TaskList, timeOfTask } from '../../pve/tasks/read-tasks.ts';
 import { DAY } from '../../time/durations.ts';
@@ -30,7 +30,7 @@ export async function readTaskJournal(
 ): Promise<Reading<string | undefined>> {
   if (call.journal !== 'allowed' || guests.length === 0 || start < call.now() / 1000 - DAY) return NOT_ASKED;
   const nodes = [...new Set([target, node])].filter((name) => isOnline(inventory.nodes, name));
-  const digests = await glanceAtJournals(call, nodes);
+  const digests = await readLastDayDigests(call, nodes);
   // Most failures are explained without the journal, so a token that lacks it isn't told so at each of them.
   if (digests.data.length === 0) return digests.hidden.length > 0 ? NOT_ASKED : withGaps(undefined, digests);
 

@@ -3,10 +3,10 @@
 import { attempt, attemptReading, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
-import { exactly } from '../../pve/needs/guest-marks.ts';
 import { describeFaults } from '../../pve/needs/need-rows.ts';
 import type { NeedState } from '../../pve/needs/needs.ts';
 import { readSharedNeeds, type Work } from '../../pve/needs/read-shared-needs.ts';
+import { exactly } from '../../pve/related-lines/guest-patterns.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { escapedForPattern, type Involved, involvedIn, vmidsOfTask } from '../../pve/tasks/involved.ts';
 import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';

@@ -4,16 +4,15 @@ import { formatAge, inSentence } from '../../answer/units.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../collections/group-by.ts';
-import { groupText } from '../../logs/digest-lines.ts';
+import { groupText, isHaReport } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import { isHaReport } from '../../logs/ha-reports.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { inTrouble } from '../../pve/needs/need-rows.ts';
 import type { NeedState } from '../../pve/needs/needs.ts';
-import { namesAny, type PickedLine, readPicked } from '../../pve/needs/read-need-lines.ts';
 import { readSharedNeeds } from '../../pve/needs/read-shared-needs.ts';
 import { downCoreServices, HA_SERVICES, readServices, serviceVerdict } from '../../pve/nodes/read-services.ts';
+import { namesAny, type PickedLine, readPicked } from '../../pve/related-lines/read-lines-about.ts';
 import { see } from '../../words/phrase.ts';
 
 const REASON_CHARS = 160;
@@ -38,7 +37,7 @@ export function readHaLines(call: Call, inventory: Inventory, nodes: readonly st
  * @param lines in the order of time
  */
 export function reasonClause(lines: readonly PickedLine[], nowMs: number): readonly string[] {
-  const reason = lines.find(({ group }) => group.level === 'error' && group.standing !== 'chronic' && !isHaReport(group));
+  const reason = lines.find(({ group }) => group.level === 'error' && group.category !== 'chronic' && !isHaReport(group));
   if (reason === undefined) return [];
   const { node, group } = reason;
   return [`${node} logged ${formatAge(group.first, nowMs)}: ${shortenError(groupText(group), REASON_CHARS)}`];

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row } from '../../../test/support/digest.ts';
 import { task } from '../../../test/support/health-facts.ts';
 import { isEchoOfTask } from './echoes.ts';
-import { leadOf } from './most-telling.ts';
+import { leadOf } from './rank-events.ts';
 import type { TimelineEvent } from './timeline.ts';
 
 const FAILURE = `start failed: command '/usr/bin/kvm -id 140 ${'-device thing '.repeat(60)}' failed: got timeout`;

@@ -26,11 +26,11 @@ import { haEvents, haNow } from './ha-events.ts';
 import { historyEvents, peakToCompare } from './history-events.ts';
 import { chronicLines, journalEvents } from './journal-events.ts';
 import { logEvents } from './log-events.ts';
-import { mostTelling } from './most-telling.ts';
+import { rankEvents } from './rank-events.ts';
 import { readTimelineSources, type TimelineQuery, type TimelineSources } from './read-sources.ts';
 import { replicationEvents, taskEvents } from './task-events.ts';
 import { EVENT_SOURCES, GRADES, mergeEvents, type TimelineEvent, turnOf } from './timeline.ts';
-import { type Aside, timelineHeadline } from './timeline-headline.ts';
+import { type OtherTrouble, timelineHeadline } from './timeline-headline.ts';
 
 const DEFAULT_SPAN = '6h';
 /** The text of a call without severity= or limit= stays under 4,000 characters, with the line about redactions that comes later. */
@@ -85,19 +85,19 @@ export const getIncidentTimeline = defineTool({
     const gaps = mergeGaps(unread, offlineGaps(inventory, only === undefined ? undefined : new Set([only])));
     const all = eventsIn(data, inventory, query, call);
     const events = all.filter(({ grade }) => GRADES.indexOf(grade) <= GRADES.indexOf(args.severity ?? 'info'));
-    const aside = troubleAside(data, query);
+    const otherTrouble = otherTroubleOf(data, query);
     const restarts = restartsIn(data.tasks ?? []);
     const ofEnds = commonToEnds(all, data.tasks ?? []);
-    const ofAside = aside && [
-      see('get_incident_timeline', `node=${aside.node} ${periodText(args)} shows the node's other lines.`),
+    const ofOtherTrouble = otherTrouble && [
+      see('get_incident_timeline', `node=${otherTrouble.node} ${periodText(args)} shows the node's other lines.`),
     ];
     const unquoted = data.digests.flatMap(({ node, news }) => unquotedStep(node, news));
     const answer: Timeline = {
-      headline: timelineHeadline(all, query, { gaps, hasJournal: data.digests.length > 0, aside, restarts, ofEnds }),
+      headline: timelineHeadline(all, query, { gaps, hasJournal: data.digests.length > 0, otherTrouble, restarts, ofEnds }),
       sections: { events: paged(events), log_excerpt: after === undefined ? data.excerpt : undefined },
       gaps,
       notes: notesOf(data, query, events),
-      next: [...(ofAside ?? []), ...unquoted.slice(0, 1), ...peakStep(data, query)],
+      next: [...(ofOtherTrouble ?? []), ...unquoted.slice(0, 1), ...peakStep(data, query)],
     };
     if (args.severity !== undefined || limit !== undefined) return answer;
     // Every page is shortened as the first one is, so that they show the same events.
@@ -138,7 +138,7 @@ function eventsIn(data: TimelineSources, inventory: Inventory, query: TimelineQu
   ).filter(({ node }) => query.node === undefined || node === query.node);
 }
 
-function troubleAside(data: TimelineSources, { guest }: TimelineQuery): Aside | undefined {
+function otherTroubleOf(data: TimelineSources, { guest }: TimelineQuery): OtherTrouble | undefined {
   const digest = data.digests.find(({ node }) => node === guest?.node);
   const [first, ...others] = digest?.otherTrouble ?? [];
   return digest && first && { node: digest.node, lines: [first, ...others] };
@@ -167,7 +167,7 @@ function withShorterForms(
   data: TimelineSources,
   query: TimelineQuery,
 ): Timeline {
-  const ranked = mostTelling(events).slice(0, MAX_ROWS);
+  const ranked = rankEvents(events).slice(0, MAX_ROWS);
   function* forms() {
     for (let count = ranked.length; count >= Math.min(FEWEST_ROWS, ranked.length); count -= 1) {
       const kept = new Set(ranked.slice(0, count));

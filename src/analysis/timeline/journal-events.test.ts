@@ -5,7 +5,7 @@ import { parseTasks } from '../../pve/tasks/read-tasks.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { foldNodes, isEchoOfTask } from './echoes.ts';
 import { chronicLines, focused, journalEvents } from './journal-events.ts';
-import { leadOf } from './most-telling.ts';
+import { leadOf } from './rank-events.ts';
 import { fencedHostsOf } from './read-guest-in-focus.ts';
 import { mergeEvents } from './timeline.ts';
 import { timelineHeadline } from './timeline-headline.ts';
@@ -154,8 +154,8 @@ test('a new line in harmless words is in the headline', () => {
 
 test("a guest's timeline without trouble quotes the node's most telling line", () => {
   const { otherTrouble } = focused(digestOn('a', [900, 'kernel: widget: probe failed', 3]), FOCUS);
-  const sight = { gaps: NO_GAPS, hasJournal: true, aside: { node: 'a', lines: otherTrouble } };
-  expect(timelineHeadline([], { from: 0, to: HOUR }, sight)).toContain('widget: probe failed');
+  const context = { gaps: NO_GAPS, hasJournal: true, otherTrouble: { node: 'a', lines: otherTrouble } };
+  expect(timelineHeadline([], { from: 0, to: HOUR }, context)).toContain('widget: probe failed');
 });
 
 test("a line about some VM's virtual CPU is in each VM's timeline, without being called its own", () => {

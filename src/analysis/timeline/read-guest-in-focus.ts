@@ -2,8 +2,7 @@
 
 import { attempt, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest, LineGroup } from '../../logs/digest.ts';
-import { troubleIn } from '../../logs/digest-lines.ts';
-import { isHaReport } from '../../logs/ha-reports.ts';
+import { isHaReport, troubleIn } from '../../logs/digest-lines.ts';
 import { askingOnce } from '../../pve/api/asking-once.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -13,10 +12,10 @@ import { isActive } from '../../pve/inventory/guest-state.ts';
 import { parseIpRange } from '../../pve/inventory/ip-ranges.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
-import type { LoggedGuest } from '../../pve/needs/guest-lines.ts';
 import { needsOfGuest } from '../../pve/needs/needs.ts';
-import { readLoggedGuest } from '../../pve/needs/read-logged-guest.ts';
 import { readNeeds } from '../../pve/needs/read-needs.ts';
+import type { LoggedGuest } from '../../pve/related-lines/guest-lines.ts';
+import { readLoggedGuest } from '../../pve/related-lines/read-logged-guest.ts';
 
 const FENCED = /from fenced node '([\w.-]+)'/;
 

@@ -7,7 +7,7 @@ import { minuteOf } from '../../pve/metrics/observation-text.ts';
 import { type Repeats, timesText } from '../../pve/tasks/repeats.ts';
 import { DAY } from '../../time/durations.ts';
 import type { Period } from '../../time/period.ts';
-import { leadOf } from './most-telling.ts';
+import { leadOf } from './rank-events.ts';
 import type { Grade, TimelineEvent } from './timeline.ts';
 
 const LEAD_CHARS = 180;
@@ -16,17 +16,17 @@ const PARTLY_READ = 'the period was not read in full';
 const BOOTED = { clean: 'after a clean shutdown', abrupt: 'without a shutdown' } as const;
 
 /** The unusual errors and warnings of a guest's node that the guest's timeline leaves out. */
-export interface Aside {
+export interface OtherTrouble {
   readonly node: string;
   /** Most telling first. */
   readonly lines: readonly [LineGroup, ...LineGroup[]];
 }
 
-interface Sight {
+interface Context {
   readonly gaps: Gaps;
   /** False if no node's journal was read. */
   readonly hasJournal: boolean;
-  readonly aside?: Aside | undefined;
+  readonly otherTrouble?: OtherTrouble | undefined;
   /** The starts of the guests that were started unusually often. */
   readonly restarts?: readonly Repeats[];
   /** What the abrupt ends have in common. */
@@ -34,26 +34,26 @@ interface Sight {
 }
 
 /** @param events in time order */
-export function timelineHeadline(events: readonly TimelineEvent[], { from, to }: Period, sight: Sight): string {
+export function timelineHeadline(events: readonly TimelineEvent[], { from, to }: Period, context: Context): string {
   const span = `${minuteOf(from)} to ${minuteOf(to)} (${formatDuration(to - from)})`;
-  if (events.length === 0) return emptyHeadline(span, sight);
+  if (events.length === 0) return emptyHeadline(span, context);
   const count = (grade: Grade): string => counted(events.filter((event) => event.grade === grade).length, grade);
   const at = (time: number): string => minuteOf(time).slice(to - from > DAY ? 0 : 11);
   const lead = leadClause(events, at);
   return [
-    `${counted(events.length, `${visiblePrefix(sight.gaps)}event`)} from ${span}: ${count('error')}, ${count('warning')}`,
-    ...failedClause(sight.gaps),
-    ...(sight.hasJournal ? [] : ["the journal wasn't read"]),
-    ...(lead.length > 0 ? lead : doubtsOf(sight)),
+    `${counted(events.length, `${visiblePrefix(context.gaps)}event`)} from ${span}: ${count('error')}, ${count('warning')}`,
+    ...failedClause(context.gaps),
+    ...(context.hasJournal ? [] : ["the journal wasn't read"]),
+    ...(lead.length > 0 ? lead : doubtsOf(context)),
     ...bootClause(events, at),
-    ...(sight.ofEnds ?? []),
-    ...restartClause(sight),
+    ...(context.ofEnds ?? []),
+    ...restartClause(context),
   ].join('; ');
 }
 
-function emptyHeadline(span: string, { gaps, hasJournal, aside }: Sight): string {
+function emptyHeadline(span: string, { gaps, hasJournal, otherTrouble }: Context): string {
   const isWhole = hasJournal && gaps.coverage === 'complete' && gaps.problems.length === 0;
-  const clauses = aside === undefined ? [] : [asideText(aside)];
+  const clauses = otherTrouble === undefined ? [] : [otherTroubleText(otherTrouble)];
   if (!isWhole) {
     const unread = `Can't tell what happened from ${span}: nothing in what was read, but ${unreadText(gaps, hasJournal)}`;
     return [unread, ...clauses].join('; ');
@@ -62,11 +62,14 @@ function emptyHeadline(span: string, { gaps, hasJournal, aside }: Sight): string
 }
 
 /** What keeps a timeline without trouble from being an all-clear. */
-function doubtsOf({ gaps, hasJournal, aside }: Sight): readonly string[] {
-  return [...(hasJournal && gaps.why !== undefined ? [PARTLY_READ] : []), ...(aside === undefined ? [] : [asideText(aside)])];
+function doubtsOf({ gaps, hasJournal, otherTrouble }: Context): readonly string[] {
+  return [
+    ...(hasJournal && gaps.why !== undefined ? [PARTLY_READ] : []),
+    ...(otherTrouble === undefined ? [] : [otherTroubleText(otherTrouble)]),
+  ];
 }
 
-function asideText({ node, lines }: Aside): string {
+function otherTroubleText({ node, lines }: OtherTrouble): string {
   const amount = counted(lines.length, 'other error or warning', 'other errors or warnings');
   const quote = shortenError(groupText(lines[0]), LEAD_CHARS);
   return `${amount} in the journal of ${node} may concern this guest${lines.length === 1 ? '' : ', above all'}: ${quote}`;
@@ -84,7 +87,7 @@ function unreadText({ hidden }: Gaps, hasJournal: boolean): string {
 
 function leadClause(events: readonly TimelineEvent[], at: (time: number) => string): readonly string[] {
   const lead =
-    leadOf(events) ?? events.find(({ place, lines }) => place === 0 && (lines?.standing === 'burst' || lines?.isUnexplained));
+    leadOf(events) ?? events.find(({ place, lines }) => place === 0 && (lines?.category === 'burst' || lines?.isUnexplained));
   if (lead === undefined) return [];
   const { time, grade, node, source, what } = lead;
   const isFirst = events.find((event) => event.grade === grade) === lead;
@@ -93,7 +96,7 @@ function leadClause(events: readonly TimelineEvent[], at: (time: number) => stri
   return [`${label} at ${at(time)}${isNodeClear ? '' : ` on ${node}`}: ${shortenError(what, LEAD_CHARS)}`];
 }
 
-function restartClause({ restarts = [] }: Sight): readonly string[] {
+function restartClause({ restarts = [] }: Context): readonly string[] {
   const [most, ...others] = restarts;
   if (most === undefined) return [];
   const more = others.length === 0 ? '' : ` (and ${counted(others.length, 'other guest')} often)`;

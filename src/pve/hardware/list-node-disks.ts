@@ -11,7 +11,6 @@ import { see, type Words } from '../../words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../inventory/read-inventory.ts';
 import { requireOnlineNode } from '../inventory/resolve.ts';
-import { isBelowLocalStorage, readLinesAbout } from '../needs/read-need-lines.ts';
 import { clusterHeadline, type IsOver, nodeHeadline, smartHeadline } from '../nodes/disk-headline.ts';
 import { hasErrors, judgeDisk, oddCounters, temperatureOf } from '../nodes/disk-health.ts';
 import { type Disk, diskNamed, readDisks } from '../nodes/read-disks.ts';
@@ -20,6 +19,7 @@ import { DISK_SECTIONS, type DiskSection, type NodeDisks, readNodeDisks } from '
 import { BEHIND_CONTROLLER, devicePath, isBlank, readSmart } from '../nodes/read-smart.ts';
 import type { ZfsPool } from '../nodes/read-zfs.ts';
 import { judgePool, layoutOf } from '../nodes/zfs-health.ts';
+import { isBelowLocalStorage, readLinesAbout } from '../related-lines/read-lines-about.ts';
 import { readStorageMap } from '../storage-map/read-storage-map.ts';
 import { loadOnDisk, type StorageMap } from '../storage-map/storage-map.ts';
 import { defineTool } from '../tool/define-tool.ts';

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { type Call, createCall } from '../api/call.ts';
-import { glanceAtJournals, glanceAtPeriod, readDigests } from './read-digest.ts';
+import { readDigests, readLastDayDigests, readShortDigest } from './read-digest.ts';
 
 let h: Harness;
 beforeAll(async () => {
@@ -13,25 +13,25 @@ afterAll(() => h.close());
 
 const DISK_ERROR = 'kernel: I/O error, dev sdb, sector 8';
 
-test('a glance stops at 10,000 lines and says so, and the deep read goes on', async () => {
+test('a short read stops at 10,000 lines and says so, and the deep read goes on', async () => {
   const busy = Array.from({ length: 11_000 }, (_, n): JournalRow => [DAY - 7 * n, 'kernel: tick', 6]);
   giveJournal(h.demo.world, 'pve1', [[2 * DAY, 'app[7]: tick', 6], [23 * HOUR, DISK_ERROR, 6], ...busy]);
-  const glance = await glanceAtJournals(createCall(h.session), ['pve1']);
-  expect(glance).toMatchObject({ coverage: 'partial', data: [{ isWhole: false, faults: [] }] });
-  expect(glance.data[0]?.linesRead).toBeLessThanOrEqual(10_000);
+  const short = await readLastDayDigests(createCall(h.session), ['pve1']);
+  expect(short).toMatchObject({ coverage: 'partial', data: [{ isWhole: false, faults: [] }] });
+  expect(short.data[0]?.linesRead).toBeLessThanOrEqual(10_000);
 
   const now = h.demo.now() / 1000;
-  const earlier = await glanceAtPeriod(createCall(h.session), 'pve1', { from: now - DAY, to: now - HOUR });
+  const earlier = await readShortDigest(createCall(h.session), 'pve1', { from: now - DAY, to: now - HOUR });
   expect(earlier.data).toMatchObject([{ isWhole: false }]);
 
   const deep = await readDigests(createCall(h.session), ['pve1'], { from: now - DAY, to: now });
   expect(deep).toMatchObject({ coverage: 'complete', data: [{ isWhole: true, baseline: DAY, faults: [{ device: 'sdb' }] }] });
 });
 
-test('a call glances at each node once', async () => {
+test('a call reads the last day of each node once', async () => {
   giveJournal(h.demo.world, 'pve2', [[HOUR, DISK_ERROR, 3]]);
   const call = createCall(h.session);
-  const [one, other] = await Promise.all([glanceAtJournals(call, ['pve2']), glanceAtJournals(call, ['pve2'])]);
+  const [one, other] = await Promise.all([readLastDayDigests(call, ['pve2']), readLastDayDigests(call, ['pve2'])]);
   expect(one.data).toHaveLength(1);
   expect(one.data[0]).toBe(other.data[0]);
 });
@@ -51,9 +51,9 @@ test('a third node waits until one of two is done, also if it is asked for separ
   const nodes = ['pve1', 'pve2', 'pve3'];
   for (const node of nodes) giveJournal(h.demo.world, node, [[HOUR, DISK_ERROR, 3]]);
   const call = { ...plain, get };
-  const glances = await Promise.all(nodes.map((node) => glanceAtJournals(call, [node])));
+  const reads = await Promise.all(nodes.map((node) => readLastDayDigests(call, [node])));
   // The third is offline, and is asked all the same.
-  expect(glances.map(({ data, problems }) => [data.length, problems.length])).toEqual([
+  expect(reads.map(({ data, problems }) => [data.length, problems.length])).toEqual([
     [1, 0],
     [1, 0],
     [0, 1],
@@ -63,13 +63,13 @@ test('a third node waits until one of two is done, also if it is asked for separ
 
 test.each(['switched-off', 'needs-logs'] as const)('a caller whose access is %s sends no request', async (journal) => {
   const call = createCall(h.session, { journal });
-  expect(await glanceAtJournals(call, ['pve1'])).toMatchObject({ data: [], coverage: 'partial' });
-  expect(await glanceAtPeriod(call, 'pve1', { from: 0, to: HOUR })).toMatchObject({ data: [], coverage: 'partial' });
+  expect(await readLastDayDigests(call, ['pve1'])).toMatchObject({ data: [], coverage: 'partial' });
+  expect(await readShortDigest(call, 'pve1', { from: 0, to: HOUR })).toMatchObject({ data: [], coverage: 'partial' });
   expect(call.stats.requests).toBe(0);
 });
 
 test('without Sys.Syslog the journal is hidden, and not empty', async () => {
   const auditor = await openHarness();
-  const glance = await glanceAtJournals(createCall(auditor.session), ['pve1']).finally(() => auditor.close());
-  expect(glance).toMatchObject({ data: [], problems: [], hidden: [{ privilege: 'Sys.Syslog', path: '/nodes/pve1' }] });
+  const short = await readLastDayDigests(createCall(auditor.session), ['pve1']).finally(() => auditor.close());
+  expect(short).toMatchObject({ data: [], problems: [], hidden: [{ privilege: 'Sys.Syslog', path: '/nodes/pve1' }] });
 });

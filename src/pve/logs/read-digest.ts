@@ -26,7 +26,7 @@ interface Depth {
 }
 
 const DEEP: Depth = { maxLines: 300_000, baseline: { seconds: 7 * DAY, lines: 20_000 } };
-const GLANCE: Depth = { maxLines: 10_000, baseline: { seconds: 3 * DAY, lines: 10_000 } };
+const SHORT: Depth = { maxLines: 10_000, baseline: { seconds: 3 * DAY, lines: 10_000 } };
 const NODES_AT_A_TIME = 2;
 
 type Digests = Reading<readonly NodeDigest[]>;
@@ -43,29 +43,29 @@ export function readDigests(call: Call, nodes: readonly string[], period: Period
   );
 }
 
-interface Glances {
+interface LastDayReads {
   readonly inTurn: InTurn;
   readonly ofNodes: Map<string, Promise<Reading<NodeDigest>>>;
 }
 
-const glancesOfCalls = new WeakMap<Call, Glances>();
+const readsOfCalls = new WeakMap<Call, LastDayReads>();
 
 /** Like {@link readDigests}, for the last day and at most 10,000 lines of each node. A call reads each node once. */
-export function glanceAtJournals(call: Call, nodes: readonly string[]): Promise<Digests> {
-  const glances: Glances = glancesOfCalls.get(call) ?? { inTurn: takingTurns(), ofNodes: new Map() };
-  glancesOfCalls.set(call, glances);
+export function readLastDayDigests(call: Call, nodes: readonly string[]): Promise<Digests> {
+  const reads: LastDayReads = readsOfCalls.get(call) ?? { inTurn: takingTurns(), ofNodes: new Map() };
+  readsOfCalls.set(call, reads);
   const now = call.now() / 1000;
   const lastDay = { from: now - DAY, to: now };
   return readEach(call, nodes, (node) => {
-    const glance = glances.ofNodes.get(node) ?? glances.inTurn(() => readDigest(call, node, lastDay, GLANCE));
-    glances.ofNodes.set(node, glance);
-    return glance;
+    const read = reads.ofNodes.get(node) ?? reads.inTurn(() => readDigest(call, node, lastDay, SHORT));
+    reads.ofNodes.set(node, read);
+    return read;
   });
 }
 
-/** Like {@link glanceAtJournals}, for one node and another period. */
-export function glanceAtPeriod(call: Call, node: string, period: Period): Promise<Digests> {
-  return readEach(call, [node], () => readDigest(call, node, period, GLANCE));
+/** Like {@link readLastDayDigests}, for one node and another period. */
+export function readShortDigest(call: Call, node: string, period: Period): Promise<Digests> {
+  return readEach(call, [node], () => readDigest(call, node, period, SHORT));
 }
 
 type InTurn = <T>(read: () => Promise<T>) => Promise<T>;
@@ -130,7 +130,7 @@ async function readDigest(call: Call, node: string, period: Period, depth: Depth
   const isCut = from > period.from;
   const isWhole = skipped.length === 0 && (!isCut || reach.stop === 'journal-start');
   return withGaps(
-    { ...digestOf(tally.runs(), period), node, from, isWhole },
+    { ...digestOf(tally.buckets(), period), node, from, isWhole },
     isCut ? reach.gaps : NO_GAPS,
     truncationGaps(isCut, cutText(node, reach)),
     ...skipped.map((part) => truncationGaps(true, skippedText(node, part, period))),

@@ -3,13 +3,13 @@
 import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import type { Boot, LineGroup } from '../../logs/digest.ts';
-import { chronicText, glanceLines, troubleIn } from '../../logs/digest-lines.ts';
+import { chronicText, summaryLines, troubleIn } from '../../logs/digest-lines.ts';
 import { DAY, HOUR, MINUTE } from '../../time/durations.ts';
 import type { Period } from '../../time/period.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
-import { glanceAtPeriod, type NodeDigest } from '../logs/read-digest.ts';
-import { linesAboutGuest } from '../needs/guest-lines.ts';
+import { type NodeDigest, readShortDigest } from '../logs/read-digest.ts';
+import { linesAboutGuest } from '../related-lines/guest-lines.ts';
 import { isLoad } from './companions.ts';
 import { BOOT_TAKES, isAccountedFor } from './explain.ts';
 import { minuteOf } from './observation-text.ts';
@@ -64,7 +64,7 @@ export async function readLinesThen(
   const where = await readNodeAt(call, inventory, target, observation.from);
   const node = where.data;
   if (!isOnline(inventory.nodes, node)) return withGaps(undefined, where);
-  const digests = await glanceAtPeriod(call, node, period);
+  const digests = await readShortDigest(call, node, period);
   const [digest] = digests.data;
   // Without a journal, nothing rests on where the guest was.
   if (digest === undefined) return withGaps(undefined, digests);
@@ -90,7 +90,7 @@ function linesOf(digest: NodeDigest, target: MetricsTarget): Pick<LinesThen, 'li
 
 /** The section `journal`; undefined if it would be empty. */
 export function linesThenText({ lines, boots, chronic }: LinesThen, nowMs: number): string | undefined {
-  const texts = [...glanceLines(lines, boots, nowMs), chronicText(chronic)].filter((text) => text !== undefined);
+  const texts = [...summaryLines(lines, boots, nowMs), chronicText(chronic)].filter((text) => text !== undefined);
   return nonEmpty(texts)?.join('\n');
 }
 

@@ -5,7 +5,7 @@ import { eachNode } from '../../../api/fan-out.ts';
 import { attempt } from '../../../api/reading.ts';
 import type { Fault } from '../../../logs/digest.ts';
 import type { Call } from '../../../pve/api/call.ts';
-import { glanceAtJournals, type NodeDigest } from '../../../pve/logs/read-digest.ts';
+import { type NodeDigest, readLastDayDigests } from '../../../pve/logs/read-digest.ts';
 import { type Disk, readDisks } from '../../../pve/nodes/read-disks.ts';
 import { DAY, HOUR } from '../../../time/durations.ts';
 import type { Omission } from '../missing-data.ts';
@@ -45,7 +45,7 @@ async function readFaults(context: ReadContext): Promise<Fact<PerNode<LoggedFaul
   const { call, brief } = context;
   if (brief === true) return { data: undefined, omissions: [{ why: 'check_health reads them', skipped: 'spared' }] };
   const now = call.now() / 1000;
-  const { data: digests, ...gaps } = await glanceAtJournals(call, nodesInScope(context));
+  const { data: digests, ...gaps } = await readLastDayDigests(call, nodesInScope(context));
   const logged = await withDisks(call, digests);
   const omissions = [
     ...offlineOmissions(context),

@@ -3,12 +3,20 @@
 import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { troubleIn } from '../../logs/digest-lines.ts';
 import { threadNamedIn } from '../../logs/line-shape.ts';
-import { isPassing } from '../../logs/tone.ts';
+import { isTransient } from '../../logs/tone.ts';
 import { MINUTE } from '../../time/durations.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
-import { addressMarks, exactly, type HostNames, identityMarks, needMarks, patternOf, usedMarks } from './guest-marks.ts';
+import type { NeedState } from '../needs/needs.ts';
+import {
+  addressPatterns,
+  anyOf,
+  exactly,
+  type HostNames,
+  identityPatterns,
+  needPatterns,
+  usedPatterns,
+} from './guest-patterns.ts';
 import { type LostDevice, lostDevicesOf } from './lost-devices.ts';
-import type { NeedState } from './needs.ts';
 
 /** A daily start or backup brings a few complaints on a healthy guest too. */
 const MIN_CHRONIC_LINES = 10;
@@ -60,8 +68,8 @@ export function linesAboutGuest(digest: Digest, guest: LoggedGuest): GuestLines 
     below: below.news,
     ofNode,
     ofThreads: ofNode.filter((group) => mayBeOfThread(group, guest)),
-    chronic: troubleIn(chronic).filter(({ count, example = '' }) => count >= MIN_CHRONIC_LINES && !isPassing(example)),
-    chronicBelow: troubleIn(below.chronic).filter(({ example = '' }) => !isPassing(example)),
+    chronic: troubleIn(chronic).filter(({ count, example = '' }) => count >= MIN_CHRONIC_LINES && !isTransient(example)),
+    chronicBelow: troubleIn(below.chronic).filter(({ example = '' }) => !isTransient(example)),
     lostDevices: lostDevicesOf(guest.config, digest.usbLosses),
   };
 }
@@ -70,10 +78,10 @@ type Bearing = 'own' | 'below' | 'node' | 'other guest';
 
 function judgeOf(guest: LoggedGuest, host: HostNames): (group: LineGroup) => Bearing {
   const { vmid, config, addresses = [], needs = [], links = [] } = guest;
-  const identity = patternOf(identityMarks(config));
-  const address = patternOf(addressMarks(config, addresses));
-  const used = patternOf(config === undefined ? [] : usedMarks(config, host));
-  const below = patternOf([...needs.flatMap((need) => needMarks(need, host)), ...links.map(exactly)]);
+  const identity = anyOf(identityPatterns(config));
+  const address = anyOf(addressPatterns(config, addresses));
+  const used = anyOf(config === undefined ? [] : usedPatterns(config, host));
+  const below = anyOf([...needs.flatMap((need) => needPatterns(need, host)), ...links.map(exactly)]);
   return (group) => {
     // A long example has lost its middle.
     const text = [group.example ?? '', ...group.names].join('\n');

@@ -3,10 +3,10 @@ import { digestOfRows, ordinaryDays, type Row, repeated } from '../../../test/su
 import { troubleIn } from '../../logs/digest-lines.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { parseGuestConfig } from '../guests/read-guest-config.ts';
+import type { NeedState } from '../needs/needs.ts';
 import { parseDisks } from '../nodes/read-disks.ts';
 import { parseMappings } from '../nodes/read-mappings.ts';
 import { type LoggedGuest, linesAboutGuest } from './guest-lines.ts';
-import type { NeedState } from './needs.ts';
 
 const FOUND: Row = [2 * DAY, 'kernel: usb 2-4: New USB device found, idVendor=12ab, idProduct=0001'];
 const linesOf = (guest: Partial<LoggedGuest>, ...rows: readonly Row[]) =>
@@ -165,7 +165,7 @@ describe('what AppArmor refuses', () => {
 
 test("a complaint of every day is kept apart from the news, unless it is seldom, harmless or another guest's", () => {
   const daily = (line: string) => linesOf({}, ...repeated(50, 4 * DAY + HOUR, 7_000, () => line));
-  expect(daily('kernel: tap140i0: dropped a packet')).toMatchObject({ own: [], chronic: [{ standing: 'chronic' }] });
+  expect(daily('kernel: tap140i0: dropped a packet')).toMatchObject({ own: [], chronic: [{ category: 'chronic' }] });
   expect(linesOf({}, ...repeated(5, 4 * DAY + HOUR, DAY, () => 'kernel: tap140i0: dropped a packet')).chronic).toEqual([]);
   expect(daily('kernel: tap141i0: dropped a packet').chronic).toEqual([]);
   expect(daily("pvedaemon[4]: VM 140 qmp command 'guest-ping' failed - got timeout").chronic).toEqual([]);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { type Gaps, NO_GAPS, truncationGaps } from '../../api/reading.ts';
-import { leadOf, mostTelling } from './most-telling.ts';
+import { leadOf, rankEvents } from './rank-events.ts';
 import { type Grade, mergeEvents, type TimelineEvent } from './timeline.ts';
 import { timelineHeadline } from './timeline-headline.ts';
 
@@ -44,7 +44,7 @@ test("many failures on one node push out neither another node's, nor a boot, nor
     event(80_000, 'boot', 'info', { after: 'clean' }),
     event(90_000, 'kernel', 'info', { place: 0 }),
   ];
-  const ranked = mostTelling([...flood, routine, ...others]);
+  const ranked = rankEvents([...flood, routine, ...others]);
   expect(ranked.slice(0, 6)).toEqual(expect.arrayContaining(others));
   expect(ranked.at(-1)).toBe(routine);
 });
@@ -54,13 +54,13 @@ test('an error gives way only to the infos around the lead or a boot', () => {
   const [beforeLead, afterBoot] = [event(9_900, 'task', 'info'), event(55_060, 'boot', 'info')];
   const unrelated = [event(35_000, 'task', 'info'), event(45_000, 'journal', 'info', { place: 1 })];
   const boot = event(55_000, 'boot', 'info', { after: 'clean' });
-  const ranked = mostTelling(mergeEvents(SPAN, errors, unrelated, [beforeLead, boot, afterBoot]));
+  const ranked = rankEvents(mergeEvents(SPAN, errors, unrelated, [beforeLead, boot, afterBoot]));
   expect(new Set(ranked.slice(-2))).toEqual(new Set(unrelated));
   expect(ranked.slice(0, -3)).toEqual(expect.arrayContaining([beforeLead, afterBoot]));
 });
 
 test('an empty timeline is an all-clear only if the journal and everything else was read', () => {
-  const isClear = (sight: Parameters<typeof timelineHeadline>[2]) => timelineHeadline([], SPAN, sight).startsWith('0 events');
+  const isClear = (context: Parameters<typeof timelineHeadline>[2]) => timelineHeadline([], SPAN, context).startsWith('0 events');
   expect(isClear({ gaps: NO_GAPS, hasJournal: true })).toBe(true);
   expect(isClear({ gaps: NO_GAPS, hasJournal: false })).toBe(false);
   expect(isClear({ gaps: { ...NO_GAPS, coverage: 'partial' }, hasJournal: true })).toBe(false);
@@ -75,7 +75,7 @@ test("an error far down the journal's digest goes ahead of an unrelated info, an
   const lead = event(50_000, 'kernel', 'error', { place: 0 });
   const [error, warning] = [event(50_001, 'journal', 'error', { place: 12 }), event(50_002, 'journal', 'warning', { place: 13 })];
   const unrelated = event(10, 'task', 'info');
-  expect(mostTelling([unrelated, lead, error, warning])).toEqual([lead, error, unrelated]);
+  expect(rankEvents([unrelated, lead, error, warning])).toEqual([lead, error, unrelated]);
 });
 
 test("an earlier error that the digest ranked behind its first warning doesn't lead, unless it is another node's", () => {

@@ -1,7 +1,7 @@
 /** Decides which events lead the answer, and which a short one keeps. */
 
 import { groupBy } from '../../collections/group-by.ts';
-import { isHaReport } from '../../logs/ha-reports.ts';
+import { isHaReport } from '../../logs/digest-lines.ts';
 import { QUOTED_PROGRAMS } from '../../logs/quoted-programs.ts';
 import { HOUR, MINUTE } from '../../time/durations.ts';
 import type { Grade, TimelineEvent } from './timeline.ts';
@@ -9,7 +9,7 @@ import type { Grade, TimelineEvent } from './timeline.ts';
 /** How many more severe events of one source and node go ahead of its first event of each grade. */
 const HANDICAP: Readonly<Record<Grade, number>> = { error: 0, warning: 2, info: 4 };
 /** Beyond this place, a digest's lines are effects, or only unusual. */
-const TELLING_PLACES = 10;
+const TOP_PLACES = 10;
 /** An info this near to the lead or to a boot is part of that story. */
 const CONTEXT_S = 15 * MINUTE;
 const HA_REACTS_S = 2 * MINUTE;
@@ -74,11 +74,11 @@ function isError({ grade }: TimelineEvent): boolean {
  * The events worth a row, most telling first. The sources and nodes take turns, so that a noisy one can't push out the others.
  * Within each, the digest's order counts, or else how near an event is to the lead.
  */
-export function mostTelling(events: readonly TimelineEvent[]): readonly TimelineEvent[] {
+export function rankEvents(events: readonly TimelineEvent[]): readonly TimelineEvent[] {
   const lead = leadOf(events);
   const focus = (lead ?? events.findLast(({ after }) => after !== undefined) ?? events.at(-1))?.time ?? 0;
   const nearestFirst = events
-    .filter((event) => isError(event) || (event.place ?? 0) < TELLING_PLACES)
+    .filter((event) => isError(event) || (event.place ?? 0) < TOP_PLACES)
     .sort((a, b) => Math.abs(a.time - focus) - Math.abs(b.time - focus));
   const lanes = groupBy(nearestFirst, ({ source, node, grade, isRoutine }) =>
     [source, node, grade, isRoutine === true].join(' '),
@@ -92,7 +92,7 @@ export function mostTelling(events: readonly TimelineEvent[]): readonly Timeline
 /** Trouble and its context come first, then the errors that are effects, then other infos, and then routine. */
 function tierOf({ grade, place, time, isRoutine }: TimelineEvent, anchors: readonly TimelineEvent[]): number {
   if (isRoutine === true) return 3;
-  if (place !== undefined && place >= TELLING_PLACES) return 1;
+  if (place !== undefined && place >= TOP_PLACES) return 1;
   // A node's most unusual line can be a fault that doesn't sound like one.
   if (grade !== 'info' || place === 0) return 0;
   return anchors.some((anchor) => Math.abs(anchor.time - time) <= CONTEXT_S) ? 0 : 2;

@@ -3,13 +3,13 @@
 import { propertiesOf } from '../../api/lenient.ts';
 import { type ClaimedDevice, claimedDevices, hostPaths } from '../guests/claimed-devices.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
+import type { NeedState } from '../needs/needs.ts';
 import { type Disk, diskNamed } from '../nodes/read-disks.ts';
 import type { MappingEntry } from '../nodes/read-mappings.ts';
 import { escapedForPattern } from '../tasks/involved.ts';
-import type { NeedState } from './needs.ts';
 
 /** The source of a pattern. */
-export type Mark = string;
+export type Pattern = string;
 
 /** What tells how a node calls the things that a configuration names otherwise. */
 export interface HostNames {
@@ -21,16 +21,16 @@ export interface HostNames {
 }
 
 /** `vmbr1` is not in `vmbr10`, nor `10.0.0.1` in `10.0.0.12`. */
-export function exactly(name: string): Mark {
+export function exactly(name: string): Pattern {
   return String.raw`(?<![\w.-])${escapedForPattern(name)}(?![\w-]|\.\w)`;
 }
 
-export function patternOf(marks: readonly Mark[]): RegExp {
-  return new RegExp(marks.length === 0 ? '(?!)' : marks.join('|'), 'i');
+export function anyOf(patterns: readonly Pattern[]): RegExp {
+  return new RegExp(patterns.length === 0 ? '(?!)' : patterns.join('|'), 'i');
 }
 
 /** What no other guest has. */
-export function identityMarks(config: GuestConfig | undefined): readonly Mark[] {
+export function identityPatterns(config: GuestConfig | undefined): readonly Pattern[] {
   const { nics = [], disks = [] } = config ?? {};
   const macs = nics.flatMap(({ mac }) => mac ?? []);
   const volumes = disks.filter(({ kind, storage }) => kind !== 'cdrom' && storage !== undefined).map(({ volume }) => volume);
@@ -38,28 +38,30 @@ export function identityMarks(config: GuestConfig | undefined): readonly Mark[] 
 }
 
 /** @param reported the addresses that the guest reports */
-export function addressMarks(config: GuestConfig | undefined, reported: readonly string[]): readonly Mark[] {
+export function addressPatterns(config: GuestConfig | undefined, reported: readonly string[]): readonly Pattern[] {
   const settings = config?.nics.flatMap(({ ip, ip6 }) => [ip ?? '', ip6 ?? '']) ?? [];
   const configured = settings.filter((address) => address.includes('/'));
-  return [...configured, ...reported].map((address) => addressMark(address.replace(/\/.*/, '')));
+  return [...configured, ...reported].map((address) => addressPattern(address.replace(/\/.*/, '')));
 }
 
-function addressMark(ip: string): Mark {
+function addressPattern(ip: string): Pattern {
   return ip.includes(':') ? String.raw`(?<![\w:])${escapedForPattern(ip)}(?![\w:])` : exactly(ip);
 }
 
 /** Its storages, and the node's devices and folders that it was given. */
-export function usedMarks(config: GuestConfig, host: HostNames): readonly Mark[] {
+export function usedPatterns(config: GuestConfig, host: HostNames): readonly Pattern[] {
   const storages = config.disks.filter(({ kind }) => kind !== 'unused').flatMap(({ storage }) => storage ?? []);
   return [
-    ...storages.map(storageMark),
-    ...claimedDevices(config).flatMap((claim) => placesOf(claim, host).flatMap((place) => deviceMarks(claim.key, place, host))),
-    ...hostPaths(config).flatMap(({ device }) => pathMarks(device, host)),
+    ...storages.map(storagePattern),
+    ...claimedDevices(config).flatMap((claim) =>
+      placesOf(claim, host).flatMap((place) => devicePatterns(claim.key, place, host)),
+    ),
+    ...hostPaths(config).flatMap(({ device }) => pathPatterns(device, host)),
   ];
 }
 
 /** A storage can be called `backup` or `data`, so its name alone means nothing. */
-function storageMark(storage: string): Mark {
+function storagePattern(storage: string): Pattern {
   return `(?:storage '|/mnt/pve/|mnt-pve-)${escapedForPattern(storage)}(?![\\w-]|\\.(?!mount)\\w)`;
 }
 
@@ -69,28 +71,28 @@ function placesOf({ device, mapping }: ClaimedDevice, { mappings = [] }: HostNam
   return [properties.get('path') ?? properties.get('host') ?? ''];
 }
 
-function deviceMarks(key: string, place: string, host: HostNames): readonly Mark[] {
-  if (place.startsWith('/')) return pathMarks(place, host);
-  if (key.startsWith('hostpci')) return place.split(';').flatMap(pciMarks);
+function devicePatterns(key: string, place: string, host: HostNames): readonly Pattern[] {
+  if (place.startsWith('/')) return pathPatterns(place, host);
+  if (key.startsWith('hostpci')) return place.split(';').flatMap(pciPatterns);
   if (!key.startsWith('usb')) return [];
   const id = place.toLowerCase().replaceAll('0x', '');
-  return usbMarks(host.usbPorts.get(id) ?? id);
+  return usbPatterns(host.usbPorts.get(id) ?? id);
 }
 
 /** A hub is passed through with all that is behind it. */
-function usbMarks(port: string): readonly Mark[] {
+function usbPatterns(port: string): readonly Pattern[] {
   const [, hub, socket] = /^(\d+|\d+-[\d.]+)[-.](\d+)$/.exec(port) ?? [];
   if (hub === undefined) return [];
   const ofHub = hub.includes('-') ? hub : `usb${hub}`;
   return [String.raw`\busb ${escapedForPattern(port)}(?![\d-])`, exactly(`${ofHub}-port${socket}`)];
 }
 
-function pciMarks(address: string): readonly Mark[] {
+function pciPatterns(address: string): readonly Pattern[] {
   const [, domain = '0000', bus, slot = '', func] =
     /^(?:([\da-f]{4,}):)?([\da-f]{2}):([\da-f]{2})(?:\.(\d))?$/i.exec(address) ?? [];
   if (bus === undefined) return [];
   const own = `${bus}:${slot}\\.${func ?? '\\d'}`;
-  const physical = physicalMarks(bus, slot, Number(func ?? 0));
+  const physical = physicalPatterns(bus, slot, Number(func ?? 0));
   // The IOMMU leaves out the domain, and Nvidia's driver the function.
   return [`(?:${domain}:|\\[)(?:${[own, ...physical].join('|')})`, `PCI:${domain}:${bus}:${slot}\\)`];
 }
@@ -99,7 +101,7 @@ function pciMarks(address: string): readonly Mark[] {
 const MAX_PORTS = 4;
 
 /** A virtual function stops with its physical one, which is the first on its card. */
-function physicalMarks(bus: string, slot: string, func: number): readonly Mark[] {
+function physicalPatterns(bus: string, slot: string, func: number): readonly Pattern[] {
   // The chipset's slots hold unrelated devices, but for the CPU's graphics.
   if (bus === '00') return slot === '02' ? ['00:02\\.0'] : [];
   const isPort = slot === '00' && func < MAX_PORTS;
@@ -107,25 +109,25 @@ function physicalMarks(bus: string, slot: string, func: number): readonly Mark[]
 }
 
 /** The kernel speaks of a device file's driver, and seldom of the file. */
-const DRIVERS: readonly (readonly [file: RegExp, driver: Mark])[] = [
+const DRIVERS: readonly (readonly [file: RegExp, driver: Pattern])[] = [
   [/^\/dev\/(?:dri|kfd)\b/, String.raw`\b(?:i915|amdgpu|nouveau)\b|\[drm[\]:]`],
   [/^\/dev\/nvidia/, String.raw`\b(?:NVRM|nvidia)\b`],
   [/^\/dev\/apex/, String.raw`\b(?:apex|gasket)\b`],
   [/^\/dev\/serial\b/, String.raw`\btty(?:USB|ACM)\d`],
 ];
 
-function pathMarks(path: string, host: HostNames): readonly Mark[] {
-  if (!path.startsWith('/dev/')) return folderMarks(path);
+function pathPatterns(path: string, host: HostNames): readonly Pattern[] {
+  if (!path.startsWith('/dev/')) return folderPatterns(path);
   const driver = DRIVERS.find(([file]) => file.test(path));
   if (driver !== undefined) return [driver[1]];
   const bus = /^\/dev\/bus\/usb\/0*(\d+)/.exec(path)?.[1];
   if (bus !== undefined) return [String.raw`\busb ${bus}-\d`];
   const tty = /^\/dev\/(tty\w+)$/.exec(path)?.[1];
-  return tty === undefined ? diskMarks(path, host) : [exactly(tty)];
+  return tty === undefined ? diskPatterns(path, host) : [exactly(tty)];
 }
 
 /** A folder can lie below the mount that fails, and systemd names a mount after its path. */
-function folderMarks(path: string): readonly Mark[] {
+function folderPatterns(path: string): readonly Pattern[] {
   const parts = path.split('/').filter((part) => part !== '');
   if (parts.length === 0) return [];
   const units = parts.map((_, at) => parts.slice(0, at + 1).map((part) => part.replaceAll('-', '\\x2d')));
@@ -141,7 +143,7 @@ export function isNamedById(device: string): boolean {
   return device.startsWith('/dev/disk/');
 }
 
-function diskMarks(device: string, { disks = [] }: HostNames): readonly Mark[] {
+function diskPatterns(device: string, { disks = [] }: HostNames): readonly Pattern[] {
   const path = diskNamed(device, disks)?.path ?? device;
   const [, scsi, controller] = /^(?:\/dev\/)?(?:(sd[a-z]+)\d*$|(nvme\d+)n\d)/.exec(path) ?? [];
   if (scsi !== undefined) return [String.raw`\b${scsi}\d*\b`];
@@ -149,11 +151,11 @@ function diskMarks(device: string, { disks = [] }: HostNames): readonly Mark[] {
 }
 
 /** The pools, disks and Ceph cluster under a guest's storages. */
-export function needMarks({ kind, name, devices = [] }: NeedState, host: HostNames): readonly Mark[] {
-  const ofDisks = devices.flatMap((device) => diskMarks(device, host));
+export function needPatterns({ kind, name, devices = [] }: NeedState, host: HostNames): readonly Pattern[] {
+  const ofDisks = devices.flatMap((device) => diskPatterns(device, host));
   switch (kind) {
     case 'storage':
-      return [storageMark(name)];
+      return [storagePattern(name)];
     case 'ZFS pool':
       return [`(?:pool[= ]'?|import '|zfs-import@)${escapedForPattern(name)}(?![\\w-])`, ...ofDisks];
     case 'volume group':
@@ -161,7 +163,7 @@ export function needMarks({ kind, name, devices = [] }: NeedState, host: HostNam
     case 'thin pool':
       return [exactly(name), exactly(`${name.replaceAll('-', '--').replace('/', '-')}-tpool`)];
     case 'disk':
-      return diskMarks(name, host);
+      return diskPatterns(name, host);
     case 'Ceph':
       return ['^(?:libceph|rbd): '];
     default:

@@ -1,6 +1,6 @@
 /**
- * Sorts a journal's entries by what they say. Only one entry of each statement is redacted and judged, and the number of
- * statements is limited, so that neither a flood nor endless variety costs much.
+ * Sorts a journal's entries into templates. Only one entry of each template is redacted and judged, and the number of
+ * templates is limited, so that neither a flood nor endless variety costs much.
  */
 
 import { SealedText } from '../redact/sealed-text.ts';
@@ -11,15 +11,15 @@ import { familyOf, type ProgramFamily, programNameOf } from './quoted-programs.t
 import { isChildOfSystemd, isSpawnFailure } from './spawn-failures.ts';
 import { isTrouble, soundsBad, type Tone, toneOf } from './tone.ts';
 
-/** What one program says in one way of the same things. */
-export interface Statement {
+/** A log template: the lines of one program that differ only in their numbers, and name the same devices and guests. */
+export interface Template {
   readonly program: string;
   /** Undefined if the program is not quoted. */
   readonly family: ProgramFamily | undefined;
   readonly priority: number | undefined;
   /** One of its lines, to judge it by. It can hold a password that is a word. */
   readonly text: string;
-  /** Equal for statements that say the same of different things. */
+  /** Equal for templates that differ only in the devices and guests that they name. */
   readonly shape: string;
   readonly names: readonly string[];
   readonly vmid: number | undefined;
@@ -30,81 +30,81 @@ export interface Statement {
 }
 
 /** Beyond these, further lines are counted together. */
-const MAX_STATEMENTS = { ofShape: 300, ofUnquoted: 300, ofQuoted: 3_000, inAll: 10_000 };
+const MAX_TEMPLATES = { ofShape: 300, ofUnquoted: 300, ofQuoted: 3_000, inAll: 10_000 };
 /** Trouble has room of its own, so that chatter can't displace it. */
 const ROOM_FOR_TROUBLE = 1.2;
 const ROOM_FOR_FAULTS = 1.4;
 
 const MAX_REMEMBERED = 30_000;
 
-export function createSorter(): (entry: JournalEntry) => Statement {
+export function createSorter(): (entry: JournalEntry) => Template {
   const byOutline = SealedText.sorter((raw) => hashOf(firstLineOf(raw), { skipsFigures: true }));
-  const thingsIn = createFinderOfThings();
-  const byThings = SealedText.sorter((raw) => thingsIn(firstLineOf(raw)));
+  const hashNames = createNamesHasher();
+  const byNames = SealedText.sorter((raw) => hashNames(firstLineOf(raw)));
   const bySpawnFailure = SealedText.sorter((raw) => String(isSpawnFailure(firstLineOf(raw))));
   const failsToSpawn = ({ program, message }: JournalEntry): boolean =>
-    isChildOfSystemd(program) && bySpawnFailure(message) !== bySpawnFailure(NO_THINGS);
-  const statementFor = createRegister();
+    isChildOfSystemd(program) && bySpawnFailure(message) !== bySpawnFailure(EMPTY);
+  const templateFor = createRegister();
   // Most lines differ from an earlier one only in their figures, which is much faster to see than their shape.
-  const remembered = new Map<string, Statement>();
+  const remembered = new Map<string, Template>();
 
   return (entry) => {
     const family = failsToSpawn(entry) ? 'systemd' : familyOf(entry);
     const outline = `${entry.program} ${family} ${entry.priority} ${byOutline(entry.message)}`;
-    const ofNothing = remembered.get(outline);
-    if (ofNothing !== undefined) return ofNothing;
-    const things = family === undefined ? undefined : byThings(entry.message);
-    const known = remembered.get(`${outline} ${things}`);
+    const withoutNames = remembered.get(outline);
+    if (withoutNames !== undefined) return withoutNames;
+    const namesKey = family === undefined ? undefined : byNames(entry.message);
+    const known = remembered.get(`${outline} ${namesKey}`);
     if (known !== undefined) return known;
 
-    const statement = statementFor(entry, family, things);
+    const template = templateFor(entry, family, namesKey);
     if (remembered.size >= MAX_REMEMBERED) remembered.clear();
-    remembered.set(things === undefined || things === byThings(NO_THINGS) ? outline : `${outline} ${things}`, statement);
-    return statement;
+    remembered.set(namesKey === undefined || namesKey === byNames(EMPTY) ? outline : `${outline} ${namesKey}`, template);
+    return template;
   };
 }
 
-const NO_THINGS = new SealedText('', (raw) => raw);
+const EMPTY = new SealedText('', (raw) => raw);
 
-function createRegister(): (entry: JournalEntry, family: ProgramFamily | undefined, things: number | undefined) => Statement {
+function createRegister(): (entry: JournalEntry, family: ProgramFamily | undefined, namesKey: number | undefined) => Template {
   const byShape = SealedText.sorter((raw) => hashOf(journalShapeOf(firstLineOf(raw))));
-  const byGravity = SealedText.sorter((raw) => gravityOf(firstLineOf(raw)));
-  const statements = new Map<string, Statement>();
+  const bySeverity = SealedText.sorter((raw) => severityKeyOf(firstLineOf(raw)));
+  const templates = new Map<string, Template>();
   const counts = new Map<string, number>();
 
-  function kept(key: string, make: () => Statement): Statement {
-    const statement = statements.get(key) ?? make();
-    statements.set(key, statement);
-    return statement;
+  function kept(key: string, make: () => Template): Template {
+    const template = templates.get(key) ?? make();
+    templates.set(key, template);
+    return template;
   }
 
   function count(key: string): number {
     return counts.get(key) ?? 0;
   }
 
-  return (entry, family, things) => {
+  return (entry, family, namesKey) => {
     const shape = `${entry.program} ${family} ${byShape(entry.message)}`;
-    const key = `${shape} ${entry.priority} ${things}`;
-    const known = statements.get(key);
+    const key = `${shape} ${entry.priority} ${namesKey}`;
+    const known = templates.get(key);
     if (known !== undefined) return known;
 
-    const most = family === undefined ? MAX_STATEMENTS.ofUnquoted : MAX_STATEMENTS.ofQuoted;
-    const used = Math.max(count(entry.program) / most, statements.size / MAX_STATEMENTS.inAll);
+    const most = family === undefined ? MAX_TEMPLATES.ofUnquoted : MAX_TEMPLATES.ofQuoted;
+    const used = Math.max(count(entry.program) / most, templates.size / MAX_TEMPLATES.inAll);
     if (used >= 1) {
-      const program = counts.has(entry.program) || statements.size < 2 * MAX_STATEMENTS.inAll ? entry.program : 'others';
-      const restKey = `rest of ${program} ${family} ${entry.priority} ${byGravity(entry.message)}`;
-      const rest = kept(restKey, () => ofAnything(statementOf({ ...entry, program }, family, restKey)));
+      const program = counts.has(entry.program) || templates.size < 2 * MAX_TEMPLATES.inAll ? entry.program : 'others';
+      const restKey = `rest of ${program} ${family} ${entry.priority} ${bySeverity(entry.message)}`;
+      const rest = kept(restKey, () => generalised(templateOf({ ...entry, program }, family, restKey)));
       if (used >= roomFor(rest)) return rest;
     }
 
-    if (count(shape) >= MAX_STATEMENTS.ofShape) return kept(shape, () => ofAnything(statementOf(entry, family, shape)));
+    if (count(shape) >= MAX_TEMPLATES.ofShape) return kept(shape, () => generalised(templateOf(entry, family, shape)));
     counts.set(shape, count(shape) + 1);
     counts.set(entry.program, count(entry.program) + 1);
-    return kept(key, () => statementOf(entry, family, shape));
+    return kept(key, () => templateOf(entry, family, shape));
   };
 }
 
-function statementOf(entry: JournalEntry, family: ProgramFamily | undefined, shape: string): Statement {
+function templateOf(entry: JournalEntry, family: ProgramFamily | undefined, shape: string): Template {
   const text = firstLineOf(entry.message.text);
   const fault = family && faultIn(family, text);
   return {
@@ -122,17 +122,17 @@ function statementOf(entry: JournalEntry, family: ProgramFamily | undefined, sha
 }
 
 /** For lines that are counted together, whatever they are about. */
-function ofAnything(statement: Statement): Statement {
-  const fault = statement.fault && { kind: statement.fault.kind, device: undefined };
-  return { ...statement, names: [], vmid: undefined, process: undefined, fault };
+function generalised(template: Template): Template {
+  const fault = template.fault && { kind: template.fault.kind, device: undefined };
+  return { ...template, names: [], vmid: undefined, process: undefined, fault };
 }
 
-function roomFor({ fault, tone }: Statement): number {
+function roomFor({ fault, tone }: Template): number {
   if (fault !== undefined) return ROOM_FOR_FAULTS;
   return isTrouble(tone) ? ROOM_FOR_TROUBLE : 1;
 }
 
-function gravityOf(message: string): string {
+function severityKeyOf(message: string): string {
   return faultIn('kernel', message)?.kind ?? String(soundsBad(message));
 }
 
@@ -140,14 +140,14 @@ function gravityOf(message: string): string {
 const LONG_FIGURES = /\b(?:0x[\da-f]+|\d{10,})\b/g;
 
 /** Looking for names is slow, and the lines of a flood mostly differ only in long figures. */
-function createFinderOfThings(): (message: string) => string {
+function createNamesHasher(): (message: string) => string {
   const found = new Map<string, string>();
   return (message) => {
     const key = hashOf(message.replace(LONG_FIGURES, ''));
-    const things = found.get(key) ?? hashOf(`${namesIn(message)} ${processNamedIn(message)}`);
+    const namesKey = found.get(key) ?? hashOf(`${namesIn(message)} ${processNamedIn(message)}`);
     if (found.size >= MAX_REMEMBERED) found.clear();
-    found.set(key, things);
-    return things;
+    found.set(key, namesKey);
+    return namesKey;
   };
 }
 

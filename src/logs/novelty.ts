@@ -3,7 +3,7 @@
 import { groupBy } from '../collections/group-by.ts';
 import { DAY, HOUR } from '../time/durations.ts';
 import type { Period } from '../time/period.ts';
-import type { Run } from './tally.ts';
+import type { Bucket } from './tally.ts';
 
 export type Novelty =
   | { readonly is: 'new' | 'rare' }
@@ -19,19 +19,19 @@ const ORDINARY_DAYS = 3;
 const PARTS = 4;
 
 /**
- * @param runs all that were read of one kind, oldest first, at least one of them in the period
+ * @param buckets all that were read of one kind, oldest first, at least one of them in the period
  * @param read the time that the journal was read for, which can begin before the period or within it
  */
-export function noveltyOf(runs: readonly Run[], period: Period, read: Period): Novelty {
-  const firstSeen = runs[0]?.first ?? period.from;
+export function noveltyOf(buckets: readonly Bucket[], period: Period, read: Period): Novelty {
+  const firstSeen = buckets[0]?.first ?? period.from;
   const quietBefore = firstSeen - read.from;
-  const hasOnset = quietBefore > Math.max(HOUR, 3 * usualPause(runs));
+  const hasOnset = quietBefore > Math.max(HOUR, 3 * usualPause(buckets));
   // Trouble that began the night before the period is still news in it.
   if (hasOnset && firstSeen >= period.from - DAY) return { is: 'new' };
 
   const length = read.to - read.from;
   const dayLength = length >= 2 * DAY ? DAY : Math.max(length / PARTS, HOUR);
-  const days = groupBy(runs, ({ first }) => Math.floor((read.to - first) / dayLength));
+  const days = groupBy(buckets, ({ first }) => Math.floor((read.to - first) / dayLength));
   const daysNeeded = dayLength === DAY ? Math.max(2, Math.floor(length / DAY) / 2) : PARTS - 1;
   const earlierDays = [...days.values()].filter(([{ first }]) => first < period.from).length;
   if (days.size < daysNeeded && earlierDays < ORDINARY_DAYS)
@@ -40,20 +40,20 @@ export function noveltyOf(runs: readonly Run[], period: Period, read: Period): N
   const peaks = [...days.values()].map((day) => Math.max(...linesByHour(day).values())).sort((a, b) => a - b);
   const usual = peaks[Math.floor((peaks.length - 1) / 2)] ?? 0;
   const limit = Math.max(BURST.leastPerHour, BURST.timesUsual * usual);
-  const hours = linesByHour(runs.filter(({ first }) => first >= period.from));
+  const hours = linesByHour(buckets.filter(({ first }) => first >= period.from));
   const [hour] = [...hours].find(([, lines]) => lines >= limit) ?? [];
   if (hour !== undefined) return { is: 'burst', since: hour * HOUR };
   return { is: 'ordinary', onset: hasOnset && quietBefore > 2 * DAY ? firstSeen : undefined };
 }
 
 /** The longest time without such a line, between the first and the last. */
-function usualPause(runs: readonly Run[]): number {
-  return runs.reduce((longest, { first }, at) => Math.max(longest, first - (runs[at - 1]?.last ?? first)), 0);
+function usualPause(buckets: readonly Bucket[]): number {
+  return buckets.reduce((longest, { first }, at) => Math.max(longest, first - (buckets[at - 1]?.last ?? first)), 0);
 }
 
-function linesByHour(runs: readonly Run[]): ReadonlyMap<number, number> {
+function linesByHour(buckets: readonly Bucket[]): ReadonlyMap<number, number> {
   const hours = new Map<number, number>();
-  for (const { first, count } of runs) {
+  for (const { first, count } of buckets) {
     const hour = Math.floor(first / HOUR);
     hours.set(hour, (hours.get(hour) ?? 0) + count);
   }

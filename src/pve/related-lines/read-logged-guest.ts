@@ -9,14 +9,14 @@ import type { GuestConfig } from '../guests/read-guest-config.ts';
 import type { GuestNetwork } from '../guests/read-guest-network.ts';
 import type { GuestStatus } from '../guests/read-guest-status.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
+import type { NeedState } from '../needs/needs.ts';
+import { readDiskNames } from '../needs/read-pools.ts';
 import { stackOf } from '../nodes/network-faults.ts';
 import { readMappings } from '../nodes/read-mappings.ts';
 import { readNodeNetwork } from '../nodes/read-node-network.ts';
 import { readStorageDefinitions } from '../storage/read-storage.ts';
 import type { LoggedGuest } from './guest-lines.ts';
-import { isNamedById } from './guest-marks.ts';
-import type { NeedState } from './needs.ts';
-import { readDiskNames } from './read-pools.ts';
+import { isNamedById } from './guest-patterns.ts';
 
 /** The uptime is counted in whole seconds, by another clock. */
 const START_TOLERANCE = 60;

@@ -5,7 +5,7 @@ import { groupBy } from '../../collections/group-by.ts';
 import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { lineText, troubleIn } from '../../logs/digest-lines.ts';
 import type { Call } from '../api/call.ts';
-import { glanceAtJournals } from '../logs/read-digest.ts';
+import { readLastDayDigests } from '../logs/read-digest.ts';
 
 const MAX_NODES = 2;
 const MAX_LINES = 5;
@@ -51,7 +51,7 @@ export async function readPicked(
   nodes: readonly string[],
   pick: (digest: Digest) => readonly LineGroup[],
 ): Promise<Reading<readonly PickedLine[]>> {
-  const digests = await glanceAtJournals(call, [...new Set(nodes)].slice(0, MAX_NODES));
+  const digests = await readLastDayDigests(call, [...new Set(nodes)].slice(0, MAX_NODES));
   const found = digests.data.flatMap((digest) =>
     troubleIn(pick(digest)).map((group, rank) => ({ node: digest.node, group, rank })),
   );
@@ -72,7 +72,7 @@ export function namesAny({ example = '' }: LineGroup, names: readonly string[]):
 }
 
 /** A disk that drops off its bus needn't log an unmistakable fault, and the line that says why never is one. */
-export function isBelowLocalStorage({ fault, program, standing, example = '' }: LineGroup): boolean {
+export function isBelowLocalStorage({ fault, program, category, example = '' }: LineGroup): boolean {
   if (fault === 'disk' || fault === 'file-system') return true;
-  return program === 'kernel' && standing !== 'chronic' && OF_DISKS.test(example);
+  return program === 'kernel' && category !== 'chronic' && OF_DISKS.test(example);
 }

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
 import { journalEntry } from '../../test/support/journal-entry.ts';
-import { createSorter } from './statements.ts';
+import { createSorter } from './templates.ts';
 
 const wordFor = (n: number): string => [...String(n)].map((digit) => 'ghijklmnop'[Number(digit)]).join('');
 
 function sorterAfter(count: number, line: (n: number) => string) {
   const sort = createSorter();
-  const statements = new Set(Array.from({ length: count }, (_, n) => sort(journalEntry(0, line(n)))));
-  return { size: statements.size, sort: (next: string) => sort(journalEntry(0, next)) };
+  const templates = new Set(Array.from({ length: count }, (_, n) => sort(journalEntry(0, line(n)))));
+  return { size: templates.size, sort: (next: string) => sort(journalEntry(0, next)) };
 }
 
-test('lines that differ in figures, ids and paths are one statement', () => {
+test('lines that differ in figures, ids and paths are one template', () => {
   expect(sorterAfter(50, (n) => `pmxcfs[1]: job ${n}f3 took ${n}.5 s on /var/${wordFor(n)}`).size).toBe(1);
 });
 
