@@ -8,7 +8,8 @@ import type { Call } from '../../pve/api/call.ts';
 import { type GuestConfig, parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readPending } from '../../pve/guests/read-pending.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
-import { readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+import { hasSucceeded, readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { UNKNOWN_SCHEDULE } from '../../time/schedule.ts';
 import { type BackupCopy, type CreationTimes, copiesByGuest, NO_CREATION_TIMES } from './copy.ts';
 import { groupsOf, type ServerListing } from './servers/listing.ts';
@@ -19,9 +20,6 @@ export const MAX_LOOKUPS = 30;
 const FEW_GUESTS = 60;
 const MAX_TASKS = 500;
 
-/** The tasks that begin or end a guest's life, except the creation of a VM, which its configuration records. */
-const LIFE_EVENT = /^(?:vzcreate|(?:qm|vz)(?:destroy|restore))$/;
-
 /**
  * Returns the earliest time at which a guest can have been created, if that is known. A VM's configuration records it, and a
  * restore keeps that record. Containers have no such record and clones inherit their source's, so the tasks count too: the last
@@ -31,8 +29,9 @@ const LIFE_EVENT = /^(?:vzcreate|(?:qm|vz)(?:destroy|restore))$/;
  */
 export function creationTimeOf(config: GuestConfig | undefined, tasks: readonly Task[]): number | undefined {
   const recorded = timeOf(propertiesOf(config?.values.get('meta')).get('ctime'));
-  const event = tasks.find(({ type, state }) => LIFE_EVENT.test(type) && (state === 'ok' || state === 'warning'));
-  const logged = event?.type.endsWith('restore') === false ? event.start : undefined;
+  // A VM's creation is in its configuration.
+  const event = tasks.filter(hasSucceeded).find((task) => does(task, 'destroy', 'restore') || task.type === 'vzcreate');
+  const logged = does(event, 'restore') ? undefined : event?.start;
   return logged === undefined ? recorded : Math.max(logged, recorded ?? 0);
 }
 

@@ -25,9 +25,10 @@ import {
   type TaskLog,
   type TaskStatus,
 } from '../../pve/tasks/read-task-log.ts';
-import { FAILURES, hasSucceeded, isConsole, isStart, parseUpid, type TaskState } from '../../pve/tasks/read-tasks.ts';
+import { FAILURES, hasSucceeded, parseUpid, type TaskState } from '../../pve/tasks/read-tasks.ts';
 import { describeError, isHarmful, type SurvivedError, survivedErrors } from '../../pve/tasks/survived-errors.ts';
 import { backupOutcomes, causeIn, explainFailure, type FailureReading, leavesCauseOpen } from '../../pve/tasks/task-failure.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { upid } from '../../pve/tool/params.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
@@ -99,7 +100,7 @@ export const getTask = defineTool({
     const ending = { state: status.state, status: status.exitStatus };
     const failed = FAILURES.includes(status.state);
     const whole =
-      failed || hasSucceeded(status) || parts.type === 'vzdump' || args.grep !== undefined
+      failed || hasSucceeded(status) || does(parts, 'backup') || args.grep !== undefined
         ? await attempt(where, () => readTaskLogForSearch(call, node, args.upid))
         : undefined;
     const searched = whole?.data?.lines ?? [];
@@ -132,7 +133,7 @@ export const getTask = defineTool({
     const logText = [status.exitStatus ?? '', ...logged].join('\n');
     const involved = involvedIn(node, vmidsOfTask(parts, outcomes), logText, inventory);
     const start = status.start ?? parts.start;
-    const isSlow = status.state === 'running' && !isConsole(parts) && call.now() / 1000 - start > SLOW_S;
+    const isSlow = status.state === 'running' && !does(parts, 'console') && call.now() / 1000 - start > SLOW_S;
     const needs =
       (troubled || isSlow) && args.grep === undefined
         ? await readTaskNeeds(call, inventory, parts, involved, logText)
@@ -171,7 +172,7 @@ export const getTask = defineTool({
         })),
       ),
       related_objects: nonEmpty(related),
-      start_settings: isStart(parts) && call.guestSettings ? startSettingsText(config.data, involved) : undefined,
+      start_settings: does(parts, 'start') && call.guestSettings ? startSettingsText(config.data, involved) : undefined,
       journal: journal.data,
       log_excerpt: excerpt && numbered(excerpt),
     };

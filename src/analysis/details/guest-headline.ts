@@ -19,6 +19,7 @@ import { describeLostDevice } from '../../pve/related-lines/lost-devices.ts';
 import { isAtWork } from '../../pve/tasks/read-guest-tasks.ts';
 import { nameOfTask } from '../../pve/tasks/read-tasks.ts';
 import { timesText } from '../../pve/tasks/repeats.ts';
+import { isBackupJob } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../time/durations.ts';
 import { describeBackups } from '../backups/guest-backups-answer.ts';
 import { startsByItself } from '../health/checks/guest-intent.ts';
@@ -203,7 +204,7 @@ function infoFindings({ findings }: GuestReview): string | undefined {
 function taskAtWork({ open }: GuestReview, nowMs: number): readonly string[] {
   const task = open.find(isAtWork);
   if (task?.start === undefined) return [];
-  const isJob = task.type === 'vzdump' && task.id === undefined;
+  const isJob = isBackupJob(task);
   return [`${isJob ? 'a backup job' : task.type} has been running for ${timeSince(task.start, nowMs)}`];
 }
 

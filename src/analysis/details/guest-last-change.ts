@@ -4,7 +4,8 @@ import { formatDuration } from '../../answer/units.ts';
 import { HALTED, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { MAX_GUEST_TASKS, RECENT } from '../../pve/tasks/read-guest-tasks.ts';
-import { hasSucceeded, isHaRequest, isStart, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { type Action, does, isHaRequest, stopsGuest } from '../../pve/tasks/task-types.ts';
 import { HOUR, MINUTE } from '../../time/durations.ts';
 
 export interface PowerFacts {
@@ -63,17 +64,12 @@ const SLOW_SHUTDOWN = HOUR;
 /** The user as whom the node itself runs tasks. */
 const SYSTEM = 'root@pam';
 
-const STOP = /^(?:qm|vz)(?:stop|shutdown)$/;
-const MIGRATION = /^(?:q|vz)migrate$/;
 /** The tasks that start a guest on their way. Its start can be a task of its own within them. */
-const RESTARTS: readonly (readonly [RegExp, LastChange['event']])[] = [
-  [MIGRATION, 'migrated'],
-  [/^(?:qm|vz)reboot$/, 'rebooted'],
-  [/^(?:qm|vz)rollback$/, 'rolled back'],
+const RESTARTS: readonly (readonly [Action, LastChange['event']])[] = [
+  ['migrate', 'migrated'],
+  ['reboot', 'rebooted'],
+  ['rollback', 'rolled back'],
 ];
-/** A container's reboot is missing, because it starts the container again itself. */
-const SETS_THE_STATE = /^(?:qm|vz)(?:start|stop|shutdown|suspend|rollback|restore)$|^qmreboot$/;
-const ENDS_A_RUN = /^(?:qm|vz)(?:stop|shutdown|reboot|rollback|restore|suspend)$|migrate$/;
 
 /** Undefined if the guest never ran, or its tasks don't reach back far enough to tell. */
 export function lastChangeOf(facts: PowerFacts): LastChange | undefined {
@@ -85,8 +81,8 @@ export function lastChangeOf(facts: PowerFacts): LastChange | undefined {
 
 function lastPause(facts: PowerFacts): LastChange | undefined {
   if (!HALTED.has(facts.guest.status)) return undefined;
-  const order = facts.tasks.find((task) => /^qm(?:pause|suspend|resume|start)$/.test(task.type) && hasSucceeded(task));
-  if (order === undefined || !/pause|suspend/.test(order.type)) return undefined;
+  const order = facts.tasks.find((task) => does(task, 'pause', 'suspend', 'resume', 'start') && hasSucceeded(task));
+  if (order === undefined || !does(order, 'pause', 'suspend')) return undefined;
   return { event: 'paused', time: order.start, by: { kind: 'user', user: order.user }, task: order };
 }
 
@@ -96,26 +92,26 @@ function lastStart(facts: PowerFacts): LastChange | undefined {
   const time = now - guest.uptime;
   const done = tasks.filter((task) => task.state === 'running' || hasSucceeded(task));
   // A reset keeps the VM's process, and with it the uptime.
-  const reset = done.find(({ type, start = 0 }) => type === 'qmreset' && start > time);
+  const reset = done.find(({ type, start = 0 }) => does({ type }, 'reset') && start > time);
   if (reset !== undefined) return { event: 'reset', time: reset.start, by: { kind: 'user', user: reset.user }, task: reset };
-  const start = done.find((task) => isStart(task) && spans(task, time, TOLERANCE));
+  const start = done.find((task) => does(task, 'start') && spans(task, time, TOLERANCE));
   const isAround = (task: Task): boolean =>
     start === undefined ? spans(task, time, TOLERANCE) : spans(task, start.start, HANDOVER);
-  for (const [type, event] of RESTARTS) {
-    const task = done.find((one) => type.test(one.type) && isAround(one));
+  for (const [action, event] of RESTARTS) {
+    const task = done.find((one) => does(one, action) && isAround(one));
     if (task !== undefined) return { event, time, by: actorOf(task, facts), task };
   }
   if (start !== undefined) {
     const by = actorOf(start, facts);
     const before = now - time < RECENT ? changeBeforeStart(start, tasks) : undefined;
-    const earlierStart = before !== undefined && isStart(before) ? before : undefined;
+    const earlierStart = before !== undefined && does(before, 'start') ? before : undefined;
     const earlierStop = by.kind === 'user' && isStopByAnother(before, by.user) ? before : undefined;
     return { event: 'started', time, by, task: start, earlierStart, earlierStop };
   }
   // A backup in stop mode starts the guest again without a task.
   const backup = backupAt(time, facts);
   const isItsOwn =
-    backup !== undefined && (backup.id !== undefined || done.some((t) => STOP.test(t.type) && spans(backup, t.start)));
+    backup !== undefined && (backup.id !== undefined || done.some((t) => does(t, 'stop', 'shutdown') && spans(backup, t.start)));
   if (isItsOwn) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
   if (now - time >= RECENT || isCutAfter(time, facts)) return undefined;
   return { event: 'started', time, by: undefined, task: undefined, beside: backup && 'backup' };
@@ -130,25 +126,28 @@ function isCutAfter(time: number, { guest, tasks }: PowerFacts): boolean {
 /** The task that ended the run before this start or, without one, that began it. */
 function changeBeforeStart(start: Task, tasks: readonly Task[]): Task | undefined {
   const earlier = tasks.slice(tasks.indexOf(start) + 1);
-  return earlier.find((task) => ENDS_A_RUN.test(task.type) || (isStart(task) && hasSucceeded(task)));
+  return earlier.find((task) => (stopsGuest(task) && !does(task, 'ha-stop')) || (does(task, 'start') && hasSucceeded(task)));
 }
 
 function isStopByAnother(task: Task | undefined, user: string | undefined): boolean {
-  return task !== undefined && STOP.test(task.type) && hasSucceeded(task) && task.user !== user;
+  return task !== undefined && does(task, 'stop', 'shutdown') && hasSucceeded(task) && task.user !== user;
 }
 
 function lastStop(facts: PowerFacts): LastChange | undefined {
   const { guest, tasks } = facts;
-  const last = tasks.find((task) => SETS_THE_STATE.test(task.type) && hasSucceeded(task));
+  // A container's reboot starts it again without a task.
+  const last = tasks
+    .filter(hasSucceeded)
+    .find((task) => does(task, 'start', 'stop', 'shutdown', 'suspend', 'rollback', 'restore') || task.type === 'qmreboot');
   if (last === undefined) return undefined;
   const later = tasks.slice(0, tasks.indexOf(last));
   if (mayHaveRunUnseen(last, later, facts)) return undefined;
-  if (isStart(last)) return stopWithoutTask(last, later, facts);
+  if (does(last, 'start')) return stopWithoutTask(last, later, facts);
   const stop = { time: last.end ?? last.start, task: last };
-  if (last.type === 'qmreboot') return { ...stop, event: 'stopped', by: actorOf(last, facts), beside: 'reboot' };
-  if (last.type.endsWith('restore')) return { ...stop, event: 'restored', by: actorOf(last, facts) };
-  if (last.type.endsWith('rollback')) return { ...stop, event: 'rolled back', by: actorOf(last, facts) };
-  if (last.type.endsWith('suspend')) return { ...stop, event: 'hibernated', by: actorOf(last, facts) };
+  if (does(last, 'reboot')) return { ...stop, event: 'stopped', by: actorOf(last, facts), beside: 'reboot' };
+  if (does(last, 'restore')) return { ...stop, event: 'restored', by: actorOf(last, facts) };
+  if (does(last, 'rollback')) return { ...stop, event: 'rolled back', by: actorOf(last, facts) };
+  if (does(last, 'suspend')) return { ...stop, event: 'hibernated', by: actorOf(last, facts) };
   const backup = last.type === 'qmshutdown' && last.user === SYSTEM ? backupAt(last.start, facts) : undefined;
   if (backup === undefined) return { ...stop, event: 'stopped', by: actorOf(last, facts) };
   const isLeftOff = backup.state === 'running' ? guest.lock === 'backup' : backup.id !== undefined && !hasSucceeded(backup);
@@ -160,19 +159,19 @@ const UNEXPLAINED = { event: 'stopped', time: undefined, by: undefined, task: un
 
 /** Of the other nodes, only the recent tasks are known, and only if they answered. */
 function mayHaveRunUnseen(last: Task, later: readonly Task[], { guest, now }: PowerFacts): boolean {
-  const moves = later.filter((task) => MIGRATION.test(task.type) && hasSucceeded(task));
+  const moves = later.filter((task) => does(task, 'migrate') && hasSucceeded(task));
   const [newest] = moves;
   if (newest === undefined) return false;
   // A migration is listed on the node that the guest left.
   const isReturnUnseen = newest.node === guest.node;
-  return isStart(last) || isReturnUnseen || moves.some(({ start = 0 }) => now - start >= RECENT);
+  return does(last, 'start') || isReturnUnseen || moves.some(({ start = 0 }) => now - start >= RECENT);
 }
 
 function stopWithoutTask(earlierStart: Task, later: readonly Task[], { guest, boot = 0 }: PowerFacts): LastChange {
   const change = { ...UNEXPLAINED, earlierStart };
-  const attempt = later.find((task) => STOP.test(task.type) || (task.type.endsWith('reboot') && !hasSucceeded(task)));
+  const attempt = later.find((task) => does(task, 'stop', 'shutdown') || (does(task, 'reboot') && !hasSucceeded(task)));
   if (attempt !== undefined) return { ...change, task: attempt, beside: 'failed shutdown' };
-  const isInBackup = guest.lock === 'backup' && later.some(({ type, state }) => type === 'vzdump' && state === 'running');
+  const isInBackup = guest.lock === 'backup' && later.some((task) => does(task, 'backup') && task.state === 'running');
   if (isInBackup) return { ...change, beside: 'running backup' };
   const hasBooted = earlierStart.node === guest.node && boot > (earlierStart.start ?? 0);
   return { ...change, beside: hasBooted ? 'boot' : undefined };
@@ -188,20 +187,20 @@ export function withStopTime(change: LastChange | undefined, time: number | unde
 
 function backupAt(time: number | undefined, { guest, tasks, around }: PowerFacts): Task | undefined {
   return [...tasks, ...around].find(
-    (task) => task.type === 'vzdump' && (task.id === undefined || taskVmid(task) === guest.vmid) && spans(task, time),
+    (task) => does(task, 'backup') && (task.id === undefined || taskVmid(task) === guest.vmid) && spans(task, time),
   );
 }
 
 function actorOf(task: Task, { guest, tasks, around, boot = 0 }: PowerFacts): Actor {
   const { user, node, start = 0 } = task;
   const bulk = around.find(
-    (one) => /^(?:start|stop|suspend|migrate)all$/.test(one.type) && one.user === user && spans(one, start),
+    (one) => does(one, 'start-all', 'stop-all', 'suspend-all', 'migrate-all') && one.user === user && spans(one, start),
   );
-  if (user === SYSTEM && bulk?.type === 'startall' && start >= boot && (bulk.start ?? 0) - boot < HOUR)
+  if (user === SYSTEM && does(bulk, 'start-all') && start >= boot && (bulk?.start ?? 0) - boot < HOUR)
     return { kind: 'boot', node };
-  if (user === SYSTEM && bulk?.type === 'stopall' && boot > start) return { kind: 'shutdown', node };
+  if (user === SYSTEM && does(bulk, 'stop-all') && boot > start) return { kind: 'shutdown', node };
   if (bulk !== undefined) return { kind: 'bulk action', user };
-  if (user !== SYSTEM || /reboot|rollback|restore|suspend/.test(task.type)) return { kind: 'user', user };
+  if (user !== SYSTEM || does(task, 'reboot', 'rollback', 'restore', 'suspend')) return { kind: 'user', user };
   const request = tasks.find((one) => isHaRequest(one) && isShortlyBefore(one, start));
   if (request !== undefined) return { kind: 'HA', user: request.user };
   if (!isManaged(guest.haState)) return { kind: 'user', user };

@@ -2,7 +2,8 @@
 
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
-import { hasSucceeded, isMigration, isStart, type Task } from '../../pve/tasks/read-tasks.ts';
+import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { saysIsGone } from '../placement/start-obstacles.ts';
 import type { GuestReview } from './read-guest-review.ts';
 
@@ -14,8 +15,6 @@ export interface LeftDisk {
 
 type Facts = Pick<GuestReview, 'guest' | 'inventory' | 'dossier' | 'open' | 'causes' | 'obstacles'>;
 
-/** These run on the node that has the guest. */
-const AT_HOME = /^(?:qm|vz)(?:start|stop|shutdown|reboot|create|restore)$/;
 /** A migration also ends like this if it moved the guest, and only its clean-up failed. */
 const MAY_HAVE_MOVED = 'migration problems';
 
@@ -27,16 +26,16 @@ export function leftDiskOf({ guest, inventory, dossier, open, causes, obstacles 
     (disk) => disk.kind !== 'cdrom' && local.some(({ storage }) => storage === disk.storage),
   );
   const past = whereabouts(dossier.tasks ?? []);
-  const isHere = (task: Task): boolean => task.node === guest.node && !isMigration(task);
+  const isHere = (task: Task): boolean => task.node === guest.node && !does(task, 'migrate');
   // A guest that has started here since it came had its disks here.
-  const lastRun = past.find((task) => isStart(task) || !isHere(task));
+  const lastRun = past.find((task) => does(task, 'start') || !isHere(task));
   if (lastRun !== undefined && isHere(lastRun)) return undefined;
   const [last] = past;
-  const cameFrom = last === undefined || isMigration(last) || isHere(last) ? undefined : last.node;
+  const cameFrom = last === undefined || does(last, 'migrate') || isHere(last) ? undefined : last.node;
   const lost = disks.find((disk) => obstacles.some(({ kind, key }) => kind === 'volume' && key === disk.key));
   if (lost !== undefined) return { disk: lost, cameFrom };
   // The recommended token can't list disks, so the failed start is all that shows one to be missing.
-  const failed = open.find((task) => isStart(task) && task.state === 'failed' && task.node === guest.node);
+  const failed = open.find((task) => does(task, 'start') && task.state === 'failed' && task.node === guest.node);
   const reason = (failed && (causes.get(failed.upid) ?? failed.status)) ?? '';
   if (cameFrom === undefined && !saysIsGone(reason)) return undefined;
   const named = disks.find((disk) => namesVolume(reason, disk));
@@ -50,13 +49,13 @@ function namesVolume(reason: string, { volume }: GuestDisk): boolean {
 
 /** The tasks that show which node had the guest, or that can have moved it. */
 function whereabouts(tasks: readonly Task[]): readonly Task[] {
-  const migrations = tasks.filter(isMigration);
+  const migrations = tasks.filter((task) => does(task, 'migrate'));
   // A migration starts the guest on its target, and stops it there if it fails.
   const isOfMigration = ({ start = 0 }: Task): boolean =>
     migrations.some((migration) => start >= (migration.start ?? 0) && start <= (migration.end ?? Number.POSITIVE_INFINITY));
   return tasks.filter((task) =>
-    isMigration(task)
+    does(task, 'migrate')
       ? hasSucceeded(task) || task.status === MAY_HAVE_MOVED
-      : hasSucceeded(task) && AT_HOME.test(task.type) && !isOfMigration(task),
+      : hasSucceeded(task) && does(task, 'start', 'stop', 'shutdown', 'reboot', 'create', 'restore') && !isOfMigration(task),
   );
 }

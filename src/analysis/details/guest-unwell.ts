@@ -5,6 +5,7 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Explained } from '../../pve/metrics/explain.ts';
 import type { Observation } from '../../pve/metrics/observe.ts';
 import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import type { LastChange } from './guest-last-change.ts';
 import type { Dossier } from './read-guest-details.ts';
@@ -16,8 +17,6 @@ interface Signs {
   readonly history: readonly Explained[];
 }
 
-/** The tasks that reach into a running guest without starting it anew. */
-const INTERVENES = /^(?:(?:qm|vz)(?:snapshot|delsnapshot|resume)|qmmove|move_volume|(?:qm)?resize)$/;
 /** How long before its trouble a task is worth naming, and how long ago if the trouble has no time. */
 const SHORTLY = { dated: HOUR, undated: 6 * HOUR };
 
@@ -40,7 +39,12 @@ export function taskBeforeTrouble(signs: Signs, now: number): Task | undefined {
   const to = onset === undefined ? now : onset.from + onset.interval;
   return signs.dossier.tasks?.find((task) => {
     const { type, start = 0, end = start } = task;
-    return INTERVENES.test(type) && hasSucceeded(task) && end >= from && start <= to;
+    return (
+      does({ type }, 'snapshot', 'delete-snapshot', 'resume', 'move-disk', 'resize') &&
+      hasSucceeded(task) &&
+      end >= from &&
+      start <= to
+    );
   });
 }
 

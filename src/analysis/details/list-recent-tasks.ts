@@ -22,7 +22,6 @@ import { inTrouble, needColumns, needRows, nextForNeeds } from '../../pve/needs/
 import { isTroubled, isUnexplained, readCauses, readEvidence } from '../../pve/tasks/read-causes.ts';
 import {
   FAILURES,
-  isConsole,
   JOBS_NAME_NO_GUEST,
   nameOfTask,
   newestTaskFirst,
@@ -36,6 +35,7 @@ import {
 } from '../../pve/tasks/read-tasks.ts';
 import { foldRoutine } from '../../pve/tasks/routine.ts';
 import { joinable, joinByCause, type Streak, streakOf, taskStreaks } from '../../pve/tasks/streaks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { node, since, until, vmid } from '../../pve/tool/params.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
@@ -205,7 +205,7 @@ function toQuote(rows: readonly (Task & Streak)[], state: Filters['state']): (Ta
 }
 
 function runsSince(task: Task, time: number): boolean {
-  return task.state === 'running' && !isConsole(task) && (task.start ?? time) < time;
+  return task.state === 'running' && !does(task, 'console') && (task.start ?? time) < time;
 }
 
 /** Builds the error for when no node responded, since an empty list would suggest that there were no tasks. */

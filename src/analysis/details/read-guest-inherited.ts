@@ -11,6 +11,7 @@ import { type NodeNetwork, readNodeNetwork } from '../../pve/nodes/read-node-net
 import { type Dns, readDns } from '../../pve/nodes/read-node-status.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { recentTasks } from '../../pve/tasks/read-guest-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import type { Dossier, DossierSection } from './read-guest-details.ts';
 
 /** A field is undefined if it doesn't apply to the guest, or couldn't be read. */
@@ -22,9 +23,6 @@ export interface Inherited {
   /** The datacenter's options that bear on it, as `key (value) from the datacenter`. */
   readonly ofDatacenter: readonly string[];
 }
-
-/** The tasks that copy disks, which a bandwidth limit slows down. */
-const COPIES = /(?:migrate|restore|clone|move|move_volume)$/;
 
 /** Source: GET /nodes/{node}/dns, /nodes/{node}/network, /storage, /cluster/firewall/options, /cluster/options. */
 export async function readInherited(
@@ -61,8 +59,8 @@ export async function readInherited(
 function datacenterKeys({ haState }: Guest, { tasks = [] }: Dossier, now: number): readonly string[] {
   const types = recentTasks(tasks, now).map(({ type }) => type);
   return [
-    ...(types.some((type) => COPIES.test(type)) ? ['bwlimit'] : []),
-    ...(types.some((type) => type.endsWith('migrate')) ? ['migration'] : []),
+    ...(types.some((type) => does({ type }, 'migrate', 'restore', 'clone', 'move-disk')) ? ['bwlimit'] : []),
+    ...(types.some((type) => does({ type }, 'migrate', 'ha-migrate')) ? ['migration'] : []),
     // It holds what HA does with its guests when their node shuts down.
     ...(isManaged(haState) ? ['ha'] : []),
   ];

@@ -8,6 +8,7 @@ import { readMetrics } from '../../pve/metrics/read-metrics.ts';
 import type { NeedState } from '../../pve/needs/needs.ts';
 import { isAtWork } from '../../pve/tasks/read-guest-tasks.ts';
 import { parseTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { startsByItself } from '../health/checks/guest-intent.ts';
 import type { Dossier } from './read-guest-details.ts';
 
@@ -32,7 +33,7 @@ export async function readTasksBeside(
   );
   const others = (active.data ?? []).filter((task) => isAtWork(task) && !tasks.some(({ upid }) => upid === task.upid));
   return withGaps(
-    others.filter(({ type }) => isNodeInTrouble || type === 'startall'),
+    others.filter((task) => isNodeInTrouble || does(task, 'start-all')),
     active,
   );
 }

@@ -5,7 +5,8 @@ import { attempt, type Reading, truncationGaps, withGaps } from '../../api/readi
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { RECENT, readTasksOn } from '../../pve/tasks/read-guest-tasks.ts';
-import { isMigration, newestTaskFirst, ranSince, readClusterTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { newestTaskFirst, ranSince, readClusterTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 
 /** Maximum number of other nodes that are asked. */
 const MAX_NODES = 7;
@@ -25,7 +26,7 @@ export async function withTasksElsewhere(
   const since = inventory.readAt - RECENT;
   const isSettled = hasStayed(guest, own, since);
   // A request to HA is listed on any node, and a migration that failed leaves tasks on its target.
-  const reachesOut = guest.haState !== undefined || own.some((task) => isMigration(task) && ranSince(task, since));
+  const reachesOut = guest.haState !== undefined || own.some((task) => does(task, 'migrate') && ranSince(task, since));
   if (inventory.nodes.length === 1 || (isSettled && !reachesOut)) return withGaps(sinceCreation(own));
   const latest = await attempt({}, () => readClusterTasks(call));
   const seen = (latest.data ?? []).filter((task) => task.node !== guest.node && taskVmid(task) === guest.vmid);
@@ -43,7 +44,7 @@ export async function withTasksElsewhere(
 function hasStayed({ uptime = 0, status }: Guest, own: readonly Task[], since: number): boolean {
   if (status !== 'stopped') return uptime >= RECENT;
   const [last] = own;
-  return last !== undefined && !ranSince(last, since) && !last.type.endsWith('migrate');
+  return last !== undefined && !ranSince(last, since) && !does(last, 'migrate', 'ha-migrate');
 }
 
 /** Tasks from before the id was last destroyed belong to another guest. */
@@ -54,5 +55,5 @@ function sinceCreation(tasks: readonly Task[]): readonly Task[] {
 
 /** When an earlier guest with this id was destroyed, or 0. What happened before is not this guest's past. */
 export function idFreedAt(tasks: readonly Task[]): number {
-  return tasks.find(({ type, state }) => type.endsWith('destroy') && state === 'ok')?.start ?? 0;
+  return tasks.find((task) => does(task, 'destroy') && task.state === 'ok')?.start ?? 0;
 }

@@ -10,15 +10,13 @@ import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-i
 import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
 import { hasSucceeded, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
 import { describeError, isHarmful, type SurvivedError, survivedErrors } from '../../pve/tasks/survived-errors.ts';
+import { does, movesData } from '../../pve/tasks/task-types.ts';
 import { UNKNOWN_SCHEDULE } from '../../time/schedule.ts';
 import type { Dossier } from './read-guest-details.ts';
 
 /** Maximum number of logs that are read to find the guest's last backup among its node's. */
 const MAX_RUNS = 3;
 const QUOTED_CHARS = 140;
-
-/** Tasks that copy a guest's disks or move it, and that go on after an error. */
-const SURVIVES_ERRORS = /(?:migrate|restore|clone|move|move_volume|snapshot|rollback)$/;
 
 export interface LoggedTrouble {
   readonly task: Task;
@@ -49,7 +47,7 @@ export async function readLoggedTrouble(
       .slice(0, 1)
       .map((error) => ({ task, error, why: describeError(error, QUOTED_CHARS) }));
   const copy = tasks.find(
-    (task) => SURVIVES_ERRORS.test(task.type) && hasSucceeded(task) && ranSince(task, now - UNKNOWN_SCHEDULE),
+    (task) => movesData(task) && !does(task, 'backup') && hasSucceeded(task) && ranSince(task, now - UNKNOWN_SCHEDULE),
   );
   const [runs, log] = await Promise.all([
     attempt({ node: guest.node }, () => readLastRunOf(call, guest, MAX_RUNS, backups?.best?.time)),

@@ -12,7 +12,8 @@ import { readNeeds, readQuorate } from '../../pve/needs/read-needs.ts';
 import { mayBeCache, nodeMemory, readZfsCaches } from '../../pve/nodes/node-memory.ts';
 import { readRecentIoDelay } from '../../pve/nodes/read-io-delay.ts';
 import type { NodeStatus } from '../../pve/nodes/read-node-status.ts';
-import { isConsole, readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+import { readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { healthChecks } from '../health/checks/catalog.ts';
 import { examine } from '../health/examine.ts';
 import { readHealthBase } from '../health/read/read-facts.ts';
@@ -80,7 +81,7 @@ export async function readNodeState(
     cache: size === undefined || spare === undefined ? undefined : { size, spare },
     strains,
     waitsForDisks,
-    running: tasks.data?.tasks.filter((task) => task.state === 'running' && !isConsole(task)) ?? [],
+    running: tasks.data?.tasks.filter((task) => task.state === 'running' && !does(task, 'console')) ?? [],
     findings: findings.data,
     needs: needs.data.filter(isWorthShowing),
   };

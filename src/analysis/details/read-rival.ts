@@ -4,7 +4,8 @@ import { formatDuration } from '../../answer/units.ts';
 import { attempt, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readBackupLog } from '../../pve/backups/read-backup-log.ts';
-import { isConsole, isHaRequest, startTicks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { startTicks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { does, isHaRequest } from '../../pve/tasks/task-types.ts';
 
 export interface FailedTask extends Pick<Task, 'upid' | 'node' | 'type' | 'id'> {
   readonly start: number;
@@ -27,7 +28,7 @@ export function metLock(status = ''): boolean {
  * @param tasks its node's, newest first
  */
 export async function readRival(call: Call, failed: FailedTask, tasks: readonly Task[]): Promise<Reading<Task | undefined>> {
-  const backup = tasks.findLast((task) => task.type === 'vzdump' && wasRunningAt(task, failed));
+  const backup = tasks.findLast((task) => does(task, 'backup') && wasRunningAt(task, failed));
   if (BACKUP_LOCK.test(failed.status ?? '')) return withGaps(backup);
   const own = rivalOf(failed, tasks);
   if (own !== undefined) return withGaps(own);
@@ -43,7 +44,7 @@ export function rivalOf(failed: FailedTask, tasks: readonly Task[]): Task | unde
   const vmid = taskVmid(failed);
   if (vmid === undefined) return undefined;
   // A request to HA only waits for the task that HA starts.
-  const others = tasks.filter((task) => !isConsole(task) && !isHaRequest(task));
+  const others = tasks.filter((task) => !does(task, 'console') && !isHaRequest(task));
   return others.findLast((task) => taskVmid(task) === vmid && wasRunningAt(task, failed));
 }
 

@@ -10,7 +10,8 @@ import { type LoggedGuest, linesAboutGuest } from '../../pve/related-lines/guest
 import { cameIn, echoes, failedStartsSince, linesAtTheTime, linesOfBoot } from '../../pve/related-lines/guest-node-lines.ts';
 import { readPickedLines } from '../../pve/related-lines/read-lines-about.ts';
 import type { Involved } from '../../pve/tasks/involved.ts';
-import { isStart, reachesBackTo, type Task, type TaskList, timeOfTask } from '../../pve/tasks/read-tasks.ts';
+import { reachesBackTo, type Task, type TaskList, timeOfTask } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../time/durations.ts';
 import type { FailedTask } from './read-rival.ts';
 
@@ -53,7 +54,7 @@ export function linesOfTask(
   const about = guests.map((guest) => linesAboutGuest(digest, guest));
   const during = about.flatMap(({ own }) => own).filter((group) => cameIn(group, period));
   const ofNode = linesAtTheTime(about[0]?.ofNode ?? [], [period]);
-  const boot = isStart(task) ? digest.boots.findLast(({ time }) => time <= period.from)?.time : undefined;
+  const boot = does(task, 'start') ? digest.boots.findLast(({ time }) => time <= period.from)?.time : undefined;
   const earlier = listed.tasks.filter(({ id }) => id === task.id);
   // A start that worked can be missing from a list that was cut.
   const knownSince = listed.more ? reachesBackTo(listed.tasks) : 0;

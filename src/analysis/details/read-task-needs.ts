@@ -12,9 +12,10 @@ import { escapedForPattern, type Involved, involvedIn, vmidsOfTask } from '../..
 import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { backupOutcomes } from '../../pve/tasks/task-failure.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 
 /** Tasks that bring a guest's network up. */
-const USES_NETWORK = /(?:start|reboot|migrate|resume)$/;
+const USES_NETWORK = ['start', 'reboot', 'migrate', 'resume', 'ha-start', 'ha-migrate'] as const;
 
 export async function readTaskNeeds(
   call: Call,
@@ -31,7 +32,7 @@ export async function readTaskNeeds(
   const named = [...storages, ...placed].map(({ storage }) => storage);
   const works: Work[] = [
     { node, storages: named, withWayTo: named },
-    ...guests.flatMap((guest) => nodes.map((name) => ({ node: name, guest, usesNetwork: USES_NETWORK.test(type) }))),
+    ...guests.flatMap((guest) => nodes.map((name) => ({ node: name, guest, usesNetwork: does({ type }, ...USES_NETWORK) }))),
   ];
   const needs = await readSharedNeeds(call, inventory, works);
   return withGaps(needs.data, defined, needs);

@@ -6,7 +6,8 @@ import { groupBy } from '../../collections/group-by.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { readDatacenterOptions } from '../../pve/maintenance/read-cluster-config.ts';
-import { FAILURES, isMigration, newestTaskFirst, readClusterTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { FAILURES, newestTaskFirst, readClusterTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { DAY, MINUTE } from '../../time/durations.ts';
 import { type HaReview, straysOf } from './ha-review.ts';
 
@@ -49,14 +50,14 @@ export async function readRecentMoves(call: Call, review: HaReview): Promise<Rea
 
 /** Newest first. HA runs every migration as root; a request through the API has a task of its own just before. */
 export function movesIn(tasks: readonly Task[], since: number): readonly Move[] {
-  const related = tasks.filter((task) => isMigration(task) || task.type === 'hamigrate').sort(newestTaskFirst);
+  const related = tasks.filter((task) => does(task, 'migrate', 'ha-migrate')).sort(newestTaskFirst);
   return related.flatMap((task, at) => {
     const { id, start = 0 } = task;
-    if (!isMigration(task) || start < since) return [];
+    if (!does(task, 'migrate') || start < since) return [];
     if (task.user !== 'root@pam') return [{ task, askedBy: task.user }];
     const before = related.slice(at + 1).find((other) => other.id === id);
-    const isAsked = before?.type === 'hamigrate' && start - (before.start ?? 0) <= REQUEST_WAITS;
-    return [{ task, askedBy: isAsked ? before.user : undefined }];
+    const isAsked = does(before, 'ha-migrate') && start - (before?.start ?? 0) <= REQUEST_WAITS;
+    return [{ task, askedBy: isAsked ? before?.user : undefined }];
   });
 }
 

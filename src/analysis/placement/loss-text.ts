@@ -4,7 +4,8 @@ import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { ServedStorage } from '../../pve/storage-map/storage-servers.ts';
-import { isConsole, type Task } from '../../pve/tasks/read-tasks.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import type { CephStall } from './ceph-loss.ts';
 import { disregarding, type NodeLoss, outcomeOf, type Recovery, type RecoveryOutcome } from './node-loss.ts';
 import { decisive, detailsOf } from './verdict.ts';
@@ -87,7 +88,7 @@ export function describeLoss(loss: NodeLoss, running: readonly Task[] = []): str
     ...(ceph === undefined ? [] : [describeStall(ceph)]),
     ...(lostStorages.length === 0 ? [] : [describeLostStorages(lostStorages)]),
     ...running
-      .filter((task) => task.node === node && !isConsole(task))
+      .filter((task) => task.node === node && !does(task, 'console'))
       .map((task) => `${`${task.type} ${task.id ?? ''}`.trim()} would be aborted`),
   ];
   if (parts.length > 0) return parts.join('; ');

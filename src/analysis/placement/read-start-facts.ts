@@ -18,14 +18,13 @@ import { parseVolumes } from '../../pve/storage/read-storage-content.ts';
 import { readCauses } from '../../pve/tasks/read-causes.ts';
 import { withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { isNeeded } from './guest-dependencies.ts';
 import { type StartFacts, shortMemory, type TakenDevice, volumesToStart } from './start-obstacles.ts';
 
 /** Maximum number of running VMs to check for a PCI device conflict with this guest. */
 const MAX_OTHER_VMS = 40;
 type Configured = ConfigScan['configs'][number];
-
-const STARTS: ReadonlySet<string> = new Set(['qmstart', 'vzstart', 'qmresume', 'hastart']);
 
 /**
  * Reads the data that could explain why a stopped guest can't start: the storages, the guest's disks and images, and the log of its
@@ -42,7 +41,7 @@ export async function readStartFacts(
   tasks: readonly Task[],
 ): Promise<Reading<StartFacts>> {
   const node = inventory.nodes.find((n) => n.node === guest.node);
-  const last = withoutRefusedRequests(guest, tasks).find((task) => STARTS.has(task.type));
+  const last = withoutRefusedRequests(guest, tasks).find((task) => does(task, 'start', 'resume', 'ha-start'));
   const failed = last?.state === 'failed' ? last : undefined;
   const [definitions, disks, images, taken, caches, causes] = await Promise.all([
     attemptReading(() => readStorageDefinitions(call)),

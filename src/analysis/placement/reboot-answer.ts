@@ -14,7 +14,8 @@ import { type Guest, guestCoverage, type Inventory } from '../../pve/inventory/r
 import { readDatacenterOptions } from '../../pve/maintenance/read-cluster-config.ts';
 import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { describeServer } from '../../pve/storage-map/map-text.ts';
-import { isConsole, readClusterTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+import { readClusterTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { holdsData } from './ceph-loss.ts';
 import { describeLostStorages, describeQuorumLoss, describeStall } from './loss-text.ts';
 import { unseenServersNote } from './lost-storages.ts';
@@ -96,7 +97,7 @@ export async function readReboot(
   const images = await readMissingImages(call, inventory, configuredGuests(model, guests));
   const report = {
     ...rebootOf({ model, node, policy, pending: changes, lostImages: images.data, ...checked.data }),
-    tasks: tasks.data?.filter((task) => task.node === node && task.state === 'running' && !isConsole(task)) ?? [],
+    tasks: tasks.data?.filter((task) => task.node === node && task.state === 'running' && !does(task, 'console')) ?? [],
     hasNetworkChanges: network.data?.data.pending !== undefined,
   };
   return withGaps(report, placement, seen, options, pending.gaps, tasks, network, images, checked);

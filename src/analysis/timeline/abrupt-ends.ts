@@ -2,7 +2,8 @@
 
 import { formatDuration, inSentence, shortList } from '../../answer/units.ts';
 import { groupBy } from '../../collections/group-by.ts';
-import { isConsole, isStart, type Task } from '../../pve/tasks/read-tasks.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { MINUTE } from '../../time/durations.ts';
 import type { TimelineEvent } from './timeline.ts';
 
@@ -35,13 +36,13 @@ function endOf({ lastSeen, time }: TimelineEvent): number {
 function tasksBefore(boot: TimelineEvent, tasks: readonly Task[]): readonly Task[] {
   const recent = tasks.filter((task) => {
     const { node, start = 0, end = start } = task;
-    return node === boot.node && !isConsole(task) && start < boot.time && end >= endOf(boot) - JUST_BEFORE;
+    return node === boot.node && !does(task, 'console') && start < boot.time && end >= endOf(boot) - JUST_BEFORE;
   });
   return [...groupBy(recent, nameOf).values()].map(([newest]) => newest);
 }
 
 function nameOf(task: Task): string {
-  if (isStart(task)) return `the start of ${task.type === 'qmstart' ? 'VM' : 'CT'} ${task.id}`;
+  if (does(task, 'start')) return `the start of ${task.type === 'qmstart' ? 'VM' : 'CT'} ${task.id}`;
   return [task.type, task.id].filter(Boolean).join(' ');
 }
 

@@ -3,7 +3,8 @@
 import { shortList } from '../../answer/units.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import { quotablePartOf } from '../../logs/quoted-programs.ts';
-import { isStart, type Task, taskVmid, timeOfTask } from '../../pve/tasks/read-tasks.ts';
+import { type Task, taskVmid, timeOfTask } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import type { TimelineEvent } from './timeline.ts';
 
 /** The records of one event, on any node, lie within this many seconds. */
@@ -21,7 +22,7 @@ export function isEchoOfTask(event: TimelineEvent, tasks: readonly Task[]): bool
     const task = tasks.find(({ upid }) => line.includes(upid));
     return [task?.start, task?.end].some((at) => at !== undefined && Math.abs(at - lines.first) <= SAME_MOMENT);
   }
-  const starts = tasks.filter((task) => isStart(task) && task.node === node && taskVmid(task) === vmid);
+  const starts = tasks.filter((task) => does(task, 'start') && task.node === node && taskVmid(task) === vmid);
   return starts.map(timeOfTask).some(({ from, to }) => from <= time && time <= to);
 }
 

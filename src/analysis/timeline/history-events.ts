@@ -2,16 +2,14 @@
 
 import { isWorthComparing } from '../../pve/metrics/companions.ts';
 import { BOOT_TAKES, closeUpOf, tasksAt } from '../../pve/metrics/explain.ts';
-import { interrupts } from '../../pve/metrics/news.ts';
 import { minuteOf, observationText, taskText } from '../../pve/metrics/observation-text.ts';
 import { type Observation, observe } from '../../pve/metrics/observe.ts';
 import type { Histories } from '../../pve/metrics/read-longer-history.ts';
 import type { MetricsTarget } from '../../pve/metrics/read-metrics.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { does, stopsGuest } from '../../pve/tasks/task-types.ts';
 import { during, type Period } from '../../time/period.ts';
 import type { Grade, TimelineEvent } from './timeline.ts';
-
-const STOPS_GUEST = /(?:stop|shutdown|suspend|reboot)$/;
 
 export interface History extends Histories {
   readonly target: MetricsTarget;
@@ -34,7 +32,8 @@ export function historyEvents({ target, points, longer }: History, span: Period,
   return observe(points, target.kind, span, { longer }).map((observation) => {
     const isMovement = 'series' in observation;
     const [task] = tasksAt(observation, target, isMovement ? tasks : tasks.filter((one) => stops(one, target)));
-    const wasOrdered = task !== undefined && (!isMovement || (observation.kind === 'dip' && interrupts(task)));
+    const wasOrdered =
+      task !== undefined && (!isMovement || (observation.kind === 'dip' && (stopsGuest(task) || does(task, 'pause'))));
     const wasBooting = !isMovement && boots.some(({ time }) => endsWith(observation, time));
     const beside = task === undefined ? '' : `; at that time: ${taskText(task)}`;
     const from = startOf(observation, span);
@@ -83,8 +82,8 @@ export function peakToCompare(histories: readonly History[], span: Period, tasks
   return peak && { node: peak.target.node, period: closeUpOf(peak.observation) };
 }
 
-function stops({ type }: Task, target: MetricsTarget): boolean {
-  return target.kind === 'guest' ? STOPS_GUEST.test(type) : type === 'stopall';
+function stops(task: Task, target: MetricsTarget): boolean {
+  return target.kind === 'guest' ? does(task, 'stop', 'shutdown', 'suspend', 'reboot', 'ha-stop') : does(task, 'stop-all');
 }
 
 /** The boot's own event says whether that was a fault. */

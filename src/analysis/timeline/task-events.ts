@@ -5,10 +5,11 @@ import { shortenError } from '../../logs/error-line.ts';
 import type { Replication } from '../../pve/ha/read-replication.ts';
 import { isFailing } from '../../pve/ha/replication-status.ts';
 import { minuteOf } from '../../pve/metrics/observation-text.ts';
-import { FAILURES, isConsole, MAX_STATUS_CHARS, type Task, type TaskState, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { FAILURES, MAX_STATUS_CHARS, type Task, type TaskState, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { type Repeats, repeatsIn, timesText } from '../../pve/tasks/repeats.ts';
 import { foldRoutine, type Runs } from '../../pve/tasks/routine.ts';
 import { streakOf } from '../../pve/tasks/streaks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { MINUTE } from '../../time/durations.ts';
 import type { Period } from '../../time/period.ts';
 import type { Grade, TimelineEvent } from './timeline.ts';
@@ -59,7 +60,7 @@ export function taskEvents(
 function ranThroughout(task: Task, { from, to }: Period): boolean {
   const { start = from, end = start, state } = task;
   // A task that died with its node gets the time of the next boot as its end.
-  if (isConsole(task) || state === 'unknown') return false;
+  if (does(task, 'console') || state === 'unknown') return false;
   return start < from && (state === 'running' || end > to);
 }
 

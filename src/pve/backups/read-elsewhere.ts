@@ -5,6 +5,7 @@ import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import type { Task } from '../tasks/read-tasks.ts';
 import type { Streak } from '../tasks/streaks.ts';
+import { does } from '../tasks/task-types.ts';
 import { commandIn, readBackupLog } from './read-backup-log.ts';
 
 /** The storage or directory that a backup couldn't write to, if its status names it. */
@@ -23,7 +24,7 @@ export async function readSavedElsewhere(
   max: number,
 ): Promise<Reading<ReadonlySet<string>>> {
   const pairs = streaks.flatMap(({ last, recovery }) =>
-    last.type === 'vzdump' && last.id !== undefined && recovery !== undefined ? [{ last, recovery }] : [],
+    does(last, 'backup') && last.id !== undefined && recovery !== undefined ? [{ last, recovery }] : [],
   );
   const placeOf = async (task: Task): Promise<string | undefined> =>
     / --(?:storage|dumpdir) (\S+)/.exec(commandIn((await readBackupLog(call, task)).head))?.[1] ?? refusedPlace(task);

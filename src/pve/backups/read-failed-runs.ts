@@ -9,6 +9,7 @@ import type { LogLine } from '../tasks/read-task-log.ts';
 import { newestTaskFirst, type Task } from '../tasks/read-tasks.ts';
 import { latestPerTimeOfDay, MAX_START_DELAY_S, startedTogether } from '../tasks/streaks.ts';
 import { failedAsOne, type GuestOutcome } from '../tasks/task-failure.ts';
+import { does } from '../tasks/task-types.ts';
 import { commandIn, readBackupLog } from './read-backup-log.ts';
 import { type BackupJob, targetOf } from './read-jobs.ts';
 import { BACKUP_HISTORY, readBackupTasks } from './read-last-runs.ts';
@@ -31,7 +32,7 @@ export interface FailedRuns {
 
 /** True for a finished backup task that may have been scheduled. The scheduler always runs jobs as root@pam, never as a token. */
 export function isScheduled({ type, user, state }: Task): boolean {
-  return type === 'vzdump' && user === 'root@pam' && state !== 'running';
+  return does({ type }, 'backup') && user === 'root@pam' && state !== 'running';
 }
 
 /**

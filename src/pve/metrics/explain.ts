@@ -3,7 +3,8 @@
 import { groupBy } from '../../collections/group-by.ts';
 import { DAY, HOUR, MINUTE } from '../../time/durations.ts';
 import { during, lengthOf, overlapOf, type Period, widened } from '../../time/period.ts';
-import { isConsole, type Task, taskVmid } from '../tasks/read-tasks.ts';
+import { type Task, taskVmid } from '../tasks/read-tasks.ts';
+import { does } from '../tasks/task-types.ts';
 import { isMeasured } from './gaps.ts';
 import { isGap, isStall, type Observation } from './observe.ts';
 import { intervalsOf, type MetricsTarget, type Point } from './read-metrics.ts';
@@ -119,7 +120,7 @@ export function beganAt(observation: Observation, start: number | undefined): bo
 }
 
 function canAffect(task: Task, target: MetricsTarget, observation: Observation): boolean {
-  if (isConsole(task) || task.type === 'aptupdate') return false;
+  if (does(task, 'console', 'update-packages')) return false;
   if (target.kind !== 'guest' || isStall(observation)) return true;
   // Backup jobs and bulk actions name no guest.
   return task.id === undefined || taskVmid(task) === target.vmid;

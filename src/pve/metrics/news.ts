@@ -3,6 +3,7 @@
 import { DAY, MINUTE } from '../../time/durations.ts';
 import { during, lengthOf, overlapOf } from '../../time/period.ts';
 import { hasSucceeded, type Task } from '../tasks/read-tasks.ts';
+import { does, stopsGuest } from '../tasks/task-types.ts';
 import { isCpuRise } from './cpu-rise.ts';
 import { type Explained, type Found, rhythmOf } from './explain.ts';
 import { isMeasured } from './gaps.ts';
@@ -24,9 +25,6 @@ const HIGH = 0.85;
 const FULL = 0.95;
 /** From this IO delay on, guests stall. No backup makes that ordinary. */
 const STALLED = 0.5;
-
-/** Tasks after which a guest records nothing for a while. */
-const INTERRUPTS = /(?:stop|stopall|shutdown|suspend|suspendall|pause|reboot|migrate|restore|rollback|template)$/;
 
 type Subject = Exclude<MetricsTarget, { kind: 'storage' }>;
 
@@ -158,12 +156,12 @@ export function slowedGuest(ofNode: Observation, ofGuest: readonly Point[]): boo
 export function isOrdinary({ observation, target, tasks = [] }: Explained, earlier: readonly Task[]): boolean {
   if (observation.kind === 'gap' || observation.kind === 'end') {
     const isOver = observation.kind === 'gap';
-    if (target.kind === 'node') return isOver && tasks.some(({ type }) => type === 'stopall');
+    if (target.kind === 'node') return isOver && tasks.some((task) => does(task, 'stop-all'));
     // A backup in stop mode leaves a gap. One that leaves the guest off is news.
-    return tasks.some((task) => interrupts(task) || (isOver && isUsualBackup(task, earlier)));
+    return tasks.some((task) => stopsGuest(task) || does(task, 'pause') || (isOver && isUsualBackup(task, earlier)));
   }
   if (observation.kind === 'spell') {
-    if (observation.ceiling === undefined) return tasks.some(({ type }) => /(?:pause|suspend)$/.test(type));
+    if (observation.ceiling === undefined) return tasks.some((task) => does(task, 'pause', 'suspend'));
     // A limit that a backup reaches is doing its job, but only while the backup runs.
     return tasks.some((task) => task.state === 'running' && isUsualBackup(task, earlier));
   }
@@ -173,12 +171,8 @@ export function isOrdinary({ observation, target, tasks = [] }: Explained, earli
   return best !== undefined && isUsualBackup(best, earlier);
 }
 
-export function interrupts({ type }: Task): boolean {
-  return INTERRUPTS.test(type);
-}
-
 function isUsualBackup(task: Task, tasks: readonly Task[]): boolean {
-  if (task.type !== 'vzdump' || task.state === 'failed') return false;
+  if (!does(task, 'backup') || task.state === 'failed') return false;
   const { id, start = 0 } = task;
   const before = tasks.filter((t) => t.type === task.type && t.id === id && hasSucceeded(t) && (t.start ?? 0) < start - DAY / 2);
   // Only a job's task names no guest. A single guest's first backup was somebody's idea.

@@ -15,6 +15,7 @@ import { DAY, HOUR, MINUTE } from '../../time/durations.ts';
 import { lengthOf } from '../../time/period.ts';
 import { labelInSentence } from '../inventory/guest-names.ts';
 import type { Task } from '../tasks/read-tasks.ts';
+import { actionName, movesData } from '../tasks/task-types.ts';
 import type { Companion, Compared } from './companions.ts';
 import { type Explained, isAccountedFor } from './explain.ts';
 import { isGap, type Movement, type Observation } from './observe.ts';
@@ -45,15 +46,6 @@ const NAMES: Readonly<Record<string, string>> = {
   diskwrite: 'disk writes',
 };
 const RATES = ['netin', 'netout', 'diskread', 'diskwrite'];
-
-/** What the tasks that load a node most are called outside the task list. */
-const WORK: readonly (readonly [RegExp, string])[] = [
-  [/^vzdump$/, 'backup'],
-  [/restore$/, 'restore'],
-  [/migrate$/, 'migration'],
-  [/clone$/, 'clone'],
-  [/^(?:qmmove|move_volume)$/, 'disk move'],
-];
 
 const MAX_ALONG = 3;
 
@@ -182,10 +174,10 @@ function clockOf(epochSeconds: number): string {
 }
 
 /** Such as `restore (qmrestore 102) by root@pam`. */
-export function taskText({ type, id, user, state }: Task): string {
+export function taskText(task: Task): string {
+  const { type, id, user, state } = task;
   const name = id === undefined ? type : `${type} ${id}`;
-  const work = WORK.find(([pattern]) => pattern.test(type))?.[1];
-  return `${work === undefined ? name : `${work} (${name})`}${user === undefined ? '' : ` by ${user}`}${state === 'failed' ? ', failed' : ''}`;
+  return `${movesData(task) ? `${actionName(task)} (${name})` : name}${user === undefined ? '' : ` by ${user}`}${state === 'failed' ? ', failed' : ''}`;
 }
 
 /** Such as `104 (db): disk writes 180 MiB/s, usually 1 MiB/s`. */

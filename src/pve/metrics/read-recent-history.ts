@@ -7,10 +7,11 @@ import { see, type Words } from '../../words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
 import { readTasks } from '../tasks/read-tasks.ts';
+import { stopsGuest } from '../tasks/task-types.ts';
 import { isLoad } from './companions.ts';
 import { type Explained, type Found, hostAt, tasksAt, withTasks } from './explain.ts';
 import { isMeasured } from './gaps.ts';
-import { type GuestNow, interrupts, isOrdinary, markedIn, slowedGuest } from './news.ts';
+import { type GuestNow, isOrdinary, markedIn, slowedGuest } from './news.ts';
 import { isGap, observe } from './observe.ts';
 import { type MetricsTarget, type Point, readHistory, readMetrics, type Timeframe } from './read-metrics.ts';
 import { readTasksAt } from './read-tasks-at.ts';
@@ -130,7 +131,7 @@ async function withoutTimesElsewhere(
   const since = Math.min(...doubtful.map(({ observation }) => observation.from)) - DAY;
   const read = await attemptReading(() => readTasks(call, inventory, { vmid: guest.vmid, since, perNode: 50 }));
   const tasks = read.data?.tasks ?? [];
-  const stopped = gaps.filter(({ observation, target }) => tasksAt(observation, target, tasks).some(interrupts));
+  const stopped = gaps.filter(({ observation, target }) => tasksAt(observation, target, tasks).some(stopsGuest));
   const away = ofHost.filter(({ observation }) => nodeAt(guest, observation.to, tasks) !== guest.node);
   return withGaps(
     lines.filter((line) => !stopped.includes(line) && !away.includes(line)),

@@ -6,7 +6,8 @@ import { beginsOrEndsIn, troubleIn } from '../../logs/digest-lines.ts';
 import { MINUTE } from '../../time/durations.ts';
 import { lengthOf, type Period, widened } from '../../time/period.ts';
 import type { GuestType } from '../inventory/read-inventory.ts';
-import { isStart, type Task } from '../tasks/read-tasks.ts';
+import type { Task } from '../tasks/read-tasks.ts';
+import { does } from '../tasks/task-types.ts';
 
 /** A hang is logged minutes after it began, and a guest takes some time to feel a fault. */
 const FAULTS_REACH = 10 * MINUTE;
@@ -47,7 +48,7 @@ export function echoes({ example }: LineGroup, tasks: readonly Pick<Task, 'statu
  * @param tasks the guest's on that node
  */
 export function failedStartsSince(boot: number, tasks: readonly Task[]): readonly Task[] | undefined {
-  const starts = tasks.filter((task) => isStart(task) && (task.start ?? 0) >= boot);
+  const starts = tasks.filter((task) => does(task, 'start') && (task.start ?? 0) >= boot);
   return starts.every(({ state }) => state === 'failed') ? starts : undefined;
 }
 

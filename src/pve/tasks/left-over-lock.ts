@@ -1,5 +1,6 @@
 import type { Guest } from '../inventory/read-inventory.ts';
-import { isConsole, type Task, taskVmid } from './read-tasks.ts';
+import { type Task, taskVmid } from './read-tasks.ts';
+import { does, isBackupJob, setsLock } from './task-types.ts';
 
 /** Locks that mark a state rather than a running task: a hibernated guest stays locked until it is started. */
 const STATES: ReadonlySet<string> = new Set(['suspended']);
@@ -18,31 +19,16 @@ export function isBackupLock({ type, lock }: Guest): boolean {
 /** Whether a running task explains the guest's lock. Some locks are held by tasks with a different vmid or no vmid. */
 export function explainsLock(task: Task, guest: Guest): boolean {
   const { lock } = guest;
-  if (taskVmid(task) === guest.vmid) return !isConsole(task);
+  if (taskVmid(task) === guest.vmid) return !does(task, 'console');
   // A backup task that covers several guests has no vmid.
-  if (isBackupLock(guest)) return task.type === 'vzdump' && task.id === undefined && task.node === guest.node;
+  if (isBackupLock(guest)) return isBackupJob(task) && task.node === guest.node;
   // Cloning also locks the new guest, but the task is listed under the source guest's vmid.
   if (lock === 'create') return task.type === 'vzclone';
-  return lock === 'clone' && /^(?:qm|vz)clone$/.test(task.type);
+  return lock === 'clone' && does(task, 'clone');
 }
-
-/** The types of the tasks that set each lock, except a backup's. */
-const SET_BY: ReadonlyMap<string | undefined, RegExp> = new Map(
-  Object.entries({
-    clone: /clone$/,
-    create: /(?:create|restore|clone)$/,
-    destroyed: /destroy$/,
-    disk: /^move_volume$/,
-    migrate: /migrate$/,
-    rollback: /rollback$/,
-    snapshot: /^(?:qm|vz)snapshot$/,
-    'snapshot-delete': /delsnapshot$/,
-    suspending: /suspend$/,
-  }),
-);
 
 /** Whether a task is of a kind that sets the guest's lock, and was at work on that guest. */
 export function canHaveLeftLock(task: Task, guest: Guest): boolean {
-  const setsIt = task.type === 'vzdump' ? isBackupLock(guest) : SET_BY.get(guest.lock)?.test(task.type) === true;
+  const setsIt = does(task, 'backup') ? isBackupLock(guest) : setsLock(task, guest.lock);
   return setsIt && explainsLock(task, guest);
 }

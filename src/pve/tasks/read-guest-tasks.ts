@@ -6,7 +6,8 @@ import type { Call } from '../api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { explainsLock, hasLeftOverLock } from './left-over-lock.ts';
 import { isTroubled, readEvidence } from './read-causes.ts';
-import { isConsole, isHaRequest, newestTaskFirst, parseTasks, ranSince, type Task } from './read-tasks.ts';
+import { newestTaskFirst, parseTasks, ranSince, type Task } from './read-tasks.ts';
+import { does, isHaRequest } from './task-types.ts';
 
 /** Enough to get past the consoles and backups of a few weeks. */
 export const MAX_GUEST_TASKS = 50;
@@ -52,7 +53,7 @@ function isRunning({ state }: Task): boolean {
 
 /** Whether a task is at work on its guest. An open console is a running task too. */
 export function isAtWork(task: Task): boolean {
-  return isRunning(task) && !isConsole(task);
+  return isRunning(task) && !does(task, 'console');
 }
 
 /** The newest task whose log can explain the guest's state: one that is still at work, or that failed or warned. */

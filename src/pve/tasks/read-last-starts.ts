@@ -5,14 +5,12 @@ import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
 import { readCauses } from './read-causes.ts';
-import { isStart, readTasks, type Task } from './read-tasks.ts';
+import { readTasks, type Task } from './read-tasks.ts';
+import { does, stopsGuest } from './task-types.ts';
 
 /** Maximum number of guests looked up in one call. Each costs up to two requests. */
 export const MAX_STOPPED = 8;
 const MAX_TASKS = 50;
-
-/** Tasks that can leave a guest stopped on purpose. */
-const LEAVES_STOPPED = /(?:stop|shutdown|suspend|migrate|restore|rollback|create|destroy)$/;
 
 export interface LastStart {
   readonly guest: Guest;
@@ -27,8 +25,8 @@ export interface LastStart {
  * @param tasks the guest's tasks, newest first
  */
 export function standingStart({ lock }: Pick<Guest, 'lock'>, tasks: readonly Task[]): Task | undefined {
-  const last = tasks.find((task) => isStart(task) || LEAVES_STOPPED.test(task.type));
-  if (last === undefined || !isStart(last) || last.state === 'running') return undefined;
+  const last = tasks.find((task) => does(task, 'start', 'create') || (stopsGuest(task) && !does(task, 'reboot')));
+  if (last === undefined || !does(last, 'start') || last.state === 'running') return undefined;
   // A backup in stop mode shuts a container down without a task.
   return lock === 'backup' && last.state !== 'failed' ? undefined : last;
 }

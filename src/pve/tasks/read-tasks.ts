@@ -8,6 +8,7 @@ import { DAY } from '../../time/durations.ts';
 import { type Period, widened } from '../../time/period.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, offlineGaps, onlineNodes } from '../inventory/read-inventory.ts';
+import { does } from './task-types.ts';
 
 /**
  * A task's normalised state; the raw status is stored separately. `closed` is for console sessions, which rarely end with "OK" even
@@ -46,28 +47,6 @@ export const MAX_STATUS_CHARS = 200;
 export const JOBS_NAME_NO_GUEST =
   "Backup tasks that cover several guests don't appear in a guest's task history: use list_recent_tasks type=vzdump without vmid=.";
 
-/** Console tasks, which run for as long as the user keeps the console open. */
-const CONSOLES: ReadonlySet<string> = new Set(['vncproxy', 'vncshell', 'spiceproxy', 'spiceshell', 'termproxy', 'vztermproxy']);
-
-export function isConsole({ type }: Pick<Task, 'type'>): boolean {
-  return CONSOLES.has(type);
-}
-
-/** Such a task only hands a wish to HA. The work is a task of its own. */
-export function isHaRequest({ type }: Pick<Task, 'type'>): boolean {
-  return /^ha(?:start|stop|migrate)$/.test(type);
-}
-
-export function isStart({ type }: Pick<Task, 'type'>): boolean {
-  return type === 'qmstart' || type === 'vzstart';
-}
-
-export const MIGRATIONS: readonly string[] = ['qmigrate', 'vzmigrate'];
-
-export function isMigration({ type }: Pick<Task, 'type'>): boolean {
-  return MIGRATIONS.includes(type);
-}
-
 /** Whether a task did its work, with warnings or without. */
 export function hasSucceeded({ state }: Pick<Task, 'state'>): boolean {
   return state === 'ok' || state === 'warning';
@@ -78,7 +57,7 @@ export function taskState(type: string, status: string | undefined, ended: boole
   if (!ended && (status === undefined || status === '')) return 'running';
   if (/^running$/i.test(status ?? '')) return 'running';
   if (status === 'OK') return 'ok';
-  if (isConsole({ type })) return 'closed';
+  if (does({ type }, 'console')) return 'closed';
   if (status === undefined || status === '') return 'unknown';
   if (/^WARNINGS: \d+$/.test(status)) return 'warning';
   return status === 'unexpected status' ? 'unknown' : 'failed';

@@ -5,8 +5,9 @@ import { groupBy } from '../../collections/group-by.ts';
 import { DAY, HOUR, MINUTE } from '../../time/durations.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { MAX_GUEST_TASKS } from './read-guest-tasks.ts';
-import { hasSucceeded, isMigration, isStart, type Task, taskVmid } from './read-tasks.ts';
+import { hasSucceeded, type Task, taskVmid } from './read-tasks.ts';
 import { isVague } from './task-failure.ts';
+import { does } from './task-types.ts';
 
 /** Fewer runs are each worth a row. */
 const MANY = 5;
@@ -14,9 +15,6 @@ const MANY = 5;
 const REGULAR = 0.75;
 /** A guest that is started more rarely may only be following a nightly backup, or its user's day. */
 const RESTLESS_S = 2 * HOUR;
-/** The reboot of a VM has a start task of its own, and that of a container doesn't. */
-const STARTS: ReadonlySet<string> = new Set(['qmstart', 'vzstart', 'vzreboot']);
-const STOPS = /^(?:qm|vz)(?:stop|shutdown|reboot)$/;
 
 type Run = Pick<Task, 'start'>;
 
@@ -34,11 +32,13 @@ export function repeatsIn(tasks: readonly Task[]): readonly Repeats[] {
 
 /** The starts of each guest that was started unusually often, the most restless guest first. */
 export function restartsIn(tasks: readonly Task[]): readonly Repeats[] {
-  const migrations = tasks.filter(isMigration);
+  const migrations = tasks.filter((task) => does(task, 'migrate'));
   // A migration starts the guest on its target.
   const isArrival = ({ id, start = 0 }: Task): boolean =>
     migrations.some((move) => move.id === id && (move.start ?? 0) <= start && start <= (move.end ?? start));
-  const starts = tasks.filter((task) => STARTS.has(task.type) && task.state === 'ok' && !isArrival(task));
+  // The reboot of a VM has a start task of its own, and that of a container doesn't.
+  const isStarting = (task: Task): boolean => does(task, 'start') || task.type === 'vzreboot';
+  const starts = tasks.filter((task) => isStarting(task) && task.state === 'ok' && !isArrival(task));
   return [...groupBy(starts, taskVmid).values()].filter(isRestless).sort((a, b) => b.length - a.length);
 }
 
@@ -67,8 +67,8 @@ export function startLoopIn(
   { status }: Pick<Guest, 'status'>,
 ): StartLoop | undefined {
   const recent = tasks.filter(({ start = 0 }) => start > now - DAY);
-  const workedAt = recent.find((task) => isStart(task) && hasSucceeded(task))?.start ?? 0;
-  const failed = recent.filter((task) => isStart(task) && task.state === 'failed' && (task.start ?? 0) > workedAt);
+  const workedAt = recent.find((task) => does(task, 'start') && hasSucceeded(task))?.start ?? 0;
+  const failed = recent.filter((task) => does(task, 'start') && task.state === 'failed' && (task.start ?? 0) > workedAt);
   const [byTasks = []] = restartsIn(recent);
   const started = logged.length > byTasks.length ? logged.map((start) => ({ start })) : byTasks;
   // The start of a guest that is already running fails too.
@@ -77,7 +77,9 @@ export function startLoopIn(
   const isLoop = hasFailed || (goesOn(started, now) && !isInUse(started, recent));
   if (!isLoop) return undefined;
   const since = Math.min(...timesOf(starts));
-  const stops = recent.filter((task) => STOPS.test(task.type) && hasSucceeded(task) && (task.start ?? 0) > since);
+  const stops = recent.filter(
+    (task) => does(task, 'stop', 'shutdown', 'reboot') && hasSucceeded(task) && (task.start ?? 0) > since,
+  );
   const [user, ...others] = new Set(stops.map((stop) => stop.user));
   const isOrdered = !hasFailed && others.length === 0 && stops.length >= starts.length - 1;
   return { starts, since, hasFailed, stoppedBy: isOrdered ? user : undefined };
@@ -88,8 +90,8 @@ function isInUse(starts: readonly Run[], tasks: readonly Task[]): boolean {
   if (hasRhythm(starts)) return false;
   const knownSince = tasks.length < MAX_GUEST_TASKS ? 0 : Math.min(...timesOf(tasks));
   const known = timesOf(starts).filter((time) => time >= knownSince);
-  const stops = tasks.filter(({ type }) => STOPS.test(type));
-  const byPeople = tasks.filter((task) => isStart(task) && isPerson(task.user));
+  const stops = tasks.filter((task) => does(task, 'stop', 'shutdown', 'reboot'));
+  const byPeople = tasks.filter((task) => does(task, 'start') && isPerson(task.user));
   return known.length - Math.max(stops.length, byPeople.length) < MANY;
 }
 

@@ -2,14 +2,13 @@
 
 import { groupBy } from '../../collections/group-by.ts';
 import { DAY } from '../../time/durations.ts';
-import { FAILURES, isConsole, type Task } from './read-tasks.ts';
+import { FAILURES, type Task } from './read-tasks.ts';
 import { type Streak, streakOf, taskStreaks } from './streaks.ts';
+import { does } from './task-types.ts';
 
 /** Up to this length of a period, in seconds, every run is worth a row. */
 const UNFOLDED_SPAN_S = 2 * DAY;
 
-/** Tasks that Proxmox VE starts by itself, as root@pam. */
-const SCHEDULED: ReadonlySet<string> = new Set(['vzdump', 'aptupdate', 'acmerenew']);
 /** Any other task of root@pam or of a token counts as a script's if it ran on this many days. */
 const RECURRING_DAYS = 4;
 
@@ -47,7 +46,8 @@ export function foldRoutine(tasks: readonly Task[], span: number): readonly Runs
 
 function isRoutine(runs: readonly [Task, ...Task[]]): boolean {
   const [{ type, id, user = '' }] = runs;
-  if (user === 'root@pam' && SCHEDULED.has(type) && id === undefined) return true;
+  const isScheduled = does({ type }, 'backup', 'update-packages', 'renew-certificate');
+  if (user === 'root@pam' && isScheduled && id === undefined) return true;
   const days = new Set(runs.map(({ start = 0 }) => Math.floor(start / DAY)));
-  return (user === 'root@pam' || user.includes('!')) && !isConsole({ type }) && days.size >= RECURRING_DAYS;
+  return (user === 'root@pam' || user.includes('!')) && !does({ type }, 'console') && days.size >= RECURRING_DAYS;
 }

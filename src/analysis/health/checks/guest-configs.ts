@@ -9,6 +9,7 @@ import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import type { Storage } from '../../../pve/storage/read-storage.ts';
 import { hasLeftOverLock, isBackupLock } from '../../../pve/tasks/left-over-lock.ts';
 import { taskVmid } from '../../../pve/tasks/read-tasks.ts';
+import { does } from '../../../pve/tasks/task-types.ts';
 import { DAY, MINUTE } from '../../../time/durations.ts';
 import { shellWord } from '../../../words/shell-word.ts';
 import { carries } from '../../placement/obstacles/network.ts';
@@ -80,7 +81,7 @@ export const guestConfigChecks: readonly Check[] = [
           .map(({ name, state }) => ({ fault: name, evidence: `"${name}" in the ${state} state` }));
         if (running === undefined)
           return stuck.map((one) => ({ ...one, evidence: `${one.evidence}; its task may still be running` }));
-        if (running.some((task) => taskVmid(task) === vmid && task.type.endsWith('snapshot'))) return undefined;
+        if (running.some((task) => taskVmid(task) === vmid && does(task, 'snapshot', 'delete-snapshot'))) return undefined;
         // The backup of a container takes a snapshot of its own.
         if (isBackupLock(guest) && !hasLeftOverLock(guest, running)) return undefined;
         return stuck.map((one) => ({

@@ -8,6 +8,7 @@ import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { type Footing, footingOf } from '../../../pve/storage-map/storage-map.ts';
 import { canHaveLeftLock, hasLeftOverLock } from '../../../pve/tasks/left-over-lock.ts';
 import { type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
+import { does } from '../../../pve/tasks/task-types.ts';
 import { MINUTE } from '../../../time/durations.ts';
 import { onlyWith, phrase, see } from '../../../words/phrase.ts';
 import type { FactData } from '../facts/catalog.ts';
@@ -173,16 +174,14 @@ function resetting({ haState }: Guest): Pick<Finding, 'change' | 'remark'> {
   return { remark, change: { steps: ['ssh <node> qm stop <vmid>', 'ssh <node> qm start <vmid>'], risk } };
 }
 
-const ORDERS: ReadonlySet<string> = new Set(['qmpause', 'qmsuspend', 'qmresume', 'qmstart']);
-/** These pause a VM for a moment, and can leave it so if they fail. */
-const PAUSING: ReadonlySet<string> = new Set(['qmsnapshot', 'qmigrate', 'vzdump']);
-
 /** @param tasks newest first */
 function isPausedOnPurpose(guest: Guest, detail: GuestDetail | undefined, tasks: readonly Task[]): boolean {
   const own = tasks.filter((task) => taskVmid(task) === guest.vmid);
-  const order = own.find(({ type, state }) => ORDERS.has(type) || (PAUSING.has(type) && state === 'failed'));
+  // These pause a VM for a moment, and can leave it so if they fail.
+  const leftPaused = (task: Task): boolean => does(task, 'snapshot', 'migrate', 'backup') && task.state === 'failed';
+  const order = own.find((task) => does(task, 'pause', 'suspend', 'resume', 'start') || leftPaused(task));
   if (order?.state === 'failed') return false;
-  if (order?.state === 'ok' && /pause|suspend/.test(order.type)) return true;
+  if (order?.state === 'ok' && does(order, 'pause', 'suspend')) return true;
   const config = detail?.config;
   return config !== undefined && (config.values.get('freeze') === '1' || !startsByItself(config, guest));
 }

@@ -5,9 +5,10 @@ import { type Cause, type Finding, onNode, onObject, related, sameFault } from '
 import { shortenError } from '../../../logs/error-line.ts';
 import { refusedPlace } from '../../../pve/backups/read-elsewhere.ts';
 import { backupJobTitle } from '../../../pve/backups/read-jobs.ts';
-import { isConsole, isStart, newestTaskFirst, type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
+import { newestTaskFirst, type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
 import { type Streak, streaksOf } from '../../../pve/tasks/streaks.ts';
 import { failedAsOne, type GuestOutcome } from '../../../pve/tasks/task-failure.ts';
+import { does, isBackupJob, movesData } from '../../../pve/tasks/task-types.ts';
 import { HOUR } from '../../../time/durations.ts';
 import { see } from '../../../words/phrase.ts';
 import type { FactData } from '../facts/catalog.ts';
@@ -16,9 +17,6 @@ import { type Check, defineCheck } from './define-check.ts';
 import { START_OBSTACLES } from './guest-starts.ts';
 import { onJob } from './judged-backups.ts';
 import { outcomeOf } from './task-aftermath.ts';
-
-/** Tasks that leave a lock or half a disk behind if they die. Others, such as stopping all guests, die with every shutdown. */
-const MOVES_DATA = /^vzdump$|(?:migrate|restore|clone|move|move_volume|snapshot|rollback)$/;
 
 const REASON_CHARS = 120;
 
@@ -75,7 +73,7 @@ export const taskChecks: readonly Check[] = [
     quotesNothing: true,
     judge: ({ running }, by) => {
       const ageOf = ({ start = by.now }: Task): number => by.now - start;
-      const long = running.filter((task) => ageOf(task) >= by.threshold('task-hours') * HOUR && !isConsole(task));
+      const long = running.filter((task) => ageOf(task) >= by.threshold('task-hours') * HOUR && !does(task, 'console'));
       const namesakes = groupBy(long.sort(newestTaskFirst).reverse(), (task) => `${nameOf(task)} ${task.node}`);
       return [...namesakes.values()].flatMap((tasks) =>
         tasks.map((task, earlier) => ({
@@ -100,7 +98,7 @@ export const taskChecks: readonly Check[] = [
     judge: ({ ended, latestTasks = [], taskCauses, guestOutcomes }) => {
       const died = streaksOf(ended, latestTasks, 'unknown').filter(
         // A later backup of a guest may have gone to another storage.
-        ({ last, recovery }) => MOVES_DATA.test(last.type) && (recovery === undefined || last.type === 'vzdump'),
+        ({ last, recovery }) => movesData(last) && (recovery === undefined || does(last, 'backup')),
       );
       return findingsOf(died.flatMap((streak) => byGuest(faultOf(streak, taskCauses), guestOutcomes)));
     },
@@ -144,7 +142,7 @@ function byGuest(whole: TaskFault, outcomes: FactData['guestOutcomes'] | undefin
   const { upid, id, type } = last;
   const all = outcomes?.get(upid) ?? [];
   const missed = all.filter(({ result }) => result !== 'ok');
-  if (id !== undefined || type !== 'vzdump') return [whole];
+  if (!isBackupJob({ type, id })) return [whole];
   if (missed.length === 0 || failedAsOne(all)) return [{ ...whole, fault: nameOfRun(last, all) }];
   return missed.map(({ vmid, why }) => ({ ...whole, fault: `vzdump ${vmid}`, reason: why ?? whole.reason }));
 }
@@ -160,11 +158,12 @@ function nameOfRun(task: Task, [first]: readonly GuestOutcome[]): string {
 function causesOf({ streak: { last }, reason = '' }: TaskFault): readonly Cause[] {
   const { type, node, status = '' } = last;
   const vmid = taskVmid(last);
-  if (type === 'vzdump' && status.includes('vzdump.lock')) return [hangingBackup(node)];
+  if (does(last, 'backup') && status.includes('vzdump.lock')) return [hangingBackup(node)];
   if (vmid !== undefined && /\bis locked\b/.test(status)) return [{ check: 'PVE-G01', vmid }];
-  if (isStart(last)) return [...sameFault({ check: 'PVE-G37', vmid }), ...START_OBSTACLES.map((check) => ({ check, vmid }))];
+  if (does(last, 'start'))
+    return [...sameFault({ check: 'PVE-G37', vmid }), ...START_OBSTACLES.map((check) => ({ check, vmid }))];
   if (type === 'acmerenew') return related({ check: 'PVE-C01', node });
-  return type === 'aptupdate' && /enterprise\.proxmox\.com.* 401 /.test(reason) ? [{ check: 'PVE-U07', node }] : [];
+  return does(last, 'update-packages') && /enterprise\.proxmox\.com.* 401 /.test(reason) ? [{ check: 'PVE-U07', node }] : [];
 }
 
 /** One finding for each fault on a node. If it has several streaks, the newest that still needs action speaks for them. */

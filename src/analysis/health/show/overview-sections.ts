@@ -7,7 +7,8 @@ import type { ClusterStatus, QDevice, Quorum } from '../../../pve/inventory/read
 import type { Guest, Node } from '../../../pve/inventory/read-inventory.ts';
 import { byFileSystem } from '../../../pve/storage/file-systems.ts';
 import type { Storage } from '../../../pve/storage/read-storage.ts';
-import { isConsole, taskVmid } from '../../../pve/tasks/read-tasks.ts';
+import { taskVmid } from '../../../pve/tasks/read-tasks.ts';
+import { does } from '../../../pve/tasks/task-types.ts';
 import { describeLoss } from '../../placement/loss-text.ts';
 import { lossOf } from '../../placement/node-loss.ts';
 import type { Examination } from '../examine.ts';
@@ -119,7 +120,7 @@ export function guestSummary({ inventory: { guests }, facts: { running } }: Exam
   const real = guests.filter((g) => !g.template);
   const onDisk = real.filter((g) => g.status === 'stopped' && g.lock === 'suspended');
   const off = real.filter((g) => g.status === 'stopped' && !onDisk.includes(g));
-  const tasks = (running.data ?? []).filter((task) => !isConsole(task));
+  const tasks = (running.data ?? []).filter((task) => !does(task, 'console'));
   const locked = real.filter((g) => g.lock !== undefined && !onDisk.includes(g));
   const idle = {
     locked: firstOf(locked.map((g) => `${labelOf(g)} (${g.lock})`)),

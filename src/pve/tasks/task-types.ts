@@ -1,0 +1,104 @@
+/** What the type of a task means. A VM and a container have different types for the same action. */
+
+interface Meaning {
+  readonly types: readonly string[];
+  /** What an administrator calls it. */
+  readonly name: string;
+  /** The guest stops running on this node, for a moment or for good. */
+  readonly stopsGuest?: true;
+  /** It copies or changes disks, and leaves a lock or half a disk behind if it dies. */
+  readonly movesData?: true;
+  /** The locks that it sets on a guest. */
+  readonly locks?: readonly string[];
+}
+
+const ACTIONS = {
+  start: { types: ['qmstart', 'vzstart'], name: 'start' },
+  stop: { types: ['qmstop', 'vzstop'], name: 'stop', stopsGuest: true },
+  shutdown: { types: ['qmshutdown', 'vzshutdown'], name: 'shutdown', stopsGuest: true },
+  reboot: { types: ['qmreboot', 'vzreboot'], name: 'reboot', stopsGuest: true },
+  reset: { types: ['qmreset'], name: 'reset' },
+  pause: { types: ['qmpause'], name: 'pause' },
+  suspend: { types: ['qmsuspend', 'vzsuspend'], name: 'hibernation', stopsGuest: true, locks: ['suspending'] },
+  resume: { types: ['qmresume', 'vzresume'], name: 'resume' },
+  migrate: { types: ['qmigrate', 'vzmigrate'], name: 'migration', stopsGuest: true, movesData: true, locks: ['migrate'] },
+  backup: { types: ['vzdump'], name: 'backup', movesData: true, locks: ['backup'] },
+  restore: { types: ['qmrestore', 'vzrestore'], name: 'restore', stopsGuest: true, movesData: true, locks: ['create'] },
+  clone: { types: ['qmclone', 'vzclone'], name: 'clone', movesData: true, locks: ['clone', 'create'] },
+  snapshot: { types: ['qmsnapshot', 'vzsnapshot'], name: 'snapshot', movesData: true, locks: ['snapshot'] },
+  'delete-snapshot': {
+    types: ['qmdelsnapshot', 'vzdelsnapshot'],
+    name: 'snapshot removal',
+    movesData: true,
+    locks: ['snapshot-delete'],
+  },
+  rollback: { types: ['qmrollback', 'vzrollback'], name: 'rollback', stopsGuest: true, movesData: true, locks: ['rollback'] },
+  'move-disk': { types: ['qmmove', 'move_volume'], name: 'disk move', movesData: true, locks: ['disk'] },
+  resize: { types: ['resize', 'qmresize'], name: 'disk resize' },
+  configure: { types: ['qmconfig'], name: 'configuration change' },
+  create: { types: ['qmcreate', 'vzcreate'], name: 'creation', locks: ['create'] },
+  destroy: { types: ['qmdestroy', 'vzdestroy'], name: 'removal', stopsGuest: true, locks: ['destroyed'] },
+  template: { types: ['qmtemplate', 'vztemplate'], name: 'conversion to a template', stopsGuest: true },
+  // These only hand a request to HA. The work is a task of its own.
+  'ha-start': { types: ['hastart'], name: 'HA start request' },
+  'ha-stop': { types: ['hastop'], name: 'HA stop request', stopsGuest: true },
+  'ha-migrate': { types: ['hamigrate'], name: 'HA migration request', stopsGuest: true },
+  // A node also runs the first when it boots, and the second when it shuts down.
+  'start-all': { types: ['startall'], name: 'start of all guests' },
+  'stop-all': { types: ['stopall'], name: 'shutdown of all guests', stopsGuest: true },
+  'suspend-all': { types: ['suspendall'], name: 'hibernation of all guests', stopsGuest: true },
+  'migrate-all': { types: ['migrateall'], name: 'migration of all guests' },
+  // It runs for as long as the user keeps it open.
+  console: { types: ['vncproxy', 'vncshell', 'spiceproxy', 'spiceshell', 'termproxy', 'vztermproxy'], name: 'console' },
+  transfer: { types: ['download', 'imgcopy', 'ociregistrypull', 'push_file', 'pull_file'], name: 'file transfer' },
+  'update-packages': { types: ['aptupdate'], name: 'package list update' },
+  'renew-certificate': { types: ['acmerenew'], name: 'certificate renewal' },
+} as const satisfies Record<string, Meaning>;
+
+export type Action = keyof typeof ACTIONS;
+
+/** A task, or the parts of its UPID. */
+interface Typed {
+  readonly type: string;
+}
+
+const BY_TYPE: ReadonlyMap<string, Meaning & { readonly action: string }> = new Map(
+  Object.entries(ACTIONS).flatMap(([action, meaning]) => meaning.types.map((type) => [type, { ...meaning, action }])),
+);
+
+/** Whether a task does one of these things. */
+export function does(task: Typed | undefined, ...actions: readonly Action[]): boolean {
+  const own = task && BY_TYPE.get(task.type)?.action;
+  return actions.some((action) => action === own);
+}
+
+/** For the API's filter, which takes one type at a time. */
+export function typesOf(action: Action): readonly string[] {
+  return ACTIONS[action].types;
+}
+
+/** Such as `migration`. A type that isn't in the table stands for itself. */
+export function actionName({ type }: Typed): string {
+  return BY_TYPE.get(type)?.name ?? type;
+}
+
+export function stopsGuest({ type }: Typed): boolean {
+  return BY_TYPE.get(type)?.stopsGuest === true;
+}
+
+export function movesData({ type }: Typed): boolean {
+  return BY_TYPE.get(type)?.movesData === true;
+}
+
+export function setsLock({ type }: Typed, lock: string | undefined): boolean {
+  return BY_TYPE.get(type)?.locks?.some((own) => own === lock) === true;
+}
+
+export function isHaRequest(task: Typed): boolean {
+  return does(task, 'ha-start', 'ha-stop', 'ha-migrate');
+}
+
+/** A backup of several guests names none of them. */
+export function isBackupJob(task: Typed & { readonly id: string | undefined }): boolean {
+  return does(task, 'backup') && task.id === undefined;
+}
