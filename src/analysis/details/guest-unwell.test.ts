@@ -7,7 +7,7 @@ import { historyOf, type Minutes } from '../../../test/support/histories.ts';
 import { parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { assembleNetwork, dhcp6Notes, missingAddressNotes } from '../../pve/guests/read-guest-network.ts';
 import { withTasks } from '../../pve/metrics/explain.ts';
-import { markedIn } from '../../pve/metrics/news.ts';
+import { notableIn } from '../../pve/metrics/notable.ts';
 import { warningsAtStart } from '../../pve/related-lines/guest-node-lines.ts';
 import { lostDevicesOf } from '../../pve/related-lines/lost-devices.ts';
 import { isRiskyMove } from '../placement/obstacles/cpu.ts';
@@ -33,7 +33,7 @@ test('long work at full CPU is trouble only if it does not come every day', () =
   const target = { kind: 'guest', node: 'pve1', vmid: 140, type: 'qemu' } as const;
   const trouble = (isBusy: (ago: number) => boolean) => {
     const minutes: Minutes = (ago) => ({ cpu: isBusy(ago) ? 1 : 0.02 });
-    const found = markedIn(target, historyOf('oldDay', minutes), historyOf('week', minutes));
+    const found = notableIn(target, historyOf('oldDay', minutes), historyOf('week', minutes));
     return ongoingTrouble(found.map((one) => withTasks(one, undefined)))?.kind;
   };
   expect([trouble((ago) => ago <= 2), trouble((ago) => ago % 24 <= 2)]).toEqual(['peak', undefined]);

@@ -29,7 +29,7 @@ export function isUnwell({ guest, strains, history }: Omit<Signs, 'dossier'>): b
 /** The marked change in its own history that still goes on, unless it comes every day. */
 export function ongoingTrouble(history: readonly Explained[]): Observation | undefined {
   const own = history.filter(({ isOfHost, recurs }) => !isOfHost && recurs === undefined).map(({ observation }) => observation);
-  return own.find(({ kind, isSevere, isOngoing }) => isSevere && isOngoing && (kind === 'spell' || kind === 'peak'));
+  return own.find(({ kind, isSevere, isOngoing }) => isSevere && isOngoing && (kind === 'plateau' || kind === 'peak'));
 }
 
 export function taskBeforeTrouble(signs: Signs, now: number): Task | undefined {

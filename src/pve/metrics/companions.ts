@@ -91,7 +91,7 @@ export function companionsOf(
 
 /** How a rise compares with a marked one. A faint one takes less of a guest. */
 function sizeOf(movement: Movement): number {
-  if (movement.kind === 'climb' || movement.kind === 'spell' || movement.kind === 'dip') return 1;
+  if (movement.kind === 'climb' || movement.kind === 'plateau' || movement.kind === 'dip') return 1;
   const rise = movement.kind === 'step' ? movement.after - movement.before : movement.top - movement.usual;
   return rise / movement.series.least;
 }

@@ -4,7 +4,7 @@ import { createRandom } from 'fake-proxmox/world/random.ts';
 import { expect, test } from 'vitest';
 import { between, type GRIDS, historyOf, hoursBefore, type Minutes } from '../../../test/support/histories.ts';
 import { DAY } from '../../time/durations.ts';
-import { markedIn } from './news.ts';
+import { notableIn } from './notable.ts';
 import { observe } from './observe.ts';
 
 const MIB = 2 ** 20;
@@ -117,5 +117,5 @@ test.each([0.2, 0.5, 0.8])('no dip in bursts that fill %d of the time', (share) 
 
 test('a dip is no line of recent history, which would cost a request for the tasks', () => {
   const vm = { kind: 'guest', node: 'pve1', vmid: 140, type: 'qemu' } as const;
-  expect(markedIn(vm, historyOf('day', outage), historyOf('week', outage))).toEqual([]);
+  expect(notableIn(vm, historyOf('day', outage), historyOf('week', outage))).toEqual([]);
 });

@@ -38,7 +38,7 @@ interface Host {
 export interface TasksAt {
   readonly tasks: readonly Task[];
   /** No task since this time is missing. Infinite if the token can't see them all. */
-  readonly wholeSince: number;
+  readonly completeSince: number;
 }
 
 const MAX_TASKS = 3;
@@ -96,7 +96,7 @@ export function tasksAt(observation: Observation, target: MetricsTarget, tasks: 
 export function withTasks(found: Found, read: TasksAt | undefined): Explained {
   const met = tasksAt(found.observation, found.target, read?.tasks ?? []);
   const newest = momentsOf(found.observation).at(-1);
-  const isKnown = met.length > 0 || (read !== undefined && newest !== undefined && read.wholeSince <= newest.from);
+  const isKnown = met.length > 0 || (read !== undefined && newest !== undefined && read.completeSince <= newest.from);
   return { ...found, tasks: isKnown ? met : undefined };
 }
 

@@ -39,9 +39,9 @@ import { resolveMetricsTarget } from './metrics-target.ts';
 import { leadText, minuteOf } from './observation-text.ts';
 import { isGap, isStall, type Observation, observe } from './observe.ts';
 import { type Circumstances, readCircumstances } from './read-circumstances.ts';
-import { linesThenNotes, linesThenText, needsExplaining, onsetOf, readLinesThen } from './read-lines-then.ts';
 import { readWithLonger } from './read-longer-history.ts';
 import { type MetricsTarget, type Point, SERIES, type SeriesSpec, TIMEFRAMES } from './read-metrics.ts';
+import { needsExplaining, onsetJournalNotes, onsetJournalText, onsetOf, readOnsetJournal } from './read-onset-journal.ts';
 import { lastSizeChange, sinceReplaced, sizeChangeText } from './size-change.ts';
 import { matters } from './watched.ts';
 
@@ -88,7 +88,7 @@ export const getMetrics = defineTool({
     );
     const open = circumstances.data.find(needsExplaining);
     const onset = open && onsetOf(open.observation, call.now() / 1000);
-    const logged = open === undefined ? NOT_ASKED : await readLinesThen(call, inventory, open);
+    const logged = open === undefined ? NOT_ASKED : await readOnsetJournal(call, inventory, open);
     const leads = leadsOf(circumstances.data);
 
     const grid = gridOf(measured);
@@ -109,7 +109,7 @@ export const getMetrics = defineTool({
       output: args.points === true ? outputWithSpikes(grid, digests) : undefined,
       sections: {
         observations: observationRows(circumstances.data),
-        journal: logged.data && linesThenText(logged.data, call.now()),
+        journal: logged.data && onsetJournalText(logged.data, call.now()),
         span: digests.length === 0 ? undefined : spanOf(measured, grid, gaps),
         ...(args.points === true ? { points } : figures),
       },
@@ -120,7 +120,7 @@ export const getMetrics = defineTool({
         ...notes,
         ...monthsNotes(args),
         ...periodNotes(asked, recorded, call.now() / 1000),
-        ...(logged.data === undefined ? [] : linesThenNotes(logged.data, target)),
+        ...(logged.data === undefined ? [] : onsetJournalNotes(logged.data, target)),
         ...(seen.length > shown.length
           ? [`${shown.length} of ${seen.length} observations are shown; since= and until= show those of a shorter period.`]
           : []),

@@ -3,7 +3,7 @@
 import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestNic } from '../guests/guest-nics.ts';
 import { type GuestConfig, summarizeConfig } from '../guests/read-guest-config.ts';
-import type { Ceiling } from './shape/spells.ts';
+import type { Ceiling } from './shape/plateaus.ts';
 
 /** What Proxmox VE calls MB/s. */
 const MIB = 2 ** 20;

@@ -124,7 +124,8 @@ export function observationRows(all: readonly Circumstances[]) {
     return {
       time: observation.from,
       end: observation.to,
-      kind: observation.kind,
+      // Programs know a plateau by this name.
+      kind: observation.kind === 'plateau' ? 'spell' : observation.kind,
       series: 'series' in observation ? observation.series.name : undefined,
       what: circumstancesText(one),
       tasks_then: tasks?.length === 0 ? ['none'] : tasks?.map(taskText),

@@ -23,8 +23,8 @@ import type { Circumstances } from './read-circumstances.ts';
 import type { MetricsTarget } from './read-metrics.ts';
 import type { Dip } from './shape/dips.ts';
 import type { Peak } from './shape/peaks.ts';
+import type { Plateau } from './shape/plateaus.ts';
 import type { Rhythm } from './shape/rhythms.ts';
-import type { Spell } from './shape/spells.ts';
 
 const NAMES: Readonly<Record<string, string>> = {
   cpu: 'CPU',
@@ -70,7 +70,7 @@ export function observationText(observation: Observation): string {
 
 function nameOf(movement: Movement): string {
   const { series, isLessCache } = movement;
-  if (movement.kind === 'spell' && movement.ceiling !== undefined) return inSentence(movement.ceiling.of.map(seriesWords));
+  if (movement.kind === 'plateau' && movement.ceiling !== undefined) return inSentence(movement.ceiling.of.map(seriesWords));
   return `${seriesWords(series.name)}${isLessCache ? ' without the ZFS cache' : ''}`;
 }
 
@@ -79,13 +79,13 @@ function shapeText(movement: Extract<Observation, Movement>): string {
   switch (movement.kind) {
     case 'peak': {
       const more = movement.alike === 0 ? '' : `; ${counted(movement.alike, 'more peak')} like it`;
-      if (isPlateau(movement))
+      if (hasSpikeOnTop(movement))
         return `was at about ${level(movement.held)} ${lengthText(movement)} (usually ${level(movement.usual)}; at most ${level(movement.top)}${more})`;
       // What is still filling up has no peak yet.
       const verb = movement.isOngoing && movement.series.fills ? 'has been at up to' : 'peaked at';
       return `${verb} ${level(movement.top)} ${lengthText(movement)} (usually ${level(movement.usual)}${more})`;
     }
-    case 'spell': {
+    case 'plateau': {
       const usually = movement.usual === undefined ? '' : ` (usually ${level(movement.usual)})`;
       const verb = movement.ceiling === undefined ? 'dropped to' : 'stayed at';
       return `${verb} ${heldText(movement)} for ${movement.isFirst ? 'at least ' : ''}${formatDuration(lengthOf(movement))} so far${usually}`;
@@ -116,13 +116,13 @@ function shapeText(movement: Extract<Observation, Movement>): string {
   }
 }
 
-function lowText({ series, held }: Movement & (Spell | Dip)): string {
+function lowText({ series, held }: Movement & (Plateau | Dip)): string {
   return held === 0 ? 'zero' : levelText(series.name, held);
 }
 
-function heldText(spell: Movement & Spell): string {
-  const { series, held, ceiling } = spell;
-  if (ceiling === undefined) return lowText(spell);
+function heldText(plateau: Movement & Plateau): string {
+  const { series, held, ceiling } = plateau;
+  if (ceiling === undefined) return lowText(plateau);
   const level = levelText(series.name, held);
   const { setting } = ceiling;
   return setting === undefined ? `one full core (${level})` : `the limit of ${setting.key} (${setting.value})`;
@@ -141,12 +141,12 @@ function alongText(movement: Movement): string {
   const level = (value: number): string => levelText(movement.series.name, value);
   if (movement.kind === 'step') return `${nameOf(movement)} from ${level(movement.before)} to ${level(movement.after)}`;
   if (movement.kind === 'dip') return `${nameOf(movement)} down to ${lowText(movement)}`;
-  if (movement.kind === 'spell') return `${nameOf(movement)} ${movement.ceiling ? 'at' : 'down to'} ${heldText(movement)}`;
-  return `${nameOf(movement)} at ${level(movement.kind === 'peak' && isPlateau(movement) ? movement.held : movement.top)}`;
+  if (movement.kind === 'plateau') return `${nameOf(movement)} ${movement.ceiling ? 'at' : 'down to'} ${heldText(movement)}`;
+  return `${nameOf(movement)} at ${level(movement.kind === 'peak' && hasSpikeOnTop(movement) ? movement.held : movement.top)}`;
 }
 
 /** In what fills up, the top is what counts, however short it was. */
-function isPlateau({ hasSpike, series }: Movement & Peak): boolean {
+function hasSpikeOnTop({ hasSpike, series }: Movement & Peak): boolean {
   return hasSpike && series.fills !== true;
 }
 

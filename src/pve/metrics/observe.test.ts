@@ -71,7 +71,7 @@ describe('a peak', () => {
     expect(seen('day', stepped)).toMatchObject([{ kind: 'peak', from: 4, usual: near(0.5) }, { kind: 'step' }]);
   });
 
-  test('of many irregular ones stands for them if it is felt; a large one stands alone', () => {
+  test('of many irregular ones stands for them if it is noticeable; a large one stands alone', () => {
     const starts = [23, 21.3, 20.9, 17, 15.2, 11, 10.1, 7.7, 2];
     const bursts =
       (top: number): Minutes =>
@@ -94,7 +94,7 @@ describe('a step', () => {
     expect(seen(grid, step)).toMatchObject([{ kind: 'step', from: 3, before: near(0.98), after: near(0.6), isSevere: false }]);
   });
 
-  test('up to a level that is felt is severe', () => {
+  test('up to a level that is noticeable is severe', () => {
     expect(seen('week', (ago) => ({ cpu: ago <= 60 ? 0.97 : 0.1 }))).toMatchObject([{ kind: 'step', from: 60, isSevere: true }]);
   });
 });

@@ -5,12 +5,12 @@ import { during, lengthOf, overlapOf, type Period, periodOf, widened } from '../
 import { type Gap, gapsOf } from './gaps.ts';
 import { intervalsOf, type MetricsTarget, type Point } from './read-metrics.ts';
 import { WEEK } from './shape/dips.ts';
+import { type Ceiling, haltOf, type Plateau, plateauAt } from './shape/plateaus.ts';
 import { type Shape, shapesOf } from './shape/shapes.ts';
-import { type Ceiling, haltOf, type Spell, spellAt } from './shape/spells.ts';
 import { samplesOf, WATCHED, type Watched, zfsCacheAt } from './watched.ts';
 
 /** A shape in one series. */
-export type Movement = (Shape | Spell) & {
+export type Movement = (Shape | Plateau) & {
   readonly series: Watched;
   /** Whether it reached a level that people notice. */
   readonly isSevere: boolean;
@@ -37,7 +37,7 @@ const MIN_GAP = { gap: 3 * MINUTE, end: 4 * MINUTE };
 const [ALIVE, SILENT] = [500, 25];
 /** A limit is there to be reached, so it takes a while for that to be trouble. */
 const LONG_AT_LIMIT = 30 * MINUTE;
-/** What begins this close to a spell is part of the same event. */
+/** What begins this close to a plateau is part of the same event. */
 const ONSET = 15 * MINUTE;
 /** A dip is trouble if it lasts this long, and this much history shows it to be unusual. */
 const MARKED_DIP = { lasts: 30 * MINUTE, known: 3 * DAY };
@@ -71,9 +71,9 @@ export function observe(
     .filter((gap) => lengthOf(gap) >= MIN_GAP[gap.kind])
     .map((gap) => ({ ...gap, ...seen(gap), isSevere: !gap.isFirst }));
   const hasCache = points.some(({ values }) => zfsCacheAt(values) > 0);
-  const spells = WATCHED[kind]
-    .flatMap((series) => spellIn(points, kind, series, ceilings) ?? [])
-    .filter((spell) => seen(spell).isOngoing);
+  const plateaus = WATCHED[kind]
+    .flatMap((series) => plateauIn(points, kind, series, ceilings) ?? [])
+    .filter((plateau) => seen(plateau).isOngoing);
   const shapes = WATCHED[kind].flatMap((series) => {
     const samples = samplesOf(points, kind, series.name);
     const ofLonger = samplesOf(longer, kind, series.name);
@@ -86,9 +86,9 @@ export function observe(
       isLessCache: hasCache && series.name === 'memused',
     }));
   });
-  const isSpelt = (shape: Movement): boolean =>
-    spells.some((spell) => spell.series === shape.series && beginTogether(spell, shape));
-  const movements = [...spells, ...shapes.filter((shape) => !isSpelt(shape))];
+  const overlapsPlateau = (shape: Movement): boolean =>
+    plateaus.some((plateau) => plateau.series === shape.series && beginTogether(plateau, shape));
+  const movements = [...plateaus, ...shapes.filter((shape) => !overlapsPlateau(shape))];
   return [...gaps, ...together(movements).map((movement) => ({ ...movement, ...seen(movement) }))]
     .filter((one) => period === undefined || during(one.kind === 'rhythm' ? one.times : [one], period).length > 0)
     .sort((a, b) => Number(b.isSevere) - Number(a.isSevere) || b.to - a.to);
@@ -103,7 +103,7 @@ export function isStall(observation: Observation): boolean {
   return 'series' in observation && observation.series.stalls === true;
 }
 
-function spellIn(
+function plateauIn(
   points: readonly Point[],
   kind: MetricsTarget['kind'],
   series: Watched,
@@ -111,7 +111,7 @@ function spellIn(
 ): Movement | undefined {
   const [capped] = ceilings
     .filter(({ of }) => of[0] === series.name)
-    .flatMap((ceiling) => spellAt(samplesOf(summed(points, ceiling.of), kind, series.name), ceiling) ?? []);
+    .flatMap((ceiling) => plateauAt(samplesOf(summed(points, ceiling.of), kind, series.name), ceiling) ?? []);
   if (capped !== undefined) {
     const isSevere = capped.ceiling?.setting !== undefined && lengthOf(capped) >= LONG_AT_LIMIT;
     return { ...capped, series, isSevere, isLessCache: false };
@@ -133,15 +133,15 @@ function beginTogether(a: Movement, b: Movement): boolean {
 }
 
 /** @param known the seconds for which the series is known */
-function isNoticed(shape: Shape, { felt = Number.POSITIVE_INFINITY, ceases }: Watched, known: number): boolean {
+function isNoticed(shape: Shape, { noticeable = Number.POSITIVE_INFINITY, ceases }: Watched, known: number): boolean {
   if (shape.kind === 'dip') {
     const length = lengthOf(shape);
     // Only the week before tells a dip of days from a weekend.
     const needed = length >= DAY ? WEEK + length : MARKED_DIP.known;
     return ceases === true && length >= MARKED_DIP.lasts && known >= needed;
   }
-  if (shape.kind === 'step') return shape.after > shape.before && shape.after >= felt;
-  return shape.top >= felt;
+  if (shape.kind === 'step') return shape.after > shape.before && shape.after >= noticeable;
+  return shape.top >= noticeable;
 }
 
 /** One event shows in several series. The first of the severe ones leads, and the others go along. */
@@ -157,7 +157,7 @@ function together(movements: readonly Movement[]): readonly (Movement & { readon
 
 function coincide(a: Movement, b: Movement): boolean {
   if (a.series === b.series) return false;
-  if (a.kind === 'spell' || b.kind === 'spell') return beginTogether(a, b);
+  if (a.kind === 'plateau' || b.kind === 'plateau') return beginTogether(a, b);
   if (a.kind !== b.kind || a.kind === 'climb') return false;
   if (a.kind === 'rhythm' && b.kind === 'rhythm') {
     const shared = a.times.filter((time) => during(b.times, time).length > 0);

@@ -13,7 +13,7 @@ import { headlineOf, linesOf, recordOf, tableOf } from '../../../test/support/re
 import { DAY, HOUR, MINUTE } from '../../time/durations.ts';
 import { createCall } from '../api/call.ts';
 import { readInventory } from '../inventory/read-inventory.ts';
-import { readLinesThen } from './read-lines-then.ts';
+import { readOnsetJournal } from './read-onset-journal.ts';
 import { readGuestHistory, readNodeHistory } from './read-recent-history.ts';
 
 const MIB = 2 ** 20;
@@ -483,6 +483,6 @@ test.each([
   const inventory = await readInventory(call);
   const guest = inventory.guests.find(({ vmid }) => vmid === 100) ?? expect.unreachable();
   const [peak] = (await readGuestHistory(call, inventory, guest)).data;
-  const { problems } = await readLinesThen(call, inventory, peak ?? expect.unreachable());
+  const { problems } = await readOnsetJournal(call, inventory, peak ?? expect.unreachable());
   expect(problems.map(({ where }) => where.node)).toEqual(nodes);
 });

@@ -7,12 +7,12 @@ import type { Guest, Inventory } from '../inventory/read-inventory.ts';
 import { readNodeStatus } from '../nodes/read-node-status.ts';
 import { type Compared, companionsOf, isLoad, isWorthComparing, loadedAt } from './companions.ts';
 import { beganAt, comesDaily, type Explained, hostAt, rhythmOf, withTasks } from './explain.ts';
+import { nodeAt, readMigrations } from './guest-location.ts';
 import { isGap, type Observation, observe } from './observe.ts';
 import { readHistoriesOf } from './read-guest-histories.ts';
 import { intervalsOf, type MetricsTarget, type Point, readHistory, type Timeframe } from './read-metrics.ts';
 import { readTasksAt } from './read-tasks-at.ts';
 import { readWriters } from './read-writers.ts';
-import { nodeAt, readMigrations } from './whereabouts.ts';
 
 export interface History {
   readonly target: MetricsTarget;

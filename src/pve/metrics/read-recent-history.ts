@@ -11,12 +11,12 @@ import { stopsGuest } from '../tasks/task-types.ts';
 import { isLoad } from './companions.ts';
 import { type Explained, type Found, hostAt, tasksAt, withTasks } from './explain.ts';
 import { isMeasured } from './gaps.ts';
-import { type GuestNow, isOrdinary, markedIn, slowedGuest } from './news.ts';
+import { nodeAt } from './guest-location.ts';
+import { type GuestNow, isOrdinary, notableIn, slowedGuest } from './notable.ts';
 import { isGap, observe } from './observe.ts';
 import { type MetricsTarget, type Point, readHistory, readMetrics, type Timeframe } from './read-metrics.ts';
 import { readTasksAt } from './read-tasks-at.ts';
 import { finestTimeframe } from './timeframes.ts';
-import { nodeAt } from './whereabouts.ts';
 
 const MAX_LINES = 2;
 /** How far back earlier backups are looked for, to know how long one takes. */
@@ -30,8 +30,8 @@ const USUAL_DAYS = 8 * DAY;
 export async function readNodeHistory(call: Call, inventory: Inventory, node: string): Promise<Reading<readonly Explained[]>> {
   const target = { kind: 'node', node } as const;
   const [day, week] = await Promise.all([readPoints(call, target, 'day'), readPoints(call, target, 'week')]);
-  const news = await readNews(call, inventory, node, markedIn(target, day.data, week.data));
-  return withGaps(news.data.slice(0, MAX_LINES), day, week, news);
+  const notable = await readNotable(call, inventory, node, notableIn(target, day.data, week.data));
+  return withGaps(notable.data.slice(0, MAX_LINES), day, week, notable);
 }
 
 /**
@@ -60,19 +60,19 @@ export async function readGuestHistory(
   const stoppedLately = guest.status === 'stopped' && day.data.slice(-1).some(isMeasured);
   const hour = stoppedLately ? await readPoints(call, target, 'hour') : withGaps([]);
   const lateEnd = observe(hour.data, 'guest').filter(({ kind }) => kind === 'end');
-  const own = [...lateEnd.map((observation) => ({ observation, target })), ...markedIn(target, day.data, week.data, now)];
-  const shared = markedIn(host, hostDay.data, [])
+  const own = [...lateEnd.map((observation) => ({ observation, target })), ...notableIn(target, day.data, week.data, now)];
+  const shared = notableIn(host, hostDay.data, [])
     .filter(({ observation }) => slowedGuest(observation, day.data))
     .map((found) => ({ ...found, isOfHost: true as const }));
 
   // A mild change of its own mustn't push out its node's trouble.
   const found = [...own, ...shared].sort((a, b) => Number(b.observation.isSevere) - Number(a.observation.isSevere));
-  const news = await readNews(call, inventory, node, found);
-  const lines = await withoutTimesElsewhere(call, inventory, guest, news.data.slice(0, MAX_LINES));
+  const notable = await readNotable(call, inventory, node, found);
+  const lines = await withoutTimesElsewhere(call, inventory, guest, notable.data.slice(0, MAX_LINES));
   const hosted = await Promise.all(lines.data.map((line) => (seesHost ? withHost(call, line) : withGaps(line))));
   return withGaps(
     hosted.map(({ data }) => data),
-    ...[day, week, hostDay, hour, news, lines, ...hosted],
+    ...[day, week, hostDay, hour, notable, lines, ...hosted],
   );
 }
 
@@ -102,7 +102,7 @@ async function readPoints(call: Call, target: MetricsTarget, timeframe: Timefram
   return withGaps(data, deniedAsHidden(gaps, 'metrics'));
 }
 
-async function readNews(
+async function readNotable(
   call: Call,
   inventory: Inventory,
   node: string,

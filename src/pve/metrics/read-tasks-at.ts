@@ -32,6 +32,6 @@ export async function readTasksAt(
   const oldest = data.tasks.at(-1)?.start ?? Number.POSITIVE_INFINITY;
   const listedSince = data.more ? oldest : Math.min(oldest, call.now() / 1000 - KEPT);
   const cut = truncationGaps(data.more && oldest > first, `only the newest ${MAX_TASKS} tasks of ${node} were read`);
-  const wholeSince = gaps.coverage === 'complete' ? listedSince : Number.POSITIVE_INFINITY;
-  return withGaps({ tasks: data.tasks, wholeSince }, gaps, cut);
+  const completeSince = gaps.coverage === 'complete' ? listedSince : Number.POSITIVE_INFINITY;
+  return withGaps({ tasks: data.tasks, completeSince }, gaps, cut);
 }

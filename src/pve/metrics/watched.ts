@@ -11,7 +11,7 @@ export interface Watched extends Scale {
   readonly name: string;
   /** Set if it measures waiting. */
   readonly stalls?: true;
-  /** Set if it is news when it ceases. A guest reads nothing once its cache is warm, but one that is alive writes and talks. */
+  /** Set if it is a sign of life. A guest reads nothing once its cache is warm, but one that is alive writes and talks. */
   readonly ceases?: true;
 }
 
@@ -20,9 +20,9 @@ const MIB = 2 ** 20;
 const BUSY = { rate: 5_000, cpu: 0.1 };
 
 const PRESSURE: readonly Watched[] = [
-  { name: 'pressurememorysome', least: 0.05, felt: 0.1, stalls: true },
-  { name: 'pressureiosome', least: 0.2, felt: 0.4, stalls: true },
-  { name: 'pressurecpusome', least: 0.2, felt: 0.4, stalls: true },
+  { name: 'pressurememorysome', least: 0.05, noticeable: 0.1, stalls: true },
+  { name: 'pressureiosome', least: 0.2, noticeable: 0.4, stalls: true },
+  { name: 'pressurecpusome', least: 0.2, noticeable: 0.4, stalls: true },
 ];
 const TRAFFIC: readonly Watched[] = [
   { name: 'netin', least: 30 * MIB, busy: BUSY.rate },
@@ -32,26 +32,26 @@ const TRAFFIC: readonly Watched[] = [
 /** Where several series move together, the earlier one leads. */
 export const WATCHED: Readonly<Record<MetricsTarget['kind'], readonly Watched[]>> = {
   node: [
-    { name: 'memused', least: 0.15, felt: 0.95, fills: true },
-    { name: 'iowait', least: 0.1, felt: 0.2, stalls: true },
-    { name: 'cpu', least: 0.3, felt: 0.85, busy: BUSY.cpu },
+    { name: 'memused', least: 0.15, noticeable: 0.95, fills: true },
+    { name: 'iowait', least: 0.1, noticeable: 0.2, stalls: true },
+    { name: 'cpu', least: 0.3, noticeable: 0.85, busy: BUSY.cpu },
     ...PRESSURE,
-    { name: 'loadavg', least: 0.7, felt: 1.5 },
-    { name: 'swapused', least: 0.2, felt: 0.9, fills: true },
-    { name: 'rootused', least: 0.1, felt: 0.95, fills: true },
+    { name: 'loadavg', least: 0.7, noticeable: 1.5 },
+    { name: 'swapused', least: 0.2, noticeable: 0.9, fills: true },
+    { name: 'rootused', least: 0.1, noticeable: 0.95, fills: true },
     { name: 'arcsize', least: 0.15 },
     ...TRAFFIC,
   ],
   guest: [
-    { name: 'cpu', least: 0.35, felt: 0.9, busy: BUSY.cpu },
-    { name: 'mem', least: 0.25, felt: 0.95, fills: true },
+    { name: 'cpu', least: 0.35, noticeable: 0.9, busy: BUSY.cpu },
+    { name: 'mem', least: 0.25, noticeable: 0.95, fills: true },
     ...PRESSURE,
-    { name: 'disk', least: 0.15, felt: 0.95, fills: true },
+    { name: 'disk', least: 0.15, noticeable: 0.95, fills: true },
     { name: 'diskwrite', least: 20 * MIB, busy: BUSY.rate, ceases: true },
     { name: 'diskread', least: 20 * MIB },
     ...TRAFFIC.map((series): Watched => ({ ...series, ceases: true })),
   ],
-  storage: [{ name: 'used', least: 0.1, felt: 0.95, fills: true, keeps: true }],
+  storage: [{ name: 'used', least: 0.1, noticeable: 0.95, fills: true, keeps: true }],
 };
 
 /** One series of a history, in the levels that `Watched` describes. */

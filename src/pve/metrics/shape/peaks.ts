@@ -26,7 +26,7 @@ const SHORT_SAMPLES = 3;
 /** A lull of up to this length doesn't end a peak. */
 const LULL = 3 * MINUTE;
 /** A peak this long has a level of its own, and a top that rises this many times as high is a spike on it. */
-const PLATEAU = { length: 2 * HOUR, samples: 4, spike: 1.5 };
+const LONG_PEAK = { length: 2 * HOUR, samples: 4, spike: 1.5 };
 
 /**
  * Finds the peaks of a series that keeps to one level.
@@ -46,8 +46,8 @@ export function peaksOf(samples: readonly Sample[], least: number): readonly Pea
 export function peakOf(run: readonly Sample[], usual: number): Peak {
   const held = median(run.map(({ average }) => average));
   const top = topOf(run);
-  const isLong = run.length >= PLATEAU.samples && lengthOf(periodOf(run)) >= PLATEAU.length;
-  const hasSpike = isLong && top - usual > (held - usual) * PLATEAU.spike;
+  const isLong = run.length >= LONG_PEAK.samples && lengthOf(periodOf(run)) >= LONG_PEAK.length;
+  const hasSpike = isLong && top - usual > (held - usual) * LONG_PEAK.spike;
   return { kind: 'peak', ...periodOf(run), usual, top, held, hasSpike, isBrief: false, alike: 0 };
 }
 

@@ -15,7 +15,7 @@ export interface Scale {
   /** The smallest change worth a word. */
   readonly least: number;
   /** The level from which people notice it. Absent if no level is bad in itself. */
-  readonly felt?: number;
+  readonly noticeable?: number;
   /** Set if it measures how full something is. Only such a series climbs. */
   readonly fills?: true;
   /** Set if it keeps what it gains until someone tidies up, as a storage does. */
@@ -43,7 +43,7 @@ function without(periods: readonly Period[], samples: readonly Sample[]): readon
 function changesOf(samples: readonly Sample[], scale: Scale): readonly Shape[] {
   const { least } = scale;
   // In a measure of load, less counts too if it lasts for days or comes like clockwork.
-  const faint = scale.felt === undefined || scale.fills ? least : least / 3;
+  const faint = scale.noticeable === undefined || scale.fills ? least : least / 3;
   if (topOf(samples) - Math.min(...averagesOf(samples)) < faint) return [];
   const climb = scale.fills ? climbOf(samples, least) : undefined;
   if (climb !== undefined) return [climb, ...stepsOf(samples, least).filter((step) => isApart(step, climb))];
@@ -60,7 +60,7 @@ function changesOf(samples: readonly Sample[], scale: Scale): readonly Shape[] {
   const irregular = peaks.filter((peak) => beat === undefined || !isPartOf(peak, beat));
   const asLevel = scale.keeps ? asRise : asStep;
   const single = notable(irregular, scale).map((peak) => asLevel(peak, samples) ?? peak);
-  return [...withPlateaus(steps, samples), ...daily, ...(beat === undefined ? [] : [beat]), ...single];
+  return [...withLongPeaks(steps, samples), ...daily, ...(beat === undefined ? [] : [beat]), ...single];
 }
 
 function isApart(step: Step, climb: Period): boolean {
@@ -68,22 +68,22 @@ function isApart(step: Step, climb: Period): boolean {
 }
 
 /** A step up, and then one back down, is a long peak. */
-function withPlateaus(steps: readonly Step[], samples: readonly Sample[]): readonly (Step | Peak)[] {
+function withLongPeaks(steps: readonly Step[], samples: readonly Sample[]): readonly (Step | Peak)[] {
   const [up, down, ...later] = steps;
   if (up === undefined || down === undefined) return steps;
   const rise = up.after - up.before;
   const isBack = rise > 0 && Math.abs(down.after - up.before) < rise / 2;
-  if (!isBack) return [up, ...withPlateaus([down, ...later], samples)];
-  return [peakOf(during(samples, { from: up.from, to: down.from }), up.before), ...withPlateaus(later, samples)];
+  if (!isBack) return [up, ...withLongPeaks([down, ...later], samples)];
+  return [peakOf(during(samples, { from: up.from, to: down.from }), up.before), ...withLongPeaks(later, samples)];
 }
 
-/** Of many peaks, those that stand out; and the largest of the rest for them all, if they are felt. */
-function notable(peaks: readonly Peak[], { felt = Number.POSITIVE_INFINITY }: Scale): readonly Peak[] {
+/** Of many peaks, those that stand out; and the largest of the rest for them all, if they are noticeable. */
+function notable(peaks: readonly Peak[], { noticeable = Number.POSITIVE_INFINITY }: Scale): readonly Peak[] {
   if (peaks.length <= MAX_PEAKS) return peaks;
   const typical = median(peaks.map(sizeOf));
   const bySize = peaks.toSorted((a, b) => sizeOf(b) - sizeOf(a));
   const outstanding = bySize.filter((peak) => sizeOf(peak) >= STANDS_OUT * typical).slice(0, MAX_PEAKS);
-  const [largest, ...alike] = bySize.slice(outstanding.length).filter(({ top }) => top >= felt);
+  const [largest, ...alike] = bySize.slice(outstanding.length).filter(({ top }) => top >= noticeable);
   return largest === undefined ? outstanding : [...outstanding, { ...largest, alike: alike.length }];
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { END, taskOf } from '../../../test/support/histories.ts';
 import { HOUR } from '../../time/durations.ts';
-import { nodeAt } from './whereabouts.ts';
+import { nodeAt } from './guest-location.ts';
 
 test('a guest was on the node of its next migration that succeeded', () => {
   const tasks = [

@@ -9,15 +9,15 @@ import { type Explained, type Found, rhythmOf } from './explain.ts';
 import { isMeasured } from './gaps.ts';
 import { type Movement, type Observation, observe } from './observe.ts';
 import { intervalsOf, type MetricsTarget, type Point } from './read-metrics.ts';
+import { type Ceiling, hasPausedBefore } from './shape/plateaus.ts';
 import { median } from './shape/samples.ts';
-import { type Ceiling, hasPausedBefore } from './shape/spells.ts';
 import { samplesOf } from './watched.ts';
 
 /** A shorter peak is ordinary work. */
 const MIN_PEAK = 10 * MINUTE;
 /** A guest's memory and CPU are there to be used, so it takes longer for that to be odd. */
 const MIN_GUEST_PEAK = 60 * MINUTE;
-/** A peak must stay near the level that is felt, and not just touch it. */
+/** A peak must stay near the level that is noticeable, and not just touch it. */
 const HELD = 0.75;
 /** A climb that ends above this share, again and again or still rising, is heading for trouble. */
 const HIGH = 0.85;
@@ -31,37 +31,37 @@ type Subject = Exclude<MetricsTarget, { kind: 'storage' }>;
 /** What is known of a guest apart from its history. */
 export interface GuestNow {
   readonly ceilings?: readonly Ceiling[] | undefined;
-  /** If so, whatever has changed and still goes on is news, however mild. */
+  /** If so, whatever has changed and still goes on is worth a line, however mild. */
   readonly isUnwell?: boolean;
 }
 
-/** What can be news, judged by the history alone: all that is marked in the day, and what takes a week to show and still holds. */
-export function markedIn(
+/** What is worth a line, judged by the history alone: all that stands out in the day, and what takes a week to show and still holds. */
+export function notableIn(
   target: Subject,
   day: readonly Point[],
   week: readonly Point[],
   { ceilings, isUnwell = false }: GuestNow = {},
 ): readonly Found[] {
   const ofWeek = observe(week, target.kind);
-  const lasting = ofWeek.filter((one) => isMarked(one, target) && stillHolds(one, ofWeek, day));
+  const lasting = ofWeek.filter((one) => isNotable(one, target) && stillHolds(one, ofWeek, day));
   const climbs = lasting.filter(({ kind }) => kind === 'climb');
   const recent = observe(day, target.kind, undefined, { ceilings })
-    .filter((one) => (isMarked(one, target) && !isUsualPause(one, week)) || (goesOn(one) && (isUnwell || mayBePaging(one, day))))
+    .filter((one) => (isNotable(one, target) && !isUsualPause(one, week)) || (goesOn(one) && (isUnwell || mayBePaging(one, day))))
     .filter((one) => !climbs.some((climb) => isSameSeries(one, climb)))
     .map((observation) => ({ observation, target, recurs: rhythmOf(observation, ofWeek) }))
     .filter((found) => !isDailyWork(found));
-  const isTold = (one: Observation): boolean =>
+  const isListed = (one: Observation): boolean =>
     recent.some(
       ({ observation, recurs }) => recurs === one || (one.kind === observation.kind && overlapOf(one, observation) > 0),
     );
-  return [...recent, ...lasting.filter((one) => !isTold(one)).map((observation) => ({ observation, target }))];
+  return [...recent, ...lasting.filter((one) => !isListed(one)).map((observation) => ({ observation, target }))];
 }
 
-function isMarked(observation: Observation, target: Subject): boolean {
+function isNotable(observation: Observation, target: Subject): boolean {
   if (!('series' in observation)) return observation.isSevere;
   if (observation.kind === 'climb') return isHeadingForTrouble(observation, target);
   return [observation, ...observation.along].some(
-    (movement) => isFelt(movement, target) || (target.kind === 'node' && isCpuRise(movement)),
+    (movement) => isNoticeable(movement, target) || (target.kind === 'node' && isCpuRise(movement)),
   );
 }
 
@@ -77,14 +77,14 @@ function mayBePaging(observation: Observation, day: readonly Point[]): boolean {
 }
 
 function isUsualPause(observation: Observation, week: readonly Point[]): boolean {
-  if (observation.kind !== 'spell') return false;
+  if (observation.kind !== 'plateau') return false;
   const isPause = (one: Movement): boolean =>
-    one.kind === 'spell' && one.ceiling === undefined && hasPausedBefore(one, samplesOf(week, 'guest', one.series.name));
-  return isPause(observation) && observation.along.every((one) => isPause(one) || !isFeltByItself(one));
+    one.kind === 'plateau' && one.ceiling === undefined && hasPausedBefore(one, samplesOf(week, 'guest', one.series.name));
+  return isPause(observation) && observation.along.every((one) => isPause(one) || !isNoticeableAlone(one));
 }
 
-function isFeltByItself({ kind, isSevere }: Movement): boolean {
-  return kind === 'spell' || isSevere;
+function isNoticeableAlone({ kind, isSevere }: Movement): boolean {
+  return kind === 'plateau' || isSevere;
 }
 
 function isHeadingForTrouble(climb: Extract<Observation, { kind: 'climb' }>, target: Subject): boolean {
@@ -102,9 +102,9 @@ function isDailyWork({ observation, target, recurs }: Found): boolean {
   return !hadToWait && lengthOf(observation) <= 2 * median(recurs.times.map(lengthOf));
 }
 
-function isFelt(movement: Movement, target: Subject): boolean {
-  const { name, stalls, felt = Number.POSITIVE_INFINITY } = movement.series;
-  if (movement.kind === 'spell') return true;
+function isNoticeable(movement: Movement, target: Subject): boolean {
+  const { name, stalls, noticeable = Number.POSITIVE_INFINITY } = movement.series;
+  if (movement.kind === 'plateau') return true;
   // It is over, and only a further request could tell it from a weekend.
   if (movement.kind === 'dip') return false;
   // A guest fills its memory with cache, so reaching the top says nothing.
@@ -112,7 +112,7 @@ function isFelt(movement: Movement, target: Subject): boolean {
   const isOwnWork = target.kind === 'guest' && stalls !== true;
   if (movement.kind === 'rhythm') return !isOwnWork;
   if (movement.kind !== 'peak') return true;
-  if (movement.held < felt * HELD) return false;
+  if (movement.held < noticeable * HELD) return false;
   return isOwnWork ? lengthOf(movement) >= MIN_GUEST_PEAK : lengthOf(movement) >= MIN_PEAK || movement.alike > 0;
 }
 
@@ -121,7 +121,7 @@ function stillHolds(observation: Observation, all: readonly Observation[], day: 
   switch (observation.kind) {
     case 'end':
       return !day.some(isMeasured);
-    case 'spell':
+    case 'plateau':
       // The day's history shows a later one, and knows better whether it still goes on.
       return observation.from <= dayBegan + DAY / 2;
     case 'step': {
@@ -157,10 +157,10 @@ export function isOrdinary({ observation, target, tasks = [] }: Explained, earli
   if (observation.kind === 'gap' || observation.kind === 'end') {
     const isOver = observation.kind === 'gap';
     if (target.kind === 'node') return isOver && tasks.some((task) => does(task, 'stop-all'));
-    // A backup in stop mode leaves a gap. One that leaves the guest off is news.
+    // A backup in stop mode leaves a gap. One that leaves the guest off isn't ordinary.
     return tasks.some((task) => stopsGuest(task) || does(task, 'pause') || (isOver && isUsualBackup(task, earlier)));
   }
-  if (observation.kind === 'spell') {
+  if (observation.kind === 'plateau') {
     if (observation.ceiling === undefined) return tasks.some((task) => does(task, 'pause', 'suspend'));
     // A limit that a backup reaches is doing its job, but only while the backup runs.
     return tasks.some((task) => task.state === 'running' && isUsualBackup(task, earlier));

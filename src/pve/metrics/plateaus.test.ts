@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { between, historyOf, hoursBefore, type Minutes, taskOf } from '../../../test/support/histories.ts';
 import { parseGuestConfig } from '../guests/read-guest-config.ts';
 import { ceilingsOf } from './guest-limits.ts';
-import { isOrdinary, markedIn } from './news.ts';
+import { isOrdinary, notableIn } from './notable.ts';
 
 const MIB = 2 ** 20;
 const VM = { kind: 'guest', node: 'pve1', vmid: 140, type: 'qemu' } as const;
@@ -16,7 +16,7 @@ function news(change: Minutes, settings: Record<string, string> = {}, isUnwell =
     return changed && { ...USUAL, ...changed };
   };
   const ceilings = ceilingsOf(parseGuestConfig(settings, 'qemu'), 8);
-  return markedIn(VM, historyOf('oldDay', minutes), historyOf('oldWeek', minutes), { ceilings, isUnwell }).map(
+  return notableIn(VM, historyOf('oldDay', minutes), historyOf('oldWeek', minutes), { ceilings, isUnwell }).map(
     ({ observation: one }) => ({
       ...one,
       from: hoursBefore(one.from),
@@ -32,7 +32,7 @@ const since =
 
 test.each([1, 12, 48])('writes that ceased %d hours ago are one event with what else changed then', (hours) => {
   expect(news(since(hours, { diskwrite: 0, cpu: 0.5 }))).toMatchObject([
-    { kind: 'spell', from: hours, isSevere: true, names: ['diskwrite', 'cpu'] },
+    { kind: 'plateau', from: hours, isSevere: true, names: ['diskwrite', 'cpu'] },
   ]);
 });
 
@@ -72,7 +72,7 @@ test.each([
 });
 
 test('one full core is told, but is not severe', () => {
-  expect(news(since(1, { cpu: 0.127 }))).toMatchObject([{ kind: 'spell', names: ['cpu'], isSevere: false }]);
+  expect(news(since(1, { cpu: 0.127 }))).toMatchObject([{ kind: 'plateau', names: ['cpu'], isSevere: false }]);
 });
 
 test.each<[string, Minutes]>([
@@ -85,15 +85,15 @@ test.each<[string, Minutes]>([
 
 test('a limit is trouble after half an hour, and ordinary while a backup job runs', () => {
   const ceilings = ceilingsOf(parseGuestConfig({ scsi0: 'a:b,mbps_rd=8' }, 'qemu'), 8);
-  const spells = (hours: number) =>
-    markedIn(
+  const plateaus = (hours: number) =>
+    notableIn(
       VM,
       historyOf('hour', (ago) => ({ diskread: ago <= hours ? 8 * MIB : 0 })),
       [],
       { ceilings },
     );
-  expect([...spells(0.25), ...spells(0.75)].map(({ observation }) => observation.isSevere)).toEqual([false, true]);
-  const [found = expect.unreachable()] = spells(0.75);
+  expect([...plateaus(0.25), ...plateaus(0.75)].map(({ observation }) => observation.isSevere)).toEqual([false, true]);
+  const [found = expect.unreachable()] = plateaus(0.75);
   const beside = (state: 'running' | 'ok') =>
     isOrdinary({ ...found, tasks: [taskOf('vzdump', undefined, 0.75, 0.5, { state })] }, []);
   expect([beside('running'), beside('ok')]).toEqual([true, false]);

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { between, historyOf, type Minutes } from '../../../test/support/histories.ts';
-import { markedIn } from './news.ts';
+import { notableIn } from './notable.ts';
 
 const guest = { kind: 'guest', node: 'pve1', vmid: 100, type: 'lxc' } as const;
 const marked = (minuteAt: Minutes) => {
   const whole: Minutes = (ago) => ({ cpu: 0.1, mem: 0.4, maxmem: 1, pressurememorysome: 0, ...minuteAt(ago) });
-  return markedIn(guest, historyOf('oldDay', whole), []).map(({ observation }) => observation.kind);
+  return notableIn(guest, historyOf('oldDay', whole), []).map(({ observation }) => observation.kind);
 };
 
 test("a guest's full memory is only news if the guest had to wait for it", () => {

@@ -12,13 +12,13 @@ import { type NodeDigest, readShortDigest } from '../logs/read-digest.ts';
 import { linesAboutGuest } from '../related-lines/guest-lines.ts';
 import { isLoad } from './companions.ts';
 import { BOOT_TAKES, isAccountedFor } from './explain.ts';
+import { nodeAt, readMigrations } from './guest-location.ts';
 import { minuteOf } from './observation-text.ts';
 import type { Observation } from './observe.ts';
 import type { Circumstances } from './read-circumstances.ts';
 import type { MetricsTarget } from './read-metrics.ts';
-import { nodeAt, readMigrations } from './whereabouts.ts';
 
-export interface LinesThen {
+export interface OnsetJournal {
   readonly node: string;
   readonly period: Period;
   /** Most telling first. */
@@ -54,11 +54,11 @@ export function onsetOf(observation: Observation, now: number): Period {
 }
 
 /** Undefined if the journal wasn't read. */
-export async function readLinesThen(
+export async function readOnsetJournal(
   call: Call,
   inventory: Inventory,
   { target, observation }: Circumstances,
-): Promise<Reading<LinesThen | undefined>> {
+): Promise<Reading<OnsetJournal | undefined>> {
   if (call.journal !== 'allowed') return NOT_ASKED;
   const period = onsetOf(observation, call.now() / 1000);
   const where = await readNodeAt(call, inventory, target, observation.from);
@@ -81,7 +81,7 @@ async function readNodeAt(call: Call, inventory: Inventory, target: MetricsTarge
   return withGaps(nodeAt(target, time, moves.data), moves);
 }
 
-function linesOf(digest: NodeDigest, target: MetricsTarget): Pick<LinesThen, 'lines' | 'chronic'> {
+function linesOf(digest: NodeDigest, target: MetricsTarget): Pick<OnsetJournal, 'lines' | 'chronic'> {
   if (target.kind !== 'guest') return { lines: digest.news, chronic: troubleIn(digest.chronic) };
   const { own, ofNode, chronic } = linesAboutGuest(digest, { vmid: target.vmid });
   // A guest can be its node's victim.
@@ -89,12 +89,15 @@ function linesOf(digest: NodeDigest, target: MetricsTarget): Pick<LinesThen, 'li
 }
 
 /** The section `journal`; undefined if it would be empty. */
-export function linesThenText({ lines, boots, chronic }: LinesThen, nowMs: number): string | undefined {
+export function onsetJournalText({ lines, boots, chronic }: OnsetJournal, nowMs: number): string | undefined {
   const texts = [...summaryLines(lines, boots, nowMs), chronicText(chronic)].filter((text) => text !== undefined);
   return nonEmpty(texts)?.join('\n');
 }
 
-export function linesThenNotes({ node, period, isWhole, lines, boots }: LinesThen, target: MetricsTarget): readonly string[] {
+export function onsetJournalNotes(
+  { node, period, isWhole, lines, boots }: OnsetJournal,
+  target: MetricsTarget,
+): readonly string[] {
   const about = target.kind === 'guest' ? ' about this guest' : '';
   const isQuiet = isWhole && lines.length === 0 && boots.length === 0;
   return [
