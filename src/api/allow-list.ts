@@ -21,10 +21,12 @@ export interface Endpoint {
   readonly query?: Readonly<Record<string, QuerySpec>>;
   /** The release that introduced the endpoint. If unset, every supported release has it. */
   readonly since?: string;
-  /** How long a response is reused, in milliseconds. If unset, it is shared only while the request is in flight. */
+  /** How long other calls reuse a response, in milliseconds. If unset, they share it only while the request is in flight. */
   readonly cacheMs?: number;
   /** How long a response stays available as `Session.last`, if longer than that. */
   readonly keepMs?: number;
+  /** Set if a call doesn't keep the response for its other readers. */
+  readonly isReadAnew?: true;
 }
 
 /** Endpoints by path template. `& object` admits an entry that has only the fields of its own product. */

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import type { MissingTools } from '../words/phrase.ts';
 import type { Endpoints, Params, PathParams, Query, QueryFor } from './allow-list.ts';
-import { type ApiError, type ErrorKind, toApiError } from './errors.ts';
+import { type ApiError, lacksResponse, toApiError } from './errors.ts';
 import type { Product } from './product.ts';
 import type { Release } from './release.ts';
 import type { ApiResponse } from './response.ts';
@@ -11,9 +11,6 @@ import type { Memory, Requester, Session } from './session.ts';
 const CALL_BUDGET_MS = 20_000;
 /** Time reserved for building the answer, capped at a tenth of the budget. */
 const RESERVE_MS = 1_500;
-
-/** Error kinds that mean the server gave no usable response. */
-const UNANSWERED: ReadonlySet<ErrorKind> = new Set(['unreachable', 'tls', 'timeout', 'malformed-answer', 'too-large']);
 
 /** Running totals for a call. */
 export interface CallStats {
@@ -55,6 +52,8 @@ export interface CallContext {
 /** A tool call's part on one cluster or server. All of the call's requests to it go through here. */
 export interface Call<E extends Endpoints> extends CallContext {
   readonly session: Session;
+  /** What `oncePerCall` has started. Copies of the call share it. */
+  readonly started: Map<unknown, Map<string, unknown>>;
   get<P extends keyof E & string>(
     path: P,
     params: PathParams<P>,
@@ -135,7 +134,7 @@ function callOn(session: Session, context: CallContext, deadline: number) {
     const read = session.get(path, params, query, { ...requester, memory: options.memory });
     const response = await read.catch((thrown: unknown) => {
       const error = toApiError(thrown, path);
-      if (UNANSWERED.has(error.kind)) firstFailure ??= error;
+      if (lacksResponse(error)) firstFailure ??= error;
       else answered = true;
       throw error;
     });
@@ -150,6 +149,7 @@ function callOn(session: Session, context: CallContext, deadline: number) {
   return {
     ...context,
     session,
+    started: new Map(),
     get,
     release: () => session.release(requester),
     failure: () => (answered ? undefined : firstFailure),

@@ -90,7 +90,19 @@ export function outOfTimeError(): ApiError {
   return new ApiError('timeout', 'The call ran out of time.');
 }
 
-const ANSWERS: ReadonlySet<unknown> = new Set<ErrorKind>([
+const NO_RESPONSE: ReadonlySet<ErrorKind> = new Set(['unreachable', 'tls', 'timeout', 'malformed-answer', 'too-large']);
+
+/** Whether the server gave no usable response, not even an error. */
+export function lacksResponse({ kind }: ApiError): boolean {
+  return NO_RESPONSE.has(kind);
+}
+
+/** Whether a part of a node, such as a storage, didn't respond, as opposed to the whole node. */
+export function isHang({ kind, broken }: Pick<ApiErrorDetail, 'broken'> & { readonly kind: ErrorKind }): boolean {
+  return kind === 'timeout' && broken === undefined;
+}
+
+const ABSENT_OR_DENIED: ReadonlySet<unknown> = new Set<ErrorKind>([
   'forbidden',
   'not-found',
   'wrong-node',
@@ -98,7 +110,7 @@ const ANSWERS: ReadonlySet<unknown> = new Set<ErrorKind>([
   'unsupported-by-this-release',
 ]);
 
-/** Whether an error of this kind is an answer: the thing isn't there, or isn't this token's to see. */
-export function isAnswer(kind: unknown): boolean {
-  return ANSWERS.has(kind);
+/** Whether something that should work didn't. That a thing isn't there, or isn't this token's to see, is not a failure. */
+export function isFailure(kind: unknown): boolean {
+  return kind !== undefined && !ABSENT_OR_DENIED.has(kind);
 }

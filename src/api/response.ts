@@ -5,6 +5,8 @@ export interface ApiResponse {
   readonly total: number | undefined;
   /** Pending network changes, which the API returns alongside the data. */
   readonly changes: string | undefined;
+  /** Length of the response as it was sent. */
+  readonly chars: number;
   /** Number of secret values redacted from the response. */
   readonly redacted: number;
   /** The server's clock minus ours when the response arrived, in milliseconds. */

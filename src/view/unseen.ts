@@ -1,6 +1,6 @@
 /** Gathers what the answers of a view lack, with one entry for each cause. */
 import { shortList } from '../answer/units.ts';
-import { isAnswer } from '../api/errors.ts';
+import { isFailure } from '../api/errors.ts';
 import { groupBy } from '../collections/group-by.ts';
 import { type Answer, answerOf, answersIn, items, type Replies, type Row, record, rows, text, texts } from './answers.ts';
 import { byName } from './format.ts';
@@ -156,15 +156,15 @@ export function unansweredIn({ Health: health, ...others }: Replies): readonly s
   return Object.entries(others).flatMap(([name, reply]) => {
     if (reply === undefined) return [];
     const failures = 'error' in reply ? [{ kind: reply.kind }] : items(reply.answer['problems']).map(record);
-    return failures.some((failure) => isUnanswered(failure) && !isWeighed(failure)) ? name.toLowerCase() : [];
+    return failures.some((failure) => isFailedRead(failure) && !isWeighed(failure)) ? name.toLowerCase() : [];
   });
 }
 
 /** Whether a storage that isn't active is news is for the health check to judge: it may be away on purpose. */
-function isUnanswered({ kind, where }: Row): boolean {
+function isFailedRead({ kind, where }: Row): boolean {
   const places = items(where).map(record);
   if (kind === 'unreachable' && places.length > 0 && places.every(({ storage }) => storage !== undefined)) return false;
-  return kind !== undefined && !isAnswer(kind);
+  return isFailure(kind);
 }
 
 function placeName({ node, storage, vmid, server, datastore }: Row): readonly string[] {

@@ -36,7 +36,7 @@ export function stubCall(answer: StubAnswer, release = '9.2.11'): Call {
       const data = await answer(path, params, query);
       if (data instanceof ApiError) throw data;
       if (data === undefined) throw new Error(`no stubbed answer for ${path}`);
-      return { data, total: undefined, changes: undefined, redacted: 0, clockOffset: 0, at: Date.now() };
+      return { data, total: undefined, changes: undefined, chars: 1, redacted: 0, clockOffset: 0, at: Date.now() };
     },
     last: () => undefined,
     release: async () => parseRelease(release),

@@ -116,14 +116,8 @@ function oldestTimes(listing: ServerListing, guest: Guest): readonly number[] {
   return filled.map((group) => listing.snapshots.get(group)?.at(-1)?.time ?? 0);
 }
 
-const configReads = new WeakMap<Call, Map<number, Promise<GuestConfig>>>();
-
-/** Reads once per call. The cache keeps no failure, so a node that timed out would otherwise be asked again. */
-export function readRunningConfig(call: Call, guest: Guest): Promise<GuestConfig> {
-  const reads = configReads.get(call) ?? new Map<number, Promise<GuestConfig>>();
-  const read = reads.get(guest.vmid) ?? readPending(call, guest).then(({ running }) => parseGuestConfig(running, guest.type));
-  configReads.set(call, reads.set(guest.vmid, read));
-  return read;
+export async function readRunningConfig(call: Call, guest: Guest): Promise<GuestConfig> {
+  return parseGuestConfig((await readPending(call, guest)).running, guest.type);
 }
 
 async function readLoggedCreation(

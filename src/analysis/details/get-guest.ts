@@ -1,6 +1,5 @@
 import { z } from 'zod';
 import { mergeGaps, NOT_ASKED } from '../../api/reading.ts';
-import { askingOnce } from '../../pve/api/asking-once.ts';
 import { resolveGuest } from '../../pve/inventory/resolve.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { guest } from '../../pve/tool/params.ts';
@@ -27,8 +26,7 @@ export const getGuest = defineTool({
   params: { ...guest, sections: z.array(z.enum(SECTIONS)).min(1).optional() },
   severalGuests: true,
   output: guestOutput,
-  async run(args, wholeCall, { isMultiGuest }) {
-    const call = askingOnce(wholeCall);
+  async run(args, call, { isMultiGuest }) {
     const { guest: target, inventory, notes } = await resolveGuest(call, args);
     const { sections } = args;
     const parts = sections?.filter((section) => section !== 'migration');

@@ -19,7 +19,7 @@ import { readOfflineAnswer } from './offline-node.ts';
 import { readBootFindings } from './read-boot-findings.ts';
 import { lastBootText, pastNotes, pastSections, readNodePast } from './read-node-past.ts';
 import { readNodeSections, SECTIONS, wantedSections } from './read-node-sections.ts';
-import { JUST_READ_MS, type NodeState, readNodeState } from './read-node-state.ts';
+import { type NodeState, readNodeState } from './read-node-state.ts';
 
 export const getNodeStatus = defineTool({
   name: 'get_node_status',
@@ -45,7 +45,7 @@ export const getNodeStatus = defineTool({
     const wanted = wantedSections(args.sections);
     const wantsStatus = wanted.includes('status');
     const [own, seen, reboot] = await Promise.all([
-      readNodeSections(call.remembering(JUST_READ_MS, { refresh: true }), args.node, wanted),
+      readNodeSections(call, args.node, wanted),
       wantsStatus ? guestCoverage(call) : NO_GAPS,
       args.sections?.includes('reboot') === true
         ? readReboot(call, inventory, args.node, readBootFindings(call, args.node))

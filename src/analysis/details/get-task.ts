@@ -6,7 +6,6 @@ import { attempt, mergeGaps, NOT_ASKED, type Reading } from '../../api/reading.t
 import { nonEmpty } from '../../collections/non-empty.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { type LogLine, linesWith, MAX_EXCERPT_LINES, numbered, shorterTails, withoutLongRuns } from '../../logs/log-excerpt.ts';
-import { askingOnce } from '../../pve/api/asking-once.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
 import { hookStatusMeaning } from '../../pve/guests/hook-status.ts';
@@ -87,8 +86,7 @@ export const getTask = defineTool({
     log_excerpt: prose('errors, warnings and the end'),
     log: prose(),
   },
-  async run(args, wholeCall) {
-    const call = askingOnce(wholeCall);
+  async run(args, call) {
     checkSegment('upid', args.upid);
     const parts = parseUpid(args.upid);
     if (parts === undefined)

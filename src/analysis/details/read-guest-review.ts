@@ -1,9 +1,9 @@
 /** What get_guest makes of a dossier: what is wrong with the guest, what it stands on, and what happened to it. */
 
-import { NOT_ASKED, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
+import { inTime } from '../../api/in-time.ts';
+import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Judged } from '../../findings/check.ts';
 import type { Digest } from '../../logs/digest.ts';
-import { TIMED_OUT, withTimeout } from '../../promises/with-timeout.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
@@ -43,8 +43,6 @@ import { type FailedTask, metLock } from './read-rival.ts';
 
 /** Maximum number of logs that are read to explain its tasks. */
 const MAX_LOGS = 2;
-/** How long the answer waits for what is below the guest and behind it. A little longer than for a pool, so that one that hangs is named. */
-const PATIENCE_MS = 7_000;
 
 export interface GuestQuestion {
   readonly guest: Guest;
@@ -117,10 +115,12 @@ export async function readGuestReview(call: Call, question: GuestQuestion): Prom
     isUnwell: isUnwell({ guest, strains: own.data.strains, history: [] }),
   };
   const [needs, history, digests] = await Promise.all([
-    looksAround ? inTime(`the pools and services of ${guest.node}`, readNeeds(call, inventory, needed)) : NOT_ASKED,
-    isDefault && !isBrief ? inTime('its history', readGuestHistory(call, inventory, guest, present)) : NOT_ASKED,
+    looksAround
+      ? inTime(readNeeds(call, inventory, needed), { what: `The state of ${guest.node}'s pools and services` })
+      : NOT_ASKED,
+    isDefault && !isBrief ? inTime(readGuestHistory(call, inventory, guest, present), { what: 'Its history' }) : NOT_ASKED,
     looksAround && isOnline(inventory.nodes, guest.node)
-      ? inTime(`the journal of ${guest.node}`, readLastDayDigests(call, [guest.node]))
+      ? inTime(readLastDayDigests(call, [guest.node]), { what: `The journal of ${guest.node}` })
       : NOT_ASKED,
   ]);
   const digest = digests.data?.[0];
@@ -143,8 +143,12 @@ export async function readGuestReview(call: Call, question: GuestQuestion): Prom
   const suspectsChange = changedBeforeTrouble(review, inventory.readAt);
   const [journal, neighbours, move] = await Promise.all([
     digest === undefined ? NOT_ASKED : readJournalOf(call, digest, review, since),
-    isUnwell(review) ? inTime("its neighbours' history", readBusyNeighbours(call, inventory, guest, review.history)) : NOT_ASKED,
-    suspectsChange ? inTime("the nodes' processors", readRiskyMove(call, question, change.data)) : NOT_ASKED,
+    isUnwell(review)
+      ? inTime(readBusyNeighbours(call, inventory, guest, review.history), { what: "Its neighbours' history" })
+      : NOT_ASKED,
+    suspectsChange
+      ? inTime(readRiskyMove(call, question, change.data), { what: "The type of the nodes' processors" })
+      : NOT_ASKED,
   ]);
   return withGaps(
     { ...review, journal: journal.data, neighbours: neighbours.data ?? [], riskyMove: move.data },
@@ -193,11 +197,6 @@ async function readJournalOf(
 export function isAmiss({ guest, isInTrouble, journal, history, lastChange }: GuestReview): boolean {
   if (guest.status === 'running' && wentDownUnasked(lastChange)) return true;
   return isInTrouble || (journal?.lines.length ?? 0) > 0 || history.some(({ observation }) => observation.isSevere);
-}
-
-async function inTime<T>(what: string, read: Promise<Reading<T>>): Promise<Reading<T | undefined>> {
-  const result = await withTimeout(PATIENCE_MS, read);
-  return result === TIMED_OUT ? withGaps(undefined, unreadGaps(true, `${what} could not be read in time`)) : result;
 }
 
 async function readOwnTrouble(call: Call, question: GuestQuestion): Promise<Reading<OwnTrouble>> {

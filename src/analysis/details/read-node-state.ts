@@ -40,8 +40,6 @@ export interface NodeState {
 /** The checks that say what the node's figures don't show at a glance. Only the last needs data of its own. */
 const CHECK_IDS: readonly string[] = ['PVE-N02', 'PVE-N04', 'PVE-N05', 'PVE-N10', 'PVE-N16', 'PVE-N17'] satisfies CheckId[];
 const MAX_RUNNING = 20;
-/** The checks use the status, services and time that the answer has read this recently, in milliseconds. */
-export const JUST_READ_MS = 5_000;
 
 export async function readNodeState(
   call: Call,
@@ -55,7 +53,7 @@ export async function readNodeState(
     readZfsCaches(call, [name]),
     // The status has no figure if the API worker hasn't measured before.
     status.ioWait === undefined ? attempt({ node: name }, () => readRecentIoDelay(call, name)) : complete(status.ioWait),
-    readFindings(call.remembering(JUST_READ_MS), name),
+    readFindings(call, name),
     readQuorate(call, inventory),
   ]);
   const size = caches.data.get(name);

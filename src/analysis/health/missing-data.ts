@@ -7,7 +7,7 @@
  * 4. unchecked.ts turns those back into the `Gaps` of the answer.
  */
 
-import { type ErrorKind, isAnswer } from '../../api/errors.ts';
+import { type ErrorKind, isFailure } from '../../api/errors.ts';
 import type { Outage } from '../../api/outage.ts';
 import type { Where } from '../../api/reading.ts';
 import type { Requirement } from '../../api/requirement.ts';
@@ -52,7 +52,7 @@ export interface Omission {
 /** Whether the data was asked for, and an error or nothing came back. */
 export function hasFailed({ kind, isLate, skipped }: Omission): boolean {
   if (skipped !== undefined) return false;
-  return isLate === true || (kind !== undefined && !isAnswer(kind));
+  return isLate === true || isFailure(kind);
 }
 
 /** One piece of data that a check had to do without. */

@@ -3,7 +3,6 @@ import { counted, formatDuration, inSentence, shortList } from '../../answer/uni
 import { byText } from '../../api/lenient.ts';
 import { attempt, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
-import { askingOnce } from '../../pve/api/asking-once.ts';
 import {
   type HaManager,
   type HaOverview,
@@ -87,9 +86,7 @@ export const getHaStatus = defineTool({
     }),
     groups: table({ group: text(), nodes: list('node:priority'), restricted: bool(), failback: bool(), comment: text() }),
   },
-  async run(_args, wholeCall) {
-    // The review and the needs read the same configurations and services.
-    const call = askingOnce(wholeCall);
+  async run(_args, call) {
     const [ha, inventory] = await Promise.all([readHa(call, 'all'), attempt({}, () => readInventory(call))]);
     const { status, rules, groups, placement } = ha.data;
     const isUsed = inventory.data?.guests.some(({ haState }) => isManaged(haState)) === true;

@@ -3,7 +3,6 @@
 import { attempt, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { isHaReport, troubleIn } from '../../logs/digest-lines.ts';
-import { askingOnce } from '../../pve/api/asking-once.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readGuestNetwork } from '../../pve/guests/read-guest-network.ts';
@@ -37,7 +36,7 @@ export async function readGuestInFocus(
     const { data, ...unread } =
       config === undefined || unclaimedIn(digest).length === 0
         ? withGaps({ vmid: guest.vmid, config })
-        : await readOnNode(askingOnce(call), inventory, guest, config, digest);
+        : await readOnNode(call, inventory, guest, config, digest);
     byNode.set(digest.node, data);
     gaps = mergeGaps(gaps, unread);
   }

@@ -1,4 +1,5 @@
 import type { Params } from '../../api/allow-list.ts';
+import { sharingResponses } from '../../api/ask-once.ts';
 import { type CallContext, type CallOptions, createCallContext, type Call as ProductCall } from '../../api/call.ts';
 import { toApiError } from '../../api/errors.ts';
 import { rowsOf, vmidOf } from '../../api/lenient.ts';
@@ -12,7 +13,7 @@ import { createRights, type Rights } from './rights.ts';
 /** The newest known release, assumed if the cluster's can't be parsed. */
 export const NEWEST_KNOWN: Release = { major: 9, minor: 2, text: '9.2' };
 
-/** A tool call's part on one Proxmox VE cluster. */
+/** A tool call's part on one Proxmox VE cluster. Its readers share their responses, so each can ask for all that it needs. */
 export interface Call extends ProductCall<typeof endpoints> {
   readonly rights: Rights;
   release(): Promise<Release>;
@@ -52,8 +53,9 @@ function clusterCall(base: ProductCall<typeof endpoints>): Call {
   /** Maps each guest that wasn't found to the node on which we looked for it. */
   const missing = new Map<number, string>();
 
+  const askOnce = sharingResponses(base);
   const get: Call['get'] = (path, params, query, options) =>
-    base.get(path, params, query, options).catch((thrown: unknown) => {
+    askOnce(path, params, query, options).catch((thrown: unknown) => {
       const { vmid, node }: Params = params;
       if (toApiError(thrown).kind === 'not-found' && vmid !== undefined && node !== undefined)
         missing.set(Number(vmid), String(node));
@@ -64,10 +66,12 @@ function clusterCall(base: ProductCall<typeof endpoints>): Call {
     if (missing.size === 0) return false;
     session.clearCache();
     const rows = rowsOf((await get('/cluster/resources', {})).data);
-    return rows.some((row) => {
+    const hasMoved = rows.some((row) => {
       const asked = missing.get(vmidOf(row['vmid']) ?? 0);
       return asked !== undefined && asked !== row['node'];
     });
+    if (hasMoved) base.started.clear();
+    return hasMoved;
   }
 
   const call: Call = {

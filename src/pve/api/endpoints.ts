@@ -67,6 +67,8 @@ export const endpoints = {
     cost: 'kvstore',
     cacheMs: 2_000,
     keepMs: 600_000,
+    // It must show a guest that has moved meanwhile.
+    isReadAnew: true,
     rows: 'VM.Audit on /vms/{vmid}, Datastore.Audit on /storage/{storage}, Pool.Audit on /pool/{pool}; node metrics: Sys.Audit on /nodes/{node}',
   },
   '/cluster/status': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'kvstore', cacheMs: 2_000 },
@@ -222,7 +224,8 @@ export const endpoints = {
   '/nodes/{node}/subscription': { needs: 'any-user', cost: 'proxied' },
   '/nodes/{node}/dns': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied' },
   '/nodes/{node}/version': { needs: 'any-user', cost: 'proxied', cacheMs: 300_000 },
-  '/nodes/{node}/time': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied' },
+  // Its readers time the request.
+  '/nodes/{node}/time': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied', isReadAnew: true },
   '/nodes/{node}/hosts': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'proxied' },
   '/nodes/{node}/netstat': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied' },
   '/nodes/{node}/config': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'proxied' },
@@ -438,6 +441,8 @@ export const endpoints = {
   '/nodes/{node}/apt/repositories': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied' },
   '/nodes/{node}/certificates/info': { needs: 'any-user', cost: 'proxied' },
   '/nodes/{node}/journal': {
+    // Its pages are large, and would push out all other responses.
+    isReadAnew: true,
     // The last three need 9.2.4 on the node itself, so its reader decides, and not the entry node's release.
     query: {
       until: 'int',

@@ -72,7 +72,7 @@ function ask(world: World) {
       '/access/users/{userid}': { groups: ['ops'] },
     };
     const data = path === '/access/permissions' ? permissionsAnswer(world, TOKEN, at) : answers[path];
-    return { data, total: undefined, changes: undefined, redacted: 0, clockOffset: undefined, at: 0 };
+    return { data, total: undefined, changes: undefined, chars: 1, redacted: 0, clockOffset: undefined, at: 0 };
   }, TOKEN);
 }
 

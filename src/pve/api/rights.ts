@@ -52,15 +52,7 @@ type Get = <P extends EndpointPath>(path: P, params: PathParams<P>, query?: Quer
 /** Maximum number of ACL entries to check individually. Beyond that, coverage is "unknown". */
 const MAX_EXACT_PATHS = 6;
 
-export function createRights(ask: Get, identity: string): Rights {
-  /** Memoise the responses, so that a call sees consistent privileges throughout. */
-  const asked = new Map<string, Promise<ApiResponse>>();
-  const get: Get = (path, params, query) => {
-    const key = JSON.stringify([path, params, query]);
-    const response = asked.get(key) ?? ask(path, params, query);
-    asked.set(key, response);
-    return response;
-  };
+export function createRights(get: Get, identity: string): Rights {
   const owner = identity.split('!')[0] ?? identity;
 
   async function dump(): Promise<ReadonlyMap<string, HeldPrivileges>> {

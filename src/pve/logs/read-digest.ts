@@ -1,6 +1,7 @@
 /** The one door through which answers get a node's journal, other than `get_node_log`. */
 
 import { counted, isoTime } from '../../answer/units.ts';
+import { oncePerCall } from '../../api/ask-once.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { attempt, type Gaps, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Digest } from '../../logs/digest.ts';
@@ -43,24 +44,19 @@ export function readDigests(call: Call, nodes: readonly string[], period: Period
   );
 }
 
-interface LastDayReads {
-  readonly inTurn: InTurn;
-  readonly ofNodes: Map<string, Promise<Reading<NodeDigest>>>;
-}
+const turnsOf = oncePerCall(takingTurns);
 
-const readsOfCalls = new WeakMap<Call, LastDayReads>();
+const readLastDay = oncePerCall(
+  (call: Call, node: string) => {
+    const now = call.now() / 1000;
+    return turnsOf(call)(() => readDigest(call, node, { from: now - DAY, to: now }, SHORT));
+  },
+  (node) => node,
+);
 
 /** Like {@link readDigests}, for the last day and at most 10,000 lines of each node. A call reads each node once. */
 export function readLastDayDigests(call: Call, nodes: readonly string[]): Promise<Digests> {
-  const reads: LastDayReads = readsOfCalls.get(call) ?? { inTurn: takingTurns(), ofNodes: new Map() };
-  readsOfCalls.set(call, reads);
-  const now = call.now() / 1000;
-  const lastDay = { from: now - DAY, to: now };
-  return readEach(call, nodes, (node) => {
-    const read = reads.ofNodes.get(node) ?? reads.inTurn(() => readDigest(call, node, lastDay, SHORT));
-    reads.ofNodes.set(node, read);
-    return read;
-  });
+  return readEach(call, nodes, (node) => readLastDay(call, node));
 }
 
 /** Like {@link readLastDayDigests}, for one node and another period. */

@@ -1,9 +1,9 @@
 /** Reads the pools and disks under a node's storages. The programs that list them can hang on a disk that is gone. */
 
-import { ApiError } from '../../api/errors.ts';
+import { isHang } from '../../api/errors.ts';
+import { inTime } from '../../api/in-time.ts';
 import { brokenIn } from '../../api/outage.ts';
 import {
-  attemptReading,
   complete,
   deniedAsHidden,
   type Gaps,
@@ -14,7 +14,6 @@ import {
   withGaps,
 } from '../../api/reading.ts';
 import type { Session } from '../../api/session.ts';
-import { TIMED_OUT, withTimeout } from '../../promises/with-timeout.ts';
 import type { Call } from '../api/call.ts';
 import { readCephStatus } from '../ceph/read-ceph.ts';
 import { type Inventory, reportGaps } from '../inventory/read-inventory.ts';
@@ -26,8 +25,8 @@ import type { NeedFacts, Needs } from './needs.ts';
 import { poolStates, poolsToDetail } from './pool-needs.ts';
 import { isOnOwnCeph, neededStorages } from './storage-needs.ts';
 
-/** How long each list is waited for, in milliseconds. The answer is about something else, and must not be lost to it. */
-const PATIENCE_MS = 6_000;
+/** Less than the answer waits for all of them, so that it can name the list that hangs. */
+const LIST_MS = 6_000;
 /** How long a node is spared after one of its lists has hung, in milliseconds. */
 const SPARED_MS = 60 * 60_000;
 
@@ -64,7 +63,7 @@ export async function readPools(call: Call, needs: Needs, known: NeedFacts): Pro
   const isAiling = poolStates(needs, { ...known, zfs, thin, groups }).some(({ fault }) => fault !== undefined);
   // Ceph gives up by itself, so it holds no worker for long.
   const ceph = storages.some((storage) => isOnOwnCeph(storage, known))
-    ? await inTime(node, 'Ceph status', readCephStatus(call, [node]).then(complete))
+    ? await inTime(readCephStatus(call, [node]).then(complete), { what: "Ceph's status", where: { node }, ms: LIST_MS })
     : NOT_ASKED;
   const disks = await read('disks', isAiling || needs.withDisks === true, () =>
     call.session.health.skip?.includes('smart') === true
@@ -102,28 +101,12 @@ function riskOfHanging(call: Call, inventory: Inventory, name: string): string |
 
 /** Notes a list that hangs, until it arrives after all. */
 async function readList<T>(call: Call, node: string, what: string, list: Promise<Reading<T>>): Promise<Reading<T | undefined>> {
-  const reading = await inTime(node, what, list);
-  if (!hasHung(reading)) return reading;
+  const reading = await inTime(list, { what: `The list of ${what}`, where: { node }, ms: LIST_MS });
+  if (!reading.problems.some(isHang)) return reading;
   const byNode = hangs.get(call.session) ?? new Map<string, number>();
   hangs.set(call.session, byNode.set(node, call.now()));
   void Promise.allSettled([list]).then(([late]) => {
-    if (late.status === 'fulfilled' && !hasHung(late.value)) byNode.delete(node);
+    if (late.status === 'fulfilled' && !late.value.problems.some(isHang)) byNode.delete(node);
   });
   return reading;
-}
-
-/** A node that is silent as a whole says nothing about its disks. */
-function hasHung({ problems }: Gaps): boolean {
-  return problems.some(({ kind, broken }) => kind === 'timeout' && broken === undefined);
-}
-
-function inTime<T>(node: string, what: string, reading: Promise<Reading<T>>): Promise<Reading<T | undefined>> {
-  return attemptReading(
-    async () => {
-      const result = await withTimeout(PATIENCE_MS, reading);
-      if (result === TIMED_OUT) throw new ApiError('timeout', `The node didn't report its ${what} in time.`);
-      return result;
-    },
-    { node },
-  );
 }

@@ -1,4 +1,5 @@
 import { cleaned, flatSettings } from '../../answer/shown-text.ts';
+import { oncePerCall } from '../../api/ask-once.ts';
 import { boolOf, byText, intOf, listOf, numberOf, rawOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
@@ -161,11 +162,14 @@ export interface NodeClock {
 }
 
 /** Source: GET /nodes/{node}/time (Sys.Audit on /nodes/{node}); the entry node's time comes from the Date header. */
-export async function readNodeClock(call: Call, node: string): Promise<NodeClock> {
-  const asked = call.now();
-  const response = await call.get('/nodes/{node}/time', { node });
-  return parseNodeClock(response.data, asked, call.now() - asked, response.clockOffset);
-}
+export const readNodeClock = oncePerCall(
+  async (call: Call, node: string): Promise<NodeClock> => {
+    const asked = call.now();
+    const response = await call.get('/nodes/{node}/time', { node });
+    return parseNodeClock(response.data, asked, call.now() - asked, response.clockOffset);
+  },
+  (node) => node,
+);
 
 /**
  * @param askedMs when the request was sent, in epoch milliseconds on the local clock

@@ -32,7 +32,7 @@ interface KnownGuest {
 }
 
 /**
- * Its needs were read from the same network and storages, so with `askingOnce` it sends no request unless the kernel has
+ * Its needs were read from the same network and storages, so it sends no request unless the kernel has
  * complained of something that the guest may know by another name.
  *
  * Source: GET /cluster/mapping/*, /nodes/{node}/disks/list?skipsmart=1.

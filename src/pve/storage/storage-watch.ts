@@ -1,6 +1,6 @@
 /** Tells a storage that hangs from a node that is merely slow, by how the requests of one call fared. */
 
-import { toApiError } from '../../api/errors.ts';
+import { isHang, toApiError } from '../../api/errors.ts';
 import type { ApiResponse } from '../../api/response.ts';
 
 /** A read hangs once it has taken this many times as long as the node's other reads usually do. */
@@ -40,7 +40,7 @@ export function createStorageWatch(now: () => number): StorageWatch {
       read.isAnswered = true;
       return response;
     } catch (thrown) {
-      if (!isHang(thrown)) read.ended = now();
+      if (!isHang(toApiError(thrown))) read.ended = now();
       throw thrown;
     }
   }
@@ -55,12 +55,6 @@ export function createStorageWatch(now: () => number): StorageWatch {
     return storages.filter((storage) => !own.some((read) => read.storage === storage && read.isAnswered));
   }
   return { watch, suspectsAmong };
-}
-
-/** Whether a part of the node didn't respond, as opposed to the whole node. */
-export function isHang(thrown: unknown): boolean {
-  const { kind, broken } = toApiError(thrown);
-  return kind === 'timeout' && broken === undefined;
 }
 
 function median(values: readonly number[]): number {

@@ -5,10 +5,10 @@
 
 import pLimit, { type LimitFunction } from 'p-limit';
 import type { Params } from '../../../api/allow-list.ts';
-import { ApiError } from '../../../api/errors.ts';
+import { ApiError, isHang, toApiError } from '../../../api/errors.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import type { StorageRow } from '../../../pve/inventory/read-inventory.ts';
-import { ALL_STORAGES, createStorageWatch, isHang, type StorageWatch } from '../../../pve/storage/storage-watch.ts';
+import { ALL_STORAGES, createStorageWatch, type StorageWatch } from '../../../pve/storage/storage-watch.ts';
 import { createPatience, type Wait } from './patience.ts';
 
 const STORAGE_LIST = '/nodes/{node}/storage';
@@ -42,19 +42,9 @@ interface Pacing extends Pick<StorageWatch, 'suspectsAmong'> {
 export function createPacing({ now }: Pick<Call, 'now'>, patient: boolean, storages: readonly StorageRow[] = []): Pacing {
   const wait: Wait = patient ? (_, send) => send() : createPatience(now);
   const inTurn = createQueues();
-  const failures = new Map<string, unknown>();
   /** Each node's latest request for its list of storages. */
   const lists = new Map<string, Promise<unknown>>();
   const { watch, suspectsAmong } = createStorageWatch(now);
-
-  /** Several facts may need the same response. If its request has failed once, it isn't sent again. */
-  async function unlessFailed<T>(request: string, send: () => Promise<T>): Promise<T> {
-    if (failures.has(request)) throw failures.get(request);
-    return send().catch((thrown: unknown) => {
-      failures.set(request, thrown);
-      throw thrown;
-    });
-  }
 
   /** A node lists its storages only when all have answered. If just one of them is shared, that one waits for the list. */
   function listBefore({ node, storage }: Params): Promise<unknown> | undefined {
@@ -62,7 +52,7 @@ export function createPacing({ now }: Pick<Call, 'now'>, patient: boolean, stora
     const [only, another] = storages.filter((row) => row.node === node && row.shared);
     if (only?.storage !== storage || another !== undefined) return undefined;
     return lists.get(String(node))?.catch((thrown: unknown) => {
-      if (isHang(thrown)) throw new ApiError('timeout', "The storage was not asked, because it doesn't answer.");
+      if (isHang(toApiError(thrown))) throw new ApiError('timeout', "The storage was not asked, because it doesn't answer.");
     });
   }
 
@@ -75,7 +65,7 @@ export function createPacing({ now }: Pick<Call, 'now'>, patient: boolean, stora
       const send = () => wait(queueing, queueing.kind === 'agent' ? ask : watched);
       const list = queueing.kind === 'storage' ? listBefore(params) : undefined;
       if (list !== undefined) await list;
-      const response = inTurn(queueing, () => unlessFailed(JSON.stringify([path, params, query]), send));
+      const response = inTurn(queueing, send);
       if (path === STORAGE_LIST) lists.set(queueing.node, response);
       return response;
     };

@@ -1,10 +1,8 @@
 /** Decides when a health check stops waiting for dead mounts and silent agents. */
 
-import { ApiError } from '../../../api/errors.ts';
+import { lateError, PATIENCE_MS } from '../../../api/in-time.ts';
 
-/** How long after its start the check waits in any case, in milliseconds. */
-const PATIENCE_MS = 7_500;
-/** After that, it goes on as long as responses arrive at least this often, so that a cluster that is merely slow is read in full. */
+/** Once its patience has run out, the check goes on while responses arrive this often, so that a slow cluster is read in full. */
 const GRACE_MS = 1_000;
 
 interface Read {
@@ -47,7 +45,7 @@ export function createPatience(now: () => number): Wait {
   }
 
   return async <T>(read: Read, send: () => Promise<T>) => {
-    const late = () => new ApiError('timeout', `${read.hangs ?? 'Some data'} was not read in time.`);
+    const late = () => lateError(read.hangs ?? 'Some data');
     if (isGivenUp(read)) throw late();
     if (read.hangs !== undefined && !isWatching) lookIn(Math.max(stallsAt - now(), GRACE_MS));
     try {

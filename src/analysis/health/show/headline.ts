@@ -32,7 +32,7 @@ export function isComplete({ unchecked }: HealthVerdict): boolean {
   return !unchecked.some(hidesTrouble);
 }
 
-function isSilent({ isDown, kind }: Unchecked): boolean {
+function isOfDownNode({ isDown, kind }: Unchecked): boolean {
   return isDown === true || kind === 'node-unreachable';
 }
 
@@ -42,7 +42,7 @@ const MAX_AREAS = 5;
 
 /** Names what wasn't looked at, most severe first: `not looked at: pve3, guest agents and 2 more`. */
 export function notLookedAt(verdict: HealthVerdict, most: number): string | undefined {
-  const silent = verdict.unchecked.filter((u) => hidesTrouble(u) && isSilent(u));
+  const silent = verdict.unchecked.filter((u) => hidesTrouble(u) && isOfDownNode(u));
   const nodes = [...new Set(silent.flatMap(({ nodes = [] }) => nodes))].sort();
   const names = [...(nodes.length > 2 ? [counted(nodes.length, 'node')] : nodes), ...dataNotLookedAt(verdict)];
   return names.length === 0 ? undefined : `not looked at: ${inSentence(names, 'and', most)}`;
@@ -55,7 +55,9 @@ export function dataNotLookedAt({ unchecked, run }: HealthVerdict): readonly str
     Number(needs !== undefined || skipped === 'unable' || skipped === 'spared');
   const open = unchecked.filter(hidesTrouble).sort((a, b) => isLasting(a) - isLasting(b) || bySeverity(a.check, b.check));
   const guests = open.reduce((largest, { guests = 0 }) => Math.max(largest, guests), 0);
-  const others = open.filter((u) => !(isSilent(u) && u.nodes !== undefined) && u.guests === undefined && u.skipped !== 'asked');
+  const others = open.filter(
+    (u) => !(isOfDownNode(u) && u.nodes !== undefined) && u.guests === undefined && u.skipped !== 'asked',
+  );
   const data = missingData(others);
   const areas = blindAreas(others, run);
   const named = data.length > MANY_KINDS && areas.length > 1 ? [`most checks of ${inSentence(areas, 'and', MAX_AREAS)}`] : data;

@@ -1,0 +1,94 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { stubCall } from '../../test/support/stub-call.ts';
+import { oncePerCall, sharingResponses } from './ask-once.ts';
+import { ApiError } from './errors.ts';
+
+const STATUS = '/nodes/{node}/status';
+const n1 = { node: 'n1' };
+
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+/** A call whose server answers at once with responses of this size and age. */
+function served(chars: number, ageMs = 0) {
+  const call = stubCall(() => []);
+  const ask = vi.fn(async () => {
+    const at = call.now() - ageMs;
+    return { data: [], total: undefined, changes: undefined, chars, redacted: 0, clockOffset: 0, at };
+  });
+  return { ask, get: sharingResponses({ ...call, get: ask }) };
+}
+
+test('a call sends each request once, also through a copy of it', async () => {
+  const call = stubCall(() => []);
+  await call.get(STATUS, n1);
+  await call.remembering(1_000).get(STATUS, n1, {});
+  expect(call.stats.requests).toBe(1);
+  await call.get(STATUS, { node: 'n2' });
+  expect(call.stats.requests).toBe(2);
+});
+
+test('a request that has failed is not repeated, however long the call takes', async () => {
+  vi.useFakeTimers();
+  const call = stubCall(() => new ApiError('timeout', 'It hangs.'));
+  await expect(call.get(STATUS, n1)).rejects.toMatchObject({ kind: 'timeout' });
+  vi.advanceTimersByTime(300_000);
+  await expect(call.get(STATUS, n1)).rejects.toMatchObject({ kind: 'timeout' });
+  expect(call.stats.requests).toBe(1);
+});
+
+test('a long call reads again', async () => {
+  vi.useFakeTimers();
+  const call = stubCall(() => []);
+  await call.get(STATUS, n1);
+  vi.advanceTimersByTime(21_000);
+  await call.get(STATUS, n1);
+  expect(call.stats.requests).toBe(2);
+});
+
+test.each(['/cluster/resources', '/nodes/{node}/journal', '/nodes/{node}/time'] as const)('%s is read anew', async (path) => {
+  const call = stubCall(() => []);
+  await call.get(path, n1);
+  await call.get(path, n1);
+  expect(call.stats.requests).toBe(2);
+});
+
+test('only the responses that were used last are kept', async () => {
+  const { ask, get } = served(3_000_000);
+  for (const node of ['n1', 'n2', 'n3', 'n3']) await get(STATUS, { node });
+  expect(ask).toHaveBeenCalledTimes(3);
+  await get(STATUS, n1);
+  expect(ask).toHaveBeenCalledTimes(4);
+});
+
+test("an earlier call's response doesn't reach a reader that wants a new one", async () => {
+  const { ask, get } = served(10, 60_000);
+  await get(STATUS, n1, {}, { memory: { acceptMs: 120_000, keepMs: 120_000, isLasting: () => false } });
+  await get(STATUS, n1);
+  expect(ask).toHaveBeenCalledTimes(2);
+});
+
+test('after a guest has moved, the call reads everything again', async () => {
+  const call = stubCall((path) => {
+    if (path === '/cluster/resources') return [{ vmid: 100, node: 'n2' }];
+    return path === STATUS ? {} : new ApiError('not-found', 'No such guest.');
+  });
+  const before = await call.get(STATUS, n1);
+  await expect(call.get('/nodes/{node}/qemu/{vmid}/config', { ...n1, vmid: 100 })).rejects.toMatchObject({ kind: 'not-found' });
+  expect(await call.guestMoved()).toBe(true);
+  expect(await call.get(STATUS, n1)).not.toBe(before);
+});
+
+test('a function runs once for each call and key', () => {
+  const once = oncePerCall(
+    (_call, name: string) => ({ name }),
+    (name) => name,
+  );
+  const call = stubCall(() => []);
+  const first = once(call, 'a');
+  expect(once({ ...call }, 'a')).toBe(first);
+  expect(once(call, 'b')).toEqual({ name: 'b' });
+  const other = stubCall(() => []);
+  expect(once(other, 'a')).not.toBe(first);
+});
