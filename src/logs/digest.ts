@@ -1,23 +1,6 @@
 /** What a node's journal says about a period, as data. All times are in seconds since the epoch. */
 
-export type FaultKind =
-  /** The host ran out of memory, and its kernel killed a process. */
-  | 'host-oom'
-  /** A process was killed at the limit of its own container or service. The host had memory left. */
-  | 'limit-oom'
-  | 'disk'
-  /** SMART counts sectors that a disk can't read. */
-  | 'bad-sectors'
-  | 'file-system'
-  | 'pool-full'
-  | 'hardware'
-  /** The hardware reported an error and corrected it, as memory with ECC does. */
-  | 'corrected-error'
-  | 'overheating'
-  | 'kernel-crash'
-  | 'hang'
-  | 'guest-crash'
-  | 'network-card';
+import type { FaultKind } from './faults.ts';
 
 /** A fault that can't be mistaken for anything else. It holds no text from the journal, except for the name of a device. */
 export interface Fault {
@@ -82,12 +65,6 @@ export interface Boot {
   readonly kernels?: { readonly before: string; readonly after: string } | undefined;
 }
 
-export interface UsbLoss {
-  readonly port: string;
-  /** The id that the port has now, if any. */
-  readonly successor: string | undefined;
-}
-
 export interface Digest {
   /** What stands out, most telling first: a first cause stands ahead of its effects. Show as many as there is room for. */
   readonly news: readonly LineGroup[];
@@ -101,8 +78,6 @@ export interface Digest {
   readonly containerStarts: ReadonlyMap<number | undefined, readonly number[]>;
   /** The port at which each USB device was last found, by `vendor:product`. */
   readonly usbPorts: ReadonlyMap<string, string>;
-  /** The USB devices that have left their port since the last boot and weren't found again, by `vendor:product`. */
-  readonly usbLosses: ReadonlyMap<string, UsbLoss>;
   readonly faults: readonly Fault[];
   /** Oldest first. */
   readonly boots: readonly Boot[];

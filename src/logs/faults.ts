@@ -1,72 +1,167 @@
-/** The short list of faults that are shown however long they have lasted. All other trouble is found by being unusual. */
+/** The one table of the faults that are shown however long they have lasted. All other trouble is found by being unusual. */
 
-import type { FaultKind } from './digest.ts';
 import type { ProgramFamily } from './quoted-programs.ts';
+
+export interface FaultType {
+  /** Worded to follow "the node logged". */
+  readonly name: string;
+  /**
+   * The level of its lines in a digest, and the severity of its finding.
+   *
+   * - `serious`: an error, and a warning to act on
+   * - `suspect`: an error, but healthy nodes log it now and then, so its finding is an info
+   * - `mild`: a warning, and an info
+   */
+  readonly grade: 'serious' | 'suspect' | 'mild';
+  /** What is at fault. The node's `memory` concerns all its guests. For a `disk`, its use can raise or lower the finding. */
+  readonly part: 'memory' | 'guest' | 'disk' | 'sectors' | 'thin pool' | 'network' | 'kernel' | 'machine';
+  /**
+   * - `fatal`: a process has died, so each time is a finding of its own, and a VM whose process it was has ended
+   * - `lasting`: a state, which is logged again and again
+   * - `late`: a state that is first logged minutes after it began
+   * - `background`: it is repeated all day, often for years, so it explains no incident; another check judges it
+   */
+  readonly course: 'fatal' | 'lasting' | 'late' | 'background';
+  /** A pattern's first group is the device. Case matters: healthy boots speak of bugs, panics and timeouts too. */
+  readonly patterns: Partial<Record<ProgramFamily, readonly RegExp[]>>;
+}
+
+/** The first row that matches wins. A row's key is part of its findings' identity, so it can't be renamed. */
+const TABLE = {
+  'host-oom': {
+    name: 'a kill because the host was out of memory',
+    grade: 'serious',
+    part: 'memory',
+    course: 'fatal',
+    patterns: { kernel: [/^Out of memory(?: \(\w+\))?: Kill/] },
+  },
+  'limit-oom': {
+    name: 'a kill at the memory limit of a container or service',
+    grade: 'mild',
+    part: 'guest',
+    course: 'lasting',
+    patterns: { kernel: [/^Memory cgroup out of memory: Kill/] },
+  },
+  disk: {
+    name: 'disk errors',
+    grade: 'suspect',
+    part: 'disk',
+    course: 'lasting',
+    patterns: {
+      kernel: [
+        /\b(?:I\/O|critical \w+|timeout|transport) error, dev (?!loop\d+, sector 0 )([\w-]+), sector(?!.*\((?:DISCARD|WRITE_ZEROES)\))/,
+        /^Buffer I\/O error on dev(?:ice)? ([\w-]+)/,
+        /^nvme (nvme\d+): (?:controller is down|Disabling device|Removing after|Device not ready|I\/O .* reset controller)/,
+        /^(ata\d+)[.\d]*: (?:failed command: (?:READ|WRITE|FLUSH)|disable device|error: \{ (?:UNC|ICRC))/,
+        /\[(sd[a-z]+)\] .*Sense Key : (?:Medium|Hardware) Error/,
+        /^md\/raid\w*:\w+: Disk failure on ([\w-]+)/,
+        /^zio pool=(\S+) vdev=/,
+        /^WARNING: Pool '([^']+)' has encountered an uncorrectable I\/O failure/,
+      ],
+      storage: [/^Device: \/dev\/(\w+).*FAILED SMART self-check/],
+    },
+  },
+  'bad-sectors': {
+    name: 'unreadable sectors',
+    grade: 'mild',
+    part: 'sectors',
+    course: 'background',
+    patterns: { storage: [/^Device: \/dev\/(\w+).*, \d+ \w+ (?:unreadable \(pending\)|(?:offline )?uncorrectable) sectors/] },
+  },
+  'file-system': {
+    name: 'file system errors',
+    grade: 'serious',
+    part: 'disk',
+    course: 'lasting',
+    patterns: {
+      kernel: [
+        /^(?:EXT4-fs error|BTRFS:? (?:error|critical)) \(device ([\w-]+)/,
+        /^Aborting journal on device (dm-\d+|\w+)/,
+        /^(?:EXT4-fs|XFS) \(([\w-]+)\): (?:Remounting filesystem read-only|(?:Metadata c|C)orruption|.*been shut down)/,
+      ],
+    },
+  },
+  'pool-full': {
+    name: 'a full thin pool',
+    grade: 'serious',
+    part: 'thin pool',
+    course: 'lasting',
+    patterns: { kernel: [/^device-mapper: thin: [\d:]+ switching pool to (?:out-of-data-space|read-only|fail)/] },
+  },
+  hardware: {
+    name: 'hardware errors',
+    grade: 'serious',
+    part: 'machine',
+    course: 'lasting',
+    patterns: {
+      kernel: [
+        /\[Hardware Error\]: .*(?:[Uu]ncorrected|severity: (?:fatal|recoverable)|Check Exception|Bank \d+: [bf])/,
+        /^EDAC \w+: \d+ UE |AER: .*Uncorrect\w+ \((?:Non-)?Fatal\)/,
+      ],
+    },
+  },
+  'corrected-error': {
+    name: 'hardware errors that were corrected',
+    grade: 'mild',
+    part: 'machine',
+    course: 'lasting',
+    patterns: {
+      kernel: [/\[Hardware Error\]: .*(?:Corrected error|severity: corrected|check events logged)|^EDAC \w+: \d+ CE /],
+    },
+  },
+  overheating: {
+    name: 'overheating',
+    grade: 'serious',
+    part: 'machine',
+    course: 'lasting',
+    patterns: { kernel: [/critical temperature reached|HARDWARE PROTECTION shutdown/] },
+  },
+  hang: {
+    name: 'a hang in the kernel',
+    grade: 'suspect',
+    part: 'kernel',
+    course: 'late',
+    patterns: { kernel: [/^INFO: task .* blocked for more than|BUG: soft lockup|hard LOCKUP|rcu_\w+ (?:self-)?detected stall/] },
+  },
+  'kernel-crash': {
+    name: 'a crash in the kernel',
+    grade: 'serious',
+    part: 'kernel',
+    course: 'lasting',
+    patterns: { kernel: [/^(?:BUG: |Oops: |Kernel panic - |kernel BUG at |general protection fault|PANIC(?::| at) )/] },
+  },
+  'guest-crash': {
+    name: 'a crash of QEMU',
+    grade: 'serious',
+    part: 'guest',
+    course: 'fatal',
+    patterns: {
+      kernel: [/^(?:traps: )?(?:kvm|CPU \d+\/KVM)\[\d+\]:? (?:segfault|general protection|trap)/],
+      guests: [/^KVM(?:: entry failed| internal error)|kvm run failed|Assertion .* failed/],
+    },
+  },
+  'network-card': {
+    name: 'a hung network card',
+    grade: 'serious',
+    part: 'network',
+    course: 'lasting',
+    patterns: { kernel: [/(\w+): Detected (?:Hardware|Tx) Unit Hang/, /(\w+): NETDEV WATCHDOG|NETDEV WATCHDOG: (?!CPU)(\w+)/] },
+  },
+} satisfies Record<string, FaultType>;
+
+export type FaultKind = keyof typeof TABLE;
+export const FAULTS: Readonly<Record<FaultKind, FaultType>> = TABLE;
+// `Object.keys` forgets the type of the keys.
+const KINDS = Object.keys(TABLE) as FaultKind[];
 
 export interface NamedFault {
   readonly kind: FaultKind;
   readonly device: string | undefined;
 }
 
-export const FAULT_NAMES: Readonly<Record<FaultKind, string>> = {
-  'host-oom': 'a kill because the host was out of memory',
-  'limit-oom': 'a kill at the memory limit of a container or service',
-  disk: 'disk errors',
-  'bad-sectors': 'unreadable sectors',
-  'file-system': 'file system errors',
-  'pool-full': 'a full thin pool',
-  hardware: 'hardware errors',
-  'corrected-error': 'hardware errors that were corrected',
-  overheating: 'overheating',
-  'kernel-crash': 'a crash in the kernel',
-  hang: 'a hang in the kernel',
-  'guest-crash': 'a crash of QEMU',
-  'network-card': 'a hung network card',
-};
-
-/** A pattern's first group is the device. Case matters: healthy boots speak of bugs, panics and timeouts too. */
-type Rule = readonly [kind: FaultKind, pattern: RegExp];
-
-const KERNEL: readonly Rule[] = [
-  ['host-oom', /^Out of memory(?: \(\w+\))?: Kill/],
-  ['limit-oom', /^Memory cgroup out of memory: Kill/],
-  [
-    'disk',
-    /\b(?:I\/O|critical \w+|timeout|transport) error, dev (?!loop\d+, sector 0 )([\w-]+), sector(?!.*\((?:DISCARD|WRITE_ZEROES)\))/,
-  ],
-  ['disk', /^Buffer I\/O error on dev(?:ice)? ([\w-]+)/],
-  ['disk', /^nvme (nvme\d+): (?:controller is down|Disabling device|Removing after|Device not ready|I\/O .* reset controller)/],
-  ['disk', /^(ata\d+)[.\d]*: (?:failed command: (?:READ|WRITE|FLUSH)|disable device|error: \{ (?:UNC|ICRC))/],
-  ['disk', /\[(sd[a-z]+)\] .*Sense Key : (?:Medium|Hardware) Error/],
-  ['disk', /^md\/raid\w*:\w+: Disk failure on ([\w-]+)/],
-  ['disk', /^zio pool=(\S+) vdev=/],
-  ['disk', /^WARNING: Pool '([^']+)' has encountered an uncorrectable I\/O failure/],
-  ['file-system', /^(?:EXT4-fs error|BTRFS:? (?:error|critical)) \(device ([\w-]+)/],
-  ['file-system', /^Aborting journal on device (dm-\d+|\w+)/],
-  [
-    'file-system',
-    /^(?:EXT4-fs|XFS) \(([\w-]+)\): (?:Remounting filesystem read-only|(?:Metadata c|C)orruption|.*been shut down)/,
-  ],
-  ['pool-full', /^device-mapper: thin: [\d:]+ switching pool to (?:out-of-data-space|read-only|fail)/],
-  ['hardware', /\[Hardware Error\]: .*(?:[Uu]ncorrected|severity: (?:fatal|recoverable)|Check Exception|Bank \d+: [bf])/],
-  ['hardware', /^EDAC \w+: \d+ UE |AER: .*Uncorrect\w+ \((?:Non-)?Fatal\)/],
-  ['corrected-error', /\[Hardware Error\]: .*(?:Corrected error|severity: corrected|check events logged)|^EDAC \w+: \d+ CE /],
-  ['overheating', /critical temperature reached|HARDWARE PROTECTION shutdown/],
-  ['hang', /^INFO: task .* blocked for more than|BUG: soft lockup|hard LOCKUP|rcu_\w+ (?:self-)?detected stall/],
-  ['kernel-crash', /^(?:BUG: |Oops: |Kernel panic - |kernel BUG at |general protection fault|PANIC(?::| at) )/],
-  ['guest-crash', /^(?:traps: )?(?:kvm|CPU \d+\/KVM)\[\d+\]:? (?:segfault|general protection|trap)/],
-  ['network-card', /(\w+): Detected (?:Hardware|Tx) Unit Hang/],
-  ['network-card', /(\w+): NETDEV WATCHDOG|NETDEV WATCHDOG: (?!CPU)(\w+)/],
-];
-
-const RULES: Partial<Record<ProgramFamily, readonly Rule[]>> = {
-  kernel: KERNEL,
-  guests: [['guest-crash', /^KVM(?:: entry failed| internal error)|kvm run failed|Assertion .* failed/]],
-  storage: [
-    ['disk', /^Device: \/dev\/(\w+).*FAILED SMART self-check/],
-    ['bad-sectors', /^Device: \/dev\/(\w+).*, \d+ \w+ (?:unreadable \(pending\)|(?:offline )?uncorrectable) sectors/],
-  ],
-};
+export function faultTypeOf(lines: { readonly fault: FaultKind | undefined } | undefined): FaultType | undefined {
+  return lines?.fault && FAULTS[lines.fault];
+}
 
 /** Empty drives and devices that are being detached fail to read on a healthy host. */
 const NO_DISK = /^(?:sr|fd|nbd|zram)\d/;
@@ -75,10 +170,11 @@ const NO_DISK = /^(?:sr|fd|nbd|zram)\d/;
 const NAMES_PROCESS = /\[\d{3,}\]: /;
 
 export function faultIn(family: ProgramFamily, message: string): NamedFault | undefined {
-  for (const [kind, pattern] of RULES[family] ?? []) {
-    const match = pattern.exec(message);
-    if (match === null) continue;
-    if (family === 'kernel' && kind !== 'guest-crash' && NAMES_PROCESS.test(message)) continue;
+  for (const kind of KINDS) {
+    const { patterns, part } = FAULTS[kind];
+    const match = patterns[family]?.find((pattern) => pattern.test(message))?.exec(message);
+    if (!match) continue;
+    if (family === 'kernel' && part !== 'guest' && NAMES_PROCESS.test(message)) continue;
     const device = match.slice(1).find(Boolean);
     if (device !== undefined && NO_DISK.test(device)) return undefined;
     return { kind, device: device?.replace(/^(sd[a-z]+)\d+$|^((?:nvme\d+n|zd|md|mmcblk)\d+)p\d+$/, '$1$2') };

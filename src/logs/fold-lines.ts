@@ -107,9 +107,9 @@ function keyLinesOf(report: Some): readonly Candidate[] {
 
 /** What came of the faults that begin a report. */
 function outcomeOf(report: Some, firstFaults: readonly Candidate[]): readonly Candidate[] {
-  // The first line of a crash has only an address. This one names the function and the module.
-  if (report.some(({ group }) => group.fault === 'kernel-crash'))
-    return report.filter(({ bucket }) => bucket.template.text.startsWith('RIP: ')).slice(0, 1);
+  // The first line of a crash has only an address. This one names the kernel's function and the module.
+  const inKernel = report.find(({ bucket }) => bucket.template.text.startsWith('RIP: 0010:'));
+  if (inKernel !== undefined) return [inKernel];
   const later = report.slice(report.findLastIndex((line) => firstFaults.includes(line)) + 1);
   // A further hang or kill is more of the same.
   const ofDevices = later.filter(({ bucket }) => bucket.template.fault?.device !== undefined);

@@ -1,8 +1,9 @@
 /** Makes the lines of one shape presentable. No text from the journal gets into a digest in any other way. */
 
 import { HOUR } from '../time/durations.ts';
-import type { Category, FaultKind, LineGroup } from './digest.ts';
+import type { Category, LineGroup } from './digest.ts';
 import { shortenError } from './error-line.ts';
+import { FAULTS } from './faults.ts';
 import { startsContainer } from './guests-of-lines.ts';
 import { firstLineOf, namesIn } from './line-shape.ts';
 import { quotablePartOf } from './quoted-programs.ts';
@@ -17,7 +18,6 @@ const MAX_EXAMPLE_CHARS = 180;
 /** So many lines are trouble where one or two are not. */
 const MANY_LINES = 10;
 const SHARE = /\b\d{1,3}(?:\.\d+)?%/;
-const MILD_FAULTS: ReadonlySet<FaultKind> = new Set(['limit-oom', 'corrected-error', 'bad-sectors']);
 
 const FIGURES: readonly RegExp[] = [
   // Ceph repeats the time, and adds its thread and level.
@@ -81,7 +81,7 @@ function levelOf(
   { tone, family, fault, text }: Template,
   { count, first, last, category }: Pick<LineGroup, 'count' | 'first' | 'last' | 'category'>,
 ): LineGroup['level'] {
-  if (fault !== undefined) return MILD_FAULTS.has(fault.kind) ? 'warning' : 'error';
+  if (fault !== undefined) return FAULTS[fault.kind].grade === 'mild' ? 'warning' : 'error';
   const perHour = count / Math.max((last - first) / HOUR, 1);
   const isSudden = (category === 'new' || category === 'burst') && perHour >= MANY_LINES;
   // What suddenly repeats is suspect, whatever its words.

@@ -56,12 +56,6 @@ export function processNamedIn(message: string): number | undefined {
   return pid === undefined ? undefined : Number(pid);
 }
 
-/** The thread of a virtual CPU of which the kernel speaks. The API doesn't tell whose thread it is. */
-export function threadNamedIn(message: string): number | undefined {
-  const id = /\bCPU \d+\/KVM\/(\d+)/.exec(message)?.[1];
-  return id === undefined ? undefined : Number(id);
-}
-
 const MAX_MESSAGE_CHARS = 400;
 const COMMAND_ENDING = /' failed: (?:got timeout|exit code \d+|got signal \d+)$/;
 const MAX_ENDING_CHARS = 40;

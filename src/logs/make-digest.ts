@@ -9,17 +9,16 @@ import type { Digest, Fault } from './digest.ts';
 import { foldReports, foldSiblings, withoutCopies } from './fold-lines.ts';
 import { containerStartsIn, endsGuest, guestFinder } from './guests-of-lines.ts';
 import { groupOf, linesIn } from './line-group.ts';
-import { withLostPorts } from './lost-ports.ts';
 import { echoesOfPlannedWork } from './planned-work.ts';
+import { withPortChanges } from './port-changes.ts';
 import { ranked } from './rank-lines.ts';
-import { withSlowLinks } from './slow-links.ts';
 import type { Bucket } from './tally.ts';
 import { type Candidate, type Scope, unusualIn } from './unusual-lines.ts';
-import { usbDevicesIn } from './usb-ports.ts';
+import { usbPortsIn } from './usb-ports.ts';
 
 /** @param tallied oldest first; those before the period show what is ordinary */
 export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
-  const buckets = withSlowLinks(withLostPorts(tallied));
+  const buckets = withPortChanges(tallied);
   const inPeriod = ({ first }: Bucket): boolean => first >= period.from;
   const read = { from: buckets[0]?.first ?? period.from, to: period.to };
   const scope: Scope = { period, read, guestOf: guestFinder(buckets) };
@@ -62,7 +61,7 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
     boots,
     guestStops: new Map(ofPeriod.filter(endsGuest).map(({ template, last }) => [template.vmid ?? 0, last])),
     containerStarts: containerStartsIn(ofPeriod),
-    ...usbDevicesIn(buckets),
+    usbPorts: usbPortsIn(buckets),
     linesRead: linesIn(ofPeriod),
     baseline: Math.max(period.from - read.from, 0),
   };

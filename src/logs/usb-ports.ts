@@ -1,6 +1,5 @@
 /** A guest's configuration names a USB device by `vendor:product`, and the kernel names it by its port. */
 
-import type { Digest, UsbLoss } from './digest.ts';
 import { matchIn } from './guests-of-lines.ts';
 import type { Bucket } from './tally.ts';
 
@@ -18,7 +17,7 @@ interface Sighting {
  *
  * @param buckets oldest first
  */
-export function usbDevicesIn(buckets: readonly Bucket[]): Pick<Digest, 'usbPorts' | 'usbLosses'> {
+export function usbPortsIn(buckets: readonly Bucket[]): ReadonlyMap<string, string> {
   const atPorts = new Map<string, Sighting>();
   const ports = new Map<string, string>();
   const shared = new Set<string>();
@@ -36,12 +35,5 @@ export function usbDevicesIn(buckets: readonly Bucket[]): Pick<Digest, 'usbPorts
     atPorts.set(port, { id, boot: bucket.boot, isGone: false });
     ports.set(id, port);
   }
-  const single = [...ports].filter(([id]) => !shared.has(id));
-  const usbLosses = new Map<string, UsbLoss>();
-  for (const [id, port] of single) {
-    const now = atPorts.get(port);
-    if (now === undefined || now.boot !== buckets.at(-1)?.boot) continue;
-    if (now.isGone || now.id !== id) usbLosses.set(id, { port, successor: now.isGone ? undefined : now.id });
-  }
-  return { usbPorts: new Map(single.filter(([id, port]) => atPorts.get(port)?.id === id)), usbLosses };
+  return new Map([...ports].filter(([id, port]) => !shared.has(id) && atPorts.get(port)?.id === id));
 }

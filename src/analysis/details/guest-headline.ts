@@ -3,6 +3,7 @@ import type { HealthSettings } from '../../config/settings.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { groupText } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';
+import { faultTypeOf } from '../../logs/faults.ts';
 import { describeAddresses } from '../../pve/guests/get-guest-network.ts';
 import { isOffline } from '../../pve/guests/get-guest-status.ts';
 import { describeHostMemory } from '../../pve/guests/guest-memory.ts';
@@ -14,8 +15,6 @@ import { isActive } from '../../pve/inventory/guest-state.ts';
 import { companionsText, observationText } from '../../pve/metrics/observation-text.ts';
 import { isStall } from '../../pve/metrics/observe.ts';
 import { describeFaults } from '../../pve/needs/need-rows.ts';
-import type { NodeLine } from '../../pve/related-lines/guest-journal.ts';
-import { describeLostDevice } from '../../pve/related-lines/lost-devices.ts';
 import { isAtWork } from '../../pve/tasks/read-guest-tasks.ts';
 import { nameOfTask } from '../../pve/tasks/read-tasks.ts';
 import { timesText } from '../../pve/tasks/repeats.ts';
@@ -137,10 +136,10 @@ function moveText({ riskyMove }: GuestReview): readonly string[] {
 }
 
 function settingsText(review: GuestReview): readonly string[] {
-  const { guest, dossier, sections, journal, lastChange } = review;
+  const { guest, dossier, sections, lastChange } = review;
   if (dossier.config === undefined || sections !== undefined || !isActive(guest)) return [];
   const signs = { isUnbooted: seemsUnbooted(dossier, lastChange), isUnwell: isUnwell(review) };
-  return [...(journal?.lostDevices ?? []).map(describeLostDevice), ...decidingSettings(dossier.config, signs)];
+  return decidingSettings(dossier.config, signs);
 }
 
 /** The journal's line about the end of the guest's last run. One from before its last start says nothing about why it is down. */
@@ -154,7 +153,8 @@ function endOfLastRun({ guest, journal, lastChange }: GuestReview): LineGroup | 
 function endText(review: GuestReview, nowMs: number): readonly string[] {
   const { guest, journal, lastChange } = review;
   const end = endOfLastRun(review);
-  if (end?.fault === 'host-oom') return [`${guest.node} ran out of memory and killed it ${ago(end.last, nowMs)}`];
+  if (end !== undefined && faultTypeOf(end)?.part === 'memory')
+    return [`${guest.node} ran out of memory and killed it ${ago(end.last, nowMs)}`];
   if (end !== undefined) return [`it crashed ${ago(end.last, nowMs)}: ${quotedLine(end)}`];
   const ranSince = wentDownUnasked(lastChange) ? lastChange?.earlierStart?.start : undefined;
   if (journal?.crash === undefined || ranSince === undefined || ranSince > journal.crash.time) return [];
@@ -163,20 +163,12 @@ function endText(review: GuestReview, nowMs: number): readonly string[] {
 
 function journalText(review: GuestReview): readonly string[] {
   if (review.journal === undefined || endOfLastRun(review) !== undefined) return [];
-  const [own] = review.journal.lines;
-  const [ofNode] = review.journal.ofNode;
-  return [
-    ...(own === undefined ? [] : [`in the journal: ${quotedLine(own)}`]),
-    ...(ofNode === undefined ? [] : [`${whoLogged(ofNode, review.guest.node)}: ${quotedLine(ofNode.group)}`]),
-  ];
+  const [line] = [...review.journal.own, ...review.journal.below];
+  return line === undefined ? [] : [`in the journal: ${quotedLine(line)}`];
 }
 
-export function quotedLine(group: LineGroup): string {
+function quotedLine(group: LineGroup): string {
   return shortenError(groupText(group), QUOTED_CHARS);
-}
-
-export function whoLogged({ isOfBoot }: NodeLine, node: string): string {
-  return `node ${node} logged ${isOfBoot ? 'at its boot' : 'meanwhile'}`;
 }
 
 export function lastChangeText(review: GuestReview): string | undefined {

@@ -40,26 +40,26 @@ describe("a node's fault", () => {
   const troubles = [{ from: NOW - 3_000, to: NOW - 2_900 }];
 
   test('is quoted beside trouble of that time, and otherwise only named', () => {
-    expect(journalOf({ troubles }, hang(2_800))).toMatchObject({ ofNode: [{ group: { fault: 'hang' } }], otherFaults: [] });
-    expect(journalOf({ troubles }, hang(9_000))).toMatchObject({ ofNode: [], otherFaults: ['hang'] });
-    expect(journalOf({}, hang(2_800))).toMatchObject({ ofNode: [], otherFaults: ['hang'] });
+    expect(journalOf({ troubles }, hang(2_800))).toMatchObject({ nearby: [{ fault: 'hang' }], otherFaults: [] });
+    expect(journalOf({ troubles }, hang(9_000))).toMatchObject({ nearby: [], otherFaults: ['hang'] });
+    expect(journalOf({}, hang(2_800))).toMatchObject({ nearby: [], otherFaults: ['hang'] });
   });
 
   test('that goes on is of that time, and one that came before and after is not', () => {
     const steady = repeated(30, 9_000, 300, () => hang(0)[1]);
-    expect(journalOf({ troubles }, ...steady).ofNode).toHaveLength(1);
-    expect(journalOf({ troubles }, hang(9_000), hang(100)).ofNode).toEqual([]);
+    expect(journalOf({ troubles }, ...steady).nearby).toHaveLength(1);
+    expect(journalOf({ troubles }, hang(9_000), hang(100)).nearby).toEqual([]);
   });
 
   test("is quoted beside the guest's own errors", () => {
-    expect(journalOf({}, hang(2_800), [2_790, 'qm[4]: VM 140 qmp command failed', 3]).ofNode).toHaveLength(1);
+    expect(journalOf({}, hang(2_800), [2_790, 'qm[4]: VM 140 qmp command failed', 3]).nearby).toHaveLength(1);
   });
 });
 
 test("a node's other trouble counts only in the seconds before an unasked stop", () => {
   const stop: Row = [900, 'systemd[1]: 140.scope: Deactivated successfully.'];
   const shown = (ago: number, isUnasked = true) =>
-    journalOf({ isUnasked }, [ago, 'kernel: widget: read failed'], stop).ofNode.length;
+    journalOf({ isUnasked }, [ago, 'kernel: widget: read failed'], stop).nearby.length;
   expect([shown(905), shown(1_200), shown(800), shown(905, false)]).toEqual([1, 0, 0, 0]);
 });
 
@@ -75,7 +75,7 @@ describe('a boot that went wrong', () => {
   ];
   const failures = starts([600, ERROR], [DAY / 2 - 29, ERROR]);
   const shown = (past: Partial<GuestPast>) =>
-    journalOf(past, ...boot).ofNode.map(({ group }) => group.example?.match(/\w+\.socket/)?.[0]);
+    journalOf(past, ...boot).ofBoot.map((group) => group.example?.match(/\w+\.socket/)?.[0]);
 
   test('is quoted if every start has failed since, beginning with the unit that the error names', () => {
     expect(shown({ tasks: [...failures, ...starts([DAY, 'OK'])] })).toEqual(['gizmo.socket', 'alpha.socket']);
@@ -114,15 +114,12 @@ test("a failed task shows its node's trouble of that moment, but not its own sta
   ]);
 });
 
-test.each([
-  [6_020, 9_000, 1],
-  [6_050, 9_000, 0],
-  [5_000, 9_000, 0],
-  [6_020, 100, 0],
-])('a line about thread 6044 may be of the VM with process %i that began %i s ago: %i', (pid, ago, count) => {
-  const read = digest([[900, 'kernel: x86/split lock detection: #AC: CPU 1/KVM/6044 took a split_lock trap']]);
-  const about = linesAboutGuest(read, { vmid: 140, process: { pid, since: NOW - ago } });
-  expect(guestJournalIn(read, about, SOUND).ofThreads).toHaveLength(count);
+test("a line about an unknown VM's virtual CPU is shown only beside a VM's trouble", () => {
+  const trap: Row = [900, 'kernel: x86/split lock detection: #AC: CPU 1/KVM/6044 took a split_lock trap'];
+  const troubles = [{ from: NOW - DAY, to: NOW }];
+  expect(journalOf({ troubles }, trap)).toMatchObject({ own: [], nearby: [{ program: 'kernel' }] });
+  expect(journalOf({}, trap).nearby).toEqual([]);
+  expect(journalOf({ troubles, guest: { ...SOUND.guest, type: 'lxc' } }, trap).nearby).toEqual([]);
 });
 
 test('a daily complaint about what a guest stands on is shown only if the guest is in trouble', () => {
@@ -130,27 +127,6 @@ test('a daily complaint about what a guest stands on is shown only if the guest 
   const about = linesAboutGuest(read, { vmid: 140, links: ['eno7'] });
   const chronicWith = (troubles) => guestJournalIn(read, about, { ...SOUND, troubles }).chronic.length;
   expect([chronicWith([]), chronicWith([{ from: NOW - DAY, to: NOW }])]).toEqual([0, 1]);
-});
-
-test("a split lock of a VM's firmware is left out, unless more follow", () => {
-  const countAfter = (...agos: readonly number[]) => {
-    const trap = 'kernel: x86/split lock detection: #AC: CPU 1/KVM/6044 took a split_lock trap';
-    const read = digest(agos.map((ago) => [ago, trap]));
-    return linesAboutGuest(read, { vmid: 140, process: { pid: 6_020, since: NOW - 9_000 } }).ofThreads.length;
-  };
-  expect([countAfter(8_990), countAfter(8_990, 900), countAfter(9_500, 900)]).toEqual([0, 1, 0]);
-});
-
-test("a line about a VM's thread is the kernel's, and is shown once", () => {
-  const countsOf = (program: string, troubles: GuestPast['troubles']) => {
-    const read = digest([[900, `${program}: CPU 1/KVM/6044 failed to halt`, 3]]);
-    const about = linesAboutGuest(read, { vmid: 140, process: { pid: 6_020, since: NOW - 9_000 } });
-    const { ofNode, ofThreads } = guestJournalIn(read, about, { ...SOUND, troubles });
-    return [ofNode.length, ofThreads.length];
-  };
-  expect(countsOf('kernel', [])).toEqual([0, 1]);
-  expect(countsOf('kernel', [{ from: NOW - 910, to: NOW - 890 }])).toEqual([1, 0]);
-  expect(countsOf('pvestatd[7]', [])).toEqual([0, 0]);
 });
 
 test.each([

@@ -1,14 +1,14 @@
 /** The next steps of get_guest's answer. */
 
 import { inSentence } from '../../answer/units.ts';
-import { FAULT_NAMES } from '../../logs/faults.ts';
+import { FAULTS } from '../../logs/faults.ts';
 import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
 import { isOffline, offlineNodeHint } from '../../pve/guests/get-guest-status.ts';
 import { unquotedStep } from '../../pve/logs/unquoted-step.ts';
 import { timeArguments } from '../../pve/metrics/metrics-period.ts';
 import { historyNext } from '../../pve/metrics/read-recent-history.ts';
 import { inTrouble, nextForNeeds } from '../../pve/needs/need-rows.ts';
-import { BOOT_SECONDS, failedStartsSince } from '../../pve/related-lines/guest-node-lines.ts';
+import { BOOT_SECONDS, failedStartsSince } from '../../pve/related-lines/node-lines.ts';
 import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { widened } from '../../time/period.ts';
@@ -33,7 +33,7 @@ function stepsFor(review: GuestReview): readonly Words[] {
   if (sections !== undefined || guest.template) return ofTask;
   const below = nextForNeeds(needs);
   const timeline = below.some((step) => names(step, 'get_incident_timeline')) ? [] : timelineStep(review);
-  const shown = journal === undefined ? [] : [...journal.lines, ...journal.ofNode.map(({ group }) => group)];
+  const shown = journal === undefined ? [] : [...journal.own, ...journal.below, ...journal.ofBoot, ...journal.nearby];
   const ofJournal = [...timeline, ...oldBootStep(review), ...otherFaultsStep(review), ...unquotedStep(guest.node, shown)];
   // A guest that seems sound gets one line.
   if (!isAmiss(review) && inTrouble(needs).length === 0)
@@ -76,7 +76,7 @@ function oldBootStep({ guest, inventory, dossier, journal }: GuestReview): reado
 }
 
 function otherFaultsStep({ guest, journal }: GuestReview): readonly Words[] {
-  const faults = journal?.otherFaults.map((kind) => FAULT_NAMES[kind]) ?? [];
+  const faults = journal?.otherFaults.map((kind) => FAULTS[kind].name) ?? [];
   if (faults.length === 0) return [];
   return [
     see('get_node_status', `node=${guest.node} shows faults in the journal that don't name this guest: ${inSentence(faults)}.`),

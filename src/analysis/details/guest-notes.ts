@@ -11,7 +11,6 @@ import { dhcp6Notes, missingAddressNotes, networkNotes } from '../../pve/guests/
 import { JOBS_NAME_NO_GUEST } from '../../pve/tasks/read-tasks.ts';
 import { DAY } from '../../time/durations.ts';
 import { backupNotes } from '../backups/guest-backups-answer.ts';
-import { quotedLine } from './guest-headline.ts';
 import { shutdownNotes } from './guest-shutdown.ts';
 import type { GuestReview } from './read-guest-review.ts';
 import { describeLogged, isSerious } from './read-logged-trouble.ts';
@@ -25,16 +24,11 @@ export function guestNotes(review: GuestReview, nowMs: number): readonly string[
   const isNamed = (section: string): boolean => sections?.includes(section) ?? false;
   const lacksDrive = isNamed('cloudinit') && config !== undefined && !hasCloudInit(guest, config);
   const chronic = chronicText(journal?.chronic ?? []);
-  const [atStart] = journal?.atStart ?? [];
-  // The lines of all VMs' threads are counted together, so the count isn't this VM's.
-  const [ofThread] = (journal?.ofThreads ?? []).map((group) => ({ ...group, count: 1 }));
   const ofHook = excerpt && hookStatusMeaning(excerpt.text, config);
   return [
     ...(ofHook === undefined ? [] : [`${ofHook}.`]),
     ...shutdownNotes(open, config),
     ...(chronic === undefined ? [] : [`${chronic}.`]),
-    ...(atStart === undefined ? [] : [`By its start, node ${guest.node} had logged: ${quotedLine(atStart)}`]),
-    ...(ofThread === undefined ? [] : [`Possibly about this VM, going by the thread's id: ${quotedLine(ofThread)}`]),
     ...(excerpt === undefined || open.length < 2 ? [] : [`log_excerpt is from ${excerpt.of.upid}`]),
     ...addressNotes(review),
     ...macNotes(network?.nics ?? [], config !== undefined && hasCloudInit(guest, config)),

@@ -14,7 +14,7 @@ import { LATEST_TASKS } from '../../pve/tasks/read-guest-tasks.ts';
 import { backupRows, backupSafety } from '../backups/guest-backups-answer.ts';
 import type { Migration } from '../placement/migration.ts';
 import { migrationSections } from '../placement/migration-answer.ts';
-import { lastChangeText, whoLogged } from './guest-headline.ts';
+import { lastChangeText } from './guest-headline.ts';
 import { actorText } from './guest-last-change.ts';
 import {
   diskCells,
@@ -143,11 +143,15 @@ export function guestSections(call: Call, review: GuestReview, migration: Migrat
 }
 
 function journalRows({ guest, journal }: GuestReview, lists: Lists, most: number) {
-  const own = lists.cut(journal?.lines, most, 'kinds of journal lines', 'get_incident_timeline') ?? [];
-  const ofNode = lists.cut(journal?.ofNode, most - 1, "kinds of its node's lines") ?? [];
+  if (journal === undefined) return undefined;
+  const own = lists.cut([...journal.own, ...journal.below], most, 'kinds of journal lines', 'get_incident_timeline') ?? [];
+  const ofNode = lists.cut([...journal.ofBoot, ...journal.nearby], most - 1, "kinds of its node's lines") ?? [];
   return nonEmpty([
     ...own.map((group) => ({ time: group.first, line: groupText(group) })),
-    ...ofNode.map((one) => ({ time: one.group.first, line: `${whoLogged(one, guest.node)}: ${groupText(one.group)}` })),
+    ...ofNode.map((group) => ({
+      time: group.first,
+      line: `node ${guest.node} logged ${journal.ofBoot.includes(group) ? 'at its boot' : 'meanwhile'}: ${groupText(group)}`,
+    })),
   ]);
 }
 

@@ -1,15 +1,12 @@
 /** What is said of a guest that runs, and of its innocent twin. */
 
 import { expect, test } from 'vitest';
-import { digestOfRows, ordinaryDays, type Row } from '../../../test/support/digest.ts';
 import { HOUR, NOW, task } from '../../../test/support/health-facts.ts';
 import { historyOf, type Minutes } from '../../../test/support/histories.ts';
 import { parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { assembleNetwork, dhcp6Notes, missingAddressNotes } from '../../pve/guests/read-guest-network.ts';
 import { withTasks } from '../../pve/metrics/explain.ts';
 import { notableIn } from '../../pve/metrics/notable.ts';
-import { warningsAtStart } from '../../pve/related-lines/guest-node-lines.ts';
-import { lostDevicesOf } from '../../pve/related-lines/lost-devices.ts';
 import { isRiskyMove } from '../placement/obstacles/cpu.ts';
 import { decidingSettings } from './guest-settings.ts';
 import { changedBeforeTrouble, ongoingTrouble, taskBeforeTrouble } from './guest-unwell.ts';
@@ -70,36 +67,6 @@ test('a snapshot is named only if it is recent and the guest is unwell', () => {
   expect(named(HOUR, ['waits'])).toMatchObject({ type: 'qmsnapshot' });
   expect(named(HOUR, [])).toBeUndefined();
   expect(named(9 * HOUR, ['waits'])).toBeUndefined();
-});
-
-test('a USB device is lost if it left, or is given by an id that it no longer has', () => {
-  const found = (ago: number, product: string): Row => [
-    ago,
-    `kernel: usb 3-1: New USB device found, idVendor=aaaa, idProduct=${product}`,
-  ];
-  const lost = (host: string, ...later: Row[]) => {
-    const digest = digestOfRows([found(900, '0001'), [600, 'kernel: usb 3-1: USB disconnect, device number 4'], ...later]);
-    return lostDevicesOf(vm({ usb0: `host=${host}` }), digest.usbLosses);
-  };
-  expect(lost('aaaa:0001', found(590, '0002'))).toEqual([{ key: 'usb0', id: 'aaaa:0001', port: '3-1', successor: 'aaaa:0002' }]);
-  expect(lost('3-1')).toMatchObject([{ id: 'aaaa:0001', successor: undefined }]);
-  expect(lost('3-1', found(590, '0002'))).toEqual([]);
-  expect(lost('aaaa:0001', found(590, '0001'))).toEqual([]);
-  expect(lost('bbbb:0001')).toEqual([]);
-});
-
-test("a kernel's warning belongs to a start if it came in its seconds, or is KVM's about all VMs", () => {
-  const warned = (line: string, after: number, type: 'qemu' | 'lxc' = 'qemu') => {
-    const digest = digestOfRows([...ordinaryDays(), [HOUR, `kernel: ${line}`, 4]]);
-    const startedAt = (digest.news[0]?.first ?? 0) - after;
-    return warningsAtStart(digest, digest.news, { guest: { type }, startedAt }).length;
-  };
-  const ofKvm = 'kvm: this host has a bad clock; guest time will not be reliable';
-  expect(warned('widget: failed to map memory', 3)).toBe(1);
-  expect(warned('widget: failed to map memory', 300)).toBe(0);
-  expect(warned('L1TF CPU bug present and SMT on, data leak possible.', 3)).toBe(0);
-  expect(warned(ofKvm, -900)).toBe(1);
-  expect(warned(ofKvm, -900, 'lxc')).toBe(0);
 });
 
 test('a move is suspected only for a day, so a strain that lasts asks nothing for ever', () => {

@@ -6,7 +6,7 @@ import { digestOfRows, ordinaryDays, type Row } from '../../../test/support/dige
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
 import { troubleIn } from '../../logs/digest-lines.ts';
 import { linesAboutGuest } from '../../pve/related-lines/guest-lines.ts';
-import { isBelowLocalStorage } from '../../pve/related-lines/read-lines-about.ts';
+import { isAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { DAY } from '../../time/durations.ts';
 
 const digest = (...rows: readonly Row[]) => digestOfRows([...ordinaryDays(), ...rows]);
@@ -34,7 +34,7 @@ describe('a port that leaves its bridge', () => {
 
   test.each(['tap140i0', 'veth140i1', 'fwpr140p0'])('%s is news, although it does so at every daily stop', (port) => {
     const daily = [1, 2, 3, 4].flatMap((days) => [...leaves(days * DAY + 50, port), stop(days * DAY + 49)]);
-    expect(about(...daily, ...leaves(900, port), stop(899, 141))).toContain(`vmbr2: port 6(${port}) entered disabled state`);
+    expect(about(...daily, ...leaves(900, port), stop(899, 141))).toEqual([`${port}: left promiscuous mode`]);
   });
 
   test.each<Row>([
@@ -50,7 +50,9 @@ describe('a port that leaves its bridge', () => {
 
 test('unusual trouble with USB, disks and file systems bears on a local storage, and other trouble does not', () => {
   const lines = ['usb 4-2: USB disconnect, device number 7', 'ata5: hard resetting link', 'igc eno2: NIC Link is Down'];
-  expect(lines.map((line) => digest([900, `kernel: ${line}`]).news.some(isBelowLocalStorage))).toEqual([true, true, false]);
+  expect(
+    lines.map((line) => digest([900, `kernel: ${line}`]).news.some((group) => isAbout(group, { hardware: 'disk' }))),
+  ).toEqual([true, true, false]);
 });
 
 describe('a failed migration', () => {

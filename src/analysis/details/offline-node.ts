@@ -4,7 +4,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { guestCoverage, type Inventory, type Node, offlineGaps, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { readNodeHistory } from '../../pve/metrics/read-recent-history.ts';
-import { namesAny, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
+import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { see } from '../../words/phrase.ts';
 import { type LostGuest, readLostGuests } from './read-lost-guests.ts';
 import { historyText } from './read-node-past.ts';
@@ -16,7 +16,7 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
     guestCoverage(call),
     readLostGuests(call, inventory, name),
     seesMetrics ? readNodeHistory(call, inventory, name) : withGaps([]),
-    readLinesAbout(call, onlineNodes(inventory).slice(0, 1), (group) => group.program === 'corosync' || namesAny(group, [name])),
+    readLinesAbout(call, onlineNodes(inventory).slice(0, 1), { names: [name], programs: ['corosync'] }),
   ]);
   const managed = lost.data.filter(({ guest }) => isManaged(guest.haState)).length;
   const gone = lost.data.filter(isGone);
@@ -40,7 +40,7 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
     sections: {
       status: { status: known?.status ?? 'unknown' },
       history: historyText(history.data, call.now()),
-      journal: journal.data,
+      journal: pickedText(journal.data, call.now()),
       guests_on_node:
         lost.data.length === 0 ? undefined : lost.data.toSorted((a, b) => Number(isGone(b)) - Number(isGone(a))).map(lostRow),
     },

@@ -15,9 +15,8 @@ import { readGuestHistory } from '../../pve/metrics/read-recent-history.ts';
 import { factsInInventory, judgeNeeds } from '../../pve/needs/judge-needs.ts';
 import { type NeedState, needsOfGuest } from '../../pve/needs/needs.ts';
 import { readNeeds } from '../../pve/needs/read-needs.ts';
-import { type GuestJournal, guestJournalIn } from '../../pve/related-lines/guest-journal.ts';
-import { linesAboutGuest } from '../../pve/related-lines/guest-lines.ts';
-import { readLoggedGuest } from '../../pve/related-lines/read-logged-guest.ts';
+import type { GuestJournal } from '../../pve/related-lines/guest-journal.ts';
+import { readGuestLines } from '../../pve/related-lines/read-guest-lines.ts';
 import { isTroubled, readEvidence } from '../../pve/tasks/read-causes.ts';
 import { openTasks, RECENT, recentTasks, taskToQuote, withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
@@ -180,23 +179,23 @@ async function readJournalOf(
   since: number,
 ): Promise<Reading<GuestJournal>> {
   const { guest, dossier, lastChange } = review;
-  const subject = await readLoggedGuest(call, digest, { ...review, ...dossier });
   const past = {
     guest,
     since,
     tasks: tasksHere(guest, dossier),
     troubles: troubleTimesOf(review, call.now() / 1000),
-    startedAt: guest.uptime ? review.inventory.readAt - guest.uptime : undefined,
     isUnasked: wentDownUnasked(lastChange),
     isDueAtBoot: wentDownWithNode(lastChange) && startsByItself(dossier.config, guest),
   };
-  return withGaps(guestJournalIn(digest, linesAboutGuest(digest, subject.data), past), subject);
+  return readGuestLines(call, digest, { ...review, ...dossier }, past);
 }
 
 /** Whether the answer has found anything wrong with the guest, now or lately. */
 export function isAmiss({ guest, isInTrouble, journal, history, lastChange }: GuestReview): boolean {
   if (guest.status === 'running' && wentDownUnasked(lastChange)) return true;
-  return isInTrouble || (journal?.lines.length ?? 0) > 0 || history.some(({ observation }) => observation.isSevere);
+  return (
+    isInTrouble || (journal?.own[0] ?? journal?.below[0]) !== undefined || history.some(({ observation }) => observation.isSevere)
+  );
 }
 
 async function readOwnTrouble(call: Call, question: GuestQuestion): Promise<Reading<OwnTrouble>> {

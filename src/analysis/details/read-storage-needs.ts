@@ -2,13 +2,12 @@
 
 import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../collections/group-by.ts';
-import type { LineGroup } from '../../logs/digest.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, isOnline, type StorageRow } from '../../pve/inventory/read-inventory.ts';
 import { distinctNeeds } from '../../pve/needs/judge-needs.ts';
 import type { NeedState } from '../../pve/needs/needs.ts';
 import { readNeeds } from '../../pve/needs/read-needs.ts';
-import { isBelowLocalStorage, namesAny, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
+import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import type { SilentStorage } from '../../pve/storage/read-space.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 
@@ -53,7 +52,7 @@ export async function readStorageNeeds(
 }
 
 /** What the nodes have logged about the storages that they can't reach, and about the pools, disks and links under those. */
-export function readStorageLines(
+export async function readStorageLines(
   call: Call,
   away: readonly Storage[],
   states: readonly NeedState[],
@@ -65,9 +64,8 @@ export function readStorageLines(
     ...states.filter((need) => isAway(need) || (need.kind !== 'storage' && need.fault !== undefined)).map(({ name }) => name),
     ...servers,
   ];
-  const hasLocal = away.some(({ shared }) => !shared);
-  const isBelow = (group: LineGroup): boolean => (hasLocal ? isBelowLocalStorage(group) : group.fault === 'network-card');
-  return readLinesAbout(call, nodes, (group) => namesAny(group, names) || isBelow(group));
+  const lines = await readLinesAbout(call, nodes, { names, hardware: away.every(({ shared }) => shared) ? 'network' : 'disk' });
+  return withGaps(pickedText(lines.data, call.now()), lines);
 }
 
 function withLiveStatus(row: StorageRow, silent: readonly SilentStorage[]): StorageRow {

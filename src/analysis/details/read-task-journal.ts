@@ -7,8 +7,8 @@ import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import { type LoggedGuest, linesAboutGuest } from '../../pve/related-lines/guest-lines.ts';
-import { cameIn, echoes, failedStartsSince, linesAtTheTime, linesOfBoot } from '../../pve/related-lines/guest-node-lines.ts';
-import { readPickedLines } from '../../pve/related-lines/read-lines-about.ts';
+import { cameIn, echoes, failedStartsSince, linesAtTheTime, linesOfBoot } from '../../pve/related-lines/node-lines.ts';
+import { pickedText, pickLines } from '../../pve/related-lines/read-lines-about.ts';
 import type { Involved } from '../../pve/tasks/involved.ts';
 import { reachesBackTo, type Task, type TaskList, timeOfTask } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
@@ -40,7 +40,8 @@ export async function readTaskJournal(
   if (listed === undefined || task?.end === undefined)
     return withGaps(undefined, truncationGaps(true, "the journal wasn't searched, because the task's end isn't known"));
   const subjects = guests.map(({ vmid }) => ({ vmid, config }));
-  return readPickedLines(call, nodes, (digest) => linesOfTask(digest, task, subjects, listed));
+  const lines = pickLines(digests.data, (digest) => linesOfTask(digest, task, subjects, listed));
+  return withGaps(pickedText(lines, call.now()), digests);
 }
 
 /** @param listed its node's tasks, up to itself */

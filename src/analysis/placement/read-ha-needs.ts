@@ -12,23 +12,20 @@ import { inTrouble } from '../../pve/needs/need-rows.ts';
 import type { NeedState } from '../../pve/needs/needs.ts';
 import { readSharedNeeds } from '../../pve/needs/read-shared-needs.ts';
 import { downCoreServices, HA_SERVICES, readServices, serviceVerdict } from '../../pve/nodes/read-services.ts';
-import { namesAny, type PickedLine, readPicked } from '../../pve/related-lines/read-lines-about.ts';
+import { type PickedLine, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { see } from '../../words/phrase.ts';
 
 const REASON_CHARS = 160;
 
 const UNDER_HA: ReadonlySet<string> = new Set([...HA_SERVICES, 'corosync', 'pve-cluster']);
 
-const HA_PROGRAMS: ReadonlySet<string> = new Set([...HA_SERVICES, 'watchdog-mux', 'corosync', 'pmxcfs']);
+const HA_PROGRAMS = [...HA_SERVICES, 'watchdog-mux', 'corosync', 'pmxcfs'];
 
 /** @param nodes the most important first */
 export function readHaLines(call: Call, inventory: Inventory, nodes: readonly string[]): Promise<Reading<readonly PickedLine[]>> {
   const online = onlineNodes(inventory);
   const asked = [...nodes, ...online].filter((node) => online.includes(node));
-  const units = [...HA_PROGRAMS].map((program) => `${program}.service`);
-  return readPicked(call, asked, ({ news, chronic }) =>
-    [...news, ...chronic].filter((group) => HA_PROGRAMS.has(group.program) || namesAny(group, units)),
-  );
+  return readLinesAbout(call, asked, { programs: HA_PROGRAMS, names: HA_PROGRAMS.map((program) => `${program}.service`) });
 }
 
 /**

@@ -4,11 +4,13 @@ import { sum } from '../../answer/units.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { beginAlike, groupText, troubleIn } from '../../logs/digest-lines.ts';
+import { FAULTS } from '../../logs/faults.ts';
 import { journalShapeOf } from '../../logs/line-shape.ts';
 import { familyOf } from '../../logs/quoted-programs.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 import { type GuestPast, guestJournalIn } from '../../pve/related-lines/guest-journal.ts';
 import { type LoggedGuest, linesAboutGuest } from '../../pve/related-lines/guest-lines.ts';
+import { isOfUnknownVm } from '../../pve/related-lines/node-lines.ts';
 import { FAILURES, type Task, timeOfTask } from '../../pve/tasks/read-tasks.ts';
 import { MINUTE } from '../../time/durations.ts';
 import type { Period } from '../../time/period.ts';
@@ -79,23 +81,17 @@ export function focused(digest: NodeDigest, { guest, subject, tasks, isDueAtBoot
   const stop = digest.guestStops.get(guest.vmid) ?? 0;
   const isUnasked = !tasks.map(timeOfTask).some(({ from, to }) => from <= stop && stop <= to);
   const past = { guest, since: 0, tasks, troubles, isUnasked, isDueAtBoot };
-  const { lines, ofNode } = guestJournalIn(digest, about, past);
+  const { own, below, ofBoot, nearby } = guestJournalIn(digest, about, past);
   const faults = troubleIn(about.ofNode).filter(canHitAnyGuest);
   const ofAnyVm = guest.type === 'qemu' ? about.ofNode.filter(isOfUnknownVm) : [];
-  const kept = groupBy([...lines, ...ofNode.map(({ group }) => group), ...faults, ...about.own, ...ofAnyVm], keyOf);
+  const kept = groupBy([...own, ...below, ...ofBoot, ...nearby, ...faults, ...about.own, ...ofAnyVm], keyOf);
   const news = [...kept.values()].map(([first]) => first);
   const otherTrouble = troubleIn(about.ofNode).filter((group) => !kept.has(keyOf(group)) && !isOfMail(group));
   return { ...digest, vmid: guest.vmid, news, chronic: about.chronic, otherTrouble };
 }
 
-/** Bad sectors stay on their disk, often for years. */
 function canHitAnyGuest({ fault, vmids }: LineGroup): boolean {
-  return fault !== undefined && fault !== 'bad-sectors' && vmids.length === 0;
-}
-
-/** The kernel names a virtual CPU by its thread, and the API doesn't tell whose thread that is. */
-function isOfUnknownVm({ program, vmids, example = '' }: LineGroup): boolean {
-  return program === 'kernel' && vmids.length === 0 && /\bCPU \d+\/KVM\b/.test(example);
+  return fault !== undefined && FAULTS[fault].course !== 'background' && vmids.length === 0;
 }
 
 function isOfMail({ program }: LineGroup): boolean {

@@ -2,6 +2,7 @@
 
 import { groupBy } from '../../collections/group-by.ts';
 import { isHaReport } from '../../logs/digest-lines.ts';
+import { faultTypeOf } from '../../logs/faults.ts';
 import { QUOTED_PROGRAMS } from '../../logs/quoted-programs.ts';
 import { HOUR, MINUTE } from '../../time/durations.ts';
 import type { Grade, TimelineEvent } from './timeline.ts';
@@ -32,7 +33,7 @@ export function leadOf(events: readonly TimelineEvent[]): TimelineEvent | undefi
 
 /** Only Proxmox's own timeouts give way. One of the kernel or a storage daemon names what the task hangs on. */
 function isHangBehind({ lines, node, time }: TimelineEvent, first: TimelineEvent): boolean {
-  if (lines?.fault !== 'hang' || node !== first.node) return false;
+  if (faultTypeOf(lines)?.course !== 'late' || node !== first.node) return false;
   const isOfProxmox = QUOTED_PROGRAMS.proxmox.some((name) => name === first.lines?.program);
   const delay = time - first.time;
   return isOfProxmox && /\btime(?:d )?out\b/.test(first.lines?.example ?? '') && delay >= 0 && delay <= HANG_REPORTED_S;
@@ -50,7 +51,7 @@ function isBehind({ node, vmid, time, source }: TimelineEvent, report: TimelineE
 
 function firstTroubleIn(trouble: readonly TimelineEvent[]): TimelineEvent | undefined {
   // smartd repeats its count of bad sectors all day, so that line is just before everything.
-  const causes = trouble.filter(({ place, lines }) => place === 0 && lines?.fault !== 'bad-sectors');
+  const causes = trouble.filter(({ place, lines }) => place === 0 && faultTypeOf(lines)?.course !== 'background');
   const cause = causes.find(({ lines }) => lines?.fault !== undefined) ?? causes.find(isError) ?? causes[0];
   // Anyone can make the cluster log report a failed log-in.
   const error = trouble.find((event) => isError(event) && event.source !== 'log' && !isOutranked(event, cause));

@@ -14,7 +14,7 @@ import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 import { needsOfGuest } from '../../pve/needs/needs.ts';
 import { readNeeds } from '../../pve/needs/read-needs.ts';
 import type { LoggedGuest } from '../../pve/related-lines/guest-lines.ts';
-import { readLoggedGuest } from '../../pve/related-lines/read-logged-guest.ts';
+import { readLoggedGuest } from '../../pve/related-lines/read-guest-lines.ts';
 
 const FENCED = /from fenced node '([\w.-]+)'/;
 

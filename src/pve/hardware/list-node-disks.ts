@@ -3,7 +3,7 @@ import { bytes, int, list, number, percent, prose, record, table, text } from '.
 import { shareOf } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { attempt, complete, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
+import { attempt, complete, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { noSuch } from '../../tool/no-such.ts';
@@ -19,7 +19,7 @@ import { DISK_SECTIONS, type DiskSection, type NodeDisks, readNodeDisks } from '
 import { BEHIND_CONTROLLER, devicePath, isBlank, readSmart } from '../nodes/read-smart.ts';
 import type { ZfsPool } from '../nodes/read-zfs.ts';
 import { judgePool, layoutOf } from '../nodes/zfs-health.ts';
-import { isBelowLocalStorage, readLinesAbout } from '../related-lines/read-lines-about.ts';
+import { pickedText, readLinesAbout } from '../related-lines/read-lines-about.ts';
 import { readStorageMap } from '../storage-map/read-storage-map.ts';
 import { loadOnDisk, type StorageMap } from '../storage-map/storage-map.ts';
 import { defineTool } from '../tool/define-tool.ts';
@@ -29,7 +29,7 @@ import { node } from '../tool/params.ts';
 const DEFAULT_CLUSTER_SECTIONS: readonly DiskSection[] = ['disks', 'zfs'];
 /** With more guests than this, only those of nodes that have a fault are named. Each takes a request. */
 const MANY_GUESTS = 60;
-const DISK_DAEMONS: ReadonlySet<string> = new Set(['zed', 'zpool', 'smartd', 'lvm', 'dmeventd', 'mdadm', 'multipathd']);
+const DISK_DAEMONS = ['zed', 'zpool', 'smartd', 'lvm', 'dmeventd', 'mdadm', 'multipathd'];
 
 export const listNodeDisks = defineTool({
   name: 'list_node_disks',
@@ -207,10 +207,10 @@ function toTimeline(ailing: string | undefined, examined: string | undefined): r
   return [see('get_incident_timeline', `node=${examined} shows the I/O errors and resets that SMART doesn't count.`)];
 }
 
-/** A disk that has gone can't be told by its name, so the lines about all of a node's disks count. */
-function readDiskLines(call: Call, ailing: readonly NodeDisks[]): Promise<Reading<string | undefined>> {
+async function readDiskLines(call: Call, ailing: readonly NodeDisks[]): Promise<Reading<string | undefined>> {
   const nodes = ailing.map((part) => part.node);
-  return readLinesAbout(call, nodes, (group) => isBelowLocalStorage(group) || DISK_DAEMONS.has(group.program));
+  const lines = await readLinesAbout(call, nodes, { hardware: 'disk', programs: DISK_DAEMONS });
+  return withGaps(pickedText(lines.data, call.now()), lines);
 }
 
 function smartNotes(disk: Disk | undefined): readonly string[] {

@@ -1,32 +1,26 @@
 /** What the last day of its node's journal says about one guest. */
 
-import type { Boot, Digest, FaultKind, LineGroup } from '../../logs/digest.ts';
+import type { Boot, Digest, LineGroup } from '../../logs/digest.ts';
 import { troubleIn } from '../../logs/digest-lines.ts';
+import { type FaultKind, faultTypeOf } from '../../logs/faults.ts';
 import type { Period } from '../../time/period.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import type { Task } from '../tasks/read-tasks.ts';
 import type { GuestLines } from './guest-lines.ts';
-import { distinctLines, echoes, failedStartsSince, linesAtTheTime, linesOfBoot, warningsAtStart } from './guest-node-lines.ts';
-import type { LostDevice } from './lost-devices.ts';
+import { cameIn, distinctLines, echoes, failedStartsSince, isOfUnknownVm, linesAtTheTime, linesOfBoot } from './node-lines.ts';
 
 const BEFORE_STOP_SECONDS = 30;
 
-/** A line that names nothing of the guest. */
-export interface NodeLine {
-  readonly group: LineGroup;
-  readonly isOfBoot: boolean;
-}
-
+/** Each list has its most telling line first. */
 export interface GuestJournal {
-  /** The lines that report trouble with the guest or with what it stands on, most telling first. */
-  readonly lines: readonly LineGroup[];
-  /** What its node logged when the guest was in trouble, or in the boot since which it hasn't started. */
-  readonly ofNode: readonly NodeLine[];
-  /** The kernel's warnings that bear on its present run, although they name nothing of it. */
-  readonly atStart: readonly LineGroup[];
-  /** The kernel's lines about a virtual CPU that may be this VM's. */
-  readonly ofThreads: readonly LineGroup[];
-  readonly lostDevices: readonly LostDevice[];
+  /** The complaints about the guest itself, its storages and the devices that it was given. */
+  readonly own: readonly LineGroup[];
+  /** The complaints about the pools, disks and links under those. */
+  readonly below: readonly LineGroup[];
+  /** What went wrong in the boot since which it hasn't started. These lines name nothing of the guest. */
+  readonly ofBoot: readonly LineGroup[];
+  /** What its node logged while the guest was in trouble. These lines name nothing of the guest, and needn't be the cause. */
+  readonly nearby: readonly LineGroup[];
   /** The complaints that ordinary days have too: about it and, if it is in trouble, about what it stands on. */
   readonly chronic: readonly LineGroup[];
   /** The last line that itself says that the guest was killed or crashed. */
@@ -45,8 +39,6 @@ export interface GuestPast {
   readonly tasks: readonly Task[];
   /** When it was in trouble, going by anything but the journal. */
   readonly troubles: readonly Period[];
-  /** When its present run began. */
-  readonly startedAt?: number | undefined;
   /** Whether it last went down without a task. */
   readonly isUnasked: boolean;
   /** Whether it went down with its node, and is set to start with it. */
@@ -56,25 +48,28 @@ export interface GuestPast {
 export function guestJournalIn(digest: Digest, about: GuestLines, past: GuestPast): GuestJournal {
   const { guest, since, tasks } = past;
   const own = troubleIn(about.own).filter(({ last }) => last > since);
-  const lines = [...own, ...troubleIn(about.below)];
+  const below = troubleIn(about.below);
   const stoppedAt = digest.guestStops.get(guest.vmid);
   const boot = digest.boots.at(-1);
 
   const onsets = own.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
   const times = [...past.troubles, ...timeOfStop(stoppedAt, past), ...onsets];
   const then = linesAtTheTime(about.ofNode, times).filter((group) => !echoes(group, tasks));
+  const ofAnyVm = guest.type === 'qemu' ? about.ofNode.filter(isOfUnknownVm) : [];
+  const ofAnyVmThen = ofAnyVm.filter((group) => times.some((time) => cameIn(group, time)));
   const ofBoot = boot === undefined ? [] : linesOfBootThatHoldsIt(digest, boot.time, past);
-  const ofNode = distinctLines([...lines, ...ofBoot, ...then]).filter((group) => !lines.includes(group));
+  const ofNode = distinctLines([...own, ...below, ...ofBoot, ...then, ...ofAnyVmThen]).filter(
+    (group) => ![...own, ...below].includes(group),
+  );
   // Trouble that comes every day has a cause that does.
   const chronicBelow = past.troubles.length > 0 ? about.chronicBelow : [];
   const quotedFaults = new Set(ofNode.map(({ fault }) => fault));
   const faults = about.ofNode.filter(({ vmids }) => vmids.length === 0).flatMap(({ fault }) => fault ?? []);
   return {
-    lines,
-    ofNode: ofNode.map((group) => ({ group, isOfBoot: ofBoot.includes(group) })),
-    atStart: warningsAtStart(digest, about.ofNode, past).filter((group) => !ofNode.includes(group)),
-    ofThreads: about.ofThreads.filter((group) => !ofNode.includes(group)),
-    lostDevices: about.lostDevices,
+    own,
+    below,
+    ofBoot: ofNode.filter((group) => ofBoot.includes(group)),
+    nearby: ofNode.filter((group) => !ofBoot.includes(group)),
     chronic: [...about.chronic.filter(({ last }) => last > since), ...chronicBelow],
     end: own.filter((group) => endsIt(group, guest)).toSorted((a, b) => b.last - a.last)[0],
     crash: boot?.after === 'abrupt' ? boot : undefined,
@@ -93,6 +88,6 @@ function linesOfBootThatHoldsIt(digest: Digest, boot: number, { guest, tasks, is
 }
 
 /** A VM is one process. A container outlives the loss of one of its own. */
-function endsIt({ fault, vmids }: LineGroup, { vmid, type }: GuestPast['guest']): boolean {
-  return vmids.includes(vmid) && (fault === 'guest-crash' || (type === 'qemu' && fault === 'host-oom'));
+function endsIt(group: LineGroup, { vmid, type }: GuestPast['guest']): boolean {
+  return type === 'qemu' && group.vmids.includes(vmid) && faultTypeOf(group)?.course === 'fatal';
 }

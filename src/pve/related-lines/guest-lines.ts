@@ -2,30 +2,22 @@
 
 import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { troubleIn } from '../../logs/digest-lines.ts';
-import { threadNamedIn } from '../../logs/line-shape.ts';
+import { faultTypeOf } from '../../logs/faults.ts';
 import { isTransient } from '../../logs/tone.ts';
-import { MINUTE } from '../../time/durations.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
-import type { NeedState } from '../needs/needs.ts';
 import {
   addressPatterns,
   anyOf,
   exactly,
   type HostNames,
   identityPatterns,
+  type Need,
   needPatterns,
   usedPatterns,
 } from './guest-patterns.ts';
-import { type LostDevice, lostDevicesOf } from './lost-devices.ts';
 
 /** A daily start or backup brings a few complaints on a healthy guest too. */
 const MIN_CHRONIC_LINES = 10;
-
-/** A VM's threads get their ids soon after its process, with those of its network scripts between. */
-const THREADS_FOLLOW = 300;
-
-/** A healthy VM's firmware can take a split lock as it starts. */
-const FIRMWARE_SECONDS = 2 * MINUTE;
 
 /** The more of it is known, the more lines are found. */
 export interface LoggedGuest extends Omit<HostNames, 'usbPorts'> {
@@ -34,7 +26,7 @@ export interface LoggedGuest extends Omit<HostNames, 'usbPorts'> {
   readonly addresses?: readonly string[] | undefined;
   /** A VM's process. Before its start, the same id was another's. */
   readonly process?: { readonly pid: number; readonly since: number } | undefined;
-  readonly needs?: readonly NeedState[] | undefined;
+  readonly needs?: readonly Need[] | undefined;
   /** The interfaces under its bridges, and the servers of its storages. */
   readonly links?: readonly string[] | undefined;
 }
@@ -47,36 +39,30 @@ export interface GuestLines {
   readonly below: readonly LineGroup[];
   /** The rest of the node's news, without that of other guests. */
   readonly ofNode: readonly LineGroup[];
-  /** Those of `ofNode` that are about a virtual CPU, which may be this VM's. */
-  readonly ofThreads: readonly LineGroup[];
   /** The frequent complaints about the guest itself that ordinary days have too. */
   readonly chronic: readonly LineGroup[];
   /** The complaints about what it stands on that ordinary days have too, however few. */
   readonly chronicBelow: readonly LineGroup[];
-  readonly lostDevices: readonly LostDevice[];
 }
 
 export function linesAboutGuest(digest: Digest, guest: LoggedGuest): GuestLines {
-  const bearingOf = judgeOf(guest, { ...guest, usbPorts: digest.usbPorts });
-  const linesThatAre = (bearing: Bearing) => digest.linesAbout((group) => bearingOf(group) === bearing);
+  const relationOf = judgeOf(guest, { ...guest, usbPorts: digest.usbPorts });
+  const linesThatAre = (relation: Relation) => digest.linesAbout((group) => relationOf(group) === relation);
   const { news, chronic } = linesThatAre('own');
   const named = news.map((group) => (isOfProcess(group, guest) ? { ...group, vmids: [guest.vmid] } : group));
   const below = linesThatAre('below');
-  const ofNode = linesThatAre('node').news;
   return {
     own: [...new Set([...troubleIn(named), ...named])],
     below: below.news,
-    ofNode,
-    ofThreads: ofNode.filter((group) => mayBeOfThread(group, guest)),
+    ofNode: linesThatAre('node').news,
     chronic: troubleIn(chronic).filter(({ count, example = '' }) => count >= MIN_CHRONIC_LINES && !isTransient(example)),
     chronicBelow: troubleIn(below.chronic).filter(({ example = '' }) => !isTransient(example)),
-    lostDevices: lostDevicesOf(guest.config, digest.usbLosses),
   };
 }
 
-type Bearing = 'own' | 'below' | 'node' | 'other guest';
+type Relation = 'own' | 'below' | 'node' | 'other guest';
 
-function judgeOf(guest: LoggedGuest, host: HostNames): (group: LineGroup) => Bearing {
+function judgeOf(guest: LoggedGuest, host: HostNames): (group: LineGroup) => Relation {
   const { vmid, config, addresses = [], needs = [], links = [] } = guest;
   const identity = anyOf(identityPatterns(config));
   const address = anyOf(addressPatterns(config, addresses));
@@ -88,7 +74,7 @@ function judgeOf(guest: LoggedGuest, host: HostNames): (group: LineGroup) => Bea
     if (group.vmids.includes(vmid) || isOfProcess(group, guest) || identity.test(text)) return 'own';
     if (address.test(text) && !isOfClient(group)) return 'own';
     // The node's want of memory is every guest's matter, whichever it kills.
-    if (group.vmids.length > 0) return group.fault === 'host-oom' ? 'node' : 'other guest';
+    if (group.vmids.length > 0) return faultTypeOf(group)?.part === 'memory' ? 'node' : 'other guest';
     if (used.test(text)) return 'own';
     return below.test(text) ? 'below' : 'node';
   };
@@ -101,11 +87,4 @@ function isOfClient({ level, example = '' }: LineGroup): boolean {
 
 function isOfProcess(group: LineGroup, { process }: LoggedGuest): boolean {
   return process !== undefined && group.process === process.pid && group.last >= process.since;
-}
-
-function mayBeOfThread({ program, example = '', first, last }: LineGroup, { process }: LoggedGuest): boolean {
-  const thread = program === 'kernel' ? threadNamedIn(example) : undefined;
-  if (thread === undefined || process === undefined) return false;
-  if (first < process.since || last - process.since <= FIRMWARE_SECONDS) return false;
-  return thread > process.pid && thread - process.pid <= THREADS_FOLLOW;
 }

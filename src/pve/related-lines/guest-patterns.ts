@@ -11,6 +11,8 @@ import { escapedForPattern } from '../tasks/involved.ts';
 /** The source of a pattern. */
 export type Pattern = string;
 
+export type Need = Pick<NeedState, 'kind' | 'name' | 'devices'>;
+
 /** What tells how a node calls the things that a configuration names otherwise. */
 export interface HostNames {
   /** By `vendor:product`. */
@@ -151,7 +153,7 @@ function diskPatterns(device: string, { disks = [] }: HostNames): readonly Patte
 }
 
 /** The pools, disks and Ceph cluster under a guest's storages. */
-export function needPatterns({ kind, name, devices = [] }: NeedState, host: HostNames): readonly Pattern[] {
+export function needPatterns({ kind, name, devices = [] }: Need, host: HostNames): readonly Pattern[] {
   const ofDisks = devices.flatMap((device) => diskPatterns(device, host));
   switch (kind) {
     case 'storage':

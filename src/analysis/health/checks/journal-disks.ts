@@ -4,7 +4,7 @@ import { formatDuration, inSentence } from '../../../answer/units.ts';
 import { groupBy } from '../../../collections/group-by.ts';
 import { type Cause, type Finding, onNode, onPart, related } from '../../../findings/finding.ts';
 import type { Fault } from '../../../logs/digest.ts';
-import { FAULT_NAMES } from '../../../logs/faults.ts';
+import { FAULTS } from '../../../logs/faults.ts';
 import { type Disk, diskNamed } from '../../../pve/nodes/read-disks.ts';
 import { loadOnDisk, type StorageMap } from '../../../pve/storage-map/storage-map.ts';
 import { MINUTE } from '../../../time/durations.ts';
@@ -26,7 +26,7 @@ interface DeviceErrors extends Pick<Fault, 'count' | 'first' | 'last'> {
 }
 
 export function isOfDisk({ kind }: Fault): boolean {
-  return kind === 'disk' || kind === 'file-system';
+  return FAULTS[kind].part === 'disk';
 }
 
 export function whenText({ count, last }: Pick<Fault, 'count' | 'last'>, now: number): string {
@@ -38,7 +38,7 @@ export function diskFindings(node: string, logged: LoggedFaults, map: StorageMap
   const all = byDevice(logged.faults.filter(isOfDisk));
   const real = all.filter(({ device = '' }) => REAL_DISK.test(device));
   const others = all.filter((errors) => !real.includes(errors));
-  const fullPools = logged.faults.filter(({ kind }) => kind === 'pool-full');
+  const fullPools = logged.faults.filter(({ kind }) => FAULTS[kind].part === 'thin pool');
 
   function ofDisk(errors: DeviceErrors): Finding {
     const on = onPart(node, `/dev/${errors.device}`);
@@ -65,7 +65,7 @@ export function diskFindings(node: string, logged: LoggedFaults, map: StorageMap
 
   /** A port, a volume or a pool. Its errors are most often those of a disk, or of a full thin pool, seen from another level. */
   function ofOther(errors: DeviceErrors): readonly Finding[] {
-    const isAlarm = errors.kinds.includes('file-system');
+    const isAlarm = isSerious(errors);
     const origins = isAlarm ? failing.map((disk) => disk.errors) : real;
     if ([...origins, ...fullPools].some((origin) => beganTogether(origin, errors))) return [];
     const earlier = failing.filter((disk) => disk.errors.first <= errors.first);
@@ -116,8 +116,12 @@ function beganTogether(a: Pick<Fault, 'first'>, b: Pick<Fault, 'first'>): boolea
 }
 
 /** Errors of a SATA port, a ZFS pool or a mounted volume show that a disk which vanished with them was more than a stick. */
-function showsUse({ device = '', kinds }: DeviceErrors): boolean {
-  return kinds.includes('file-system') || !VOLUME.test(device);
+function showsUse(errors: DeviceErrors): boolean {
+  return isSerious(errors) || !VOLUME.test(errors.device ?? '');
+}
+
+function isSerious({ kinds }: DeviceErrors): boolean {
+  return kinds.some((kind) => FAULTS[kind].grade === 'serious');
 }
 
 function isInUse({ type, use }: Disk): boolean {
@@ -125,5 +129,5 @@ function isInUse({ type, use }: Disk): boolean {
 }
 
 function textOf(errors: DeviceErrors, now: number): string {
-  return `${inSentence(errors.kinds.map((kind) => FAULT_NAMES[kind]))}, ${whenText(errors, now)}`;
+  return `${inSentence(errors.kinds.map((kind) => FAULTS[kind].name))}, ${whenText(errors, now)}`;
 }

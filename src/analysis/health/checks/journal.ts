@@ -1,24 +1,10 @@
 import { type Cause, type Finding, onNode, onObject, related } from '../../../findings/finding.ts';
-import type { Fault, FaultKind } from '../../../logs/digest.ts';
-import { FAULT_NAMES } from '../../../logs/faults.ts';
+import type { Fault } from '../../../logs/digest.ts';
+import { FAULTS } from '../../../logs/faults.ts';
 import type { StorageMap } from '../../../pve/storage-map/storage-map.ts';
 import { see } from '../../../words/phrase.ts';
 import { type Check, defineCheck } from './define-check.ts';
 import { diskFindings, faultKey, isOfDisk, whenText } from './journal-disks.ts';
-
-/** Healthy nodes log the other kinds now and then: a backup that stalls a task, or a container that reaches its own limit. */
-const ALARMS: ReadonlySet<FaultKind> = new Set([
-  'host-oom',
-  'pool-full',
-  'hardware',
-  'overheating',
-  'kernel-crash',
-  'guest-crash',
-  'network-card',
-]);
-
-/** Each time that one of these happens is news. The other kinds are states, which log again and again. */
-const EVENTS: ReadonlySet<FaultKind> = new Set(['host-oom', 'guest-crash']);
 
 export const journalChecks: readonly Check[] = [
   defineCheck({
@@ -41,25 +27,25 @@ export const journalChecks: readonly Check[] = [
   }),
 ];
 
-/** The check of SMART judges bad sectors, by their number and the disk's model. */
 function hasOwnFinding(fault: Fault): boolean {
-  return !isOfDisk(fault) && fault.kind !== 'bad-sectors';
+  return !isOfDisk(fault) && FAULTS[fault.kind].course !== 'background';
 }
 
 function findingOf(node: string, fault: Fault, map: StorageMap | undefined, now: number): Finding {
   const { kind, device, vmid, last } = fault;
-  const isEvent = EVENTS.has(kind);
+  const { name, grade, part, course } = FAULTS[kind];
+  const isEvent = course === 'fatal';
   const hour = new Date(last * 1000).toISOString().slice(0, 13);
-  const what = device === undefined ? FAULT_NAMES[kind] : `${FAULT_NAMES[kind]} (${device})`;
+  const what = device === undefined ? name : `${name} (${device})`;
   return {
     on: vmid === undefined ? onNode(node) : onObject(String(vmid), { node, vmid }),
     fault: isEvent ? `${kind} ${hour}` : faultKey(fault),
     faultTitle: what,
     evidence: `${vmid === undefined ? '' : `${node} logged `}${what}, ${whenText(fault, now)}`,
     reason: kind,
-    severity: ALARMS.has(kind) ? 'warning' : 'info',
+    severity: grade === 'serious' ? 'warning' : 'info',
     at: isEvent ? last : undefined,
-    causedBy: kind === 'pool-full' ? fullThinPools(node, map) : undefined,
+    causedBy: part === 'thin pool' ? fullThinPools(node, map) : undefined,
   };
 }
 

@@ -4,6 +4,7 @@ import { formatDuration } from '../../../answer/units.ts';
 import { eachNode } from '../../../api/fan-out.ts';
 import { attempt } from '../../../api/reading.ts';
 import type { Fault } from '../../../logs/digest.ts';
+import { FAULTS } from '../../../logs/faults.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { type NodeDigest, readLastDayDigests } from '../../../pve/logs/read-digest.ts';
 import { type Disk, readDisks } from '../../../pve/nodes/read-disks.ts';
@@ -65,7 +66,7 @@ export async function withDisks(
   call: Call,
   digests: readonly Pick<NodeDigest, 'node' | 'faults'>[],
 ): Promise<Fact<PerNode<LoggedFaults>>> {
-  const troubled = digests.filter(({ faults }) => faults.some(({ kind }) => kind === 'disk' || kind === 'file-system'));
+  const troubled = digests.filter(({ faults }) => faults.some(({ kind }) => FAULTS[kind].part === 'disk'));
   // If the request fails, the finding says that it can't tell whether the disk is in use.
   const { results, left } = await eachNode(
     call,
@@ -80,7 +81,7 @@ export async function withDisks(
   };
 }
 
-/** How much a node logs changes from day to day, so a report mustn't take a shorter reach for a loss of sight. */
+/** How much a node logs changes from day to day, so a report mustn't take a shorter reach for lost visibility. */
 function unreadPart({ node, from, isWhole }: NodeDigest, now: number): readonly Omission[] {
   // A journal that is kept in memory is whole, but begins at the last boot.
   const isShort = now - from < DAY - HOUR;

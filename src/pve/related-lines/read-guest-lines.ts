@@ -1,4 +1,4 @@
-/** Reads what it takes to recognise a guest in its node's journal. */
+/** The lines of a node's journal that concern one guest. */
 
 import { attemptReading, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest } from '../../logs/digest.ts';
@@ -9,35 +9,45 @@ import type { GuestConfig } from '../guests/read-guest-config.ts';
 import type { GuestNetwork } from '../guests/read-guest-network.ts';
 import type { GuestStatus } from '../guests/read-guest-status.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
-import type { NeedState } from '../needs/needs.ts';
 import { readDiskNames } from '../needs/read-pools.ts';
 import { stackOf } from '../nodes/network-faults.ts';
 import { readMappings } from '../nodes/read-mappings.ts';
 import { readNodeNetwork } from '../nodes/read-node-network.ts';
 import { readStorageDefinitions } from '../storage/read-storage.ts';
-import type { LoggedGuest } from './guest-lines.ts';
-import { isNamedById } from './guest-patterns.ts';
+import { type GuestJournal, type GuestPast, guestJournalIn } from './guest-journal.ts';
+import { type LoggedGuest, linesAboutGuest } from './guest-lines.ts';
+import { isNamedById, type Need } from './guest-patterns.ts';
 
 /** The uptime is counted in whole seconds, by another clock. */
 const START_TOLERANCE = 60;
 const DISK_NAME = /^(?:sd[a-z]+|nvme\d+(?:n\d+)?)$/;
 
-interface KnownGuest {
+interface GuestFacts {
   readonly guest: Guest;
   readonly inventory: Inventory;
   readonly config: GuestConfig | undefined;
   readonly live: GuestStatus | undefined;
   readonly network: GuestNetwork | undefined;
-  readonly needs: readonly NeedState[];
+  readonly needs: readonly Need[];
+}
+
+export async function readGuestLines(
+  call: Call,
+  digest: Digest,
+  known: GuestFacts,
+  past: GuestPast,
+): Promise<Reading<GuestJournal>> {
+  const subject = await readLoggedGuest(call, digest, known);
+  return withGaps(guestJournalIn(digest, linesAboutGuest(digest, subject.data), past), subject);
 }
 
 /**
- * Its needs were read from the same network and storages, so it sends no request unless the kernel has
- * complained of something that the guest may know by another name.
+ * Reads what it takes to recognise a guest in the journal. Mappings and disks are read only if the kernel has complained of
+ * something that the guest may know by another name.
  *
  * Source: GET /cluster/mapping/*, /nodes/{node}/disks/list?skipsmart=1.
  */
-export async function readLoggedGuest(call: Call, digest: Digest, known: KnownGuest): Promise<Reading<LoggedGuest>> {
+export async function readLoggedGuest(call: Call, digest: Digest, known: GuestFacts): Promise<Reading<LoggedGuest>> {
   const { guest, inventory, config, live, network, needs } = known;
   const complaints = troubleIn([...digest.news, ...digest.chronic]).filter(({ vmids }) => vmids.length === 0);
   const isMapped = config !== undefined && claimedDevices(config).some(({ mapping }) => mapping !== undefined);
@@ -68,7 +78,7 @@ export async function readLoggedGuest(call: Call, digest: Digest, known: KnownGu
   );
 }
 
-async function readLinks(call: Call, { guest: { node }, config, needs }: KnownGuest): Promise<Reading<readonly string[]>> {
+async function readLinks(call: Call, { guest: { node }, config, needs }: GuestFacts): Promise<Reading<readonly string[]>> {
   const bridges = config?.nics.flatMap(({ bridge }) => bridge ?? []) ?? [];
   const storages = needs.filter(({ kind }) => kind === 'storage').map(({ name }) => name);
   const [network, definitions] = await Promise.all([

@@ -5,12 +5,11 @@ import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { beginsOrEndsIn, troubleIn } from '../../logs/digest-lines.ts';
 import { MINUTE } from '../../time/durations.ts';
 import { lengthOf, type Period, widened } from '../../time/period.ts';
-import type { GuestType } from '../inventory/read-inventory.ts';
 import type { Task } from '../tasks/read-tasks.ts';
 import { does } from '../tasks/task-types.ts';
 
 /** A hang is logged minutes after it began, and a guest takes some time to feel a fault. */
-const FAULTS_REACH = 10 * MINUTE;
+const AROUND_FAULT = 10 * MINUTE;
 /** In a longer time, a node complains of something or other. */
 const MAX_MOMENT = 5 * MINUTE;
 export const BOOT_SECONDS = 5 * MINUTE;
@@ -26,15 +25,20 @@ export function cameIn(group: LineGroup, period: Period): boolean {
 
 /** The unmistakable faults around these times, and then other trouble that began or ended in a short one. */
 export function linesAtTheTime(ofNode: readonly LineGroup[], times: readonly Period[]): readonly LineGroup[] {
-  const around = times.map((time) => widened(time, FAULTS_REACH));
+  const around = times.map((time) => widened(time, AROUND_FAULT));
   const moments = times.filter((time) => lengthOf(time) <= MAX_MOMENT);
-  const faults = ofNode.filter((group) => isGraveFault(group) && around.some((time) => cameIn(group, time)));
+  const faults = ofNode.filter((group) => isSeriousFault(group) && around.some((time) => cameIn(group, time)));
   const others = troubleIn(ofNode).filter((group) => moments.some((time) => beginsOrEndsIn(group, time)));
   return [...new Set([...faults, ...others])];
 }
 
-function isGraveFault({ fault, level }: LineGroup): boolean {
+function isSeriousFault({ fault, level }: LineGroup): boolean {
   return fault !== undefined && level === 'error';
+}
+
+/** The kernel names a virtual CPU by its thread, and the API doesn't tell whose thread that is. */
+export function isOfUnknownVm({ program, vmids, example = '' }: LineGroup): boolean {
+  return program === 'kernel' && vmids.length === 0 && /\bCPU \d+\/KVM\b/.test(example);
 }
 
 /** The worker of a task that fails writes its status to the journal too. */
@@ -61,28 +65,6 @@ export function linesOfBoot(digest: Digest, boot: number, starts: readonly Task[
   const named = digest.linesAbout((group) => isOfBoot(group) && isNamed(group));
   const others = digest.linesAbout((group) => isOfBoot(group) && !isNamed(group));
   return troubleIn([...named.news, ...others.news]);
-}
-
-/** A device is reset, and a VM's firmware runs, within this many seconds of a start. */
-const START_SECONDS = 15;
-/** KVM says this once per boot, at whichever VM starts first, and it holds for all. */
-const ABOUT_ALL_VMS = /^kvm\w*: .*\bhost\b.*\bguest\b/i;
-
-/** The kernel's unusual warnings in the seconds of a guest's start, and for a VM those of KVM about this host. */
-export function warningsAtStart(
-  digest: Digest,
-  ofNode: readonly LineGroup[],
-  { guest, startedAt }: { readonly guest: { readonly type: GuestType }; readonly startedAt?: number | undefined },
-): readonly LineGroup[] {
-  if (startedAt === undefined) return [];
-  const boot = digest.boots.at(-1)?.time ?? 0;
-  const start = widened({ from: startedAt, to: startedAt }, START_SECONDS);
-  const isWarning = ({ program }: LineGroup): boolean => program === 'kernel';
-  // In a boot, too much else goes on in the same seconds.
-  const candidates = startedAt - boot > BOOT_SECONDS ? troubleIn(ofNode).filter(isWarning) : [];
-  const ofHost = digest.linesAbout((group) => isWarning(group) && group.last >= boot && ABOUT_ALL_VMS.test(group.example ?? ''));
-  const own = candidates.filter(({ first }) => start.from <= first && first <= start.to);
-  return distinctLines([...own, ...(guest.type === 'qemu' ? [...ofHost.news, ...ofHost.chronic] : [])]);
 }
 
 function wordsOfUnitsIn(line: string): readonly string[] {
