@@ -1,6 +1,7 @@
+import { oncePerCall } from '../../api/ask-once.ts';
 import { byText, listOf, type Raw, textOf } from '../../api/lenient.ts';
 import { decodePercent } from '../../redact/encodings.ts';
-import { oncePerCall, type ServerCall } from './server-call.ts';
+import type { ServerCall } from './server-call.ts';
 
 export interface ListedDatastore {
   readonly datastore: string;

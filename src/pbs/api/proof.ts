@@ -5,6 +5,7 @@
  * to open off the workers what the real request will open on one. Only a large datastore, where that costs too much, gets a sample.
  */
 import { randomBytes } from 'node:crypto';
+import { oncePerCall } from '../../api/ask-once.ts';
 import { toApiError } from '../../api/errors.ts';
 import { intOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import type { ApiResponse } from '../../api/response.ts';
@@ -12,7 +13,7 @@ import { readListedDatastores } from './listed-datastores.ts';
 import { hasLostRequests, seesReaders } from './lost-requests.ts';
 import { needsAudit, type Rights, readRights } from './rights.ts';
 import { findSampleGroup } from './sample-group.ts';
-import { oncePerCall, perServer, type ServerCall } from './server-call.ts';
+import { perServer, type ServerCall } from './server-call.ts';
 import { isUnanswered, type Watch } from './silence.ts';
 
 const SNAPSHOTS = '/admin/datastore/{store}/snapshots';
@@ -88,7 +89,7 @@ export function createProofs(call: ServerCall, watch: Watch, requests: ProofRequ
     if (large.has(store)) await sample(store);
   }
 
-  const measure = oncePerCall(async (_, store: string): Promise<void> => {
+  const measure = oncePerCall(async (_: ServerCall, store: string): Promise<void> => {
     const [figures] = rowsOf((await answerTo(requests.collection(store)))?.data);
     if ((intOf(figures?.['index-file-count']) ?? 0) > MAX_REHEARSED.indexFiles) large.add(store);
   }, String);
@@ -101,7 +102,7 @@ export function createProofs(call: ServerCall, watch: Watch, requests: ProofRequ
 
   /** The files of the groups' owners are what a walk leaves out. */
   const rehearseGroups = oncePerCall(
-    async (_, store: string, namespace: string): Promise<void> => {
+    async (_: ServerCall, store: string, namespace: string): Promise<void> => {
       lists.set(`${store}/${namespace}`, await answerTo(call.get(SNAPSHOTS, { store }, { ns: textOf(namespace) })));
     },
     (store, namespace) => `${store}/${namespace}`,
@@ -124,7 +125,7 @@ export function createProofs(call: ServerCall, watch: Watch, requests: ProofRequ
   }
 
   /** Whether an earlier process may have been misled by a sample, and have cost the server a worker on any of its datastores. */
-  const isInDoubt = oncePerCall(async (): Promise<boolean> => {
+  const isInDoubt = oncePerCall(async (_: ServerCall): Promise<boolean> => {
     const all = await readListedDatastores(call);
     return (await Promise.all(all.map(({ datastore }) => hasLostRequests(call, watch, datastore)))).includes(true);
   });

@@ -1,9 +1,11 @@
 /** What a token can see. The server filters its lists silently, so an empty list proves nothing without this. */
+
+import { oncePerCall } from '../../api/ask-once.ts';
 import { ApiError } from '../../api/errors.ts';
 import { boolOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, type Gaps, type Hidden, NO_GAPS } from '../../api/reading.ts';
 import type { Privilege } from './endpoints.ts';
-import { oncePerCall, type ServerCall } from './server-call.ts';
+import type { ServerCall } from './server-call.ts';
 
 /** Maps each privilege held on a path to whether it propagates. */
 type Held = ReadonlyMap<string, boolean>;

@@ -1,8 +1,10 @@
 /** Finds a group that exists, without opening its datastore. */
+
+import { oncePerCall } from '../../api/ask-once.ts';
 import { createCallerMemory } from '../../api/caller-memory.ts';
 import { intOf, rowsOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
-import { oncePerCall, type ServerCall } from './server-call.ts';
+import type { ServerCall } from './server-call.ts';
 
 /** A group, as the query that lists its snapshots. */
 type GroupQuery = Readonly<Record<'ns' | 'backup-type' | 'backup-id', string | undefined>>;
@@ -26,7 +28,7 @@ export async function findSampleGroup(call: ServerCall, store: string): Promise<
 }
 
 /** A backup task's id lacks the namespace, but its log begins with the snapshot's whole path. */
-const readLastBackedUp = oncePerCall(async (call, store: string): Promise<GroupQuery | undefined> => {
+const readLastBackedUp = oncePerCall(async (call: ServerCall, store: string): Promise<GroupQuery | undefined> => {
   const tasks = await call.get('/nodes/localhost/tasks', {}, { store, typefilter: 'backup', limit: 1 });
   const upid = textOf(rowsOf(tasks.data)[0]?.['upid']);
   if (upid === undefined) return undefined;

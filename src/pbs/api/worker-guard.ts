@@ -54,7 +54,7 @@ export class HeldBack extends ApiError {
 
 export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   const watch = createWatch(unguarded);
-  const call: ServerCall = { ...unguarded, started: new Map(), silence: watch, get };
+  const call: ServerCall = { ...unguarded, silence: watch, get };
   const workers = workersOf(call);
   const recoveries = new Map<Opened, Promise<unknown>>();
   // Both requests only load the datastore on a worker, and the proof's first request has done that for them.

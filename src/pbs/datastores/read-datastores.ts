@@ -1,3 +1,4 @@
+import { oncePerCall } from '../../api/ask-once.ts';
 import { createCallerMemory } from '../../api/caller-memory.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { byText, listOf, textOf } from '../../api/lenient.ts';
@@ -14,7 +15,6 @@ import {
 import { type ServerCall, withDeadline } from '../api/call.ts';
 import { isReadable, type ListedDatastore, readListedDatastores } from '../api/listed-datastores.ts';
 import { hiddenGaps, type Rights } from '../api/rights.ts';
-import { oncePerCall } from '../api/server-call.ts';
 import { HeldBack } from '../api/worker-guard.ts';
 import { aclPathOf, type Place } from './place.ts';
 
@@ -110,7 +110,7 @@ export function sightGaps(rights: Rights, place: Place): Gaps {
 }
 
 const readNamespaces = oncePerCall(
-  async (call, store: string): Promise<Reading<Pick<Datastore, 'namespaces' | 'likelyNamespaces'>>> => {
+  async (call: ServerCall, store: string): Promise<Reading<Pick<Datastore, 'namespaces' | 'likelyNamespaces'>>> => {
     try {
       // This is the first request that opens the datastore. If it hangs, the others need the rest of the time.
       const { data } = await withDeadline(call, call.remaining() / 2).get('/admin/datastore/{store}/namespace', { store });

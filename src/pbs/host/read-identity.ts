@@ -1,10 +1,10 @@
 /** Tells whether a cluster's storage or a sync job's remote is a given backup server. */
 
+import { oncePerCall } from '../../api/ask-once.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
 import type { ServerCall } from '../api/call.ts';
 import { readRights } from '../api/rights.ts';
-import { oncePerCall } from '../api/server-call.ts';
 
 export interface Identity {
   /** Its name in the settings. */

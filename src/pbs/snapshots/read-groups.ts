@@ -1,3 +1,4 @@
+import { oncePerCall } from '../../api/ask-once.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { commaList, intOf, listOf, type Raw, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
@@ -5,7 +6,6 @@ import { atLeast } from '../../api/release.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import type { ServerCall } from '../api/call.ts';
 import { readRights } from '../api/rights.ts';
-import { oncePerCall } from '../api/server-call.ts';
 import { HeldBack } from '../api/worker-guard.ts';
 import { type Place, placeText } from '../datastores/place.ts';
 import { visibleGroupsAt } from '../datastores/read-datastores.ts';
@@ -58,7 +58,7 @@ export function firstLine(value: unknown): string | undefined {
 }
 
 /** Lists one place's groups. The server reads no snapshot's manifest for this, though before 4.0.17 it opens each one's directory. */
-const readGroups = oncePerCall(async (call, { datastore, namespace }: Place): Promise<readonly Group[]> => {
+const readGroups = oncePerCall(async (call: ServerCall, { datastore, namespace }: Place): Promise<readonly Group[]> => {
   const [rows, release] = await Promise.all([readGroupRows(call, { datastore, namespace }), call.release()]);
   const isExact = release === undefined || atLeast(release, '4.1');
   return rows.flatMap((row): Group[] => {

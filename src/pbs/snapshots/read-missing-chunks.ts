@@ -1,10 +1,11 @@
 /** Garbage collection notices a missing chunk, but marks no snapshot: only its log names the one that needs the chunk. */
 
+import { oncePerCall } from '../../api/ask-once.ts';
 import { complete, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import { DAY } from '../../time/durations.ts';
+import type { ServerCall } from '../api/call.ts';
 import { readRights } from '../api/rights.ts';
-import { oncePerCall } from '../api/server-call.ts';
 import { placeText } from '../datastores/place.ts';
 import { readLogs } from '../tasks/read-task-log.ts';
 import { outcomeOf, readTasks, seesAllTasks, type Task } from '../tasks/read-tasks.ts';
@@ -29,7 +30,7 @@ const MISSING_CHUNK = /non-existent chunk \S+ required by "(.+)"$/;
 const INDEX_FILE = /((?:\/ns\/[^/]+){0,7})\/((?:vm|ct|host)\/[^/]+)\/([\d:T-]+Z)\/[^/]+$/;
 
 /** Reads what the last garbage collection of each datastore missed. */
-export const readMissingChunks = oncePerCall(async (call): Promise<Reading<MissingChunks>> => {
+export const readMissingChunks = oncePerCall(async (call: ServerCall): Promise<Reading<MissingChunks>> => {
   if (!seesAllTasks(await readRights(call))) return complete(new Map());
   const since = Math.floor(call.now() / 1000) - LOOK_BACK;
   const { data: tasks } = await readTasks(call, { typefilter: 'garbage_collection', since }, MAX_TASKS);

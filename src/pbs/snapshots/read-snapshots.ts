@@ -1,11 +1,11 @@
 import pLimit, { type LimitFunction } from 'p-limit';
+import { oncePerCall } from '../../api/ask-once.ts';
 import { ApiError, outOfTimeError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { isRaw, numberOf, type Raw, rawOf, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
 import { attemptReading, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import type { ServerCall } from '../api/call.ts';
-import { oncePerCall } from '../api/server-call.ts';
 import { parseUpid } from '../api/upid.ts';
 import { type Place, placeText } from '../datastores/place.ts';
 import { firstLine, type Group, type GroupName, groupName, groupNameOf, groupText, MANIFEST } from './read-groups.ts';
@@ -66,7 +66,7 @@ const REQUEST_COST = 20;
 
 /** Lists the snapshots of a place, or of one group in it, newest first. */
 export const readSnapshots = oncePerCall(
-  async (call, place: Place, group?: GroupName): Promise<readonly Snapshot[]> => {
+  async (call: ServerCall, place: Place, group?: GroupName): Promise<readonly Snapshot[]> => {
     const query = { ns: textOf(place.namespace), 'backup-type': group?.type, 'backup-id': group?.id };
     const { data } = await call.get('/admin/datastore/{store}/snapshots', { store: place.datastore }, query);
     if (!Array.isArray(data)) throw new ApiError('malformed-answer', 'The API response for the snapshots is not a list.');

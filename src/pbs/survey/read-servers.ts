@@ -2,10 +2,11 @@
  * Reads what the backup servers copy and which groups they hold. The survey and the coverage both rest on this, and within one call
  * they share its responses.
  */
+
+import { oncePerCall } from '../../api/ask-once.ts';
 import { attempt, attemptReading, type Gaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { onServer, type ServerCall } from '../api/call.ts';
 import { type Rights, readRights } from '../api/rights.ts';
-import { oncePerCall } from '../api/server-call.ts';
 import type { Place } from '../datastores/place.ts';
 import { placeText } from '../datastores/place.ts';
 import { type Datastore, lacksNamespace, placesOf, readDatastoreNames, readDatastores } from '../datastores/read-datastores.ts';
@@ -53,7 +54,7 @@ export async function readServers(calls: readonly ServerCall[]): Promise<Servers
   };
 }
 
-const readSetup = oncePerCall(async (call): Promise<Reading<Omit<ServerSetup, 'call'>>> => {
+const readSetup = oncePerCall(async (call: ServerCall): Promise<Reading<Omit<ServerSetup, 'call'>>> => {
   // This goes first and alone, so that a server that is off or refuses the token is asked only once.
   const rights = await readRights(call);
   const [identity, datastores, sync, tape] = await Promise.all([
