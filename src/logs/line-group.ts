@@ -6,7 +6,7 @@ import { shortenError } from './error-line.ts';
 import { FAULTS } from './faults.ts';
 import { startsContainer } from './guests-of-lines.ts';
 import { firstLineOf, namesIn } from './line-shape.ts';
-import { quotablePartOf } from './quoted-programs.ts';
+import { quoteOfLine } from './quoted-programs.ts';
 import { isRefusal } from './refusals.ts';
 import type { Bucket } from './tally.ts';
 import type { Template } from './templates.ts';
@@ -55,8 +55,8 @@ export function groupOf(buckets: Buckets, category: Category, vmid: number | und
   };
 }
 
-function quoteOf({ template: { family }, message }: Bucket): string | undefined {
-  return family && quotablePartOf(family, firstLineOf(message.text));
+function quoteOf({ template: { program, family }, message }: Bucket): string | undefined {
+  return family && quoteOfLine(program, family, firstLineOf(message.text));
 }
 
 /** Long lines are shortened in the middle, which is where they say what happened unless their figures go first. */

@@ -4,6 +4,7 @@
  */
 
 import type { JournalEntry } from './journal-entry.ts';
+import { quotablePartOfPostfix } from './postfix-lines.ts';
 
 /** A `*` stands for any ending. */
 export const QUOTED_PROGRAMS = {
@@ -67,7 +68,6 @@ const IN_ANY_PROGRAM: readonly Cut[] = [
   [/\b(command|cmd|process|executing|running|exec of)(:? ['"`][^\s'"`=]*)[\s=].*(['"`] (?:failed|returned)\b)/i, '$1$2 …$3'],
   [/\b(command|cmd|process|executing|running|exec of)(:? ['"`][^\s'"`=]*)[\s=](?!…).*/i, '$1$2 …'],
   [/\b(exec of [^\s'"`]+|Executing script "[^\s"]*) .*/, '$1 …'],
-  [/\b(to command:|Command died with status \d+).*/, '$1 …'],
   // A script that a daemon runs logs under the daemon's name: the shell's trace and complaints, and what it printed.
   [/^(\++) .*/, '$1 …'],
   [/^(\/\S+: (?:line )?\d+:) .*(: (?:command )?not found)$/, '$1 …$2'],
@@ -80,7 +80,7 @@ const IN_ANY_PROGRAM: readonly Cut[] = [
   // People type their password where the user name belongs.
   [/\b((?:authentication|auth|login) fail\w*(?:; rhost=\S+)?).*/i, '$1 …'],
   [/^(pam_\w+\([^)]*\):)(?! auth).*/, '$1 …'],
-  [/\b(no such user|invalid user|unknown user|for user|about user|sasl_username)\b.*/i, '$1 …'],
+  [/\b(no such user|invalid user|unknown user|for user|about user)\b.*/i, '$1 …'],
 ];
 
 const BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
@@ -117,11 +117,15 @@ const BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
     // FRR repeats each line of its configuration, passwords included.
     [/\b(on config line \d+:|vty\[[^#]*#).*/, '$1 …'],
   ],
-  mail: [[/\b(non-SMTP command from \S+|header [\w-]+:|pipelining after \S+ from \S+).*/, '$1 …']],
 };
 
 /** The part of a listed program's message that can be shown. */
 export function quotablePartOf(family: ProgramFamily, message: string): string {
   const cuts = [...(BY_FAMILY[family] ?? []), ...IN_ANY_PROGRAM];
   return cuts.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), message);
+}
+
+/** Like {@link quotablePartOf}, for a line of the journal. Undefined if none of it can be shown. */
+export function quoteOfLine(program: string, family: ProgramFamily, line: string): string | undefined {
+  return program.startsWith('postfix/') ? quotablePartOfPostfix(line) : quotablePartOf(family, line);
 }

@@ -1,0 +1,91 @@
+/**
+ * Which of Postfix's lines can be quoted. Its relay password stands among its settings, and it repeats those when it can't parse
+ * them or is being debugged. So a line is quoted only as far as it is of a kind that is listed here.
+ */
+
+import { shorten } from '../words/cut.ts';
+
+const PEER = String.raw`[\w.-]+\[[\w.:/-]+\](?::\d+)?`;
+const PATH = String.raw`/[\w./-]+`;
+const ERRNO = '[A-Z][A-Za-z /-]+$';
+/** Tables of other types, such as `static:`, have their contents in their name. */
+const FILE_TYPE = '(?:hash|btree|lmdb|cdb|dbm|texthash|regexp|pcre|cidr)';
+const TABLE = `(?:proxy:)?${FILE_TYPE}:${PATH}`;
+const SETTING = '[a-z]+(?:_[a-z0-9]+)+|relayhost|my(?:hostname|domain|origin|networks|destination)';
+
+/** What became of a message or a connection. Postfix returns a delivery's reason to the sender, so it puts no setting there. */
+const EVENTS: readonly string[] = [
+  String.raw`(?:(?:(?:orig_)?to|from|relay|conn_use|delays?|tls|dsn)=\S+, )+status=[a-z]+\b.*`,
+  String.raw`uid=\d+ from=<\S*>|from=<\S*>, size=\d+, nrcpt=\d+ \(queue active\)|(?:resent-)?message-id=\S*|removed$`,
+  String.raw`sender (?:non-delivery|delay|delivery status) notification: \w+`,
+  `(?:host|SASL (?:\\[CACHED\\] )?authentication failed; server) ${PEER} (?:said|refused to talk to me): .*`,
+  `SASL authentication failed; cannot authenticate to server ${PEER}: .*`,
+  `connect to (?:${PEER}|[\\w.-]+): ${ERRNO}`,
+  `(?:lost connection with|conversation with|SSL_connect error to|TLS is required, but(?: was not offered by)? host) ${PEER}.*`,
+  `(?:connect|disconnect|(?:lost connection|timeout) after [A-Z-]+) from ${PEER}|client=${PEER}`,
+  `reject: [A-Z-]+ from ${PEER}: \\d{3} [^;]*`,
+  `(?:Anonymous|Untrusted|Trusted|Verified) TLS connection established (?:to|from) ${PEER}.*`,
+  `(?:server )?certificate verification failed for ${PEER}: .*|Cannot start TLS: handshake failure`,
+  String.raw`SMTPS wrappermode \(TCP port 465\) requires setting .*`,
+  String.raw`(?:daemon started|reload) -- version [\w.-]+, configuration ${PATH}|terminating on signal \d+`,
+  `cannot (?:load Certification Authority data|get [A-Z]+ (?:certificate|private key))[\\w ,=]*(?:"${PATH}")?`,
+  '(?:starting|stopping|refreshing) the Postfix mail system',
+];
+
+/** These follow a severity, which the lines of debugging lack. A group in parentheses is left out. */
+const COMPLAINTS: readonly string[] = [
+  `SASL authentication failure: .*|${PEER} offered no supported AUTH mechanisms.*|TLS library problem: .*`,
+  `${PEER}: SASL [\\w-]+ authentication failed`,
+  `(?:open database|open(?: lock)? file|open|chdir|scan_dir_push: open directory|mail_queue_enter: create file) [\\w./-]*/[\\w./-]+: ${ERRNO}`,
+  `${TABLE} is unavailable\\. (?:open (?:database |file )?${PATH}: ${ERRNO}|unsupported dictionary type: ${FILE_TYPE}$)`,
+  `${TABLE}:? (?:lookup (?:error|of|problem)|is unavailable|table lookup problem)|database ${PATH} is older than source file ${PATH}`,
+  String.raw`(.+) (?:is unavailable\.(?: unsupported dictionary type| bad syntax)?|lookup error(?= for ))`,
+  `unsupported dictionary type(?:: ${FILE_TYPE}\\b)?|open dictionary: expecting "type:name" form`,
+  `(?:${PATH}, line \\d+: )?(?:missing '=' after attribute name|missing attribute name|expected format: key whitespace value)`,
+  `${PATH}, line \\d+: overriding earlier entry: (?:${SETTING})(?==)|${PATH}[,:] line \\d+|${PATH}: unused parameter`,
+  `bad (?:boolean|numerical|time value or unit|string length)[\\w <>]*(?:: (?:${SETTING})(?= =))?`,
+  String.raw`(?:\w+: )?(?:${SETTING}) (?:lookup error|map lookup problem|configuration problem)`,
+  `file ${PATH}: parameter (?:${SETTING}): [a-z ]+(?=:)|specify a password table via the .*`,
+  `parameter inet_interfaces: no local interface found for [\\da-f.:]+$|config variable (?:${SETTING}): host not found`,
+  '[a-z ]+ in server description|unknown service|bad network port|valid_hostname: [a-z ]+|unable to use my own hostname',
+  `bind [\\da-f.:]+ port \\d+: ${ERRNO}|inet_protocols: disabling IPv[46] [a-z/ ]+: ${ERRNO}`,
+  `process ${PATH} pid \\d+ (?:exit status|killed by signal) \\d+|${PATH}: bad command startup -- throttling`,
+  String.raw`(?:unable to look up|connect to transport) (?:public|private)/[\w-]+: ${ERRNO}`,
+  String.raw`private/\w+ socket: malformed response|transport \w+ failure -- see a previous .*`,
+  String.raw`(?:\w+\(\d+\)|uid=\d+): (?:${ERRNO}|(?:error writing )?queue file[\w :/]*$|message file too big|No recipient addresses found)`,
+  'not enough free space in mail queue: .*|queue file size limit exceeded|the Postfix mail system is (?:not|already) running',
+  `Postfix integrity check failed!|(?:not owned by \\w+|group or other writable): ${PATH}`,
+  `(?:non-SMTP command|improper command pipelining after [A-Z]+) from ${PEER}|header [\\w-]+:`,
+];
+
+const QUEUE_ID = String.raw`(?:(?:[\dA-F]+|\d[\dA-Za-z]{9,19}|NOQUEUE): )?`;
+const SEVERITY = '(?:warning|error|fatal|panic): ';
+const KINDS: readonly RegExp[] = [
+  ...EVENTS.map((kind) => new RegExp(`^(?:${SEVERITY})?${QUEUE_ID}(?:${kind})`)),
+  ...COMPLAINTS.map((kind) => new RegExp(`^${QUEUE_ID}${SEVERITY}${QUEUE_ID}(?:${kind})`)),
+];
+
+/** An alias can be a command with arguments, and a word after the relay's name is taken for a second relay. */
+const OWN_TEXT = /((?:to command: |Command (?:died with \w+ \d+|time limit exceeded): ")[\w./-]*)(?!"?\)$)[^\w./-].*/;
+const BARE_HOST = /(for name=|look up host )[^\s.]+?(?=:? )/;
+
+const REPLY = /(?<= (?:said|refused to talk to me): ).*/;
+/** Each line of a reply begins with its code. */
+const FURTHER_CODE = /[? ]\d{3}[ -]\d\.\d\.\d+ +/g;
+const MAX_REPLY_CHARS = 100;
+const NAMES_RELAY = new RegExp(` status=.* (?:host|server) ${PEER}`);
+
+/** Undefined for a line of no known kind. */
+export function quotablePartOfPostfix(message: string): string | undefined {
+  const [known, leftOut] = KINDS.map((kind) => kind.exec(message)).find((match) => match !== null) ?? [];
+  if (known === undefined) return undefined;
+  const part = leftOut === undefined ? known : known.replace(leftOut, '…');
+  const quote = known === message ? part : `${part} …`;
+  return withShortReply(quote.replace(OWN_TEXT, '$1 …').replace(BARE_HOST, '$1…'));
+}
+
+/** A server gives its reason first, so it would be lost with the middle of a long line. */
+function withShortReply(line: string): string {
+  const short = line.replace(REPLY, (reply) => shorten(reply.replace(FURTHER_CODE, ' '), MAX_REPLY_CHARS));
+  return NAMES_RELAY.test(line) ? short.replace(/ (?:orig_to|relay)=\S+,/g, '') : short;
+}
