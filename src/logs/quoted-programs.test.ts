@@ -70,6 +70,17 @@ test.each([
   `postfix/local[5]: 4F: to=<root@pve1>, status=bounced (Command died with status 1: "sync-it ${WORD}")`,
   `postfix/smtpd[5]: warning: non-SMTP command from unknown[192.0.2.4]: ${WORD}`,
   `postfix/cleanup[5]: 4F: warning: header Subject: Cron <root@pve1> sync-it ${WORD} from local`,
+  `pvestatd[5]: Failed to parse headers 'e30=' - garbage after JSON object, at character offset 9 (before "${WORD}"}")`,
+  `pvestatd[5]: , or } expected while parsing object/hash, at character offset 9 (before "${WORD}"}")`,
+  `pvestatd[5]: expected '=' after key - skip: ${WORD}`,
+  `pvestatd[5]: unexpected remainder after value - skip: rgw_door = "a" ${WORD}`,
+  `pvestatd[5]: file /etc/pve/storage.cfg line 4 (section 'nas') - ignore config line: ${WORD}`,
+  `pvestatd[5]: Argument "${WORD}" isn't numeric in addition (+)`,
+  `pvedaemon[5]: 12: Parse error [IncomingUser anna ${WORD}]`,
+  `pvedaemon[5]: invalid type: string "${WORD}", expected a map`,
+  `qm[5]: unknown 'start' parameter on STDIN: '${WORD}'`,
+  `lxc-start[5]: confile.c: 12 Invalid configuration line: lxc.environment DOOR ${WORD}`,
+  `lxc-start[5]: conf.c: 12 Failed to set environment variable: DOOR=${WORD}`,
 ])('nothing in the digest repeats the password in %s', (line) => {
   const digest = digestWith(line);
   expect(digest.boots[0]?.lastLines.at(-1)).toMatchObject({ count: 1, priority: 3 });
@@ -84,6 +95,10 @@ test.each([
   'nut-monitor[5]: Executing automatic power-fail shutdown',
   "pvestatd[5]: VM 140 qmp command 'query-status' failed - got timeout",
   `postfix/smtp[5]: connect to ${WORD}.example: No route to host`,
+  "kernel: zfs: unknown parameter 'zfs_arc_maxx' ignored",
+  "pvedaemon[5]: unable to parse volume ID 'local-lvm'",
+  'corosync[5]: parse error in config: No multicast port specified',
+  'mount[5]: mount: /mnt/a: wrong fs type, bad option, bad superblock on /dev/sdb1, missing codepage',
 ])('%s is quoted whole', (line) => {
   expect(digestWith(line).boots[0]?.lastLines.at(-1)?.example).toBe(line.slice(line.indexOf(': ') + 2));
 });

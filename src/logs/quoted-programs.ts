@@ -72,8 +72,6 @@ const IN_ANY_PROGRAM: readonly Cut[] = [
   [/^(\++) .*/, '$1 …'],
   [/^(\/\S+: (?:line )?\d+:) .*(: (?:command )?not found)$/, '$1 …$2'],
   [/^(Script exec (?!\/usr\/share\/lxc\/)\S+) .*/, '$1 …'],
-  // A complaint about a file of settings repeats the line.
-  [/\b(invalid directive|unknown parameter|at line(?= "))\b.*/i, '$1 …'],
   [/\b(command line|cmdline|called as|(?:executing)(?=:| \/))(:? )(?!['"`]).*/i, '$1$2…'],
   // A webhook's path is its credential.
   [/\b(https?:\/\/[^\s/]+\/)[^\s'"]*[^\s'":,)]/g, '$1…'],
@@ -83,10 +81,29 @@ const IN_ANY_PROGRAM: readonly Cut[] = [
   [/\b(no such user|invalid user|unknown user|for user|about user)\b.*/i, '$1 …'],
 ];
 
+const REJECTS = String.raw`invalid|unknown|unrecogni[sz]ed|unexpected|malformed|illegal|bad|ignor\w+|pars(?:e|ing)|processing`;
+/** Unlike a name, an id or an address, these can hold anything. */
+const INPUT = 'line|directive|keyword|syntax|entry|headers|attributes|string|literal|data|output|key/value|config|STDIN';
+const ERRNO = 'No (?:such|space)|Input/output error|Permission denied|Invalid argument|Connection [a-z]|Operation [a-z]';
+const COMPLAINT = String.raw`(?:${REJECTS})(?! error)(?: [\w'-]+){0,3}? (?:${INPUT})\b[\w ,()'-]{0,40}?`;
+
+/** A program that can't parse a setting or its input repeats it. The kernel's drivers use the same words for their figures. */
+const REPEATED_INPUT: readonly Cut[] = [
+  [new RegExp(String.raw`\b(${COMPLAINT})(?::(?! (?:${ERRNO}))| ['"\x60](?!/)).+`, 'i'), '$1 …'],
+  [/\b(invalid directive|unknown parameter|at line(?= "|: )|skip(?=: )|Parse error(?= \[)|expected near).*/i, '$1 …'],
+  // Perl's and Rust's own messages.
+  [/\(before "(?!\(end of string\)).*/, '(before …'],
+  [/\b(Argument) ".*" (?=isn't numeric)/, '$1 … '],
+  [/\b(invalid type: string) ".*"(?=, expected)/, '$1 …'],
+  [/\b(environment variable:? [\w.-]+)=.*/, '$1 …'],
+];
+
 const BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
   kernel: [
     [/^(audit: type=(?!1400 )\d+).*/, '$1 …'],
     [/^(Unknown kernel command line parameters|Malformed early option).*/, '$1 …'],
+    // A comma in a share's password makes an option of the rest.
+    [/^((?:cifs|smb3|ceph): (?:Unknown parameter|Unknown mount option)).*/i, '$1 …'],
   ],
   systemd: [
     // A transient unit is described by its command line.
@@ -104,7 +121,7 @@ const BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
     // Later names of settings can't be told from words in a value.
     [/\b(update (?:VM|CT) \d+:(?: -+[\w-]+)?).*/, '$1 …'],
     [/\b(starting new backup job).*/, '$1 …'],
-    [/\b(unable to parse (?:value of '[\w-]+'|config|line)|ignore config line|[Pp]arameter verification failed).*/, '$1 …'],
+    [/\b(unable to parse value of '[\w-]+'|[Pp]arameter verification failed).*/, '$1 …'],
   ],
   cluster: [[/\b(cmd ?=|mon_command|handle_command).*/, '$1 …']],
   guests: [[/^(\S+ -[\w-]+) .*?(: |$)/, '$1 …$2']],
@@ -113,7 +130,7 @@ const BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
     // ifupdown2 repeats the commands of an interface, what they printed, and the lines that it can't parse.
     [/\b((?:up|down) cmd '(?!(?:\S*\/)?(?:ip|bridge|ethtool|iptables) ).*' failed: returned \d+) .*/, '$1 …'],
     [/\b(cmd '[\w./-]*)[^\w./-].*(' failed)/, '$1 …$2'],
-    [/(^info: executing [\w./-]*|^debug:|\binvalid (?:syntax|value)|\bprocessing line).*/, '$1 …'],
+    [/(^info: executing [\w./-]*|^debug:|\binvalid value).*/, '$1 …'],
     // FRR repeats each line of its configuration, passwords included.
     [/\b(on config line \d+:|vty\[[^#]*#).*/, '$1 …'],
   ],
@@ -121,7 +138,7 @@ const BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
 
 /** The part of a listed program's message that can be shown. */
 export function quotablePartOf(family: ProgramFamily, message: string): string {
-  const cuts = [...(BY_FAMILY[family] ?? []), ...IN_ANY_PROGRAM];
+  const cuts = [...(BY_FAMILY[family] ?? []), ...IN_ANY_PROGRAM, ...(family === 'kernel' ? [] : REPEATED_INPUT)];
   return cuts.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), message);
 }
 
