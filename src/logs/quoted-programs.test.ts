@@ -81,6 +81,8 @@ test.each([
   `qm[5]: unknown 'start' parameter on STDIN: '${WORD}'`,
   `lxc-start[5]: confile.c: 12 Invalid configuration line: lxc.environment DOOR ${WORD}`,
   `lxc-start[5]: conf.c: 12 Failed to set environment variable: DOOR=${WORD}`,
+  `pvedaemon[5]: command 'set -o pipefail && echo ${WORD} | ${WORD} -x | zfs load-key a' failed: exit code 1`,
+  `pvedaemon[5]: command 'DOOR=${WORD} zfs list' failed: exit code 1`,
 ])('nothing in the digest repeats the password in %s', (line) => {
   const digest = digestWith(line);
   expect(digest.boots[0]?.lastLines.at(-1)).toMatchObject({ count: 1, priority: 3 });
@@ -104,10 +106,15 @@ test.each([
 });
 
 test.each([
-  ["up cmd 'ip route add default' failed: returned 2 (File exists)", "up cmd 'ip …' failed: returned 2 (File exists)"],
+  ["up cmd 'ip route add default' failed: returned 2 (File exists)", "up cmd 'ip route add …' failed: returned 2 (File exists)"],
   ['hook: https://push.example/topic: status code 403', 'hook: https://push.example/…: status code 403'],
+  [`command 'zfs snapshot rpool/a@b' failed: got timeout`, `command 'zfs snapshot …' failed: got timeout`],
+  [
+    `command 'set -o pipefail && pvesm export a:b zfs - | /usr/bin/ssh root@b -- pvesm import a:b' failed: exit code 1`,
+    `command 'pvesm export … | ssh …' failed: exit code 1`,
+  ],
 ])('"%s" keeps its reason', (line, example) => {
-  expect(digestWith(`networking[5]: ${line}`).news).toMatchObject([{ example }]);
+  expect(digestWith(`${line.includes(' cmd ') ? 'networking' : 'pvedaemon'}[5]: ${line}`).news).toMatchObject([{ example }]);
 });
 
 test('the documented list of programs is the one in the code', () => {

@@ -3,6 +3,7 @@
  * settings, and no mask knows a password that is a word. So a program is quoted only if it is listed here, and in docs/journal.md.
  */
 
+import { outlineOf } from './command-outline.ts';
 import type { JournalEntry } from './journal-entry.ts';
 import { quotablePartOfPostfix } from './postfix-lines.ts';
 
@@ -61,12 +62,14 @@ export function programNameOf({ program, pid }: Pick<JournalEntry, 'program' | '
   return /[\w./@:+()-]{1,40}/.exec(program)?.[0] ?? 'a program without a name';
 }
 
-type Cut = readonly [pattern: RegExp, replacement: string];
+type Cut = readonly [pattern: RegExp, replacement: string | ((match: string, ...groups: string[]) => string)];
 
 const IN_ANY_PROGRAM: readonly Cut[] = [
   // A command keeps its program, and what is said of it after the last quote.
-  [/\b(command|cmd|process|executing|running|exec of)(:? ['"`][^\s'"`=]*)[\s=].*(['"`] (?:failed|returned)\b)/i, '$1$2 …$3'],
-  [/\b(command|cmd|process|executing|running|exec of)(:? ['"`][^\s'"`=]*)[\s=](?!…).*/i, '$1$2 …'],
+  [
+    /\b((?:command|cmd|process|executing|running|exec of):? ['"`])([^\s'"`=]*[\s=](?:.*(?=['"`] (?:failed|returned)\b)|.*))/i,
+    (_, lead, command) => lead + outlineOf(command),
+  ],
   [/\b(exec of [^\s'"`]+|Executing script "[^\s"]*) .*/, '$1 …'],
   // A script that a daemon runs logs under the daemon's name: the shell's trace and complaints, and what it printed.
   [/^(\++) .*/, '$1 …'],
@@ -129,7 +132,7 @@ const BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
   network: [
     // ifupdown2 repeats the commands of an interface, what they printed, and the lines that it can't parse.
     [/\b((?:up|down) cmd '(?!(?:\S*\/)?(?:ip|bridge|ethtool|iptables) ).*' failed: returned \d+) .*/, '$1 …'],
-    [/\b(cmd '[\w./-]*)[^\w./-].*(' failed)/, '$1 …$2'],
+    [/\b(cmd '[\w./-]*)[^\w./ -].*(' failed)/, '$1 …$2'],
     [/(^info: executing [\w./-]*|^debug:|\binvalid value).*/, '$1 …'],
     // FRR repeats each line of its configuration, passwords included.
     [/\b(on config line \d+:|vty\[[^#]*#).*/, '$1 …'],
@@ -139,7 +142,12 @@ const BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
 /** The part of a listed program's message that can be shown. */
 export function quotablePartOf(family: ProgramFamily, message: string): string {
   const cuts = [...(BY_FAMILY[family] ?? []), ...IN_ANY_PROGRAM, ...(family === 'kernel' ? [] : REPEATED_INPUT)];
-  return cuts.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), message);
+  return cuts.reduce(applyCut, message);
+}
+
+function applyCut(text: string, [pattern, replacement]: Cut): string {
+  // Each overload of `replace` takes one of the two.
+  return typeof replacement === 'string' ? text.replace(pattern, replacement) : text.replace(pattern, replacement);
 }
 
 /** Like {@link quotablePartOf}, for a line of the journal. Undefined if none of it can be shown. */
