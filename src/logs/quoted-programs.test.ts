@@ -83,6 +83,10 @@ test.each([
   `lxc-start[5]: conf.c: 12 Failed to set environment variable: DOOR=${WORD}`,
   `pvedaemon[5]: command 'set -o pipefail && echo ${WORD} | ${WORD} -x | zfs load-key a' failed: exit code 1`,
   `pvedaemon[5]: command 'DOOR=${WORD} zfs list' failed: exit code 1`,
+  `pvedaemon[5]: authentication failure; rhost=192.0.2.4 user=it's ${WORD}@pve msg=no such user ('it's ${WORD}@pve')`,
+  `pvedaemon[5]: authentication failure; rhost=192.0.2.4 user=${WORD}@ad msg=cannot bind uid=${WORD},ou=people`,
+  `pveproxy[5]: authentication failure: value 'a@pve!${WORD}' does not look like a valid token ID`,
+  `upsd[5]: Login failed for ${WORD}`,
 ])('nothing in the digest repeats the password in %s', (line) => {
   const digest = digestWith(line);
   expect(digest.boots[0]?.lastLines.at(-1)).toMatchObject({ count: 1, priority: 3 });
@@ -112,6 +116,15 @@ test.each([
   [
     `command 'set -o pipefail && pvesm export a:b zfs - | /usr/bin/ssh root@b -- pvesm import a:b' failed: exit code 1`,
     `command 'pvesm export … | ssh …' failed: exit code 1`,
+  ],
+  [`authentication failure: token 'monitor' access expired`, `authentication failure: token 'monitor' access expired`],
+  [
+    `authentication failure; rhost=192.0.2.4 user=anna@ldap msg=Connection refused`,
+    `authentication failure; rhost=192.0.2.4 user=… msg=Connection refused`,
+  ],
+  [
+    `Error: authentication failed - user account or token disabled or expired`,
+    `Error: authentication failed - user account or token disabled or expired`,
   ],
 ])('"%s" keeps its reason', (line, example) => {
   expect(digestWith(`${line.includes(' cmd ') ? 'networking' : 'pvedaemon'}[5]: ${line}`).news).toMatchObject([{ example }]);

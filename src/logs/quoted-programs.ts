@@ -79,10 +79,23 @@ const IN_ANY_PROGRAM: readonly Cut[] = [
   // A webhook's path is its credential.
   [/\b(https?:\/\/[^\s/]+\/)[^\s'"]*[^\s'":,)]/g, '$1…'],
   // People type their password where the user name belongs.
-  [/\b((?:authentication|auth|login) fail\w*(?:; rhost=\S+)?).*/i, '$1 …'],
+  [/\b((?:authentication|auth|login) fail\w*)(.*)/i, (_, failure, rest) => failure + withoutTypedName(rest)],
   [/^(pam_\w+\([^)]*\):)(?! auth).*/, '$1 …'],
   [/\b(no such user|invalid user|unknown user|for user|about user)\b.*/i, '$1 …'],
 ];
+
+/** Only an account that exists can be disabled or have expired. */
+const OF_ACCOUNT = /^(?::|; rhost=\S+ user=.* msg=) ?(?:user|token) '[^']*' (?:access expired|is disabled)$/;
+
+/** @param rest what follows the words that a log-in failed */
+function withoutTypedName(rest: string): string {
+  if (OF_ACCOUNT.test(rest)) return rest;
+  return rest
+    .replace(/\b((?:logname|r?user(?:name)?|acct)=)(?:.*(?= msg=)|.*)/, '$1…')
+    .replace(/(?<!\w)(['"`]).*\1/, '…')
+    .replace(/\b(uid|cn|sAMAccountName)=.*/i, '$1=…')
+    .replace(/^(,? (?:for|of|as|by|user)) .*/, '$1 …');
+}
 
 const REJECTS = String.raw`invalid|unknown|unrecogni[sz]ed|unexpected|malformed|illegal|bad|ignor\w+|pars(?:e|ing)|processing`;
 /** Unlike a name, an id or an address, these can hold anything. */
