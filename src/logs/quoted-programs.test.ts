@@ -87,6 +87,8 @@ test.each([
   `pvedaemon[5]: authentication failure; rhost=192.0.2.4 user=${WORD}@ad msg=cannot bind uid=${WORD},ou=people`,
   `pveproxy[5]: authentication failure: value 'a@pve!${WORD}' does not look like a valid token ID`,
   `upsd[5]: Login failed for ${WORD}`,
+  `pvedaemon[5]: <root@pam> update VM 140: -cores 2 -description a -name ${WORD}`,
+  `pvestatd[5]: vm 140 - unable to parse value of 'args' - type check ('string') failed - got '${WORD}'`,
 ])('nothing in the digest repeats the password in %s', (line) => {
   const digest = digestWith(line);
   expect(digest.boots[0]?.lastLines.at(-1)).toMatchObject({ count: 1, priority: 3 });
@@ -125,6 +127,18 @@ test.each([
   [
     `Error: authentication failed - user account or token disabled or expired`,
     `Error: authentication failed - user account or token disabled or expired`,
+  ],
+  [
+    `vm 113 - unable to parse value of 'memory' - format errorcurrent: type check ('integer') failed - got '2G'`,
+    `vm 113 - unable to parse value of 'memory' - format errorcurrent: type check ('integer') failed - got '2G'`,
+  ],
+  [
+    `unable to parse value of 'pasword': unexpected property 'pasword'`,
+    `unable to parse value of 'pasword': unexpected property …`,
+  ],
+  [
+    `<root@pam> update VM 140: -memory 512 -net0 bridge=vmbr9 -args -x`,
+    `<root@pam> update VM 140: -memory 512 -net0 bridge=vmbr9 -args …`,
   ],
 ])('"%s" keeps its reason', (line, example) => {
   expect(digestWith(`${line.includes(' cmd ') ? 'networking' : 'pvedaemon'}[5]: ${line}`).news).toMatchObject([{ example }]);

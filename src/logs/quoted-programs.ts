@@ -5,6 +5,7 @@
 
 import { outlineOf } from './command-outline.ts';
 import type { JournalEntry } from './journal-entry.ts';
+import { quotableChanges, quotableReason } from './plain-settings.ts';
 import { quotablePartOfPostfix } from './postfix-lines.ts';
 
 /** A `*` stands for any ending. */
@@ -134,10 +135,10 @@ const BY_FAMILY: Partial<Record<ProgramFamily, readonly Cut[]>> = {
     [/^(\S+: (?:Invalid|Ignoring|About to|Will spawn|Executable)[^:"'=]*).+/, '$1 …'],
   ],
   proxmox: [
-    // Later names of settings can't be told from words in a value.
-    [/\b(update (?:VM|CT) \d+:(?: -+[\w-]+)?).*/, '$1 …'],
+    [/\b(update (?:VM|CT) \d+:)(.*)/, (_, lead, changes) => lead + quotableChanges(changes)],
     [/\b(starting new backup job).*/, '$1 …'],
-    [/\b(unable to parse value of '[\w-]+'|[Pp]arameter verification failed).*/, '$1 …'],
+    [/\b(unable to parse value of '([\w-]+)')(.*)/, (_, lead, setting, reason) => lead + quotableReason(setting, reason)],
+    [/\b(parameter verification failed(?:\. ?[\w-]+(?=: ))?).+/i, '$1 …'],
   ],
   cluster: [[/\b(cmd ?=|mon_command|handle_command).*/, '$1 …']],
   guests: [[/^(\S+ -[\w-]+) .*?(: |$)/, '$1 …$2']],
