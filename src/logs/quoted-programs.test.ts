@@ -89,6 +89,9 @@ test.each([
   `upsd[5]: Login failed for ${WORD}`,
   `pvedaemon[5]: <root@pam> update VM 140: -cores 2 -description a -name ${WORD}`,
   `pvestatd[5]: vm 140 - unable to parse value of 'args' - type check ('string') failed - got '${WORD}'`,
+  `iscsid[5]: Config file line 57 has no value: ${WORD}`,
+  `mount[5]: mount.cifs: bad option '${WORD}'`,
+  `pve-firewall[5]: /etc/pve/firewall/cluster.fw (line 7) - errors in rule parameters: IN ACCEPT -x # ${WORD}`,
 ])('nothing in the digest repeats the password in %s', (line) => {
   const digest = digestWith(line);
   expect(digest.boots[0]?.lastLines.at(-1)).toMatchObject({ count: 1, priority: 3 });

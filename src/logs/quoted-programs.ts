@@ -108,6 +108,10 @@ const COMPLAINT = String.raw`(?:${REJECTS})(?! error)(?: [\w'-]+){0,3}? (?:${INP
 const REPEATED_INPUT: readonly Cut[] = [
   [new RegExp(String.raw`\b(${COMPLAINT})(?::(?! (?:${ERRNO}))| ['"\x60](?!/)).+`, 'i'), '$1 …'],
   [/\b(invalid directive|unknown parameter|at line(?= "|: )|skip(?=: )|Parse error(?= \[)|expected near).*/i, '$1 …'],
+  [
+    /\b(line(?: \d+)? [a-z][a-z -]+(?=: )|errors in rule parameters: [^#]*(?= #)|mount\S*: bad option(?= '))(?:: | #| ').*/i,
+    '$1 …',
+  ],
   // Perl's and Rust's own messages.
   [/\(before "(?!\(end of string\)).*/, '(before …'],
   [/\b(Argument) ".*" (?=isn't numeric)/, '$1 … '],
