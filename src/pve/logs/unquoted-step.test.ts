@@ -23,3 +23,9 @@ test.each([
 test.each(['myapp[7]: all is well', 'kernel: widget: read failed', 'kernel[7]: write failed'])('%s gets none', (line) => {
   expect(stepsOf([500, line])).toEqual([]);
 });
+
+test("a line of trouble that is cut gets a step, unless a program that isn't quoted needs it more", () => {
+  const cut: Row = [600, "pvestatd[7]: command 'lvs -o name' failed: exit code 5"];
+  expect(String(stepsOf(cut))).toContain('--identifier=pvestatd ');
+  expect(String(stepsOf(cut, [500, 'myapp[7]: write failed']))).toContain('--identifier=myapp ');
+});

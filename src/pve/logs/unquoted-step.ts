@@ -1,4 +1,4 @@
-/** A digest gives only the name of a program that isn't quoted, so the answer must say where its lines are. */
+/** A digest names a program that isn't quoted, and cuts the lines of others, so the answer must say where the whole lines are. */
 
 import { isoTime } from '../../answer/units.ts';
 import type { LineGroup } from '../../logs/digest.ts';
@@ -6,16 +6,18 @@ import { onlyWith, type Phrase, phrase } from '../../words/phrase.ts';
 import { shellWord } from '../../words/shell-word.ts';
 
 /**
- * For the first program that isn't quoted and reports trouble. The command is for callers who lack `get_node_log`.
+ * For the first trouble that isn't quoted, or else the first that is cut. The command is for callers who lack `get_node_log`.
  *
  * @param groups most telling first
  */
 export function unquotedStep(node: string, groups: readonly LineGroup[]): readonly Phrase[] {
   // A name with spaces only describes a program that has none of its own.
-  const group = groups.find(({ example, level, program }) => example === undefined && level !== 'info' && !program.includes(' '));
+  const trouble = groups.filter(({ level, program }) => level !== 'info' && !program.includes(' '));
+  const group = trouble.find(({ example }) => example === undefined) ?? trouble.find(({ example }) => example?.includes('…'));
   if (group === undefined) return [];
   const name = shellWord(group.program);
   const since = Math.floor(group.first);
   const call = onlyWith('get_node_log', `; so does get_node_log node=${node} service=${name} since=${isoTime(since)}`);
-  return [phrase`On ${node}, journalctl --identifier=${name} --since=@${since} shows the lines that aren't quoted${call}.`];
+  const lines = group.example === undefined ? "the lines that aren't quoted" : 'what is cut from its lines';
+  return [phrase`On ${node}, journalctl --identifier=${name} --since=@${since} shows ${lines}${call}.`];
 }
