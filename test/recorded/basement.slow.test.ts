@@ -332,7 +332,7 @@ describe('as saver, who can see two guests and a storage', () => {
 describe('data that only an administrator can see is reported as hidden for an auditor', () => {
   it.each([
     ['check_health', { deep: true }, /PVE-B11.*only 1041 bytes/, /^Hidden: backup sizes and verification.*: needs .*VM\.Backup/m],
-    ['get_guest', { vmid: 401 }, /only 1041 bytes/, /newest backup found is [^;]*size and verification state hidden/],
+    ['get_guest', { vmid: 401 }, /only 1041 bytes/, /Hidden: backup size, verification/],
     [
       'get_guest',
       { vmid: 305 },

@@ -43,11 +43,14 @@ export function backupSafety(backups: GuestBackups | undefined): RowOf<typeof sa
 }
 
 /**
- * Summarises the backups, e.g. `newest backup found is 14 h old, on pbs-main`. Never claims that an unchecked
+ * Summarises the backups, e.g. `newest backup is 14 h old, on pbs-main`. Never claims that an unchecked
  * storage has no backups.
  */
 export function describeBackups(backups: GuestBackups, nowMs: number): string {
   const newest = backups.storages[0]?.newest;
+  const { best } = backups;
+  if (newest?.isDoubtful && best !== undefined && !best.isDoubtful)
+    return `the backups on ${newest.storage} are in doubt; ${bestCopyText(best, nowMs / 1000)}`;
   const parts = [
     describeNewest(backups, nowMs),
     describeTrust(backups, nowMs / 1000),
@@ -63,7 +66,7 @@ function describeTrust({ storages, safety, best }: GuestBackups, now: number): s
   const newest = storages[0]?.newest;
   if (best === undefined) return undefined;
   if (newest === undefined) return bestCopyText(best, now);
-  if (newest.isDoubtful) return best.isDoubtful ? 'it is in doubt' : `it is in doubt, so ${bestCopyText(best, now)}`;
+  if (newest.isDoubtful) return 'it is in doubt';
   return safety && describeSafety(safety, newest, now);
 }
 
@@ -76,10 +79,7 @@ function describeNewest(backups: GuestBackups, nowMs: number): string {
     const left = backups.notAsked.length + backups.unread;
     const age = formatDuration(Math.max(0, nowMs / 1000 - newest.newest.time));
     const unread = left === 0 ? '' : `; ${counted(left, 'storage')} not checked for newer backups`;
-    // With a backup server, the next clause says what is known of its verification.
-    const unseen = backups.safety === undefined ? 'size and verification state' : 'size';
-    const hidden = newest.newest.source === 'dry-run' ? ` (${unseen} hidden)` : '';
-    return `newest ${good}backup found is ${age} old, on ${newest.storage}${hidden}${unread}`;
+    return `newest ${good}backup is ${age} old, on ${newest.storage}${unread}`;
   }
   // The storages that couldn't be read may hold a good backup.
   if (backups.unread > 0 && (good !== '' || backups.storages.every((s) => s.count === 0))) {
@@ -105,7 +105,8 @@ export function backupNotes(backups: GuestBackups | undefined, thorough: boolean
     ...issues.map((issue) => `${issue.charAt(0).toUpperCase()}${issue.slice(1)}.`),
     ...(backups?.safety?.hasSecond === 'no' ? [NO_SECOND_COPY_NOTE] : []),
   ];
-  if (without.length === 0) return flaws;
-  const all = !thorough && without.length === backups?.storages.length ? '; sections=backups checks all storages' : '';
+  const hasNone = without.length === backups?.storages.length;
+  if (without.length === 0 || !(hasNone || thorough)) return flaws;
+  const all = thorough ? '' : '; sections=backups checks all storages';
   return [...flaws, `No backups of this guest on ${inSentence(without, 'or', 8)}${all}.`];
 }

@@ -14,6 +14,7 @@ import {
 import type { Call } from '../../pve/api/call.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { type Guest, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
+import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { DAY } from '../../time/durations.ts';
 import { flawOf, flawsOf } from './backup-flaws.ts';
@@ -159,6 +160,7 @@ export async function readGuestBackups(
       coverage,
       creationTimes,
       leftOut,
+      await hiddenDetails(call, good.slice(0, 1)),
     ),
   );
 }

@@ -65,7 +65,7 @@ describe('get_guest', () => {
     // An auditor can't list disk images, so the reason has to come from the log of the last start attempt.
     expect(await first(h, 107)).toMatch(/CAN'T START: .*Could not open: No such file or directory \(last attempt 2 d ago\);/);
     expect(await first(h, 108)).toMatchInlineSnapshot(
-      `"büro-srv-ñ (VM 108) on pve1: stopped; thin pool pve/data is 96% full (metadata); qmmove failed 1.2 d ago: received interrupt; newest backup found is 3.5 d old, on nas-backup (size and verification state hidden); 1 storage not checked for newer backups; no snapshots"`,
+      `"büro-srv-ñ (VM 108) on pve1: stopped; thin pool pve/data is 96% full (metadata); qmmove failed 1.2 d ago: received interrupt; newest backup is 3.5 d old, on nas-backup; 1 storage not checked for newer backups; no snapshots"`,
     );
     expect(await first(h, 108)).not.toContain("CAN'T START");
     const full = h.as('full');
@@ -91,7 +91,7 @@ describe('get_guest', () => {
     const { text } = await h.call('get_guest', { name: 'web-01' });
     expect(headlineOf(text)).toContain('web-01 (VM 100) on pve1: running; critical: Disk on an unavailable storage');
     expect(headlineOf(text)).toMatchInlineSnapshot(
-      `"web-01 (VM 100) on pve1: running; critical: Disk on an unavailable storage; thin pool pve/data is 96% full (metadata); storage nas-media is not reachable; qmstart warned 3.4 d ago: device is still in use; 3 IP addresses reported by the agent; newest backup found is 11 h old, on pbs-main (size and verification state hidden); 3 storages not checked for newer backups; its backups lack scsi1 (500 GiB); no snapshots; scsi1 (raw on nfs storage nas-med…"`,
+      `"web-01 (VM 100) on pve1: running; critical: Disk on an unavailable storage; thin pool pve/data is 96% full (metadata); storage nas-media is not reachable; qmstart warned 3.4 d ago: device is still in use; 3 IP addresses reported by the agent; newest backup is 11 h old, on pbs-main; 3 storages not checked for newer backups; its backups lack scsi1 (500 GiB); no snapshots; scsi1 (raw on nfs storage nas-med…"`,
     );
     expect(recordOf(text, 'guest')).toMatchObject({
       status: 'running',
@@ -203,7 +203,7 @@ describe('get_guest', () => {
     const { text, isError } = await h.call('get_guest', { vmid: 130 });
     expect(isError).toBe(false);
     expect(text.split('\n')[0]).toContain(
-      'state unknown (pve3 is offline); critical: HA resource being fenced or recovered; newest backup found is',
+      'state unknown (pve3 is offline); critical: HA resource being fenced or recovered; newest backup is',
     );
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(text).toContain('Problem: pve3/local (node-unreachable)');
@@ -216,7 +216,7 @@ describe('get_guest', () => {
   test('the first line says how many storages were not searched for backups', async () => {
     const { text } = await h.call('get_guest', { vmid: 104 });
     expect(text.split('\n')[0]).toMatch(
-      /; newest backup found is [\d.]+ d old, on nas-backup \(size and verification state hidden\); 3 storages not checked for newer backups;/,
+      /; newest backup is [\d.]+ d old, on nas-backup; 3 storages not checked for newer backups;/,
     );
   });
 

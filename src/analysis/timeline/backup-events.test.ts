@@ -17,7 +17,7 @@ test("a guest's backups stand once, at the longest, with its own length", () => 
   const backups = [run(1, '00:01:00'), run(2, '01:30:05'), run(3, '00:00:40')].flat();
   expect(backups.map(({ seconds }) => seconds)).toEqual([60, 5_405, 40]);
   expect(jobBackupEvents(backups, SPAN)).toMatchObject([
-    { time: NOW - 2 * DAY, grade: 'info', vmid: 201, what: expect.stringMatching(/1\.5 h.*3 times/) },
+    { time: NOW - 2 * DAY, grade: 'info', vmid: 201, what: expect.stringMatching(/3 times.*1\.5 h/) },
   ]);
 });
 

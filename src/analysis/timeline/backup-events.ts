@@ -45,7 +45,7 @@ export function jobBackupEvents(backups: readonly JobBackup[], span: Period): re
     if (result === 'ok') return [];
     if (result === 'failed' || FAILURES.includes(task.state))
       return [event(backup, 'error', `a backup job missed ${vmid}: ${why ?? 'not finished'}`)];
-    return task.state === 'running' ? [event(backup, 'info', `a backup job started, and is still backing up ${vmid}`)] : [];
+    return task.state === 'running' ? [event(backup, 'info', `a job is still backing up ${vmid}`)] : [];
   });
   const made = backups.filter(({ result }) => result === 'ok');
   const [longest] = made.toSorted((a, b) => (b.seconds ?? 0) - (a.seconds ?? 0));
@@ -53,11 +53,11 @@ export function jobBackupEvents(backups: readonly JobBackup[], span: Period): re
 }
 
 function madeText({ vmid, seconds, downtime }: JobBackup, made: readonly JobBackup[]): string {
-  const took = seconds === undefined ? '' : `, which took ${formatDuration(seconds)}`;
-  const offline = downtime === undefined ? '' : `; the guest was offline for ${formatDuration(downtime)}`;
-  const text = `a backup job started, and in its turn backed up ${vmid}${took}${offline}`;
-  if (made.length === 1) return text;
   const runs = made.map(({ task }) => task);
+  const upTo = runs.length === 1 ? '' : 'up to ';
   const last = minuteOf(Math.max(...runs.map(({ start = 0 }) => start)));
-  return `${text} (${timesText(runs)}, last at ${last}${seconds === undefined ? '' : '; this was the longest'})`;
+  const times = runs.length === 1 ? '' : ` ${timesText(runs)}, last at ${last}`;
+  const took = seconds === undefined ? '' : `, in ${upTo}${formatDuration(seconds)}`;
+  const offline = downtime === undefined ? '' : `; the guest was offline for ${formatDuration(downtime)}`;
+  return `guest ${vmid} was backed up${times}${took}${offline}`;
 }

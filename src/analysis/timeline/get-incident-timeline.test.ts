@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { worldOf } from '../../../test/support/demo-world.ts';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { cursorOf, linesOf, tableOf } from '../../../test/support/read-answer.ts';
+import { actionName } from '../../pve/tasks/task-types.ts';
 
 let logs: Harness;
 let auditor: Harness;
@@ -52,7 +53,8 @@ describe('get_incident_timeline', () => {
       expect(
         errors.some(
           (what) =>
-            what.startsWith(t.type) && what.includes(t.status === 'job errors' ? '122 dc01: not running' : (t.status ?? '')),
+            what.startsWith(actionName(t)) &&
+            what.includes(t.status === 'job errors' ? '122 dc01: not running' : (t.status ?? '')),
         ),
         t.upid,
       ).toBe(true);
@@ -154,7 +156,7 @@ describe('get_incident_timeline', () => {
     off();
     await harness.close();
     expect(text).toMatch(/pve2 \(timeout\)/);
-    expect(text).toContain('vzdump');
+    expect(text).toContain('backup by root@pam failed');
   });
 
   test.each([

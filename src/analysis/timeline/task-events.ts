@@ -9,7 +9,7 @@ import { FAILURES, MAX_STATUS_CHARS, type Task, type TaskState, taskVmid } from 
 import { type Repeats, repeatsIn, timesText } from '../../pve/tasks/repeats.ts';
 import { foldRoutine, type Runs } from '../../pve/tasks/routine.ts';
 import { streakOf } from '../../pve/tasks/streaks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { actionName, does } from '../../pve/tasks/task-types.ts';
 import { MINUTE } from '../../time/durations.ts';
 import type { Period } from '../../time/period.ts';
 import type { Grade, TimelineEvent } from './timeline.ts';
@@ -40,7 +40,13 @@ export function taskEvents(
       if (start === undefined) return [];
       const grade = TASK_GRADES[last.state];
       const atEnd = end !== undefined && (grade !== 'info' || start < span.from);
-      const subject = [last.type, last.id, last.user && `by ${last.user}`].filter(Boolean).join(' ');
+      const subject = [
+        actionName(last),
+        last.id && (taskVmid(last) === undefined ? last.id : `of ${last.id}`),
+        last.user && `by ${last.user}`,
+      ]
+        .filter(Boolean)
+        .join(' ');
       const event = { source: 'task', node: last.node, vmid: taskVmid(last), upid } as const;
       if (count === 1 && ranThroughout(last, span))
         return [{ ...event, time: span.from, grade: 'info', what: `${subject} ran throughout, since ${minuteOf(start)}` }];
@@ -91,8 +97,9 @@ const RESULTS: Readonly<Record<TaskState, string>> = {
 };
 
 function describeOutcome({ state, start = 0, end }: Task, atEnd: boolean): string {
-  const after = end === undefined || state === 'unknown' ? '' : ` after ${formatDuration(Math.max(0, end - start))}`;
-  return state === 'ok' && !atEnd ? `started (finished OK${after})` : `${RESULTS[state]}${after}`;
+  if (end === undefined || state === 'unknown') return RESULTS[state];
+  const took = formatDuration(Math.max(0, end - start));
+  return state === 'ok' && !atEnd ? `ran for ${took}` : `${RESULTS[state]} after ${took}`;
 }
 
 /** A failing replication job shows its last success and its last run, and that all runs in between failed. */

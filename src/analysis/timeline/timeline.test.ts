@@ -26,10 +26,10 @@ describe('taskEvents', () => {
       SPAN,
     );
     expect(events.map((e) => [e.time - NOW, e.grade, e.vmid, e.what])).toEqual([
-      [-600, 'error', 100, 'vzdump 100 by root@pam failed after 10 min: no space'],
-      [-900, 'info', 101, 'qmstart 101 by root@pam started (finished OK after 5 s)'],
-      [-60, 'info', undefined, 'qmmove by root@pam succeeded after 2 h'],
-      [-30, 'info', undefined, 'qmclone by root@pam started and is still running'],
+      [-600, 'error', 100, 'backup of 100 by root@pam failed after 10 min: no space'],
+      [-900, 'info', 101, 'start of 101 by root@pam ran for 5 s'],
+      [-60, 'info', undefined, 'disk move by root@pam succeeded after 2 h'],
+      [-30, 'info', undefined, 'clone by root@pam started and is still running'],
       [-40, 'warning', undefined, 'x by root@pam ended with an unknown result: unexpected status'],
     ]);
   });
@@ -43,8 +43,8 @@ describe('taskEvents', () => {
       task('vzdump', { id: '103', start, end: NOW + 60, state: 'unknown' }),
     ];
     expect(mergeEvents(SPAN, taskEvents(tasks, SPAN))).toMatchObject([
-      { vmid: 101, time: SPAN.from, grade: 'info' },
       { vmid: 100, time: SPAN.from, grade: 'info' },
+      { vmid: 101, time: SPAN.from, grade: 'info' },
     ]);
   });
 

@@ -11,7 +11,7 @@ import {
   isoTime,
   wholePercent,
 } from '../../answer/units.ts';
-import { DAY, HOUR, MINUTE } from '../../time/durations.ts';
+import { DAY, MINUTE } from '../../time/durations.ts';
 import { lengthOf } from '../../time/period.ts';
 import { labelInSentence } from '../inventory/guest-names.ts';
 import type { Task } from '../tasks/read-tasks.ts';
@@ -103,15 +103,14 @@ function shapeText(movement: Extract<Observation, Movement>): string {
     case 'rhythm':
       return `peaks at about ${level(movement.top)} ${rhythmText(movement)} (otherwise ${level(movement.usual)})`;
     case 'climb': {
-      const { low, top, highest, resets, nextTop, isOngoing } = movement;
+      const { low, top, highest, resets, isOngoing } = movement;
       const last = resets.at(-1);
       const fell =
         last === undefined
           ? ''
           : `; it fell back ${resets.length === 1 ? 'at' : `${resets.length} times, last at`} ${minuteOf(last.from)}`;
       const still = isOngoing ? `, and is ${last === undefined ? 'still climbing' : 'climbing again'}` : '';
-      const due = nextTop === undefined ? '' : `; at that rate, its next top is due at about ${hourOf(nextTop)}`;
-      return `climbed steadily from ${level(low)} to ${level(top)} in ${formatDuration(lengthOf(highest))}${fell}${still}${due}`;
+      return `climbed steadily from ${level(low)} to ${level(top)} in ${formatDuration(lengthOf(highest))}${fell}${still}`;
     }
   }
 }
@@ -162,11 +161,6 @@ function rhythmText({ every, times, from, to }: Rhythm): string {
 /** The time to the minute, such as `2026-11-29T02:00Z`. */
 export function minuteOf(epochSeconds: number): string {
   return `${isoTime(epochSeconds)?.slice(0, 16) ?? '?'}Z`;
-}
-
-/** A forecast is no more exact. It is rounded up, so that it lies in the future. */
-function hourOf(epochSeconds: number): string {
-  return minuteOf(Math.ceil(epochSeconds / HOUR) * HOUR);
 }
 
 function clockOf(epochSeconds: number): string {

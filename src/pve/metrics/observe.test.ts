@@ -217,34 +217,6 @@ describe('a climb', () => {
     expect(climb?.kind === 'climb' && climb.resets.length).toBe(grid === 'week' ? 3 : 4);
   });
 
-  const nextTopOf = (grid: Grid, cycleAt: (ago: number) => number | undefined) => {
-    const [climb] = seen(grid, (ago) => {
-      const share = cycleAt(ago);
-      return share === undefined ? undefined : { memused: 0.3 + 0.7 * share };
-    }).filter((one) => one.kind === 'climb');
-    return climb?.nextTop === undefined ? undefined : -hoursBefore(climb.nextTop);
-  };
-  const leakSince = (reset: number) => (ago: number) => ((410 + reset - ago) % 41) / 41;
-
-  test.each<[Grid, number, number]>([
-    ['week', 30, 1],
-    ['week', 3, 2],
-    ['oldWeek', 30, 4],
-  ])('that repeats says when its next top is due (%s, reset %d hours ago)', (grid, reset, slack) => {
-    expect(Math.abs((nextTopOf(grid, leakSince(reset)) ?? 0) - (41 - reset))).toBeLessThan(slack);
-  });
-
-  test.each<[string, (ago: number) => number | undefined]>([
-    ['has been mended', (ago) => (ago <= 30 ? 0 : leakSince(30)(ago))],
-    ['is no longer recorded', (ago) => (ago <= 5 ? undefined : leakSince(30)(ago))],
-    ['has passed its top', (ago) => (ago <= 44 ? (44 - ago) / 41 : leakSince(44)(ago))],
-    ['once peaked lower', (ago) => leakSince(30)(ago) * (between(ago, 112, 71) ? 0.85 : 1)],
-    ['fell back only once', (ago) => (ago > 71 ? 0 : leakSince(30)(ago))],
-    ['is reset at any level', (ago) => (([30, 55, 96, 120, 170].find((reset) => reset >= ago) ?? 0) - ago) / 50],
-  ])('that %s has no next top', (_, cycleAt) => {
-    expect(nextTopOf('week', cycleAt)).toBeUndefined();
-  });
-
   test('may begin late, and end at a ceiling', () => {
     const filling: Minutes = (ago) => ({ rootused: Math.min(0.99, Math.max(0.3, 0.3 + (48 - ago) / 50)) });
     expect(seen('week', filling)).toMatchObject([{ kind: 'climb', from: expect.closeTo(48, -1), top: near(1), isSevere: true }]);

@@ -78,9 +78,8 @@ export function observe(
     const samples = samplesOf(points, kind, series.name);
     const ofLonger = samplesOf(longer, kind, series.name);
     const known = Math.max(lengthOf(periodOf(samples)), lengthOf(periodOf(ofLonger)));
-    const hasStopped = periodOf(samples).to < periodOf(intervals).to - MIN_GAP.end;
     return shapesOf(samples, series, ofLonger).map((shape) => ({
-      ...(shape.kind === 'climb' && hasStopped ? { ...shape, nextTop: undefined } : shape),
+      ...shape,
       series,
       isSevere: isNoticed(shape, series, known),
       isLessCache: hasCache && series.name === 'memused',

@@ -1,5 +1,5 @@
 import { HOUR } from '../../../time/durations.ts';
-import { during, lengthOf, type Period, periodOf } from '../../../time/period.ts';
+import { lengthOf, type Period, periodOf } from '../../../time/period.ts';
 import { averagesOf, cutAt, median, quantile, type Sample } from './samples.ts';
 
 /** A steady rise, such as that of a leak. If it fell back and rose again, its period covers all the rises. */
@@ -11,8 +11,6 @@ export interface Climb extends Period {
   readonly top: number;
   /** The times at which it fell back. */
   readonly resets: readonly Period[];
-  /** When it reaches its top again. Undefined unless its rises were alike, and the present one keeps to them. */
-  readonly nextTop: number | undefined;
 }
 
 interface Rise extends Period {
@@ -26,8 +24,6 @@ const MIN_LENGTH = HOUR / 2;
 const MIN_SHARE = 0.06;
 /** A rise is steady if each of its quarters adds at least this share of it. */
 const QUARTER = 0.08;
-/** Rises are alike if their tops and their speeds differ by no more than these shares. */
-const ALIKE = { top: 0.1, speed: 0.2 };
 
 /** Finds the steady rises of a series that measures a fill level, such as memory. */
 export function climbOf(samples: readonly Sample[], least: number): Climb | undefined {
@@ -44,28 +40,7 @@ export function climbOf(samples: readonly Sample[], least: number): Climb | unde
   const resets = climbing.flatMap(({ reset }) => reset ?? []);
   const { from, to } = periodOf(rises);
   const { low, top } = highest;
-  const ended = climbing.flatMap(({ rise, reset }) => (reset === undefined ? [] : [rise]));
-  const nextTop = nextTopOf(ended, during(samples, { from: periodOf(resets).to, to: Number.POSITIVE_INFINITY }));
-  return { kind: 'climb', from, to: Math.max(to, periodOf(resets).to), low, top, highest, resets, nextTop };
-}
-
-/** @param since the samples since the last reset */
-function nextTopOf(ended: readonly Rise[], since: readonly Sample[]): number | undefined {
-  const last = ended.at(-1);
-  const newest = since.at(-1);
-  if (ended.length < 2 || last === undefined || newest === undefined) return undefined;
-  const height = last.top - last.low;
-  const speed = median(ended.map(speedOf));
-  const isAlike = (rise: Rise): boolean =>
-    Math.abs(rise.top - last.top) <= height * ALIKE.top && Math.abs(speedOf(rise) / speed - 1) <= ALIKE.speed;
-  const expected = last.low + speed * lengthOf(periodOf(since));
-  const keepsPace = Math.abs(newest.average - expected) <= height * ALIKE.speed;
-  if (!ended.every(isAlike) || !keepsPace || newest.average >= last.top) return undefined;
-  return newest.to + (last.top - newest.average) / speed;
-}
-
-function speedOf(rise: Rise): number {
-  return (rise.top - rise.low) / lengthOf(rise);
+  return { kind: 'climb', from, to: Math.max(to, periodOf(resets).to), low, top, highest, resets };
 }
 
 /** The indexes at which the level has fallen. The interval of a fall averages both levels, so a fall may take two. */
