@@ -1,6 +1,9 @@
 import { DAY } from '../time/durations.ts';
 import { ambiguityText, daysMeant, secondsIn } from '../time/typed-times.ts';
 
+/** How long `accept --all-warnings` accepts a finding that passes by itself. */
+export const TRANSIENT_DAYS = 30;
+
 /** A longer period is a slip, and its end might not be a date with four digits. */
 const MAX_PERIOD = 10_000 * DAY;
 

@@ -2,9 +2,8 @@
 
 import type { Acceptance, SkippedEntry } from '../config/settings.ts';
 import { hasExpired, type Sorted } from './accepting.ts';
-import type { Found } from './check.ts';
+import type { CheckInfo, Found } from './check.ts';
 import { CLUSTER, type FindingTarget } from './finding.ts';
-import { FINDS_SEVERAL_FAULTS } from './several-faults.ts';
 
 interface EntryInForce {
   /** The same in every run, also after the entry's reason, expiry or severity, or the cluster's address, has changed. */
@@ -31,15 +30,21 @@ export function entryKey({ id, on, exact, fault, tag, server, cause }: Acceptanc
 }
 
 /** @param now in seconds since the epoch */
-export function statesOf(entries: readonly Acceptance[], { covered }: Sorted, now: number): Omit<EntryStates, 'skipped'> {
+export function statesOf(
+  entries: readonly Acceptance[],
+  { covered }: Sorted,
+  checks: readonly CheckInfo[],
+  now: number,
+): Omit<EntryStates, 'skipped'> {
   const inForce = entries.filter((entry) => !hasExpired(entry, now)).map((entry) => ({ key: entryKey(entry), entry }));
-  const broad = inForce.map((one) => ({ ...one, covers: covered.get(one.entry) ?? [] })).filter(isBroad);
+  const broad = inForce.map((one) => ({ ...one, covers: covered.get(one.entry) ?? [] })).filter((one) => isBroad(one, checks));
   return { inForce, broad };
 }
 
-export function isBroad({ entry, covers }: Omit<BroadEntry, 'key'>): boolean {
+export function isBroad({ entry, covers }: Omit<BroadEntry, 'key'>, checks: readonly CheckInfo[]): boolean {
   if (entry.fault !== undefined) return false;
-  if (FINDS_SEVERAL_FAULTS.has(entry.id) || covers.some(({ finding }) => finding.fault !== undefined)) return true;
+  if (checks.find(({ id }) => id === entry.id)?.hasSeveralFaults === true) return true;
+  if (covers.some(({ finding }) => finding.fault !== undefined)) return true;
   // A tag is meant to cover many guests.
   if (entry.tag !== undefined) return false;
   const { on: named } = entry;

@@ -1,6 +1,7 @@
 import { type ThresholdName, thresholdOf } from '../config/health-thresholds.ts';
 import type { HealthSettings } from '../config/settings.ts';
 import type { Words } from '../words/phrase.ts';
+import type { CheckId } from './check-ids.ts';
 import type { Advice, Finding } from './finding.ts';
 import type { Severity, Stake } from './severity.ts';
 
@@ -25,6 +26,9 @@ export const AREAS = [
 ] as const;
 export type Area = (typeof AREAS)[number];
 
+/** A bar, tile or cell of the view that takes its colour from findings. */
+export type Gauge = 'cpu' | 'memory' | 'space' | 'backup' | 'lock';
+
 /** What a check says about itself. */
 export interface CheckInfo extends Advice {
   /** A stable id, such as `PVE-Q01`, that is never reused. */
@@ -34,6 +38,8 @@ export interface CheckInfo extends Advice {
   readonly severity: Severity;
   /** The finding's title, e.g. `Node offline`. It must make sense whether one object is affected or several. */
   readonly what: string;
+  /** Replaces a title that doesn't read well before a list of objects. */
+  readonly shortTitle?: string;
   /** Why the problem matters, in one clause. */
   readonly why: Words;
   readonly stake: Stake;
@@ -45,6 +51,27 @@ export interface CheckInfo extends Advice {
   readonly thresholds: readonly ThresholdName[];
   /** True if no evidence of its findings quotes a log, a task's status or a server's error, so that the mail can have it. */
   readonly quotesNothing?: boolean | undefined;
+  /** Set if its findings name a `fault`. An entry that accepts them without one is broad, even on a day when there are none. */
+  readonly hasSeveralFaults?: true;
+  /** Set for events, loads, delays and outages. Each passes and the next is news, so `--all-warnings` accepts them only for a while. */
+  readonly isTransient?: true;
+  /**
+   * How a report treats a finding that has gone, if not as resolved:
+   * - `silently`: the check covers a period, and that a finding has left it doesn't mean that it was mended
+   * - `with its last fault`: the object is mended only when it has no fault left
+   */
+  readonly resolves?: 'silently' | 'with its last fault';
+  /** The check that takes over when the forecast comes true. A report treats the two findings as one. */
+  readonly forecasts?: CheckId;
+  /**
+   * What a finding means for its node's next boot:
+   * - `blocks a guest`: the guest won't start
+   * - `clashes`: it does harm once a guest that is off now starts
+   * - `endangers the node`: the node may not come back, or not into its cluster
+   * - `may matter`: only the administrator can tell
+   */
+  readonly atBoot?: 'blocks a guest' | 'clashes' | 'endangers the node' | 'may matter';
+  readonly gauge?: Gauge;
 }
 
 /** Returns the id as `check=` accepts it: `Q01` for `PVE-Q01`. The ids of other products keep their prefix. */

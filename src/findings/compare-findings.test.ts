@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { healthChecks } from '../analysis/health/checks/catalog.ts';
 import { compareFindings, hasChanged, hasWorsened } from './compare-findings.ts';
 import { nodeInName } from './finding.ts';
 import type { FreshFinding, Reason, Run } from './run-record.ts';
@@ -39,7 +40,7 @@ function run(findings: readonly (string | FreshFinding)[], more: Partial<Run> = 
 }
 
 function compare(before: Run, now: Run, hosts: Readonly<Record<string, string>> = {}) {
-  const comparison = compareFindings(before, now, ({ on, node }) => hosts[on] ?? node);
+  const comparison = compareFindings(before, now, { checks: healthChecks, nodeOf: ({ on, node }) => hosts[on] ?? node });
   return {
     ...comparison,
     listed: comparison.changes.map(

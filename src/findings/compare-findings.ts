@@ -2,9 +2,10 @@
 
 import { requirementText } from '../api/requirement.ts';
 import { DAY } from '../time/durations.ts';
+import type { CheckInfo } from './check.ts';
 import { had } from './compare-privileges.ts';
 import { compareSight, hasLostSight, type SightChange, sightOf } from './compare-sight.ts';
-import { type Maker, pairFindings } from './pair-findings.ts';
+import { type KeyOf, type Maker, pairFindings } from './pair-findings.ts';
 import type { CarriedFinding, FreshFinding, KnownEntry, KnownFinding, Run } from './run-record.ts';
 import { rankOf, type Severity } from './severity.ts';
 
@@ -54,14 +55,15 @@ const CARRIED_FOR = 30 * DAY;
 /** Keeps a report small enough to be read again. The most severe findings are remembered. */
 const MAX_CARRIED = 10_000;
 
-/** Each damaged snapshot is a fault, and pruning removes them one by one. Their group is mended only when the last has gone. */
-const ENDS_WITH_LAST_FAULT = 'PBS-V01';
+/** What a comparison must know besides the two runs. */
+export interface ComparisonContext {
+  readonly checks: readonly CheckInfo[];
+  /** Finds the node that a finding's object is on now. */
+  nodeOf(finding: KnownFinding): string | undefined;
+}
 
-/** Its findings are of the last day. That one has grown older says nothing about whether it was mended. */
-const LEAVES_WINDOW = 'PVE-N18';
-
-/** @param nodeOf finds the node that a finding's object is on now */
-export function compareFindings(before: Run, now: Run, nodeOf: (finding: KnownFinding) => string | undefined): Comparison {
+export function compareFindings(before: Run, now: Run, { checks, nodeOf }: ComparisonContext): Comparison {
+  const checkById = new Map(checks.map((check) => [check.id, check]));
   const isSameRelease = before.release === now.release;
   const denied = (now.denied ?? []).map(requirementText);
   const neverHeld = (now.denied ?? []).filter((needs) => !had(before, needs)).map(requirementText);
@@ -70,13 +72,13 @@ export function compareFindings(before: Run, now: Run, nodeOf: (finding: KnownFi
     ...before.findings.map((finding) => ({ ...finding, seenAt: before.asOf, despite: then.limitsOf(finding) })),
     ...before.carried,
   ];
-  const { kept, appeared, unshown, gone } = pairFindings(earlier, now.findings, makerOf(before, now));
+  const keyOf: KeyOf = (check, name, fault = '') => `${checkById.get(check)?.forecasts ?? check}\n${name}\n${fault}`;
+  const { kept, appeared, unshown, gone } = pairFindings(earlier, now.findings, makerOf(before, now), keyOf);
   const newEntries = entriesAdded(before, now);
   const newKeys = new Set(newEntries.map(({ key }) => key));
   const isByNewEntry = ({ acceptedBy = '' }: FreshFinding): boolean => newKeys.has(acceptedBy);
   const applied = new Set(before.entries?.flatMap(({ key, isSuspended }) => (isSuspended === true ? [] : key)));
-  const damaged = now.findings.filter(({ check, accepted }) => check === ENDS_WITH_LAST_FAULT && accepted !== true);
-  const stillDamaged = new Set(damaged.map(({ on }) => on));
+  const stillOpen = new Set(now.findings.flatMap(({ check, on, accepted }) => (accepted === true ? [] : `${check} ${on}`)));
   // The API leaves out what a token can't see without saying so.
   const lacksMore = ({ despite }: CarriedFinding): boolean => denied.some((privilege) => !despite.includes(privilege));
   const isOutOfSight = (old: CarriedFinding): boolean => lacksMore(old) || !today.wouldFind(old, nodeOf(old));
@@ -107,8 +109,9 @@ export function compareFindings(before: Run, now: Run, nodeOf: (finding: KnownFi
   function kindOfGone(old: CarriedFinding): ChangeKind | undefined {
     if (old.accepted === true) return undefined;
     if (isOutOfSight(old)) return 'unchecked';
-    if (old.check === LEAVES_WINDOW) return undefined;
-    if (old.check === ENDS_WITH_LAST_FAULT && stillDamaged.has(old.on)) return undefined;
+    const resolves = checkById.get(old.check)?.resolves;
+    if (resolves === 'silently') return undefined;
+    if (resolves === 'with its last fault' && stillOpen.has(`${old.check} ${old.on}`)) return undefined;
     return isSameRelease ? 'resolved' : 'no_longer_reported';
   }
 

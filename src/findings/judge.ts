@@ -27,6 +27,8 @@ export interface Circumstances {
   /** Entries that don't apply, but may have been written for this cluster at an earlier address. */
   readonly unsure?: readonly Acceptance[];
   readonly skipped?: readonly SkippedEntry[] | undefined;
+  /** All checks that an entry can name, if only some are run. */
+  readonly allChecks?: readonly CheckInfo[];
   /** Limits the findings to some objects. The others can still be causes. */
   readonly isInFocus?: (on: FindingTarget) => boolean;
   readonly around?: Surroundings;
@@ -43,6 +45,7 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
     acceptances,
     unsure = [],
     skipped = [],
+    allChecks = checks,
     isInFocus = () => true,
     around = NO_SURROUNDINGS,
     idle = new Set(),
@@ -72,7 +75,7 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
       ...sorted.lapsed.filter(({ entry }) => ids.has(entry.id)),
       ...missed.map((entry): LapsedEntry => ({ entry, lapse: 'other-address' })),
     ],
-    entries: { ...statesOf(acceptances, sorted, by.now), skipped },
+    entries: { ...statesOf(acceptances, sorted, allChecks, by.now), skipped },
     run,
     failed: results.flatMap(({ check, error }) => (error === undefined ? [] : [{ check, error }])),
   };

@@ -7,7 +7,6 @@ import { type EntryStates, entryKey } from './accepted-entries.ts';
 import { adviceFor } from './advice.ts';
 import { findingsOf } from './causes.ts';
 import type { Found } from './check.ts';
-import { figuresOf } from './figures.ts';
 import type { FindingTarget } from './finding.ts';
 import { troubleGroups } from './groups.ts';
 import type { Judgement } from './judge.ts';
@@ -62,6 +61,11 @@ function knownFinding(found: Found, labelOf: Labeller): FreshFinding {
     // Half of a command can do something else than all of it.
     command: command && oneLine(command, Number.POSITIVE_INFINITY),
   };
+}
+
+/** The evidence for a mail, which leaves the machine. There is none unless it is known to be free of log text. */
+export function figuresOf({ check, finding }: Found): string | undefined {
+  return finding.figures ?? (check.quotesNothing === true ? finding.evidence : undefined);
 }
 
 /** Accepting a finding again at a higher severity is a new acceptance. */

@@ -11,7 +11,7 @@ function run(more: Partial<NamedRun> = {}): NamedRun {
   return { ...nothing, asOf: 0, release: '1', judged: ['PVE-D01'], cluster: 'a', own: { cluster: 'a', nodes: ['n1'] }, ...more };
 }
 
-const news = (now: NamedRun, occasion: Occasion = {}) => newsOf(now, occasion, () => undefined);
+const news = (now: NamedRun, occasion: Occasion = {}) => newsOf(now, occasion, { checks: [], nodeOf: () => undefined });
 
 /** Runs one report after the other, each against the last, and returns the numbers of those that speak. */
 function speaking(runs: readonly Partial<NamedRun>[], occasion: Occasion = {}): readonly number[] {

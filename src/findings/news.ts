@@ -1,9 +1,9 @@
 /** Decides what a report has to tell, and what the next one must know of that. */
 
 import { MINUTE } from '../time/durations.ts';
-import { type Comparison, compareFindings, hasChanged, hasWorsened } from './compare-findings.ts';
+import { type Comparison, type ComparisonContext, compareFindings, hasChanged, hasWorsened } from './compare-findings.ts';
 import { holdingToKeep } from './compare-sight.ts';
-import type { FreshFinding, KnownEntry, KnownFinding, Notice } from './run-record.ts';
+import type { FreshFinding, KnownEntry, Notice } from './run-record.ts';
 import { isOtherCluster, type NamedRun } from './subject.ts';
 
 export interface SavedRun extends NamedRun {
@@ -39,12 +39,11 @@ export interface News {
   readonly saved: SavedRun;
 }
 
-/** @param nodeOf finds the node that a finding's object is on now */
-export function newsOf(run: NamedRun, occasion: Occasion, nodeOf: (finding: KnownFinding) => string | undefined): News {
+export function newsOf(run: NamedRun, occasion: Occasion, context: ComparisonContext): News {
   const { previous, failedSince, remindAfter, others = [] } = occasion;
   const isOther = previous !== undefined && isOtherCluster(previous, run, others);
   const before = isOther ? undefined : previous;
-  const comparison = before && compareFindings(before, run, nodeOf);
+  const comparison = before && compareFindings(before, run, context);
   const untold = comparison?.untold ?? new Map<FreshFinding, number>();
   const stillUnanswered = (run.unanswered ?? []).filter((outage) => before?.unanswered?.includes(outage));
   const outageAge = before && stillUnanswered.length > 0 ? (before.unansweredUntoldFor ?? 0) + run.asOf - before.asOf : undefined;

@@ -15,13 +15,18 @@ export interface Pairing {
 /** What made the earlier run: this release, another one, or one so old that it named guests' findings differently. */
 export type Maker = 'same' | 'other' | 'unrecorded';
 
-/** A storage that fills up is reported by its forecast first, and then by its usage. */
-const SAME_TROUBLE: Readonly<Record<string, string>> = { 'PVE-S08': 'PVE-S03' };
+/** Equal for two findings that are the same. */
+export type KeyOf = (check: string, name: string, fault: string | undefined) => string;
 
-export function pairFindings(before: readonly CarriedFinding[], now: readonly FreshFinding[], maker: Maker): Pairing {
-  const [earlier, current] = [worstOfEach(before), worstOfEach(now)];
-  const unmatched = [...earlier.values()].filter((old) => !current.has(identityOf(old)));
-  const findRenamed = renamedAmong(unmatched, maker);
+export function pairFindings(
+  before: readonly CarriedFinding[],
+  now: readonly FreshFinding[],
+  maker: Maker,
+  keyOf: KeyOf,
+): Pairing {
+  const [earlier, current] = [worstOfEach(before, keyOf), worstOfEach(now, keyOf)];
+  const unmatched = [...earlier.values()].filter((old) => !current.has(keyOf(old.check, old.on, old.fault)));
+  const findRenamed = renamedAmong(unmatched, maker, keyOf);
   const kept: (readonly [CarriedFinding, FreshFinding])[] = [];
   const appeared: FreshFinding[] = [];
   const unshown: FreshFinding[] = [];
@@ -35,20 +40,12 @@ export function pairFindings(before: readonly CarriedFinding[], now: readonly Fr
   return { kept, appeared, unshown, gone: unmatched.filter((old) => !matched.has(old)) };
 }
 
-function identityOf({ check, on, fault }: KnownFinding): string {
-  return keyOf(check, on, fault);
-}
-
-function keyOf(check: string, name: string, fault = ''): string {
-  return `${SAME_TROUBLE[check] ?? check}\n${name}\n${fault}`;
-}
-
 /** Of findings with one identity the worst stands for all, and an open one before an accepted one. */
-function worstOfEach<F extends KnownFinding>(findings: readonly F[]): ReadonlyMap<string, F> {
+function worstOfEach<F extends KnownFinding>(findings: readonly F[], keyOf: KeyOf): ReadonlyMap<string, F> {
   const weight = ({ accepted, severity }: F): number => (accepted === true ? 10 : 0) + rankOf(severity);
   const worst = new Map<string, F>();
   for (const finding of findings) {
-    const identity = identityOf(finding);
+    const identity = keyOf(finding.check, finding.on, finding.fault);
     const other = worst.get(identity);
     if (other === undefined || weight(finding) < weight(other)) worst.set(identity, finding);
   }
@@ -61,7 +58,11 @@ function withoutNode({ on, node }: KnownFinding): string | undefined {
 }
 
 /** Returns a function that finds a finding's earlier self under another name, or as part of a finding that named no fault. */
-function renamedAmong(unmatched: readonly CarriedFinding[], maker: Maker): (finding: FreshFinding) => CarriedFinding | undefined {
+function renamedAmong(
+  unmatched: readonly CarriedFinding[],
+  maker: Maker,
+  keyOf: KeyOf,
+): (finding: FreshFinding) => CarriedFinding | undefined {
   const indexBy = (nameOf: (old: CarriedFinding) => string | undefined) =>
     groupBy(unmatched, (old) => {
       const name = nameOf(old);

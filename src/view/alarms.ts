@@ -1,5 +1,5 @@
 /** Red and amber come from the open findings of the health check, and from nothing else. */
-import type { Gauge } from '../analysis/health/show/view-tables.ts';
+import type { Gauge } from '../findings/check.ts';
 import { type Answer, rows, text, texts } from './answers.ts';
 
 /** The CSS class for a critical finding, for a warning, and for neither. */

@@ -1,5 +1,6 @@
 /** The daily report: a static HTML page, and its summary as text and as data. */
 
+import { healthChecks } from '../analysis/health/checks/catalog.ts';
 import type { Permissions } from '../api/permissions.ts';
 import { nodeInName } from '../findings/finding.ts';
 import { hasBadNews, hasNews, type News, newsOf, type Occasion } from '../findings/news.ts';
@@ -91,7 +92,7 @@ export function makeReport({ replies, checked, permissions }: ReportData, { name
     unseen: unseenNames(replies),
     permissions,
   };
-  const news = newsOf(run, occasion, nodeFinder(replies, nodes));
+  const news = newsOf(run, occasion, { checks: healthChecks, nodeOf: nodeFinder(replies, nodes) });
   const configured = hasCluster(replies) && name !== '' ? name : undefined;
   const place: ViewContext = { cluster, card: false, live: false };
   const [header, doFirst, ...overview] = drawOverview(place, replies);

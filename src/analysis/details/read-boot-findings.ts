@@ -9,12 +9,12 @@ import type { GuestDetail } from '../health/read/guest-detail.ts';
 import { readHealthBase } from '../health/read/read-facts.ts';
 import { hiddenData, missingData } from '../health/show/data-names.ts';
 import { gapsOf, hidesTrouble, isReportedElsewhere } from '../health/unchecked.ts';
-import { type BootChecks, mattersAtBoot } from '../placement/next-boot.ts';
+import type { BootChecks } from '../placement/next-boot.ts';
 
 /** Runs the health checks whose findings bite when a node starts. An accepted finding bites all the same. */
 export async function readBootFindings(call: Call, node: string): Promise<Reading<BootChecks>> {
   const base = await readHealthBase(call);
-  const checks = healthChecks.filter(mattersAtBoot);
+  const checks = healthChecks.filter(({ atBoot }) => atBoot !== undefined);
   const comparing = checks.filter(({ needs }) => needs.includes('peers'));
   const local = checks.filter((check) => !comparing.includes(check));
   const own = await examine(call, base, { checks: local, node, host: node, isAboutAll: false });

@@ -60,6 +60,7 @@ export function judgeHealth(
     facts,
     {
       ...circumstances,
+      allChecks: healthChecks,
       around,
       idle,
       isInFocus: (on) => isInFocus(on, focus),

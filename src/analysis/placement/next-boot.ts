@@ -2,7 +2,6 @@
 
 import { groupBy } from '../../collections/group-by.ts';
 import type { Found } from '../../findings/check.ts';
-import type { CheckId } from '../../findings/check-ids.ts';
 import { evidenceByObject, type ObjectEvidence } from '../../findings/evidence.ts';
 import { vmidsOf } from '../../findings/finding.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
@@ -13,34 +12,6 @@ import { mergeStorages } from '../../pve/storage/read-storage.ts';
 import type { Model } from './model.ts';
 import type { MoveOptions } from './move-options.ts';
 import { startObstacles } from './start-obstacles.ts';
-
-/**
- * - `blocks a guest`: the guest won't start
- * - `clashes`: it does harm once a guest that is off now starts
- * - `endangers the node`: the node may not come back, or not into its cluster
- * - `may matter`: only the administrator can tell
- */
-type Effect = 'blocks a guest' | 'clashes' | 'endangers the node' | 'may matter';
-
-const EFFECTS = new Map<string, Effect>([
-  ['PVE-G22', 'blocks a guest'], // missing bridge
-  ['PVE-G29', 'blocks a guest'], // missing disk
-  ['PVE-G36', 'blocks a guest'], // bridge without autostart
-  ['PVE-G20', 'clashes'], // MAC address
-  ['PVE-G30', 'clashes'], // device; its other reasons are start obstacles
-  ['PVE-G31', 'clashes'], // IP address
-  ['PVE-G32', 'clashes'], // disk
-  ['PVE-G38', 'clashes'], // a node's address
-  ['PVE-Q11', 'endangers the node'], // address of a cluster link
-  ['PVE-V06', 'endangers the node'], // unfinished upgrade
-  ['PVE-G33', 'may matter'], // boot order
-  ['PVE-Q12', 'may matter'], // address of the node's name
-  ['PVE-W01', 'may matter'], // pending network changes
-] satisfies [CheckId, Effect][]);
-
-export function mattersAtBoot({ id }: { readonly id: string }): boolean {
-  return EFFECTS.has(id);
-}
 
 export interface BootChecks {
   /** The node's findings, of the checks that matter at boot. */
@@ -70,7 +41,7 @@ export function whyStaysOff({ model, guest, parsed, resource }: MoveOptions, fac
     storages: mergeStorages(inventory, storages ?? []),
   }).map(({ text }) => text);
   const blocking = facts.findings.filter(
-    ({ check, finding }) => EFFECTS.get(check.id) === 'blocks a guest' && finding.on.vmid === guest.vmid,
+    ({ check, finding }) => check.atBoot === 'blocks a guest' && finding.on.vmid === guest.vmid,
   );
   for (const { check, evidence } of byCheckAndObject(blocking)) reasons.push(`${check.what}: ${evidence}`);
   // HA starts its own guests, whatever they are set to.
@@ -101,7 +72,7 @@ export function bootFindings(model: Model, node: string, starting: readonly Gues
     const vmids = vmidsOf(found.finding.on);
     const among = (guests: readonly Guest[]) => guests.filter(({ vmid }) => vmids.includes(vmid));
     const isAlarm = found.severity !== 'info';
-    switch (EFFECTS.get(found.check.id)) {
+    switch (found.check.atBoot) {
       case 'clashes': {
         const startsAnew = among(starting).some((guest) => !isActive(guest));
         const hasRival = vmids.length === 1 || among(starting).length + among(elsewhere).length > 1;

@@ -15,7 +15,6 @@ import type { Request } from './arguments.ts';
 import { asCause, type Chain, chainsIn, entriesAccepting, entriesForTag, keyOf } from './entries.ts';
 import { findingLine, nameOf } from './finding-line.ts';
 import { findingsMeant, findingsNamed, findingsOfCheck, type Wanted } from './names.ts';
-import { PASSING_STATES } from './passing-states.ts';
 import { readStored } from './stored-entries.ts';
 
 type RequestTo<A> = Extract<Request, { action: A }>;
@@ -86,7 +85,7 @@ export async function acceptAllWarnings(context: AcceptContext, request: Request
 function passingAmong(warnings: readonly Judged[], { findings }: HealthVerdict): ReadonlySet<Found> {
   const critical = new Set(findings.filter(({ severity }) => severity === 'critical').map(({ finding }) => finding));
   const followsCritical = ({ causes }: Judged): boolean => causes.some(({ finding }) => critical.has(finding));
-  return new Set(warnings.filter((found) => PASSING_STATES.has(found.check.id) || followsCritical(found)));
+  return new Set(warnings.filter((found) => found.check.isTransient === true || followsCritical(found)));
 }
 
 /** For each warning that follows from another, or from a finding that is accepted in its own right, the first of its chain. */

@@ -3,10 +3,9 @@ import { currentCheckId } from '../../answer/earlier-releases.ts';
 import { acceptanceSchema } from '../../config/config-schema.ts';
 import { isoDay } from '../../time/typed-times.ts';
 import { UsageError } from '../shell/tool-words.ts';
-import { endIn } from '../typed-end.ts';
+import { endIn, TRANSIENT_DAYS } from '../typed-end.ts';
 import type { ClusterFlags } from '../view.ts';
 import type { Wanted } from './names.ts';
-import { PASSING_DAYS } from './passing-states.ts';
 
 export interface AcceptFlags extends ClusterFlags {
   readonly reason?: string | undefined;
@@ -40,7 +39,7 @@ export function requestOf(words: readonly string[], flags: AcceptFlags, nowMs: n
     return flags.allWarnings ? { action: 'undo-all-warnings' } : { action: 'remove', wanted: wantedIn(words, flags) };
   if (flags.allWarnings !== true) return { action: 'accept', wanted: wantedIn(words, flags), ...acceptingIn(flags, nowMs) };
   const { reason, until } = acceptingIn(flags, nowMs);
-  const latest = lastDay(`${PASSING_DAYS}d`, nowMs);
+  const latest = lastDay(`${TRANSIENT_DAYS}d`, nowMs);
   return { action: 'all-warnings', reason, until, passingUntil: until !== undefined && until < latest ? until : latest };
 }
 

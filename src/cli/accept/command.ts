@@ -1,8 +1,8 @@
 import { type Command, Option } from 'commander';
 import type { ExitCode } from '../exit-codes.ts';
+import { TRANSIENT_DAYS } from '../typed-end.ts';
 import { withClusterOptions } from '../view-commands.ts';
 import type { AcceptFlags } from './arguments.ts';
-import { PASSING_DAYS } from './passing-states.ts';
 
 const OTHER_FORMS = ['allWarnings', 'remove', 'reason', 'until', 'tag'];
 
@@ -21,7 +21,7 @@ export function addAcceptCommand(program: Command, done: (code: ExitCode) => voi
     .addOption(
       new Option(
         '--all-warnings',
-        `accept each warning that is present now; one that passes, for ${PASSING_DAYS} days`,
+        `accept each warning that is present now; one that passes, for ${TRANSIENT_DAYS} days`,
       ).conflicts('tag'),
     )
     .addOption(

@@ -1,5 +1,6 @@
 /** Lists the entries, and says which accept nothing and which accept too much. */
 
+import { healthChecks } from '../../analysis/health/checks/catalog.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import type { Acceptance } from '../../config/settings.ts';
@@ -26,7 +27,9 @@ export async function list(context: AcceptContext): Promise<ExitCode> {
     return undefined;
   });
   const lapses = new Map(verdict?.lapsed.map(({ entry, lapse }) => [keyOf(entry), LAPSE_TEXT[lapse]]));
-  const broad = verdict?.entries.broad ?? [...own, ...configured].map((entry) => ({ entry, covers: [] })).filter(isBroad);
+  const broad =
+    verdict?.entries.broad ??
+    [...own, ...configured].map((entry) => ({ entry, covers: [] })).filter((one) => isBroad(one, healthChecks));
   const broadKeys = new Set(broad.map(({ entry }) => keyOf(entry)));
   const lineOf = (entry: Acceptance): string => {
     const lapse = lapses.get(keyOf(entry));

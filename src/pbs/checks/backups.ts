@@ -25,6 +25,7 @@ export const backupChecks: readonly ServerCheck[] = [
   {
     id: 'PBS-V03',
     severity: 'warning',
+    hasSeveralFaults: true,
     stake: 'redundancy',
     what: 'Backups that no verify job covers',
     why: 'damage to them would be noticed only during a restore',
@@ -56,6 +57,8 @@ export const backupChecks: readonly ServerCheck[] = [
   {
     id: 'PBS-B01',
     severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
     stake: 'copy',
     what: 'Last backup did not finish',
     why: "an unfinished snapshot is listed like any other, but can't be restored",
@@ -67,6 +70,7 @@ export const backupChecks: readonly ServerCheck[] = [
   {
     id: 'PBS-B02',
     severity: 'warning',
+    isTransient: true,
     stake: 'copy',
     what: 'Backups have stopped arriving',
     why: 'a backup that is refused or never started leaves no task on the backup server',
@@ -111,6 +115,7 @@ export const backupChecks: readonly ServerCheck[] = [
   {
     id: 'PBS-B04',
     severity: 'warning',
+    isTransient: true,
     stake: 'copy',
     what: 'Backup dated in the future',
     why: 'it makes the group look fresh, and the server refuses every backup with an earlier time',

@@ -18,6 +18,10 @@ export const damageChecks: readonly ServerCheck[] = [
   {
     id: 'PBS-V01',
     severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    // Pruning removes the damaged snapshots one by one.
+    resolves: 'with its last fault',
     stake: 'copy',
     what: 'Backup failed verification or is damaged',
     why: "it can't be restored in full, although Proxmox VE counts it as a backup",
@@ -30,6 +34,7 @@ export const damageChecks: readonly ServerCheck[] = [
   {
     id: 'PBS-V02',
     severity: 'warning',
+    isTransient: true,
     stake: 'copy',
     what: 'Verify job reports OK over a failed backup',
     why: 'it skips every snapshot that has a result, even a failed one',

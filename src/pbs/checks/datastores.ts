@@ -20,6 +20,8 @@ export const datastoreChecks: readonly ServerCheck[] = [
   {
     id: 'PBS-D01',
     severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
     stake: 'copy',
     what: "Datastore can't be opened or has lost its backups",
     why: 'its backups can neither be restored nor added to',
@@ -45,6 +47,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
   {
     id: 'PBS-D03',
     severity: 'critical',
+    gauge: 'space',
     stake: 'copy',
     what: 'Datastore filling up',
     why: 'once it is full, backups fail, and so does the garbage collection that would free space',

@@ -68,6 +68,7 @@ export const hostChecks: readonly ServerCheck[] = [
   {
     id: 'PBS-H04',
     severity: 'warning',
+    isTransient: true,
     stake: 'service',
     what: "Backup server's certificate expiring",
     why: 'clients that verify it by its authority, not by its fingerprint, will refuse to back up',

@@ -43,6 +43,8 @@ export const jobChecks: readonly ServerCheck[] = [
   {
     id: 'PBS-S01',
     severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
     stake: 'copy',
     what: 'Backup server job failed or warned',
     why: 'its backups were not all verified, copied, pruned or collected',
@@ -76,6 +78,8 @@ export const jobChecks: readonly ServerCheck[] = [
   {
     id: 'PBS-S04',
     severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
     stake: 'redundancy',
     what: 'Copy is behind although its sync job reports no error',
     why: 'backups that are older than its schedule allows have not arrived',

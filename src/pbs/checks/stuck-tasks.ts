@@ -11,6 +11,7 @@ import { allJobs, onJob, seeTask } from './jobs.ts';
 export const stuckTaskCheck: ServerCheck = {
   id: 'PBS-S06',
   severity: 'warning',
+  isTransient: true,
   stake: 'copy',
   what: 'Job or restore hangs on the backup server',
   why: 'it never fails, so nobody is told; a job starts no further run, and a restore keeps its snapshot locked',

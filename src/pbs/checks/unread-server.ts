@@ -12,6 +12,7 @@ export const unreadServerCheck: CheckOn<Pick<ServerFacts, 'unread' | 'awaited'>>
   about: 'cluster',
   thresholds: [],
   severity: 'critical',
+  isTransient: true,
   stake: 'copy',
   what: "Backup server can't be read",
   why: 'damaged backups and failed jobs on it go unnoticed, and while it is down nothing can be backed up to it or restored',

@@ -2,14 +2,15 @@
 import { expect, test } from 'vitest';
 import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
 import { defineCheck } from '../../../src/analysis/health/checks/define-check.ts';
-import { PLAIN_FACTS } from '../../../src/analysis/health/checks/plain-facts.ts';
+import { entryOf, FACT_NAMES } from '../../../src/analysis/health/facts/catalog.ts';
 import { checkContext } from '../../../src/findings/check.ts';
-import { figuresOf } from '../../../src/findings/figures.ts';
 import { CLUSTER } from '../../../src/findings/finding.ts';
 import { runChecks } from '../../../src/findings/judge.ts';
+import { figuresOf } from '../../../src/findings/known-findings.ts';
 import { factsOf, NOW } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';
 
+const PLAIN_FACTS = new Set<string>(FACT_NAMES.filter((name) => entryOf(name).quotesNothing));
 const QUOTING_FIELDS = /^(?:status|errors?|reasons?|why|message|cause|lines?|text)$/;
 
 /** The sentences in fields that can hold another program's words, and in maps of texts. */

@@ -59,7 +59,7 @@ describe.each(withSecond)('$id', ({ check, fires, second }) => {
     for (const acceptances of [entries, []]) {
       const yesterday = judged(check, fires, acceptances).run;
       const comparedWith = (today: GivenFacts) =>
-        compareFindings(yesterday, judged(check, today, acceptances).run, ({ node }) => node);
+        compareFindings(yesterday, judged(check, today, acceptances).run, { checks: healthChecks, nodeOf: ({ node }) => node });
       expect(hasChanged(comparedWith(fires))).toBe(false);
       expect([hasChanged(comparedWith(second)), hasWorsened(comparedWith(second))]).toEqual([true, true]);
     }

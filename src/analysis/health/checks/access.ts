@@ -1,6 +1,7 @@
 import { shortList } from '../../../answer/units.ts';
 import { byText } from '../../../api/lenient.ts';
 import { groupBy } from '../../../collections/group-by.ts';
+import type { CheckInfo } from '../../../findings/check.ts';
 import type { CheckId } from '../../../findings/check-ids.ts';
 import { type Change, type Finding, onObject, related } from '../../../findings/finding.ts';
 import type { AccessFinding } from '../../../pve/access/access-finding.ts';
@@ -10,14 +11,9 @@ import type { AclRow } from '../../../pve/api/rights.ts';
 import { openLogins } from '../../../pve/firewall/open-logins.ts';
 import { type Check, defineCheck } from './define-check.ts';
 
-interface AccessCheck {
-  readonly id: string;
+interface AccessCheck extends Omit<CheckInfo, 'area' | 'stake' | 'about' | 'thresholds'> {
   /** The rule's code in the access review. */
   readonly code: string;
-  readonly severity: Check['severity'];
-  readonly what: string;
-  readonly why: string;
-  readonly remark?: string;
 }
 
 const API_TOKENS = 'web interface: Datacenter, Permissions, API Tokens';
@@ -88,6 +84,7 @@ const RULES: readonly AccessCheck[] = [
     id: 'PVE-A10',
     code: 'dangling-entry',
     severity: 'warning',
+    hasSeveralFaults: true,
     what: "Permission for a user, group or token that doesn't exist",
     why: 'a new one with the same name would get these permissions',
   },
@@ -123,6 +120,7 @@ const RULES: readonly AccessCheck[] = [
     id: 'PVE-A18',
     code: 'token-expiring',
     severity: 'warning',
+    isTransient: true,
     what: 'Token about to expire',
     why: 'whatever uses it, such as monitoring or automation, will stop working',
     remark: API_TOKENS,

@@ -16,6 +16,8 @@ export const backupErrorsCheck = defineCheck({
   id: 'PVE-T05',
   area: 'tasks',
   severity: 'warning',
+  hasSeveralFaults: true,
+  isTransient: true,
   what: 'Last backup was made, but logged errors',
   why: 'the task counts as a success, yet the guest may hang or its backup may be inconsistent',
   needs: ['lastRuns', 'guests'],

@@ -19,6 +19,8 @@ export const excludedVolumesCheck = defineCheck({
   id: 'PVE-B13',
   area: 'backups',
   severity: 'critical',
+  hasSeveralFaults: true,
+  gauge: 'backup',
   what: 'Disk excluded from backups',
   why: 'a restored guest comes back without it',
   command: 'ssh <node> <qm> config <vmid>',

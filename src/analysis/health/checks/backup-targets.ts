@@ -12,6 +12,8 @@ export const unavailableTargetCheck = defineCheck({
   id: 'PVE-B04',
   area: 'backups',
   severity: 'critical',
+  hasSeveralFaults: true,
+  isTransient: true,
   what: 'Backup job writes to an unavailable storage',
   why: 'every run fails while it is unavailable',
   command: 'pvesh get /cluster/backup/<name>',

@@ -1,4 +1,5 @@
 import { counted, shareOf, shortList } from '../../../answer/units.ts';
+import type { CheckInfo } from '../../../findings/check.ts';
 import type { CheckId } from '../../../findings/check-ids.ts';
 import { type Cause, type Finding, type FindingTarget, onObject, related } from '../../../findings/finding.ts';
 import type { Severity } from '../../../findings/severity.ts';
@@ -35,13 +36,15 @@ const USAGE = 'ceph df; ceph osd df';
 const POOLS = 'ceph osd pool ls detail';
 
 export const cephChecks: readonly Check[] = [
-  cephCheck(
-    'PVE-E01',
-    'critical',
-    'Ceph not healthy',
-    "Ceph's own health check reports problems",
-    'ceph health detail',
-    ({ status: { health, checks }, flags = [] }) => {
+  cephCheck({
+    id: 'PVE-E01',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    what: 'Ceph not healthy',
+    why: "Ceph's own health check reports problems",
+    command: 'ceph health detail',
+    judge: ({ status: { health, checks }, flags = [] }) => {
       if (health === 'HEALTH_OK') return [];
       const open = checks.filter(({ muted }) => !muted);
       if (open.length === 0) return [{ on: CEPH, severity: health === 'HEALTH_ERR' ? 'critical' : 'warning', evidence: health }];
@@ -55,14 +58,16 @@ export const cephChecks: readonly Check[] = [
         })),
       );
     },
-  ),
-  cephCheck(
-    'PVE-E02',
-    'warning',
-    'OSDs down',
-    'redundancy is reduced until they are back or Ceph has recovered the data onto other OSDs',
-    'ceph osd tree down',
-    ({ status }) => {
+  }),
+  cephCheck({
+    id: 'PVE-E02',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    what: 'OSDs down',
+    why: 'redundancy is reduced until they are back or Ceph has recovered the data onto other OSDs',
+    command: 'ceph osd tree down',
+    judge: ({ status }) => {
       const { osds, osdsUp } = status;
       if (osds === undefined || osdsUp === undefined || osdsUp >= osds) return [];
       const share = `${osds - osdsUp} of ${osds} down`;
@@ -80,14 +85,16 @@ export const cephChecks: readonly Check[] = [
         next: whatWasLogged(host),
       }));
     },
-  ),
-  cephCheck(
-    'PVE-E03',
-    'critical',
-    'Ceph flags set',
-    'they disable scrubbing, recovery or rebalancing; pause stops all I/O',
-    'ceph status',
-    ({ status, flags = [] }) =>
+  }),
+  cephCheck({
+    id: 'PVE-E03',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    what: 'Ceph flags set',
+    why: 'they disable scrubbing, recovery or rebalancing; pause stops all I/O',
+    command: 'ceph status',
+    judge: ({ status, flags = [] }) =>
       flags.map((flag) => ({
         on: CEPH,
         fault: flag,
@@ -95,14 +102,15 @@ export const cephChecks: readonly Check[] = [
         evidence: `flag set: ${flag}`,
         ...unsetting(flag, flags, status),
       })),
-  ),
-  cephCheck(
-    'PVE-E04',
-    'warning',
-    'Ceph daemons running different versions',
-    'mixed versions are only supported during an upgrade',
-    'ceph versions',
-    ({ versions }) => {
+  }),
+  cephCheck({
+    id: 'PVE-E04',
+    severity: 'warning',
+    isTransient: true,
+    what: 'Ceph daemons running different versions',
+    why: 'mixed versions are only supported during an upgrade',
+    command: 'ceph versions',
+    judge: ({ versions }) => {
       const running = new Map<string, string[]>();
       for (const v of versions ?? [])
         if (v.kind !== 'node') running.set(v.version, [...(running.get(v.version) ?? []), ...v.who]);
@@ -114,14 +122,16 @@ export const cephChecks: readonly Check[] = [
       const majors = new Set([...running.keys()].map((version) => version.split('.')[0]));
       return [{ on: CEPH, severity: majors.size > 1 ? 'warning' : 'info', evidence: parts.join(', ') }];
     },
-  ),
-  cephCheck(
-    'PVE-E05',
-    'critical',
-    'Ceph monitors out of quorum',
-    'without a majority of monitors, all of Ceph stops',
-    'ceph mon stat',
-    ({ status }) => {
+  }),
+  cephCheck({
+    id: 'PVE-E05',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    what: 'Ceph monitors out of quorum',
+    why: 'without a majority of monitors, all of Ceph stops',
+    command: 'ceph mon stat',
+    judge: ({ status }) => {
       const out = status.monitors.filter((m) => !status.inQuorum.includes(m));
       if (out.length === 0) return [];
       const left = status.monitors.length - out.length;
@@ -136,21 +146,22 @@ export const cephChecks: readonly Check[] = [
         next: whatWasLogged(),
       }));
     },
-  ),
-  cephCheck(
-    'PVE-E06',
-    'critical',
-    'Ceph manager or standby missing',
-    'without an active manager, statistics and balancing stop',
-    'ceph status',
-    ({ status }) => {
+  }),
+  cephCheck({
+    id: 'PVE-E06',
+    severity: 'critical',
+    isTransient: true,
+    what: 'Ceph manager or standby missing',
+    why: 'without an active manager, statistics and balancing stop',
+    command: 'ceph status',
+    judge: ({ status }) => {
       if (status.managerAvailable === false)
         return [{ on: CEPH, severity: 'critical', evidence: 'no active manager', next: whatWasLogged() }];
       return status.standbyManagers === 0 && status.monitors.length > 1
         ? [{ on: CEPH, severity: 'info', evidence: 'no standby manager' }]
         : [];
     },
-  ),
+  }),
   limitCheck({
     id: 'PVE-E07',
     area: 'ceph',
@@ -174,11 +185,18 @@ export const cephChecks: readonly Check[] = [
       ];
     },
   }),
-  cephCheck('PVE-E08', 'info', 'OSDs out', 'their space is not used', 'ceph osd tree out', ({ status }) => {
-    const { osds, osdsIn } = status;
-    return osds === undefined || osdsIn === undefined || osdsIn >= osds
-      ? []
-      : [{ on: CEPH, evidence: `${osds - osdsIn} of ${counted(osds, 'OSD')} out` }];
+  cephCheck({
+    id: 'PVE-E08',
+    severity: 'info',
+    what: 'OSDs out',
+    why: 'their space is not used',
+    command: 'ceph osd tree out',
+    judge: ({ status }) => {
+      const { osds, osdsIn } = status;
+      return osds === undefined || osdsIn === undefined || osdsIn >= osds
+        ? []
+        : [{ on: CEPH, evidence: `${osds - osdsIn} of ${counted(osds, 'OSD')} out` }];
+    },
   }),
   defineCheck({
     id: 'PVE-E09',
@@ -212,13 +230,14 @@ export const cephChecks: readonly Check[] = [
         ? [{ on: CEPH, evidence: `only ${shortList(ceph.status.monitors)}` }]
         : [],
   }),
-  cephCheck(
-    'PVE-E11',
-    'warning',
-    'Ceph health checks muted',
-    "the problems remain, but don't count towards Ceph's health",
-    'ceph health detail',
-    ({ status }) =>
+  cephCheck({
+    id: 'PVE-E11',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Ceph health checks muted',
+    why: "the problems remain, but don't count towards Ceph's health",
+    command: 'ceph health detail',
+    judge: ({ status }) =>
       status.checks
         .filter(({ muted }) => muted)
         .flatMap((check) =>
@@ -229,7 +248,7 @@ export const cephChecks: readonly Check[] = [
             evidence: `${check.check}: ${check.summary}`,
           })),
         ),
-  ),
+  }),
 ];
 
 function checkSeverity(check: CephCheck, flags: readonly string[]): Severity {
@@ -282,27 +301,21 @@ function ifOffline(node: string | undefined): readonly Cause[] | undefined {
   return node === undefined ? undefined : [{ check: 'PVE-Q02', node }];
 }
 
-function cephCheck(
-  id: string,
-  severity: Severity,
-  what: string,
-  why: string,
-  command: string,
-  judge: (ceph: CephFacts) => readonly Finding[],
-): Check {
+interface CephCheckDefinition extends Omit<CheckInfo, 'area' | 'stake' | 'about' | 'thresholds'> {
+  readonly command: string;
+  judge(ceph: CephFacts): readonly Finding[];
+}
+
+function cephCheck({ judge, ...info }: CephCheckDefinition): Check {
   return defineCheck({
-    id,
+    ...info,
     area: 'ceph',
-    severity,
-    what,
-    why,
-    command,
     needs: ['ceph'],
     uses: ['nodes'],
     judge: ({ ceph, nodes }) => {
       if (ceph === 'absent') return [];
       const node = cephNodeOf(ceph, nodes);
-      return judge(ceph).map((finding) => ({ ...finding, ...onCephNode({ command, ...finding }, node) }));
+      return judge(ceph).map((finding) => ({ ...finding, ...onCephNode({ command: info.command, ...finding }, node) }));
     },
   });
 }

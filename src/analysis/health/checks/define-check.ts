@@ -3,8 +3,7 @@ import type { ThresholdName } from '../../../config/health-thresholds.ts';
 import type { Area, CheckContext, CheckInfo, CheckOn } from '../../../findings/check.ts';
 import type { Finding, FindingTarget } from '../../../findings/finding.ts';
 import type { Severity, Stake } from '../../../findings/severity.ts';
-import type { FactData, FactName, HealthFacts } from '../facts/catalog.ts';
-import { PLAIN_FACTS } from './plain-facts.ts';
+import { entryOf, type FactData, type FactName, type HealthFacts } from '../facts/catalog.ts';
 
 const USUAL_ABOUT: Partial<Record<Area, Check['about']>> = {
   access: 'cluster',
@@ -69,7 +68,7 @@ export function defineCheck<const N extends FactName, const A extends FactName =
     also,
     uses,
     thresholds: definition.thresholds ?? [],
-    quotesNothing: definition.quotesNothing ?? [...needs, ...also, ...uses].every((name) => PLAIN_FACTS.has(name)),
+    quotesNothing: definition.quotesNothing ?? [...needs, ...also, ...uses].every((name) => entryOf(name).quotesNothing),
     judge(facts, by) {
       if (needs.some((name) => facts[name].data === undefined)) return undefined;
       const given = Object.fromEntries([...needs, ...also, ...uses].map((name) => [name, facts[name].data]));

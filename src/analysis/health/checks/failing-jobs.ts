@@ -37,6 +37,8 @@ export const failingJobCheck = defineCheck({
   id: 'PVE-B14',
   area: 'backups',
   severity: 'critical',
+  hasSeveralFaults: true,
+  isTransient: true,
   what: 'Backup job failing',
   why: 'its guests may get no new backups, and a job that always fails hides new failures',
   needs: ['failedRuns'],

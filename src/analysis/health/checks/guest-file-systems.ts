@@ -49,6 +49,7 @@ export const guestFileSystemChecks: readonly Check[] = [
     id: 'PVE-G28',
     area: 'guests',
     severity: 'critical',
+    hasSeveralFaults: true,
     what: 'File system inside a VM filling up',
     why: 'services in the guest fail when it is full',
     next: see('get_guest', 'vmid=<vmid>'),

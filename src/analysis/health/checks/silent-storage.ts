@@ -8,6 +8,8 @@ export const silentStorageChecks: readonly Check[] = [
     id: 'PVE-S20',
     area: 'storage',
     severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
     what: "Storage doesn't answer",
     why: 'guests and jobs that use it hang; the cluster goes on calling it available for about five minutes',
     command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager',

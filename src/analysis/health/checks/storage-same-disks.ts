@@ -16,6 +16,7 @@ export const sameDisksCheck = defineCheck({
   id: 'PVE-B16',
   area: 'backups',
   severity: 'warning',
+  hasSeveralFaults: true,
   what: 'Backups on the same disks as their guests',
   why: 'if those disks or their node are lost, so are the backups, unless something else copies them',
   command: 'pvesh get /cluster/backup --output-format yaml',

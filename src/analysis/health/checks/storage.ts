@@ -37,6 +37,8 @@ export const storageChecks: readonly Check[] = [
     id: 'PVE-S01',
     area: 'storage',
     severity: 'critical',
+    isTransient: true,
+    shortTitle: "Can't be reached",
     what: 'Storage not reachable',
     why: 'guests and jobs that use it stop or fail',
     // Not `pvesm status`, which activates every storage, and hangs on any that is dead.
@@ -79,6 +81,8 @@ export const storageChecks: readonly Check[] = [
     id: 'PVE-S02',
     area: 'storage',
     severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
     what: 'Shared storage unreachable from some nodes',
     why: "guests that use it can't start on those nodes or migrate to them",
     command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager; pvesh get /storage/<storage>',

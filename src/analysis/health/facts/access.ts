@@ -8,13 +8,14 @@ import { readAccess } from '../../../pve/access/read-access.ts';
 import { knownObjects } from '../../../pve/access/read-known-objects.ts';
 import { clusterFact, derivedFact, type Facts, omissionsOf, type ReadContext } from '../read/define-fact.ts';
 
-const access = clusterFact('users, tokens, permissions and second factors', 5, readAccessReview);
+const access = clusterFact('users, tokens, permissions and second factors', 5, readAccessReview, { quotesNothing: true });
 
 export const accessFacts = {
   access,
   /** Only set if the token can list users. */
   users: derivedFact(access, ({ facts }) => facts.users),
   pools: {
+    quotesNothing: true,
     async read({ call, base }: ReadContext) {
       const gaps = await call.rights.canSeeAll({ privilege: 'Pool.Audit', under: '/pool', what: 'pools' });
       return { data: base.inventory.pools, omissions: omissionsOf(gaps) };

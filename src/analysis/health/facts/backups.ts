@@ -48,7 +48,7 @@ const MAX_SCRIPT_LOGS = 30;
 /** Maximum number of guests to look up individually on backup servers. */
 const MAX_ASKED = 60;
 
-const jobs = audited('backup jobs', 1, ({ call, base }) => readBackupJobs(call, base.inventory));
+const jobs = audited('backup jobs', 1, ({ call, base }) => readBackupJobs(call, base.inventory), { quotesNothing: true });
 
 const backups = clusterFact('backups on storages', 4 + MAX_ASKED + 2 * MAX_LOOKUPS, readBackups, {
   node: 4,

@@ -23,12 +23,12 @@ export interface CephFacts {
   readonly versions: readonly CephVersion[] | undefined;
 }
 
-const ceph = audited('Ceph', 3, readCeph);
+const ceph = audited('Ceph', 3, readCeph, { quotesNothing: true });
 
 export const cephFacts = {
   ceph,
   /** Empty without Ceph. */
-  cephPools: audited('Ceph pools', 1, readPools, { from: [ceph] }),
+  cephPools: audited('Ceph pools', 1, readPools, { from: [ceph], quotesNothing: true }),
 } as const satisfies Facts;
 
 async function readPools({ call, base, once }: ReadContext): Promise<Reading<readonly CephPool[] | undefined>> {

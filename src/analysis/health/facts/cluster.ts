@@ -4,7 +4,9 @@ import { complete, NO_GAPS } from '../../../api/reading.ts';
 import { type Quorum, readClusterStatus, readQuorum } from '../../../pve/inventory/read-cluster-status.ts';
 import { audited, baseFact, type Facts, type ReadContext } from '../read/define-fact.ts';
 
-export const membership = audited('cluster membership', 2, async ({ call }) => complete(await readClusterStatus(call)));
+export const membership = audited('cluster membership', 2, async ({ call }) => complete(await readClusterStatus(call)), {
+  quotesNothing: true,
+});
 
 export const clusterFacts = {
   nodes: {
@@ -12,7 +14,7 @@ export const clusterFacts = {
     what: "nodes, guests, storages, pools; the token's privileges",
     cluster: 6,
   },
-  release: { read: async ({ call }: ReadContext) => ({ data: await call.release(), omissions: [] }) },
+  release: { read: async ({ call }: ReadContext) => ({ data: await call.release(), omissions: [] }), quotesNothing: true },
   /** A precondition for checks that compare nodes. Only set if the call covers all nodes. */
   everyNode: baseFact<true>(({ inventory }, { node }) =>
     node === undefined || inventory.nodes.length === 1
@@ -34,6 +36,6 @@ export const clusterFacts = {
       if (!data.clustered) return complete<Quorum>({ nodes: [], qdevice: undefined, votes: undefined });
       return readQuorum(context.call, data);
     },
-    { from: [membership] },
+    { from: [membership], quotesNothing: true },
   ),
 } as const satisfies Facts;

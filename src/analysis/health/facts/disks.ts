@@ -20,23 +20,25 @@ import {
 
 const SMART_READS = { disturbs: 'disks', keep: 900 } as const;
 
-const disks = { what: 'disk SMART status and wear', node: 1, ...SMART_READS, read: readDiskHealth };
+const disks = { what: 'disk SMART status and wear', node: 1, ...SMART_READS, quotesNothing: true, read: readDiskHealth };
 
 export const diskFacts = {
   disks,
-  thinPools: nodeFact('thin pools', readThinPools),
+  thinPools: nodeFact('thin pools', readThinPools, { quotesNothing: true }),
   zfsPools: {
     what: 'ZFS pools',
     node: 3,
+    quotesNothing: true,
     read: (context: ReadContext) => readNodes(context, nodesInScope(context), readZfsPools),
   },
-  volumeGroups: { ...nodeFact('volume groups', readVolumeGroups), keep: 60 },
+  volumeGroups: { ...nodeFact('volume groups', readVolumeGroups), keep: 60, quotesNothing: true },
   /** The same disks with their SMART values, which take one request per disk. */
   smart: {
     what: 'SMART error counters',
     node: 6,
     from: [disks],
     ...SMART_READS,
+    quotesNothing: true,
     async read(context: ReadContext) {
       const listed = await context.once(disks.read);
       const { data: byNode } = listed;

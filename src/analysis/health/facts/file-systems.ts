@@ -11,7 +11,11 @@ import { guestFact } from '../read/read-guests.ts';
 import { agents, configsOf, details } from './guests.ts';
 
 export const fileSystemFacts = {
-  fileSystems: guestFact('file systems of running VMs', 1, readVmFileSystems, { from: [details, agents], right: agentPrivilege }),
+  fileSystems: guestFact('file systems of running VMs', 1, readVmFileSystems, {
+    from: [details, agents],
+    right: agentPrivilege,
+    quotesNothing: true,
+  }),
   /** The same by vmid. Beyond what is known already, only a few VMs with a disk that backups leave out are asked. */
   leftOutFileSystems: clusterFact('file systems of VMs with excluded disks', MAX_EXCLUDING_VMS, readLeftOutFileSystems, {
     from: [details],

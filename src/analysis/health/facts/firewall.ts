@@ -21,24 +21,37 @@ import { guestFact, readEveryFirewall } from '../read/read-guests.ts';
 /** Maximum number of VNets whose firewall is read. */
 const MAX_VNETS = 24;
 
-const clusterFirewall = audited("the datacenter's firewall", 2, async ({ call }) =>
-  complete(await readLevelRules(call, { scope: 'cluster' })),
+const clusterFirewall = audited(
+  "the datacenter's firewall",
+  2,
+  async ({ call }) => complete(await readLevelRules(call, { scope: 'cluster' })),
+  { quotesNothing: true },
 );
-const guestFirewalls = guestFact('guest firewalls', 2, readGuestFirewall, { from: [clusterFirewall] });
+const guestFirewalls = guestFact('guest firewalls', 2, readGuestFirewall, { from: [clusterFirewall], quotesNothing: true });
 
 export const firewallFacts = {
   clusterFirewall,
-  nodeFirewalls: nodeFact('node firewalls', (call, node) => readLevelRules(call, { scope: 'node', node }), 2),
-  vnetFirewalls: clusterFact('VNet firewalls', 25, readVnetFirewalls),
-  securityGroups: audited('security groups', 31, ({ call }) => readSecurityGroups(call)),
+  nodeFirewalls: nodeFact('node firewalls', (call, node) => readLevelRules(call, { scope: 'node', node }), {
+    node: 2,
+    quotesNothing: true,
+  }),
+  vnetFirewalls: clusterFact('VNet firewalls', 25, readVnetFirewalls, { quotesNothing: true }),
+  securityGroups: audited('security groups', 31, ({ call }) => readSecurityGroups(call), { quotesNothing: true }),
   /** The datacenter's aliases and IP sets. */
-  firewallNames: audited("the datacenter's IP sets", 2 + MAX_DATACENTER_SETS, readNames, { from: [clusterFirewall] }),
+  firewallNames: audited("the datacenter's IP sets", 2 + MAX_DATACENTER_SETS, readNames, {
+    from: [clusterFirewall],
+    quotesNothing: true,
+  }),
   guestFirewalls,
   /**
    * Available only if the firewall settings of all guests on online nodes were read. The value lists the guests that were skipped
    * because their node is offline.
    */
-  everyFirewall: { from: [guestFirewalls], read: (context: ReadContext) => readEveryFirewall(context, guestFirewalls) },
+  everyFirewall: {
+    from: [guestFirewalls],
+    quotesNothing: true,
+    read: (context: ReadContext) => readEveryFirewall(context, guestFirewalls),
+  },
 } as const satisfies Facts;
 
 /** While the datacenter's firewall is off, a guest without rules has no firewall to speak of, whatever its options say. */

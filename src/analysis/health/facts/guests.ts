@@ -14,10 +14,15 @@ import { guestFact, guestsWithKnownState, readFullScan } from '../read/read-gues
 
 const guests = baseFact(({ inventory, guests: gaps }) => ({ data: inventory.guests, omissions: omissionsOf(gaps) }));
 
-export const details = guestFact('guest configurations', 1, async (call, { guest }) => {
-  const { running, changes } = await readPending(call, guest);
-  return { config: parseGuestConfig(running, guest.type), changes };
-});
+export const details = guestFact(
+  'guest configurations',
+  1,
+  async (call, { guest }) => {
+    const { running, changes } = await readPending(call, guest);
+    return { config: parseGuestConfig(running, guest.type), changes };
+  },
+  { quotesNothing: true },
+);
 
 export const agents = guestFact(
   'guest agents',
@@ -26,7 +31,7 @@ export const agents = guestFact(
     config !== undefined && canQueryAgent(guest, agentEnabled(config.values.get('agent')))
       ? { agent: await readAgentState(call, guest) }
       : {},
-  { from: [details], right: agentPrivilege, disturbs: 'guests', keep: 300 },
+  { from: [details], right: agentPrivilege, disturbs: 'guests', keep: 300, quotesNothing: true },
 );
 
 export const guestFacts = {
@@ -35,21 +40,26 @@ export const guestFacts = {
   /** Only set if the token is known to see every guest, so that checks can assume an unlisted guest doesn't exist. */
   allGuests: completeOnly(guests),
   details,
-  snapshots: guestFact('snapshots', 1, async (call, { guest }) => ({
-    snapshots: await readSnapshots(call, guest),
-  })),
+  snapshots: guestFact(
+    'snapshots',
+    1,
+    async (call, { guest }) => ({
+      snapshots: await readSnapshots(call, guest),
+    }),
+    { quotesNothing: true },
+  ),
   agents,
   missingImages: clusterFact(
     'ISO images',
     2,
     async (context) => readMissingImages(context.call, context.base.inventory, await configsOf(context)),
-    { node: 1, from: [details], disturbs: 'storages', keep: RECENT_S },
+    { node: 1, from: [details], disturbs: 'storages', keep: RECENT_S, quotesNothing: true },
   ),
-  takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, { from: [details] }),
+  takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, { from: [details], quotesNothing: true }),
   /** The stopped guests that start at boot and whose last order was to start. */
   lastStarts: clusterFact('tasks of stopped guests', 2 * MAX_STOPPED, readStartsOfStopped, { from: [details] }),
   /** Only set if all guests in the cluster, or on the requested node, could be read in a single call. */
-  fullScan: { from: [details], read: (context: ReadContext) => readFullScan(context, details) },
+  fullScan: { from: [details], quotesNothing: true, read: (context: ReadContext) => readFullScan(context, details) },
 } as const satisfies Facts;
 
 /** The guests whose configuration was read, with whatever else this health check has learnt about them. */

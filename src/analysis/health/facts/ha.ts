@@ -16,7 +16,7 @@ export const haFacts = {
       const { data, ...gaps } = await readHa(call);
       return { data: data.status === undefined ? undefined : { ...data, status: data.status }, ...gaps };
     },
-    { from: [membership] },
+    { from: [membership], quotesNothing: true },
   ),
   /** The placement model. Most of its requests are those of other facts; each HA guest's configuration takes one more. */
   placement: audited(
@@ -35,6 +35,6 @@ export const haFacts = {
       const why = `can't tell whether HA could recover ${shortList(open.map(({ guest }) => guest.vmid))}`;
       return withGaps(review.data, review, truncationGaps(open.length > 0, why));
     },
-    { node: 3, from: [membership], keep: RECENT_S },
+    { node: 3, from: [membership], keep: RECENT_S, quotesNothing: true },
   ),
 } as const satisfies Facts;

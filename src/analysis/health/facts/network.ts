@@ -19,19 +19,25 @@ import {
 export const networkFacts = {
   zones: {
     what: 'SDN zones and VNets',
+    quotesNothing: true,
     read: async ({ call, base }: ReadContext) => {
       // The cluster silently leaves out zones that the token can't see.
       const needs = (await call.rights.has('SDN.Audit', '/sdn')) ? undefined : { privilege: 'SDN.Audit', path: '/sdn' };
       return unknownIfEmpty({ data: base.inventory.networks, omissions: needs === undefined ? [] : [denied(needs)] });
     },
   },
-  networks: { what: 'node network configuration', node: 1, read: readNetworks },
-  sdn: clusterFact('SDN zones and VNets', 2, async ({ call }) => {
-    const { data, ...gaps } = await readSdn(call, new Set(['zones', 'vnets']));
-    if (!data.installed) return complete({ zones: [], vnets: [] });
-    const { zones, vnets } = data;
-    return { data: zones === undefined || vnets === undefined ? undefined : { zones, vnets }, ...gaps };
-  }),
+  networks: { what: 'node network configuration', node: 1, quotesNothing: true, read: readNetworks },
+  sdn: clusterFact(
+    'SDN zones and VNets',
+    2,
+    async ({ call }) => {
+      const { data, ...gaps } = await readSdn(call, new Set(['zones', 'vnets']));
+      if (!data.installed) return complete({ zones: [], vnets: [] });
+      const { zones, vnets } = data;
+      return { data: zones === undefined || vnets === undefined ? undefined : { zones, vnets }, ...gaps };
+    },
+    { quotesNothing: true },
+  ),
 } as const satisfies Facts;
 
 /** The API silently omits bridges that the token can't see, so also report what may be hidden on each node. */

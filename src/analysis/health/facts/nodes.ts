@@ -22,8 +22,10 @@ import {
   type ReadContext,
 } from '../read/define-fact.ts';
 
-const history = nodeFact('node histories', (call, node) => readMetrics(call, { kind: 'node', node }, 'hour'));
-const certificates = nodeFact('certificates', readCertificates);
+const history = nodeFact('node histories', (call, node) => readMetrics(call, { kind: 'node', node }, 'hour'), {
+  quotesNothing: true,
+});
+const certificates = nodeFact('certificates', readCertificates, { quotesNothing: true });
 
 export const nodeFacts = {
   /** Nodes that report CPU, memory and root file system usage. */
@@ -37,20 +39,23 @@ export const nodeFacts = {
       });
     return { data: asked.filter((n) => n.hasMetrics), omissions: [...offlineOmissions(scope), ...withoutMetrics] };
   }),
-  services: nodeFact('system services', readServices),
+  services: nodeFact('system services', readServices, { quotesNothing: true }),
   certificates,
   /** Whether ACME is set up, for the nodes that have a certificate of their own. */
-  usesAcme: { what: 'ACME settings', node: 1, from: [certificates], read: readAcme },
-  clocks: nodeFact('clocks', readNodeClock),
-  versions: nodeFact('installed versions', readNodeVersions),
-  nodeStatus: nodeFact('node swap and load', readNodeStatus),
+  usesAcme: { what: 'ACME settings', node: 1, from: [certificates], quotesNothing: true, read: readAcme },
+  clocks: nodeFact('clocks', readNodeClock, { quotesNothing: true }),
+  versions: nodeFact('installed versions', readNodeVersions, { quotesNothing: true }),
+  nodeStatus: nodeFact('node swap and load', readNodeStatus, { quotesNothing: true }),
   /** Averaged over the last hour, because the value in a node's status depends on which API worker handles the request. */
   ioWait: hourlyMean('iowait'),
   /** Averaged over the last hour. */
   cpuUse: hourlyMean('cpu'),
   /** Costs nothing more, because it comes from the same response as `history`. */
-  zfsCaches: clusterFact('ZFS caches', 0, (context) => readZfsCaches(context.call, nodesInScope(context)), { from: [history] }),
-  dns: nodeFact('name servers', readDns),
+  zfsCaches: clusterFact('ZFS caches', 0, (context) => readZfsCaches(context.call, nodesInScope(context)), {
+    from: [history],
+    quotesNothing: true,
+  }),
+  dns: nodeFact('name servers', readDns, { quotesNothing: true }),
 } as const satisfies Facts;
 
 function hourlyMean(series: string): FactEntry<PerNode<number | undefined>> {

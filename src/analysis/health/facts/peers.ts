@@ -15,7 +15,7 @@ const MAX_PEERS = 100;
 
 export const peerFacts = {
   /** The configurations that `details` lacks because the call is about one guest. Only set if the guests can be compared. */
-  peers: { what: 'configurations of other guests', from: [details], keep: RECENT_S, read: readPeers },
+  peers: { what: 'configurations of other guests', from: [details], keep: RECENT_S, quotesNothing: true, read: readPeers },
   neighbours,
 } as const satisfies Facts;
 

@@ -16,12 +16,13 @@ import { backupFacts } from './backups.ts';
 const FORECAST_S = 300;
 
 const { jobs } = backupFacts;
-const definitions = clusterFact('storage configuration', 1, ({ call }) => readStorageDefinitions(call));
+const definitions = clusterFact('storage configuration', 1, ({ call }) => readStorageDefinitions(call), { quotesNothing: true });
 
 export const storageFacts = {
   /** The inventory's storages plus the disabled ones, which appear only in the storage definitions. */
   storages: onlineOnly({
     from: [definitions],
+    quotesNothing: true,
     async read(context: ReadContext) {
       const { data, omissions } = await context.once(definitions.read);
       return { data: mergeStorages(context.base.inventory, data ?? []), omissions };
@@ -46,7 +47,7 @@ export const storageFacts = {
       const { data, ...gaps } = await readSpaceOutlooks(call, node === undefined ? all : storagesOf(node, all), base.inventory);
       return withGaps(data, gaps, base.storages);
     },
-    { node: 4, from: [definitions], keep: FORECAST_S },
+    { node: 4, from: [definitions], keep: FORECAST_S, quotesNothing: true },
   ),
   /**
    * Only set if the token can see the disks of every guest. Kept no longer than the configurations that it is compared with, or a
@@ -56,10 +57,14 @@ export const storageFacts = {
     node: 4,
     disturbs: 'storages',
     keep: RECENT_S,
+    quotesNothing: true,
   }),
   /** The replication jobs of all nodes, because a node also holds replicas of guests that run elsewhere. */
   replicas: completeOnly(
-    clusterFact('replication jobs', 1, ({ call, base }) => readReplication(call, base.inventory, undefined), { node: 1 }),
+    clusterFact('replication jobs', 1, ({ call, base }) => readReplication(call, base.inventory, undefined), {
+      node: 1,
+      quotesNothing: true,
+    }),
   ),
 } as const satisfies Facts;
 

@@ -118,8 +118,13 @@ export const taskFacts = {
   crashes: onlineOnly(
     audited('recent boots', 0, (context) => readCrashes(context.call, context.base.inventory, nodesInScope(context)), {
       node: 1,
+      quotesNothing: true,
     }),
   ),
-  notifications: clusterFact('notification targets and matchers', 2, ({ call }) => readNotifications(call, false)),
-  metricServers: audited('metric servers', 1, async ({ call }) => complete(await readMetricServers(call))),
+  notifications: clusterFact('notification targets and matchers', 2, ({ call }) => readNotifications(call, false), {
+    quotesNothing: true,
+  }),
+  metricServers: audited('metric servers', 1, async ({ call }) => complete(await readMetricServers(call)), {
+    quotesNothing: true,
+  }),
 } as const satisfies Facts;

@@ -6,9 +6,9 @@ import { readSubscription } from '../../../pve/nodes/read-node-status.ts';
 import { askNodes, type Fact, type Facts, nodeFact, nodesInScope, type PerNode, type ReadContext } from '../read/define-fact.ts';
 
 export const updateFacts = {
-  subscriptions: nodeFact('subscriptions', readSubscription),
-  repositories: nodeFact('package sources', readRepositories),
-  updates: { what: 'available updates', node: 1, read: readUpdateLists },
+  subscriptions: nodeFact('subscriptions', readSubscription, { quotesNothing: true }),
+  repositories: nodeFact('package sources', readRepositories, { quotesNothing: true }),
+  updates: { what: 'available updates', node: 1, quotesNothing: true, read: readUpdateLists },
 } as const satisfies Facts;
 
 /**

@@ -98,6 +98,8 @@ export interface FactEntry<T> {
   readonly keep?: number | undefined;
   /** True if it is read after all others, in the time that they leave, so that no other check loses anything to it. */
   readonly isLast?: boolean | undefined;
+  /** True if it holds no text from a log, a task's status or a server's error, so that evidence made from it can go into the mail. */
+  readonly quotesNothing?: boolean | undefined;
   /** Says why this call can never have the data, if so. The fact is then absent: see `ABSENT`. */
   whyAbsent?(call: Call): Promise<string | undefined>;
   read(context: ReadContext): Promise<Fact<T>>;
@@ -110,7 +112,7 @@ export function withSources(entry: FactEntry<unknown>): readonly FactEntry<unkno
   return [...(entry.from ?? []).flatMap(withSources), entry];
 }
 
-type FactOptions = Pick<FactEntry<unknown>, 'node' | 'from' | 'disturbs' | 'keep'>;
+type FactOptions = Pick<FactEntry<unknown>, 'node' | 'from' | 'disturbs' | 'keep' | 'quotesNothing'>;
 
 /** Defines a `Fact` that is read once for the whole cluster. */
 export function clusterFact<T>(
@@ -142,17 +144,22 @@ export function audited<T>(...definition: Parameters<typeof clusterFact<T>>): Fa
 }
 
 /** Defines a `Fact` that is read from each online node. */
-export function nodeFact<T>(what: string, read: (call: Call, node: string) => Promise<T>, requests = 1): FactEntry<PerNode<T>> {
+export function nodeFact<T>(
+  what: string,
+  read: (call: Call, node: string) => Promise<T>,
+  rest: FactOptions = {},
+): FactEntry<PerNode<T>> {
   return {
     what,
-    node: requests,
+    node: 1,
+    ...rest,
     read: (context) => askNodes(context, nodesInScope(context), (node) => read(context.call, node)),
   };
 }
 
 /** Defines a `Fact` that is computed from `HealthBase` and needs no extra requests. */
 export function baseFact<T>(compute: (base: HealthScope['base'], scope: HealthScope) => Fact<T>): FactEntry<T> {
-  return { read: async (context) => unknownIfEmpty(compute(context.base, context)) };
+  return { quotesNothing: true, read: async (context) => unknownIfEmpty(compute(context.base, context)) };
 }
 
 /** Marks the data as missing for offline nodes. */
@@ -171,6 +178,7 @@ export function onlineOnly<T>(entry: FactEntry<T>): FactEntry<T> {
 export function derivedFact<S, T>(source: FactEntry<S>, make: (data: S) => T | undefined): FactEntry<T> {
   return {
     from: [source],
+    quotesNothing: source.quotesNothing,
     async read(context) {
       const { data, omissions } = await context.once(source.read);
       return { data: data === undefined ? undefined : make(data), omissions };
@@ -182,6 +190,7 @@ export function derivedFact<S, T>(source: FactEntry<S>, make: (data: S) => T | u
 export function completeOnly<T>(source: FactEntry<T>): FactEntry<T> {
   return {
     from: [source],
+    quotesNothing: source.quotesNothing,
     async read(context) {
       const { data, omissions } = await context.once(source.read);
       return { data: omissions.length === 0 ? data : undefined, omissions };

@@ -41,7 +41,7 @@ export function guestFact(
   what: string,
   requests: number,
   readPart: GuestFact['readPart'],
-  { from = [], right, ...rest }: Partial<Pick<GuestFact, 'from' | 'right' | 'disturbs' | 'keep'>> = {},
+  { from = [], right, ...rest }: Partial<Pick<GuestFact, 'from' | 'right' | 'disturbs' | 'keep' | 'quotesNothing'>> = {},
 ): GuestFact {
   const fact: GuestFact = {
     what,

@@ -88,8 +88,6 @@ export function ageNote(remembered: readonly ReusedData[]): readonly string[] {
   return ages.length === 0 ? [] : [`Read earlier: ${ages.join('; ')}.`];
 }
 
-/** Titles that don't read well before a list of objects. */
-const SHORT_TITLES: Readonly<Record<string, string>> = { 'PVE-S01': "Can't be reached", 'PVE-S03': 'Nearly full' };
 const MAX_NAMED = 3;
 const LAST_VOTE = 'PVE-Q03';
 const NO_PROBLEMS = 'No problems found in the available data.';
@@ -110,7 +108,7 @@ export function verdictOf(groups: readonly FindingGroup<Trouble>[], broken: read
   if (first === undefined || first.severity === 'info') return NO_PROBLEMS;
   if (first.check.id === LAST_VOTE) return sentences(lastVote);
   const on = shortList([...new Set(first.members.map(({ finding }) => nameOf(finding.on)))], MAX_NAMED);
-  const title = SHORT_TITLES[first.check.id] ?? first.check.what;
+  const title = first.check.shortTitle ?? first.check.what;
   return sentences([on === 'cluster' ? title : `${title}: ${on}`, ...lastVote]);
 }
 

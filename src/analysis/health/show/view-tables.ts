@@ -9,7 +9,6 @@ import type { Accepted } from '../../../findings/accepting.ts';
 import { adviceFor } from '../../../findings/advice.ts';
 import { findingsOf, relationsOf, type Trouble } from '../../../findings/causes.ts';
 import type { Found } from '../../../findings/check.ts';
-import type { CheckId } from '../../../findings/check-ids.ts';
 import { evidenceByObject } from '../../../findings/evidence.ts';
 import { type Finding, vmidsOf } from '../../../findings/finding.ts';
 import type { FindingGroup } from '../../../findings/groups.ts';
@@ -20,27 +19,6 @@ import type { HealthVerdict } from '../judge.ts';
 import type { Unchecked } from '../missing-data.ts';
 import { hidesTrouble } from '../unchecked.ts';
 import { labelOf, type RowContext } from './finding-rows.ts';
-
-/** A bar, tile or cell of the view that takes its colour from findings. */
-export type Gauge = 'cpu' | 'memory' | 'space' | 'backup' | 'lock';
-
-const GAUGES: ReadonlyMap<string, Gauge> = new Map<CheckId, Gauge>([
-  ['PVE-N03', 'cpu'],
-  ['PVE-N01', 'memory'],
-  ['PVE-G04', 'memory'],
-  ['PVE-S03', 'space'],
-  ['PVE-S08', 'space'],
-  ['PBS-D03', 'space'],
-  ['PVE-B01', 'backup'],
-  ['PVE-B02', 'backup'],
-  ['PVE-B09', 'backup'],
-  ['PVE-B10', 'backup'],
-  ['PVE-B11', 'backup'],
-  ['PVE-B13', 'backup'],
-  ['PBS-J01', 'backup'],
-  ['PBS-J04', 'backup'],
-  ['PVE-G01', 'lock'],
-]);
 
 export const viewTables = {
   troubles: table({ trouble: extra(text()), id: extra(text()), severity: extra(text()), what: extra(text()) }),
@@ -140,7 +118,7 @@ function detailOf({ check, finding, severity }: Found, context: RowContext) {
     node: on.node,
     vmids: nonEmpty(vmidsOf(on).map(String)),
     storage: on.storage,
-    gauge: GAUGES.get(check.id),
+    gauge: check.gauge,
     evidence,
     command,
     change: change?.steps,
