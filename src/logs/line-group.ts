@@ -5,7 +5,7 @@ import type { Category, LineGroup } from './digest.ts';
 import { shortenError } from './error-line.ts';
 import { FAULTS } from './faults.ts';
 import { startsContainer } from './guests-of-lines.ts';
-import { firstLineOf, namesIn } from './line-shape.ts';
+import { namesIn, wholeFirstLineOf } from './line-shape.ts';
 import { quoteOfLine } from './quoted-programs.ts';
 import { isRefusal } from './refusals.ts';
 import type { Bucket } from './tally.ts';
@@ -56,7 +56,7 @@ export function groupOf(buckets: Buckets, category: Category, vmid: number | und
 }
 
 function quoteOf({ template: { program, family }, message }: Bucket): string | undefined {
-  return family && quoteOfLine(program, family, firstLineOf(message.text));
+  return family && quoteOfLine(program, family, wholeFirstLineOf(message.abridged));
 }
 
 /** Long lines are shortened in the middle, which is where they say what happened unless their figures go first. */

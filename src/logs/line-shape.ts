@@ -1,5 +1,6 @@
 /** Splits a journal's message into what it says, and of which devices, guests and addresses it says so. */
 
+import { MIDDLE } from '../redact/long-text.ts';
 import { shapeOf } from './log-excerpt.ts';
 
 /** The ways in which a line names a guest. The id is the last number of three or more digits. */
@@ -60,11 +61,28 @@ const MAX_MESSAGE_CHARS = 400;
 const COMMAND_ENDING = /' failed: (?:got timeout|exit code \d+|got signal \d+)$/;
 const MAX_ENDING_CHARS = 40;
 
-/** Further lines are a dump, or the rest of somebody's value. A long command keeps how it failed. */
-export function firstLineOf(message: string): string {
+/** Further lines are a dump, or the rest of somebody's value. */
+function lineOf(message: string): string {
   const end = message.indexOf('\n', 1);
-  const line = end < 0 ? message : message.slice(0, end);
+  return end < 0 ? message : message.slice(0, end);
+}
+
+/** How a command failed, if the line ends with that. */
+function endingOf(line: string): string {
+  return COMMAND_ENDING.exec(line.slice(-MAX_ENDING_CHARS))?.[0] ?? '';
+}
+
+/** As much of a message as it takes to sort and judge it. A long command keeps how it failed. */
+export function firstLineOf(message: string): string {
+  const line = lineOf(message);
   if (line.length <= MAX_MESSAGE_CHARS) return line;
-  const ending = COMMAND_ENDING.exec(line.slice(-MAX_ENDING_CHARS))?.[0] ?? '';
+  const ending = endingOf(line);
   return line.slice(0, MAX_MESSAGE_CHARS - ending.length) + ending;
+}
+
+/** What is quoted from. If the middle was left out, so is the end: the middle may have said that a command or a value follows. */
+export function wholeFirstLineOf(abridged: string): string {
+  const line = lineOf(abridged);
+  const middle = line.indexOf(MIDDLE);
+  return middle < 0 ? line : `${line.slice(0, middle)} …${endingOf(line)}`;
 }

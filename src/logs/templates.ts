@@ -31,6 +31,8 @@ export interface Template {
 
 /** Beyond these, further lines are counted together. */
 const MAX_TEMPLATES = { ofShape: 300, ofUnquoted: 300, ofQuoted: 3_000, inAll: 10_000 };
+/** A long line takes several of its program's places, because it takes as much longer to redact. */
+const CHARS_PER_PLACE = 400;
 /** Trouble has room of its own, so that chatter can't displace it. */
 const ROOM_FOR_TROUBLE = 1.2;
 const ROOM_FOR_FAULTS = 1.4;
@@ -99,13 +101,13 @@ function createRegister(): (entry: JournalEntry, family: ProgramFamily | undefin
 
     if (count(shape) >= MAX_TEMPLATES.ofShape) return kept(shape, () => generalised(templateOf(entry, family, shape)));
     counts.set(shape, count(shape) + 1);
-    counts.set(entry.program, count(entry.program) + 1);
+    counts.set(entry.program, count(entry.program) + Math.max(1, entry.message.abridged.length / CHARS_PER_PLACE));
     return kept(key, () => templateOf(entry, family, shape));
   };
 }
 
 function templateOf(entry: JournalEntry, family: ProgramFamily | undefined, shape: string): Template {
-  const text = firstLineOf(entry.message.text);
+  const text = firstLineOf(entry.message.abridged);
   const fault = family && faultIn(family, text);
   return {
     program: programNameOf(entry),

@@ -7,17 +7,23 @@ const MAX_LENGTH: Readonly<Partial<Record<TextKind, number>>> = { log: 32_000, f
 /** Dropped next to a cut, after scrubbing: no pattern recognises half a secret, or one that has lost its label. */
 const MARGIN = 1_000;
 
+export const MIDDLE = ' [middle left out] ';
+
 /**
  * Scrubs a text, but drops the middle of a huge one unread, such as a download's progress on one line. No answer has room for it,
  * and every caller would wait. The end is kept because it holds an error's reason.
  */
 export function scrubWithinLimit(text: string, kind: TextKind, scrub: (part: string) => Scrubbed): Scrubbed {
-  const limit = MAX_LENGTH[kind];
-  if (limit === undefined || text.length <= limit) return scrub(text);
+  return scrubEnds(text, MAX_LENGTH[kind] ?? Number.POSITIVE_INFINITY, scrub);
+}
+
+/** @param limit how much of the text is read, the margins included */
+export function scrubEnds(text: string, limit: number, scrub: (part: string) => Scrubbed): Scrubbed {
+  if (text.length <= limit) return scrub(text);
   const start = scrub(text.slice(0, limit / 2));
   const end = scrub(text.slice(-limit / 2));
   return {
-    text: `${start.text.slice(0, -MARGIN)} [middle left out] ${end.text.slice(MARGIN)}`,
+    text: start.text.slice(0, -MARGIN) + MIDDLE + end.text.slice(MARGIN),
     redacted: start.redacted + end.redacted,
   };
 }

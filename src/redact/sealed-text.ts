@@ -1,8 +1,11 @@
+import { scrubEnds } from './long-text.ts';
 import { REDACTED } from './marker.ts';
 
 const PRINTABLE_ASCII = /^[\x20-\x7e]*$/;
 const MAX_RECENT = 5_000;
 const MAX_RECENT_CHARS = 500;
+/** Without the margins, this leaves 600 characters of each end. */
+const MAX_ABRIDGED_CHARS = 3_200;
 
 /**
  * Text that is redacted when it is first read. A journal has far more lines than an answer shows, and redacting one costs as much
@@ -12,6 +15,7 @@ export class SealedText {
   readonly #raw: string;
   readonly #redact: (raw: string) => string;
   #text: string | undefined;
+  #abridged: string | undefined;
 
   constructor(raw: string, redact: (raw: string) => string) {
     this.#raw = raw;
@@ -22,6 +26,13 @@ export class SealedText {
   get text(): string {
     this.#text ??= this.#redact(this.#raw);
     return this.#text;
+  }
+
+  /** The redacted text, without the middle of a long one. Redaction takes time for each character, and a digest reads thousands. */
+  get abridged(): string {
+    if (this.#raw.length <= MAX_ABRIDGED_CHARS) return this.text;
+    this.#abridged ??= scrubEnds(this.#raw, MAX_ABRIDGED_CHARS, (part) => ({ text: this.#redact(part), redacted: 0 })).text;
+    return this.#abridged;
   }
 
   toJSON(): string {

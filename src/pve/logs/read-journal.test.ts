@@ -57,6 +57,16 @@ describe.each(RELEASES)('%s', (_name, options) => {
     expect(await read(rows)).toMatchObject({ stop: 'journal-start', lines: 3_000, reached: now() - 3_000 });
   });
 
+  test("stops within a page when the call's time is up, and says how far it got", async () => {
+    giveJournal(h.demo.world, 'pve1', stream(1_000, 1_000, 0));
+    let taken = 0;
+    const call = { ...createCall(h.session), remaining: () => (taken < 400 ? 5_000 : 0) };
+    const reach = await readJournal(call, { node: 'pve1', since: now() - 900, maxLines: 9_000 }, (entries) => {
+      taken += entries.length;
+    });
+    expect(reach).toMatchObject({ stop: 'time', lines: 400, reached: now() - 400 });
+  });
+
   test('a period that lies before the journal is not reported as read', async () => {
     const until = now() - HOUR;
     expect(await read(stream(5, 100, 0), { until })).toMatchObject({ stop: 'journal-start', lines: 0, reached: until });
@@ -74,7 +84,7 @@ describe.each(RELEASES)('%s', (_name, options) => {
     giveJournal(h.demo.world, 'pve1', stream(3_000, 3_000, 0));
     const before = h.demo.requests.length;
     const reach = await readJournal(createCall(h.session), { node: 'pve1', since: 0, maxLines: 9_000 }, () => 'enough');
-    expect(reach).toMatchObject({ stop: 'enough', lines: 2_000 });
+    expect(reach).toMatchObject({ stop: 'enough', lines: 200 });
     expect(h.demo.requests.slice(before).filter(({ path }) => path.endsWith('/journal'))).toHaveLength(1);
   });
 

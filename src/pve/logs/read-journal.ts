@@ -68,13 +68,14 @@ export type PageTaker = (entries: readonly JournalEntry[]) => unknown;
 /** Hands over the entries of a period, newest page first. Throws only if nothing could be read. Needs Sys.Syslog on the node. */
 export async function readJournal(call: Call, query: JournalQuery, take: PageTaker): Promise<JournalReach> {
   const deadline = call.now() + Math.min(query.maxMs ?? Number.POSITIVE_INFINITY, call.remaining() * TIME_SHARE);
-  const read = new BackwardRead(await openJournal(call, query.node), query, take, () => deadline - call.now());
+  const read = new BackwardRead(call, await openJournal(call, query.node), query, take, () => deadline - call.now());
   return read.run();
 }
 
 type Stop = JournalReach['stop'];
 
 class BackwardRead {
+  readonly #call: Call;
   readonly #source: JournalSource;
   readonly #query: JournalQuery;
   readonly #neededSince: number;
@@ -86,6 +87,8 @@ class BackwardRead {
   #maxPageLines = MAX_PAGE_LINES;
   #handedOver = 0;
   #hasEnough = false;
+  /** The time of the last entry that was handed over, if the call's time ended before the next. */
+  #cutAt: number | undefined;
   /** The oldest entry so far, and its boot. */
   #oldest: Cursor | undefined;
   #boot = 0;
@@ -94,7 +97,8 @@ class BackwardRead {
   /** What was left when the reserve was set. */
   #budget = { lines: 0, ms: 0 };
 
-  constructor(source: JournalSource, query: JournalQuery, take: PageTaker, msLeft: () => number) {
+  constructor(call: Call, source: JournalSource, query: JournalQuery, take: PageTaker, msLeft: () => number) {
+    this.#call = call;
     this.#source = source;
     this.#query = query;
     this.#neededSince = query.neededSince ?? query.since;
@@ -117,7 +121,7 @@ class BackwardRead {
   #reach(stop: Stop, gaps: Gaps): JournalReach {
     const { since, until } = this.#query;
     // Without any entry before `until`, the journal doesn't reach into the period.
-    const oldest = this.#start.suspectedStep ?? this.#oldest?.time ?? until ?? since;
+    const oldest = this.#cutAt ?? this.#start.suspectedStep ?? this.#oldest?.time ?? until ?? since;
     const reached = stop === 'period' ? since : Math.max(since, oldest);
     return { lines: this.#handedOver, reached, stop, skipped: this.#skipped, gaps };
   }
@@ -139,8 +143,8 @@ class BackwardRead {
       const readsAhead = isNextNeeded && !isFlooded && this.#reasonToStop() === undefined;
 
       const ahead = readsAhead ? this.#request(this.#nextPageLines(page)) : undefined;
-      await this.#handOver(inPeriod, readsAhead);
-      if (isFlooded && !this.#hasEnough) await this.#skipFlood(page, page.oldest);
+      await this.#handOver(inPeriod);
+      if (isFlooded && !this.#hasEnough && this.#cutAt === undefined) await this.#skipFlood(page, page.oldest);
       const stop = this.#reasonToStop();
       if (stop !== undefined) return stop;
       next = ahead ?? this.#request(this.#nextPageLines(page));
@@ -149,6 +153,7 @@ class BackwardRead {
 
   #reasonToStop(): Stop | undefined {
     if (this.#hasEnough) return 'enough';
+    if (this.#cutAt !== undefined) return 'time';
     if (this.#isBeforePeriod() && this.#start.suspectedStep === undefined) return 'period';
     if (this.#linesLeft <= 0) return 'lines';
     return this.#msLeft() <= 0 ? 'time' : undefined;
@@ -174,13 +179,16 @@ class BackwardRead {
     return page;
   }
 
-  /** @param pauses lets the next request proceed meanwhile */
-  async #handOver(entries: readonly JournalEntry[], pauses = false): Promise<void> {
+  /** In portions, because a page of long lines takes seconds, during which other requests and calls must proceed. */
+  async #handOver(entries: readonly JournalEntry[]): Promise<void> {
     const wanted = this.#query.onlyKernel ? entries.filter(isFromKernel) : entries;
-    const size = pauses ? PORTION_LINES : wanted.length;
-    for (let at = 0; at < wanted.length && !this.#hasEnough; at += size) {
-      if (pauses) await setImmediate();
-      const portion = wanted.slice(at, at + size);
+    for (let at = 0; at < wanted.length && !this.#hasEnough; at += PORTION_LINES) {
+      await setImmediate();
+      if (at > 0 && this.#call.remaining() <= 0) {
+        this.#cutAt = wanted[at - 1]?.time;
+        return;
+      }
+      const portion = wanted.slice(at, at + PORTION_LINES);
       this.#handedOver += portion.length;
       this.#hasEnough = this.#take(portion) === 'enough';
     }
