@@ -149,7 +149,7 @@ test.each([
 
 test('the documented list of programs is the one in the code', () => {
   const page = readFileSync(new URL('../../docs/journal.md', import.meta.url), 'utf8');
-  const rows = page.split('\n').filter((line) => line.startsWith('|'));
-  const documented = [...rows.join().matchAll(/`([^`]+)`/g)].map(([, name]) => name);
+  const table = page.split('\n\n').find((block) => block.startsWith('| Area | Programs |')) ?? '';
+  const documented = [...table.matchAll(/`([^`]+)`/g)].map(([, name]) => name);
   expect(documented).toEqual(Object.values(QUOTED_PROGRAMS).flat());
 });
