@@ -130,8 +130,8 @@ export function createEntryNodes(product: Product, urls: UrlBackoff, sender: Sen
     }
     const [entry, node] = first;
     // Giving up on a silent entry node only helps if there is another one to try.
-    const isHopeless = entry === 'silent' ? !isLast : node === 'silent';
-    if (!isHopeless) return { received: await response, entry, node };
+    const givesUp = entry === 'silent' ? !isLast : node === 'silent';
+    if (!givesUp) return { received: await response, entry, node };
     stop.abort();
     return { received: timeoutError('timeout', checkAfterMs + stateMs), entry, node };
   }

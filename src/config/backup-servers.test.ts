@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { failure, filesOf, load, SECRET, VALID_ENV } from './test-support.ts';
+import { failure, filesOf, load, SECRET, VALID_ENV } from '../../test/support/settings.ts';
 import { DEFAULT_TOOLSETS } from './toolsets.ts';
 
 const PBS_ENV = { PBS_URL: 'https://pbs1.example.com', PBS_TOKEN_ID: 'mcp@pbs!1', PBS_TOKEN_SECRET: SECRET };

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { filesOf, load, SECRET } from './test-support.ts';
+import { filesOf, load, SECRET } from '../../test/support/settings.ts';
 import { VARIABLES } from './variables.ts';
 
 const example = readFileSync(new URL('../../.env.example', import.meta.url), 'utf8');

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { failure, filesOf, load, makeCertificates, SECRET, VALID_ENV } from '../../test/support/settings.ts';
 import { configJsonSchema } from './config-schema.ts';
-import { failure, filesOf, load, makeCertificates, SECRET, VALID_ENV } from './test-support.ts';
 import type { Environment } from './variables.ts';
 
 const OTHER_SECRET = 'deadbeef-1234-4abc-8def-5ec2e75ec2e7';

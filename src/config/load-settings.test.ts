@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { failure, filesOf, load, makeCertificates, SECRET, VALID_ENV } from './test-support.ts';
+import { failure, filesOf, load, makeCertificates, SECRET, VALID_ENV } from '../../test/support/settings.ts';
 import { DEFAULT_TOOLSETS, TOOLSETS } from './toolsets.ts';
 import type { Environment } from './variables.ts';
 

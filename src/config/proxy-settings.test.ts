@@ -1,8 +1,8 @@
 import { inspect } from 'node:util';
 import { createAuthority } from 'fake-proxmox/tls.ts';
 import { expect, test } from 'vitest';
+import { failure, filesOf, load, SECRET, VALID_ENV } from '../../test/support/settings.ts';
 import type { ConnectionSettings } from './settings.ts';
-import { failure, filesOf, load, SECRET, VALID_ENV } from './test-support.ts';
 
 const VALUE = 'k3y-for-the-proxy';
 const authority = await createAuthority();

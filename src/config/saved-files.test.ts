@@ -4,9 +4,9 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { failure } from '../../test/support/settings.ts';
 import { loadSettings } from './load-settings.ts';
 import { readFileFromDisk } from './read-file.ts';
-import { failure } from './test-support.ts';
 
 const SECRET = '00000000-0000-4000-8000-000000000001';
 const ENV = `PROXMOX_URL=https://a.test:8006/#v1:0:18,https://b.test:8006/#v1:0\nPROXMOX_TOKEN_ID=mcp@pve!ai\nPROXMOX_TOKEN_SECRET_FILE=secret\n`;

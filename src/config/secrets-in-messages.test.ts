@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { failure, filesOf, SECRET, VALID_ENV } from '../../test/support/settings.ts';
 import type { ConfigErrors } from './config-error.ts';
-import { failure, filesOf, SECRET, VALID_ENV } from './test-support.ts';
 import { VARIABLES } from './variables.ts';
 
 /** Ways in which a secret might be pasted into the wrong setting. `CANARY` matches all of them. */

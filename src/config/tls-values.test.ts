@@ -1,6 +1,6 @@
 import { createSecureContext } from 'node:tls';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { makeCertificates } from './test-support.ts';
+import { makeCertificates } from '../../test/support/settings.ts';
 import { parseCaPem, parseFingerprints, parseServername } from './tls-values.ts';
 
 const BYTES = Array.from({ length: 32 }, (_, index) => (index * 7 + 3).toString(16).padStart(2, '0'));

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { SECRET } from './test-support.ts';
+import { SECRET } from '../../test/support/settings.ts';
 import { parseTokenId, parseTokenSecret } from './token.ts';
 
 test.each(['mcp@pve!assistant', 'root@pam!t1', 'joe@corp.example@ad-realm!mcp_1.x', 'svc-mcp.ro@LDAP!Abc-d'])(

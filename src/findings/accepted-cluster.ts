@@ -15,7 +15,7 @@ export interface ClusterMarks {
 export const NO_MARKS: ClusterMarks = { identity: {}, addresses: new Set(), guests: new Map() };
 
 /** `unsure`: nothing shows whose its address was, or the cluster there has changed. Only `own` entries apply. */
-export type Belonging = 'own' | 'other' | 'unsure';
+export type ClusterMatch = 'own' | 'other' | 'unsure';
 
 export interface ConfiguredCluster extends Pick<HealthSettings, 'hosts'> {
   readonly name: string;
@@ -36,7 +36,7 @@ export function belongingAmong(
   entries: readonly Acceptance[],
   here: ConfiguredCluster,
   marks: ClusterMarks,
-): (entry: Acceptance) => Belonging {
+): (entry: Acceptance) => ClusterMatch {
   const strays = groupBy(
     entries.filter((entry) => isStray(entry, here)),
     ({ cluster = '' }) => cluster,
@@ -44,7 +44,7 @@ export function belongingAmong(
   const byHost = new Map([...strays].map(([host, same]) => [host, belongingOfHost(host, same, here, marks)]));
   return (entry) => {
     if (entry.cluster === undefined) return 'own';
-    const proven = belongingOf(entry.clusterIdentity, marks.identity);
+    const proven = clusterMatchOf(entry.clusterIdentity, marks.identity);
     if (entry.cluster === here.name) return proven === 'other' ? belongingOfPredecessor(entry, marks) : 'own';
     if (!isStray(entry, here)) return 'other';
     return proven ?? byHost.get(entry.cluster) ?? 'unsure';
@@ -52,23 +52,28 @@ export function belongingAmong(
 }
 
 /** Undefined if nothing is known on both sides. */
-function belongingOf(meant: ClusterIdentity | undefined, present: ClusterIdentity): Belonging | undefined {
+function clusterMatchOf(meant: ClusterIdentity | undefined, present: ClusterIdentity): ClusterMatch | undefined {
   const known = (['name', 'ca'] as const).filter((key) => meant?.[key] !== undefined && present[key] !== undefined);
   if (known.length === 0) return undefined;
   return known.every((key) => meant?.[key] === present[key]) ? 'own' : 'other';
 }
 
 /** A node gets another certificate authority when it is installed anew or joins a cluster, so only another name settles it. */
-function belongingOfPredecessor({ clusterIdentity }: Acceptance, { identity }: ClusterMarks): Belonging {
-  return belongingOf({ name: clusterIdentity?.name }, identity) === 'other' ? 'other' : 'unsure';
+function belongingOfPredecessor({ clusterIdentity }: Acceptance, { identity }: ClusterMarks): ClusterMatch {
+  return clusterMatchOf({ name: clusterIdentity?.name }, identity) === 'other' ? 'other' : 'unsure';
 }
 
 /** One guest of the same id and name proves little: many owners have a `100 opnsense`. */
 const MIN_SAME_GUESTS = 2;
 
 /** Entries of earlier releases name only a host, so it takes circumstantial evidence. */
-function belongingOfHost(host: string, entries: readonly Acceptance[], here: ConfiguredCluster, marks: ClusterMarks): Belonging {
-  const proven = entries.flatMap(({ clusterIdentity }) => belongingOf(clusterIdentity, marks.identity) ?? []);
+function belongingOfHost(
+  host: string,
+  entries: readonly Acceptance[],
+  here: ConfiguredCluster,
+  marks: ClusterMarks,
+): ClusterMatch {
+  const proven = entries.flatMap(({ clusterIdentity }) => clusterMatchOf(clusterIdentity, marks.identity) ?? []);
   if (proven.includes('other')) return 'other';
   if (proven.includes('own')) return 'own';
   const guests = [...guestsNamedIn(entries)].map(([vmid, meant]) => ({ meant, present: marks.guests.get(vmid) }));

@@ -1,7 +1,7 @@
 /** What a health check says about the entries themselves, whatever it finds today. */
 
 import type { Acceptance, SkippedEntry } from '../config/settings.ts';
-import { hasExpired, type Sorted } from './accepting.ts';
+import { type AppliedEntries, hasExpired } from './accepting.ts';
 import type { CheckInfo, Found } from './check.ts';
 import { CLUSTER, type FindingTarget } from './finding.ts';
 
@@ -32,7 +32,7 @@ export function entryKey({ id, on, exact, fault, tag, server, cause }: Acceptanc
 /** @param now in seconds since the epoch */
 export function statesOf(
   entries: readonly Acceptance[],
-  { covered }: Sorted,
+  { covered }: AppliedEntries,
   checks: readonly CheckInfo[],
   now: number,
 ): Omit<EntryStates, 'skipped'> {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { finds } from '../../test/support/findings.ts';
 import { acceptLine } from './accept-text.ts';
-import { entriesFor, sortOut } from './accepting.ts';
+import { applyEntries, entriesFor } from './accepting.ts';
 import { onGuest, onNode, onPart } from './finding.ts';
 
 const check = finds('B13', 'backups', 'critical');
@@ -18,7 +18,7 @@ const around = {
 const NOW = Date.parse('2026-12-26T23:59:00Z') / 1000;
 
 function outcome(entry, findings = [found(onVm(100)), found(onVm(101))]) {
-  const { accepted, lapsed } = sortOut(findings, [{ id: 'PVE-B13', reason: 'r', ...entry }], around, NOW);
+  const { accepted, lapsed } = applyEntries(findings, [{ id: 'PVE-B13', reason: 'r', ...entry }], around, NOW);
   return lapsed[0]?.lapse ?? accepted.map(({ finding }) => finding.on.name);
 }
 

@@ -7,20 +7,20 @@ import type { Found } from './check.ts';
 import { type FindingTarget, vmidsOf } from './finding.ts';
 import { rankOf } from './severity.ts';
 
-export interface KnownGuest extends GuestIdentity {
+export interface TaggedGuest extends GuestIdentity {
   readonly node: string;
   readonly tags: readonly string[];
 }
 
 /** What entries can refer to, besides the names in a finding. */
-export interface Surroundings {
-  readonly guests: ReadonlyMap<number, KnownGuest>;
+export interface ClusterObjects {
+  readonly guests: ReadonlyMap<number, TaggedGuest>;
   readonly nodes: readonly string[];
   /** The names of nodes and storages. An entry with one of them never means a guest of that name. */
   readonly places: ReadonlySet<string>;
 }
 
-export const NO_SURROUNDINGS: Surroundings = { guests: new Map(), nodes: [], places: new Set() };
+export const NO_OBJECTS: ClusterObjects = { guests: new Map(), nodes: [], places: new Set() };
 
 export interface Accepted extends Found {
   /** The first entry that accepts it. */
@@ -36,7 +36,7 @@ export interface LapsedEntry {
   readonly lapse: Lapse;
 }
 
-export interface Sorted {
+export interface AppliedEntries {
   readonly open: readonly Found[];
   readonly accepted: readonly Accepted[];
   readonly lapsed: readonly LapsedEntry[];
@@ -70,7 +70,12 @@ export function faultOfAnyGuest(found: Pick<Found, 'finding'>): string {
 }
 
 /** @param now in seconds since the epoch */
-export function sortOut(findings: readonly Found[], entries: readonly Acceptance[], around: Surroundings, now: number): Sorted {
+export function applyEntries(
+  findings: readonly Found[],
+  entries: readonly Acceptance[],
+  around: ClusterObjects,
+  now: number,
+): AppliedEntries {
   const meantBy = matcherAmong(findings, around);
   const acceptedBy = new Map<Found, Acceptance>();
   const covered = new Map<Acceptance, readonly Found[]>();
@@ -101,7 +106,7 @@ export function sortOut(findings: readonly Found[], entries: readonly Acceptance
 type Subject = Pick<Acceptance, 'id' | 'on' | 'exact' | 'fault' | 'tag' | 'server'>;
 
 /** Returns a function that gives the findings which an entry is about, whether or not it still accepts them. */
-function matcherAmong(findings: readonly Found[], around: Surroundings): (entry: Subject) => readonly Found[] {
+function matcherAmong(findings: readonly Found[], around: ClusterObjects): (entry: Subject) => readonly Found[] {
   const byCheck = groupBy(findings, ({ check }) => check.id);
   const keyOf = (id: string, name: string, fault: string | undefined): string => JSON.stringify([id, name, fault]);
   const keyed = findings.flatMap((found) =>
@@ -127,7 +132,7 @@ function wholeNamesOf({ name, formerNames = [] }: FindingTarget): readonly strin
 export function namedBy<F extends Found>(
   { on }: Pick<Acceptance, 'on'>,
   findings: readonly F[],
-  around: Surroundings,
+  around: ClusterObjects,
 ): readonly F[] {
   if (on === undefined) return findings;
   const direct = findings.filter(({ finding }) => directNamesOf(finding.on).includes(on));
@@ -140,7 +145,7 @@ export function directNamesOf(on: FindingTarget): readonly string[] {
   return [...wholeNamesOf(on), on.object, on.node, on.storage, on.vmid?.toString()].filter((name) => name !== undefined);
 }
 
-export function guestNamesOf(on: FindingTarget, around: Surroundings): readonly string[] {
+export function guestNamesOf(on: FindingTarget, around: ClusterObjects): readonly string[] {
   const name = guestOf(on, around)?.name;
   return name === undefined ? [] : [name, `${on.name} ${name}`];
 }
@@ -148,7 +153,7 @@ export function guestNamesOf(on: FindingTarget, around: Surroundings): readonly 
 export function isWithin(
   { server, tag }: Pick<Acceptance, 'server' | 'tag'>,
   on: FindingTarget,
-  { guests }: Surroundings,
+  { guests }: ClusterObjects,
 ): boolean {
   if (server !== undefined && server !== on.server) return false;
   if (tag === undefined) return true;
@@ -158,12 +163,12 @@ export function isWithin(
   return vmids.length > 0 && vmids.every(hasTag);
 }
 
-export function guestOf({ vmid }: FindingTarget, { guests }: Surroundings): KnownGuest | undefined {
+export function guestOf({ vmid }: FindingTarget, { guests }: ClusterObjects): TaggedGuest | undefined {
   return vmid === undefined ? undefined : guests.get(vmid);
 }
 
 /** The guest that a finding is on, or that its fault ends with, as in `vzdump 100`. In other areas, a number may be a port. */
-export function guestAtFault(found: Found, around: Surroundings): KnownGuest | undefined {
+export function guestAtFault(found: Found, around: ClusterObjects): TaggedGuest | undefined {
   const { on } = found.finding;
   if (on.vmid !== undefined) return guestOf(on, around);
   const number = Number(faultOf(found).split(' ').at(-1));
@@ -176,7 +181,7 @@ export function hasExpired({ until }: Acceptance, now: number): boolean {
   return until !== undefined && until < isoDay(now * 1000);
 }
 
-function lapseOf(entry: Acceptance, found: Found, around: Surroundings, now: number): Lapse | undefined {
+function lapseOf(entry: Acceptance, found: Found, around: ClusterObjects, now: number): Lapse | undefined {
   if (hasExpired(entry, now)) return 'expired';
   if (isOtherGuest(entry.identity, guestAtFault(found, around))) return 'other-guest';
   if (entry.severity !== undefined && rankOf(found.severity) < rankOf(entry.severity)) return 'worse';

@@ -2,13 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { healthChecks } from '../analysis/health/checks/catalog.ts';
 import { compareFindings, hasChanged, hasWorsened } from './compare-findings.ts';
 import { nodeInName } from './finding.ts';
-import type { FreshFinding, Reason, Run } from './run-record.ts';
+import type { CurrentFinding, GapReason, HealthRun } from './health-run.ts';
 
 const DAY = 86_400;
 const JUDGED = ['PVE-D01', 'PVE-G01', 'PVE-S01', 'PVE-S03', 'PVE-S08'];
 
 /** @param key the check without its prefix, the object, and perhaps the fault: `G01 100#scsi1` */
-function finding(key: string, more: Partial<FreshFinding> = {}): FreshFinding {
+function finding(key: string, more: Partial<CurrentFinding> = {}): CurrentFinding {
   const [on = '', fault] = key.slice(4).split('#');
   return {
     check: `PVE-${key.slice(0, 3)}`,
@@ -22,7 +22,7 @@ function finding(key: string, more: Partial<FreshFinding> = {}): FreshFinding {
   };
 }
 
-function run(findings: readonly (string | FreshFinding)[], more: Partial<Run> = {}): Run {
+function run(findings: readonly (string | CurrentFinding)[], more: Partial<HealthRun> = {}): HealthRun {
   const all = findings.map((each) => (typeof each === 'string' ? finding(each) : each));
   const inForce = entries(...all.flatMap(({ acceptedBy }) => acceptedBy ?? []));
   return {
@@ -39,7 +39,7 @@ function run(findings: readonly (string | FreshFinding)[], more: Partial<Run> = 
   };
 }
 
-function compare(before: Run, now: Run, hosts: Readonly<Record<string, string>> = {}) {
+function compare(before: HealthRun, now: HealthRun, hosts: Readonly<Record<string, string>> = {}) {
   const comparison = compareFindings(before, now, { checks: healthChecks, nodeOf: ({ on, node }) => hosts[on] ?? node });
   return {
     ...comparison,
@@ -55,9 +55,9 @@ const critical = (key: string) => finding(key, { severity: 'critical' });
 const info = (key: string) => finding(key, { severity: 'info' });
 const accepted = (key: string) => finding(key, { accepted: true, acceptedBy: key });
 const entries = (...keys: string[]) => ({ entries: keys.map((key) => ({ key, text: key })) });
-const exact = (id: string, words = id): Reason => ({ id, isExact: true, words });
-const vague = (words: string): Reason => ({ id: 'groups', isExact: false, words });
-const blindOn = (check: string, nodes: string[], reasons: readonly (string | Reason)[] = ['offline']) => ({
+const exact = (id: string, words = id): GapReason => ({ id, isExact: true, words });
+const vague = (words: string): GapReason => ({ id: 'groups', isExact: false, words });
+const blindOn = (check: string, nodes: string[], reasons: readonly (string | GapReason)[] = ['offline']) => ({
   incomplete: [{ check: `PVE-${check}`, nodes, reasons: reasons.map((each) => (typeof each === 'string' ? exact(each) : each)) }],
 });
 const holding = (...privileges: string[]) => ({ permissions: new Map([['/', new Map(privileges.map((name) => [name, true]))]]) });
@@ -127,7 +127,7 @@ describe('out of sight', () => {
   });
 
   test.each([
-    [{ unseen: ['node n2'] }, { lostSight: ['node n2'] }],
+    [{ unseen: ['node n2'] }, { noLongerVisible: ['node n2'] }],
     [{ denied: [VM_AUDIT] }, { lostPrivileges: ['VM.Audit on /vms'] }],
     [blindOn('G01', ['n2']), { lostChecks: ['PVE-G01'] }],
     [{ judged: JUDGED.slice(1) }, { lostChecks: ['PVE-D01'] }],
@@ -202,7 +202,7 @@ describe('against an earlier release', () => {
     const findings = [critical('G01 100'), info('G01 101'), finding('G01 102', { vmid: 102 }), accepted('G01 104'), 'D01 n1 sda'];
     expect(compare(before, run(findings, { unseen: ['node n2'] }))).toMatchObject({
       listed: ['regraded G01 100', 'first_seen D01 n1 sda', 'no_longer_reported G01 103'],
-      lostSight: [],
+      noLongerVisible: [],
     });
   });
 
@@ -223,7 +223,7 @@ describe('against an earlier release', () => {
 });
 
 describe('against a release that named no faults', () => {
-  const listedAfter = (before: readonly (string | FreshFinding)[], now: readonly (string | FreshFinding)[]) =>
+  const listedAfter = (before: readonly (string | CurrentFinding)[], now: readonly (string | CurrentFinding)[]) =>
     compare(run(before, { release: '0', entries: undefined }), run(now)).listed;
   const named = (key: string) => finding(key, { namesFault: true });
 
@@ -326,9 +326,12 @@ describe('backups that vanish with their mount', () => {
 
   test('an emptied namespace resolves nothing, and is lost once; one removed group is resolved', () => {
     const empty = run([], { ...full, holding: ['pbs main'] });
-    expect(compare(run([group], full), empty)).toMatchObject({ changes: [{ kind: 'unchecked' }], lostSight: { length: 1 } });
+    expect(compare(run([group], full), empty)).toMatchObject({
+      changes: [{ kind: 'unchecked' }],
+      noLongerVisible: { length: 1 },
+    });
     expect(compare(empty, empty).changed).toBe(false);
-    expect(compare(run([group], full), run([], full))).toMatchObject({ changes: [{ kind: 'resolved' }], lostSight: [] });
+    expect(compare(run([group], full), run([], full))).toMatchObject({ changes: [{ kind: 'resolved' }], noLongerVisible: [] });
   });
 
   test("an unplugged datastore isn't missed", () => {

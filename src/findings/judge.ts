@@ -3,7 +3,7 @@
 import { type ApiError, toApiError } from '../api/errors.ts';
 import type { Acceptance, SkippedEntry } from '../config/settings.ts';
 import { type EntryStates, statesOf } from './accepted-entries.ts';
-import { type Accepted, type LapsedEntry, NO_SURROUNDINGS, type Surroundings, sortOut } from './accepting.ts';
+import { type Accepted, applyEntries, type ClusterObjects, type LapsedEntry, NO_OBJECTS } from './accepting.ts';
 import { linksAmong } from './causes.ts';
 import type { CheckContext, CheckInfo, CheckOn, Found, Judged } from './check.ts';
 import type { Finding, FindingTarget } from './finding.ts';
@@ -21,7 +21,7 @@ export interface Judgement<C> {
   readonly failed: readonly { readonly check: C; readonly error: ApiError }[];
 }
 
-export interface Circumstances {
+export interface JudgeOptions {
   readonly by: CheckContext;
   readonly acceptances: readonly Acceptance[];
   /** Entries that don't apply, but may have been written for this cluster at an earlier address. */
@@ -31,7 +31,7 @@ export interface Circumstances {
   readonly allChecks?: readonly CheckInfo[];
   /** Limits the findings to some objects. The others can still be causes. */
   readonly isInFocus?: (on: FindingTarget) => boolean;
-  readonly around?: Surroundings;
+  readonly around?: ClusterObjects;
   /** The guests that are off. */
   readonly idle?: ReadonlySet<number>;
 }
@@ -47,9 +47,9 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
     skipped = [],
     allChecks = checks,
     isInFocus = () => true,
-    around = NO_SURROUNDINGS,
+    around = NO_OBJECTS,
     idle = new Set(),
-  }: Circumstances,
+  }: JudgeOptions,
   causeChecks: readonly C[] = [],
 ): Judgement<C> {
   const results = checks.map((check) => resultOf(check, facts, by));
@@ -57,12 +57,12 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
   const run = results.flatMap(({ check, findings }) => (findings === undefined ? [] : [check]));
   const ids = new Set(run.map(({ id }) => id));
   const unasked = causeChecks.flatMap((check) => foundIn(resultOf(check, facts, by)));
-  const sorted = sortOut([...all, ...unasked], acceptances, around, by.now);
+  const applied = applyEntries([...all, ...unasked], acceptances, around, by.now);
   const isReported = ({ check, finding }: Found): boolean => ids.has(check.id) && isInFocus(finding.on);
-  const open = sorted.open.filter(isReported);
+  const open = applied.open.filter(isReported);
   const causesOf = linksAmong(all);
   const priorityOf = prioritiesAmong(open, idle);
-  const { covered } = sortOut(open, unsure, around, by.now);
+  const { covered } = applyEntries(open, unsure, around, by.now);
   const missed = unsure.filter((entry) => covered.get(entry)?.length !== 0);
   return {
     findings: open.map((found) => {
@@ -70,12 +70,12 @@ export function runChecks<Facts, C extends CheckOn<Facts>>(
       // A cause comes before its equally urgent consequences.
       return { ...found, causes, priority: priorityOf(found) + Number(causes.length > 0) };
     }),
-    accepted: sorted.accepted.filter(isReported),
+    accepted: applied.accepted.filter(isReported),
     lapsed: [
-      ...sorted.lapsed.filter(({ entry }) => ids.has(entry.id)),
+      ...applied.lapsed.filter(({ entry }) => ids.has(entry.id)),
       ...missed.map((entry): LapsedEntry => ({ entry, lapse: 'other-address' })),
     ],
-    entries: { ...statesOf(acceptances, sorted, allChecks, by.now), skipped },
+    entries: { ...statesOf(acceptances, applied, allChecks, by.now), skipped },
     run,
     failed: results.flatMap(({ check, error }) => (error === undefined ? [] : [{ check, error }])),
   };

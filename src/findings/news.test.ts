@@ -1,24 +1,24 @@
 import { describe, expect, test } from 'vitest';
 import { DAY, MINUTE } from '../time/durations.ts';
-import { hasBadNews, hasNews, newsOf, type Occasion, type SavedRun } from './news.ts';
-import type { FreshFinding, Notice } from './run-record.ts';
+import type { CurrentFinding, Notice } from './health-run.ts';
+import { hasBadNews, hasNews, type NewsOptions, newsOf, type SavedRun } from './news.ts';
 import type { NamedRun } from './subject.ts';
 
-const critical = (on: string): FreshFinding => ({ check: 'PVE-D01', on, label: on, what: '', severity: 'critical' });
+const critical = (on: string): CurrentFinding => ({ check: 'PVE-D01', on, label: on, what: '', severity: 'critical' });
 
 function run(more: Partial<NamedRun> = {}): NamedRun {
   const nothing = { findings: [], carried: [], incomplete: [], unseen: [], denied: [], entries: [] };
   return { ...nothing, asOf: 0, release: '1', judged: ['PVE-D01'], cluster: 'a', own: { cluster: 'a', nodes: ['n1'] }, ...more };
 }
 
-const news = (now: NamedRun, occasion: Occasion = {}) => newsOf(now, occasion, { checks: [], nodeOf: () => undefined });
+const news = (now: NamedRun, newsOptions: NewsOptions = {}) => newsOf(now, newsOptions, { checks: [], nodeOf: () => undefined });
 
 /** Runs one report after the other, each against the last, and returns the numbers of those that speak. */
-function speaking(runs: readonly Partial<NamedRun>[], occasion: Occasion = {}): readonly number[] {
+function speaking(runs: readonly Partial<NamedRun>[], newsOptions: NewsOptions = {}): readonly number[] {
   let previous: SavedRun | undefined;
   return runs.flatMap((more, day) => {
     // Each morning's run ends a little earlier.
-    const today = news(run({ asOf: day * (DAY - MINUTE), ...more }), { ...occasion, previous });
+    const today = news(run({ asOf: day * (DAY - MINUTE), ...more }), { ...newsOptions, previous });
     previous = today.saved;
     return hasNews(today) ? [day] : [];
   });

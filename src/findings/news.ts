@@ -2,8 +2,8 @@
 
 import { MINUTE } from '../time/durations.ts';
 import { type Comparison, type ComparisonContext, compareFindings, hasChanged, hasWorsened } from './compare-findings.ts';
-import { holdingToKeep } from './compare-sight.ts';
-import type { FreshFinding, KnownEntry, Notice } from './run-record.ts';
+import { holdingToKeep } from './compare-visibility.ts';
+import type { CurrentFinding, Notice, SavedEntry } from './health-run.ts';
 import { isOtherCluster, type NamedRun } from './subject.ts';
 
 export interface SavedRun extends NamedRun {
@@ -13,7 +13,7 @@ export interface SavedRun extends NamedRun {
   readonly unansweredUntoldFor?: number | undefined;
 }
 
-export interface Occasion {
+export interface NewsOptions {
   readonly previous?: SavedRun | undefined;
   /** When the first of the runs since then failed to read the cluster, in seconds since the epoch. */
   readonly failedSince?: number | undefined;
@@ -30,7 +30,7 @@ export interface News {
   readonly otherCluster: string | undefined;
   readonly failedSince: number | undefined;
   /** All critical findings that are still open, if a reminder is due. */
-  readonly reminders: readonly FreshFinding[];
+  readonly reminders: readonly CurrentFinding[];
   /** The nodes that still don't answer, if a reminder is due. */
   readonly stillUnanswered: readonly string[];
   /** Those that haven't been announced yet. */
@@ -39,36 +39,36 @@ export interface News {
   readonly saved: SavedRun;
 }
 
-export function newsOf(run: NamedRun, occasion: Occasion, context: ComparisonContext): News {
-  const { previous, failedSince, remindAfter, others = [] } = occasion;
+export function newsOf(run: NamedRun, newsOptions: NewsOptions, context: ComparisonContext): News {
+  const { previous, failedSince, remindAfter, others = [] } = newsOptions;
   const isOther = previous !== undefined && isOtherCluster(previous, run, others);
   const before = isOther ? undefined : previous;
   const comparison = before && compareFindings(before, run, context);
-  const untold = comparison?.untold ?? new Map<FreshFinding, number>();
+  const unannounced = comparison?.unannounced ?? new Map<CurrentFinding, number>();
   const stillUnanswered = (run.unanswered ?? []).filter((outage) => before?.unanswered?.includes(outage));
   const outageAge = before && stillUnanswered.length > 0 ? (before.unansweredUntoldFor ?? 0) + run.asOf - before.asOf : undefined;
-  const ages = [...untold.values(), outageAge].filter((age) => age !== undefined);
+  const ages = [...unannounced.values(), outageAge].filter((age) => age !== undefined);
   const isDue = remindAfter !== undefined && ages.some((age) => age >= remindAfter - leewayFor(remindAfter));
   const entries = entriesToKeep(run, before);
-  const wasTold = new Set(before?.told);
+  const announced = new Set(before?.told);
   const { notices = [] } = run;
   // An entry shows as broad only on the days on which it has something to accept.
-  const stillTold = entries.map(({ key }) => key).filter((key) => wasTold.has(key));
+  const stillAnnounced = entries.map(({ key }) => key).filter((key) => announced.has(key));
   return {
     comparison,
     otherCluster: isOther ? (previous.cluster ?? 'another cluster') : undefined,
     failedSince,
-    reminders: isDue ? [...untold.keys()] : [],
+    reminders: isDue ? [...unannounced.keys()] : [],
     stillUnanswered: isDue ? stillUnanswered : [],
-    notices: notices.filter(({ key }) => !wasTold.has(key)),
+    notices: notices.filter(({ key }) => !announced.has(key)),
     saved: {
       ...run,
-      findings: run.findings.map((finding) => ({ ...finding, untoldFor: isDue ? undefined : untold.get(finding) })),
+      findings: run.findings.map((finding) => ({ ...finding, untoldFor: isDue ? undefined : unannounced.get(finding) })),
       carried: comparison?.carried ?? [],
       unansweredUntoldFor: isDue ? undefined : outageAge,
       holding: holdingToKeep(run, before),
       entries,
-      told: [...new Set([...stillTold, ...notices.map(({ key }) => key)])],
+      told: [...new Set([...stillAnnounced, ...notices.map(({ key }) => key)])],
     },
   };
 }
@@ -79,7 +79,7 @@ function leewayFor(period: number): number {
 }
 
 /** The entries of a file that is broken today aren't new when it has been mended. */
-function entriesToKeep({ entries = [], notices = [] }: NamedRun, before: SavedRun | undefined): readonly KnownEntry[] {
+function entriesToKeep({ entries = [], notices = [] }: NamedRun, before: SavedRun | undefined): readonly SavedEntry[] {
   if (notices.every(({ kind }) => kind !== 'broken')) return entries;
   const suspended = (before?.entries ?? []).map((entry) => ({ ...entry, isSuspended: true }));
   const all = [...suspended, ...entries];

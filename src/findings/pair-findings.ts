@@ -1,35 +1,35 @@
-/** Gives each finding its earlier self, if it has one. */
+/** Matches each finding with the same finding in the earlier run. */
 
 import { groupBy } from '../collections/group-by.ts';
-import type { CarriedFinding, FreshFinding, KnownFinding } from './run-record.ts';
+import type { CarriedFinding, CurrentFinding, SavedFinding } from './health-run.ts';
 import { rankOf } from './severity.ts';
 
 export interface Pairing {
-  readonly kept: readonly (readonly [old: CarriedFinding, finding: FreshFinding])[];
-  readonly appeared: readonly FreshFinding[];
+  readonly kept: readonly (readonly [old: CarriedFinding, finding: CurrentFinding])[];
+  readonly appeared: readonly CurrentFinding[];
   /** Faults that an earlier release's finding on their object didn't show. They may be new or old. */
-  readonly unshown: readonly FreshFinding[];
+  readonly unshown: readonly CurrentFinding[];
   readonly gone: readonly CarriedFinding[];
 }
 
-/** What made the earlier run: this release, another one, or one so old that it named guests' findings differently. */
-export type Maker = 'same' | 'other' | 'unrecorded';
+/** The release that made the earlier run: this one, another one, or one so old that it named guests' findings differently. */
+export type EarlierRelease = 'same' | 'other' | 'unrecorded';
 
 /** Equal for two findings that are the same. */
 export type KeyOf = (check: string, name: string, fault: string | undefined) => string;
 
 export function pairFindings(
   before: readonly CarriedFinding[],
-  now: readonly FreshFinding[],
-  maker: Maker,
+  now: readonly CurrentFinding[],
+  release: EarlierRelease,
   keyOf: KeyOf,
 ): Pairing {
   const [earlier, current] = [worstOfEach(before, keyOf), worstOfEach(now, keyOf)];
   const unmatched = [...earlier.values()].filter((old) => !current.has(keyOf(old.check, old.on, old.fault)));
-  const findRenamed = renamedAmong(unmatched, maker, keyOf);
-  const kept: (readonly [CarriedFinding, FreshFinding])[] = [];
-  const appeared: FreshFinding[] = [];
-  const unshown: FreshFinding[] = [];
+  const findRenamed = renamedAmong(unmatched, release, keyOf);
+  const kept: (readonly [CarriedFinding, CurrentFinding])[] = [];
+  const appeared: CurrentFinding[] = [];
+  const unshown: CurrentFinding[] = [];
   for (const [identity, finding] of current) {
     const old = earlier.get(identity) ?? findRenamed(finding);
     if (old === undefined) appeared.push(finding);
@@ -41,7 +41,7 @@ export function pairFindings(
 }
 
 /** Of findings with one identity the worst stands for all, and an open one before an accepted one. */
-function worstOfEach<F extends KnownFinding>(findings: readonly F[], keyOf: KeyOf): ReadonlyMap<string, F> {
+function worstOfEach<F extends SavedFinding>(findings: readonly F[], keyOf: KeyOf): ReadonlyMap<string, F> {
   const weight = ({ accepted, severity }: F): number => (accepted === true ? 10 : 0) + rankOf(severity);
   const worst = new Map<string, F>();
   for (const finding of findings) {
@@ -53,16 +53,16 @@ function worstOfEach<F extends KnownFinding>(findings: readonly F[], keyOf: KeyO
 }
 
 /** A storage is named with its node only while no other node is affected. */
-function withoutNode({ on, node }: KnownFinding): string | undefined {
+function withoutNode({ on, node }: SavedFinding): string | undefined {
   return node !== undefined && on.startsWith(`${node}/`) ? on.slice(node.length + 1) : undefined;
 }
 
-/** Returns a function that finds a finding's earlier self under another name, or as part of a finding that named no fault. */
+/** Returns a function that finds the same finding in the earlier run under another name, or as part of a finding that named no fault. */
 function renamedAmong(
   unmatched: readonly CarriedFinding[],
-  maker: Maker,
+  release: EarlierRelease,
   keyOf: KeyOf,
-): (finding: FreshFinding) => CarriedFinding | undefined {
+): (finding: CurrentFinding) => CarriedFinding | undefined {
   const indexBy = (nameOf: (old: CarriedFinding) => string | undefined) =>
     groupBy(unmatched, (old) => {
       const name = nameOf(old);
@@ -70,13 +70,13 @@ function renamedAmong(
     });
   const byName = indexBy(({ on }) => on);
   const byStorage = indexBy(withoutNode);
-  const byGuest = indexBy(({ vmid }) => (maker === 'unrecorded' ? vmid?.toString() : undefined));
+  const byGuest = indexBy(({ vmid }) => (release === 'unrecorded' ? vmid?.toString() : undefined));
 
   return (finding) => {
-    const faults = maker === 'same' ? [finding.fault] : [finding.fault, undefined];
+    const faults = release === 'same' ? [finding.fault] : [finding.fault, undefined];
     const lookUp = (index: typeof byName, name: string | undefined): readonly CarriedFinding[] =>
       name === undefined ? [] : faults.flatMap((fault) => index.get(keyOf(finding.check, name, fault)) ?? []);
-    const formerNames = maker === 'same' ? [] : (finding.formerNames ?? []);
+    const formerNames = release === 'same' ? [] : (finding.formerNames ?? []);
     const candidates = [
       ...[finding.on, ...formerNames, withoutNode(finding)].flatMap((name) => lookUp(byName, name)),
       ...lookUp(byStorage, finding.on),
@@ -91,7 +91,7 @@ function renamedAmong(
  * A finding that named no fault stands only for those that its evidence showed. That can be told if evidence names a fault by its
  * key, as today's does.
  */
-function leftOut({ shown }: KnownFinding, { fault = '', namesFault }: FreshFinding): boolean {
+function leftOut({ shown }: SavedFinding, { fault = '', namesFault }: CurrentFinding): boolean {
   return shown !== undefined && namesFault === true && !mentions(shown, fault);
 }
 

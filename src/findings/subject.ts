@@ -1,6 +1,6 @@
 /** Tells whether two reports are about the same cluster. */
 
-import type { Run } from './run-record.ts';
+import type { HealthRun } from './health-run.ts';
 
 /** What a report is about, by the names that it gives itself. A name in the settings or an address can change at any time. */
 interface OwnNames {
@@ -9,7 +9,7 @@ interface OwnNames {
   readonly nodes: readonly string[];
 }
 
-export interface NamedRun extends Run {
+export interface NamedRun extends HealthRun {
   /** The name in the report's title. The first releases didn't record it. */
   readonly cluster: string | undefined;
   /** Earlier releases didn't record them. */
@@ -33,7 +33,7 @@ export function isOtherCluster(before: NamedRun, now: NamedRun, others: readonly
   return isOtherName && areApart([...troubled], nodes);
 }
 
-function isOfServers({ judged, incomplete }: Run): boolean {
+function isOfServers({ judged, incomplete }: HealthRun): boolean {
   return [...judged, ...incomplete.map(({ check }) => check)].every((id) => id.startsWith('PBS-'));
 }
 

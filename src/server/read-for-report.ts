@@ -3,7 +3,7 @@
 import type { CallOptions } from '../api/call.ts';
 import type { Permissions } from '../api/permissions.ts';
 import { attempt } from '../api/reading.ts';
-import type { Checked } from '../findings/run-record.ts';
+import type { RunResults } from '../findings/health-run.ts';
 import { createCall } from '../pve/api/call.ts';
 import { parsePermissions } from '../pve/api/rights.ts';
 import type { Failure } from '../view/answers.ts';
@@ -23,8 +23,8 @@ export async function readForReport(runtime: Runtime, deep: boolean, options: Ca
   if (failure !== undefined) return failure;
   const kept = answered.find(({ name }) => name === 'Health')?.kept;
   if (kept === undefined) throw new Error('the health check kept nothing for the report');
-  // The cast is safe: this is what `checkedOf` returned, and scrubbing replaces only strings, with strings.
-  const checked = kept as Checked;
+  // The cast is safe: this is what `runResultsOf` returned, and scrubbing replaces only strings, with strings.
+  const checked = kept as RunResults;
   return { replies, checked, permissions: about === 'server' ? undefined : await readPermissions(runtime) };
 }
 

@@ -4,8 +4,8 @@ import { inSentence, shortList } from '../answer/units.ts';
 import { groupBy } from '../collections/group-by.ts';
 import { unique } from '../collections/unique.ts';
 import { CHANGE_KINDS, type ChangeKind, type Comparison, type FindingChange } from '../findings/compare-findings.ts';
+import type { CurrentFinding } from '../findings/health-run.ts';
 import type { News } from '../findings/news.ts';
-import type { FreshFinding } from '../findings/run-record.ts';
 import { rankOf, type Severity } from '../findings/severity.ts';
 import { count, dateTime } from './format.ts';
 
@@ -30,9 +30,9 @@ export interface ChangeLine {
   readonly severity: Severity;
   readonly was: Severity | undefined;
   readonly what: string;
-  readonly findings: readonly FreshFinding[];
+  readonly findings: readonly CurrentFinding[];
   /** The findings that changed with them, as part of the same trouble. */
-  readonly alongWith: readonly FreshFinding[];
+  readonly alongWith: readonly CurrentFinding[];
 }
 
 export interface ChangeSection {
@@ -51,7 +51,7 @@ export function sectionsOf({ changes }: Comparison): readonly ChangeSection[] {
 }
 
 /** Lines for findings that haven't changed. */
-export function openLines(findings: readonly FreshFinding[]): readonly ChangeLine[] {
+export function openLines(findings: readonly CurrentFinding[]): readonly ChangeLine[] {
   const worstFirst = findings.toSorted((a, b) => rankOf(a.severity) - rankOf(b.severity));
   return linesOf(worstFirst.map((finding) => ({ finding })));
 }
@@ -87,7 +87,7 @@ function linesOf(changes: readonly Listed[]): readonly ChangeLine[] {
 const MAX_FAULTS = 5;
 
 /** Names each object once, with its faults: `pve1 [aptupdate, qmigrate 100], pve2 [aptupdate]`. */
-export function objectsText(findings: readonly FreshFinding[], most: number): string {
+export function objectsText(findings: readonly CurrentFinding[], most: number): string {
   const objects = [...groupBy(findings, ({ label }) => label)].map(([label, same]) => {
     const faults = unique(same.flatMap(({ fault, faultTitle = fault }) => faultTitle ?? []));
     return faults.length === 0 ? label : `${label} [${shortList(faults, MAX_FAULTS)}]`;
@@ -95,7 +95,7 @@ export function objectsText(findings: readonly FreshFinding[], most: number): st
   return shortList(objects, most);
 }
 
-export function titlesOf(findings: readonly FreshFinding[]): readonly string[] {
+export function titlesOf(findings: readonly CurrentFinding[]): readonly string[] {
   return [...new Set(findings.map(({ what }) => what))];
 }
 
@@ -115,7 +115,7 @@ export function changeCounts(comparison: Comparison): string {
   const always: readonly ChangeKind[] = ['new', 'resolved'];
   const others = CHANGE_KINDS.filter((kind) => !always.includes(kind) && countOf(kind) > 0);
   const counts = [...always, ...others].map((kind) => countedAs(kind, countOf(kind)));
-  return [...(lostSightOf(comparison) === undefined ? [] : ['less can be seen']), ...counts].join(', ');
+  return [...(lostVisibilityOf(comparison) === undefined ? [] : ['less can be seen']), ...counts].join(', ');
 }
 
 export function sinceLine(comparison: Comparison): string {
@@ -124,10 +124,10 @@ export function sinceLine(comparison: Comparison): string {
 
 const MAX_NAMED = 8;
 
-/** Names what has gone out of sight, wholly or in part. */
-function lostSightOf({ lostSight, lostPrivileges, lostChecks }: Comparison): string | undefined {
+/** Names what can no longer be seen, wholly or in part. */
+function lostVisibilityOf({ noLongerVisible, lostPrivileges, lostChecks }: Comparison): string | undefined {
   const parts = [
-    shortList(lostSight, MAX_NAMED),
+    shortList(noLongerVisible, MAX_NAMED),
     lostPrivileges.length > 0 && `what needs ${shortList(lostPrivileges)}`,
     lostChecks.length > 0 && `data for ${checksText(lostChecks)}`,
   ];
@@ -148,7 +148,7 @@ export function remarksOf({ comparison, otherCluster, failedSince }: News): read
   const remarks = {
     'Not compared': otherCluster && `the earlier report is about ${otherCluster}`,
     'Readable again': failedSince && `the reports since ${dateTime(failedSince)} failed`,
-    'Lost sight of, wholly or in part': comparison && lostSightOf(comparison),
+    'Lost sight of, wholly or in part': comparison && lostVisibilityOf(comparison),
     'Seen again': shortList(comparison?.seenAgain ?? [], MAX_NAMED),
     'Newly accepted, though not found now': shortList(idle, MAX_NAMED),
   };

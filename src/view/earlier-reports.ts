@@ -1,5 +1,5 @@
 /** Adds to the findings of reports in formats 1 to 3 what later formats save. */
-import type { KnownFinding } from '../findings/run-record.ts';
+import type { SavedFinding } from '../findings/health-run.ts';
 import { unescapeHtml } from './tree.ts';
 
 /** Format 1 didn't record which checks ran. These ran on a cluster of any size; the others only if requests were left. */
@@ -10,7 +10,7 @@ export const JUDGED_IN_FORMAT_1 = [
   ...['V04', 'M05', 'W03'],
 ].map((id) => `PVE-${id}`);
 
-export function earlierFindingsIn(html: string, format: number, findings: readonly KnownFinding[]): readonly KnownFinding[] {
+export function earlierFindingsIn(html: string, format: number, findings: readonly SavedFinding[]): readonly SavedFinding[] {
   if (format < 3) return findings.map((finding) => ({ ...finding, vmid: vmidIn(finding.on) }));
   const evidence = evidenceIn(html);
   return findings.map((finding) => {
@@ -26,7 +26,7 @@ function vmidIn(name: string): number | undefined {
 }
 
 /** A backup group is named `pbs main/office vm/100`. */
-function withinOf({ check, on }: KnownFinding): string | undefined {
+function withinOf({ check, on }: SavedFinding): string | undefined {
   return check.startsWith('PBS-') ? /^(\S+ \S+) (?:vm|ct|host)\/\S+$/.exec(on)?.[1] : undefined;
 }
 

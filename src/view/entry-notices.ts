@@ -1,7 +1,7 @@
 /** Words what is wrong with the entries that accept findings, for the mail and the page alike. */
 import { shortList } from '../answer/units.ts';
 import { LAPSE_TEXT, narrowingAdvice } from '../findings/accept-text.ts';
-import type { Notice } from '../findings/run-record.ts';
+import type { Notice } from '../findings/health-run.ts';
 import { copyable } from './advice.ts';
 import { count } from './format.ts';
 import { part, type ViewContext } from './parts.ts';

@@ -5,7 +5,7 @@ import { part, type ViewContext } from './parts.ts';
 import { reasonOf, taskName } from './tasks-part.ts';
 import { type Child, h } from './tree.ts';
 
-interface Happening {
+interface EventRow {
   readonly at: number;
   readonly words: Child;
 }
@@ -35,7 +35,7 @@ export function observationList(metrics: Answer): Child {
   return listOf(all);
 }
 
-function happening(row: Row, words: Child): Happening {
+function happening(row: Row, words: Child): EventRow {
   return { at: time(row, 'time') ?? 0, words };
 }
 
@@ -44,7 +44,7 @@ function taskWords(task: Row): Child {
   return [`${taskName(task)}: ${text(task, 'state')} `, h('small', details.filter(Boolean).join(' · '))];
 }
 
-function listOf(all: readonly Happening[]): Child {
+function listOf(all: readonly EventRow[]): Child {
   const newestFirst = [...all].sort((a, b) => b.at - a.at);
   const when = (at: number): string => `${dayMonth(at, 'short')}, ${clockTime(at)}`;
   return (

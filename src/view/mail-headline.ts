@@ -6,7 +6,7 @@ import type { Severity } from '../findings/severity.ts';
 import { type ChangeSection, countedAs, findingsIn, openLines, sectionsOf } from './changes.ts';
 import { count } from './format.ts';
 
-/** What has happened, the gravest first: `2 new critical, 1 resolved`. Empty if nothing has. */
+/** What has happened, the most severe first: `2 new critical, 1 resolved`. Empty if nothing has. */
 export function happenings({ comparison, otherCluster, failedSince, reminders, stillUnanswered }: News): readonly string[] {
   return [
     ...(failedSince === undefined ? [] : ['can be read again']),
@@ -50,10 +50,10 @@ function reliefIn({ kind, lines }: ChangeSection): readonly string[] {
   return number === 0 ? [] : [countedAs(kind, number)];
 }
 
-function lossIn({ newlyUnanswered, lostSight, lostPrivileges, lostChecks }: Comparison): readonly string[] {
+function lossIn({ newlyUnanswered, noLongerVisible, lostPrivileges, lostChecks }: Comparison): readonly string[] {
   if (newlyUnanswered.length > 0) return [shortList(newlyUnanswered)];
   if (lostPrivileges.length > 0) return [`the token lost ${shortList(lostPrivileges, 1)}`];
   // One failed read is enough to put a node on this list.
-  if (lostSight.length > 0) return [`lost sight of data on ${shortList(lostSight, 1)}`];
+  if (noLongerVisible.length > 0) return [`lost sight of data on ${shortList(noLongerVisible, 1)}`];
   return lostChecks.length === 0 ? [] : [`${count(lostChecks.length, 'check sees', 'checks see')} less`];
 }

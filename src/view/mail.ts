@@ -6,8 +6,8 @@ import { shortList } from '../answer/units.ts';
 import { groupBy } from '../collections/group-by.ts';
 import { unique } from '../collections/unique.ts';
 import { BAD_NEWS, type Comparison } from '../findings/compare-findings.ts';
+import type { CurrentFinding } from '../findings/health-run.ts';
 import type { News } from '../findings/news.ts';
-import type { FreshFinding } from '../findings/run-record.ts';
 import { answerOf, type Replies } from './answers.ts';
 import { type ChangeLine, objectsText, openLines, remarksOf, sectionsOf, sinceLine, titlesOf, UNCERTAIN } from './changes.ts';
 import { noticeTexts } from './entry-notices.ts';
@@ -118,7 +118,7 @@ function asDetail(words: string): string {
 }
 
 /** Objects with the same figures share a line, and figures that hold for all of them need no names. */
-function figureLines(findings: readonly FreshFinding[]): readonly string[] {
+function figureLines(findings: readonly CurrentFinding[]): readonly string[] {
   const isOneObject = findings.every(({ label }) => label === findings[0]?.label);
   const lines = [...groupBy(findings, ({ figures }) => figures)].flatMap(([figures, same]) => {
     if (!figures) return [];
@@ -127,7 +127,7 @@ function figureLines(findings: readonly FreshFinding[]): readonly string[] {
   return lines.length > MAX_NAMED ? [...lines.slice(0, MAX_NAMED), 'more in the report'] : lines;
 }
 
-function labelsOf(findings: readonly FreshFinding[]): readonly string[] {
+function labelsOf(findings: readonly CurrentFinding[]): readonly string[] {
   return unique(findings.map(({ label }) => label));
 }
 

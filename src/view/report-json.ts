@@ -1,8 +1,8 @@
 /** The report's summary for programs. Its keys are listed in docs/report.md. Like the mail, it quotes no log and has no change. */
 import { isoTime } from '../answer/units.ts';
 import { CHANGE_KINDS, type Comparison, type FindingChange } from '../findings/compare-findings.ts';
+import type { Notice } from '../findings/health-run.ts';
 import { hasNews, type News } from '../findings/news.ts';
-import type { Notice } from '../findings/run-record.ts';
 import { SEVERITIES } from '../findings/severity.ts';
 import { answerOf, type Replies, record, text } from './answers.ts';
 import { verdict } from './overview.ts';
@@ -41,12 +41,12 @@ export function jsonOf(cluster: string, replies: Replies, news: News): object {
   };
 }
 
-function changesOf({ since, changes, lostSight, lostPrivileges, lostChecks, seenAgain, idleEntries }: Comparison): object {
+function changesOf({ since, changes, noLongerVisible, lostPrivileges, lostChecks, seenAgain, idleEntries }: Comparison): object {
   const byKind = CHANGE_KINDS.map((kind) => [kind, changes.filter((change) => change.kind === kind).map(changeOf)]);
   return {
     since: isoTime(since),
     ...Object.fromEntries(byKind),
-    lost_sight: lostSight,
+    lost_sight: noLongerVisible,
     lost_privileges: lostPrivileges,
     lost_checks: lostChecks,
     seen_again: seenAgain,

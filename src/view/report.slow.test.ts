@@ -99,7 +99,7 @@ test('a backup server that is off is a change, and resolves nothing', async () =
     first.saved,
   );
   expect(changed).toBe(true);
-  expect(comparison?.lostSight).toContain('backup server pbs');
+  expect(comparison?.noLongerVisible).toContain('backup server pbs');
   expect(changes?.filter((change) => change.startsWith('resolved'))).toEqual([]);
 });
 

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import { LIVE_PAGE, visible } from '../../test/support/drawn.ts';
 import { CHATTER, dataOf, plantCanaries, REASON, reportOf } from '../../test/support/reports.ts';
-import type { FreshFinding } from '../findings/run-record.ts';
+import type { CurrentFinding } from '../findings/health-run.ts';
 import { answerOf, rows } from './answers.ts';
 import { changesPart } from './changes-part.ts';
 import { verdict } from './overview.ts';
@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 
 /** Today's report after one that had these findings instead. */
-function reportAfter(change: (findings: readonly FreshFinding[]) => readonly FreshFinding[]) {
+function reportAfter(change: (findings: readonly CurrentFinding[]) => readonly CurrentFinding[]) {
   return reportOf(data, first.saved && { ...first.saved, findings: change(first.saved.findings) });
 }
 
@@ -42,7 +42,7 @@ test('the first line counts what happened, and a new finding has its figures', (
 
 test("the mail shows no fault's key, whether the finding is new or has gone", () => {
   const fault = { fault: 'made-up-key', faultTitle: 'its title', figures: 'its figures' };
-  const finding: FreshFinding = { check: 'PVE-T01', on: 'pve1', label: 'pve1', what: '', severity: 'warning', ...fault };
+  const finding: CurrentFinding = { check: 'PVE-T01', on: 'pve1', label: 'pve1', what: '', severity: 'warning', ...fault };
   const withIt = reportOf({ ...data, checked: { ...data.checked, findings: [...data.checked.findings, finding] } }, first.saved);
   const shownIn = ({ text }: { readonly text: string }) => Object.values(fault).filter((words) => text.includes(words));
   expect([withIt, reportOf(data, withIt.saved)].map(shownIn)).toEqual([[fault.figures], [fault.faultTitle]]);
@@ -67,7 +67,7 @@ test("a mail names a critical finding that can't be checked now, and no lesser o
 
 test('neither the first mail nor a long list of changes leaves out a critical finding', () => {
   const critical = ['1', '2', '3', '4', '5', '6'].map(
-    (id): FreshFinding => ({ check: `PVE-X0${id}`, on: id, label: `object-${id}`, what: '', severity: 'critical' }),
+    (id): CurrentFinding => ({ check: `PVE-X0${id}`, on: id, label: `object-${id}`, what: '', severity: 'critical' }),
   );
   const many = { ...data, checked: { ...data.checked, findings: critical } };
   expect(reportOf(many).text.match(/object-\d/g)).toHaveLength(6);
@@ -87,7 +87,7 @@ test('the table of causes keeps what is merely related apart', () => {
 });
 
 test('a reminder counts findings, as the mail that announced them did', () => {
-  const findings = ['a', 'b'].map((on): FreshFinding => ({ check: 'PVE-D01', on, label: on, what: '', severity: 'critical' }));
+  const findings = ['a', 'b'].map((on): CurrentFinding => ({ check: 'PVE-D01', on, label: on, what: '', severity: 'critical' }));
   const two = { ...data, checked: { ...data.checked, findings } };
   expect(reportOf(two, reportOf(two).saved, { remindAfter: 0 }).text.split('\n')[0]).toBe('demo: 2 critical still open');
 });

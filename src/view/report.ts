@@ -3,8 +3,8 @@
 import { healthChecks } from '../analysis/health/checks/catalog.ts';
 import type { Permissions } from '../api/permissions.ts';
 import { nodeInName } from '../findings/finding.ts';
-import { hasBadNews, hasNews, type News, newsOf, type Occasion } from '../findings/news.ts';
-import type { Checked, KnownFinding } from '../findings/run-record.ts';
+import type { RunResults, SavedFinding } from '../findings/health-run.ts';
+import { hasBadNews, hasNews, type News, type NewsOptions, newsOf } from '../findings/news.ts';
 import { SEVERITIES, type Severity } from '../findings/severity.ts';
 import type { NamedRun } from '../findings/subject.ts';
 import {
@@ -55,7 +55,7 @@ export interface ReportData {
   /** What the page draws. */
   readonly replies: Replies;
   /** What is compared. */
-  readonly checked: Checked;
+  readonly checked: RunResults;
   readonly permissions: Permissions | undefined;
 }
 
@@ -72,15 +72,18 @@ export interface Report {
   readonly news: News;
 }
 
-export interface ReportOptions extends Occasion {
+export interface ReportOptions extends NewsOptions {
   /** The name in the settings; if empty, it is taken from the answers. */
   readonly name: string;
   /** The version of the program. */
   readonly version: string;
 }
 
-export function makeReport({ replies, checked, permissions }: ReportData, { name, version, ...occasion }: ReportOptions): Report {
-  const cluster = name || clusterIn(replies) || occasion.previous?.cluster || 'Proxmox VE';
+export function makeReport(
+  { replies, checked, permissions }: ReportData,
+  { name, version, ...newsOptions }: ReportOptions,
+): Report {
+  const cluster = name || clusterIn(replies) || newsOptions.previous?.cluster || 'Proxmox VE';
   const nodes = rows(answerOf(replies['Capacity']), 'nodes').flatMap((row) => text(row, 'node') ?? []);
   const run: NamedRun = {
     ...checked,
@@ -92,7 +95,7 @@ export function makeReport({ replies, checked, permissions }: ReportData, { name
     unseen: unseenNames(replies),
     permissions,
   };
-  const news = newsOf(run, occasion, { checks: healthChecks, nodeOf: nodeFinder(replies, nodes) });
+  const news = newsOf(run, newsOptions, { checks: healthChecks, nodeOf: nodeFinder(replies, nodes) });
   const configured = hasCluster(replies) && name !== '' ? name : undefined;
   const place: ViewContext = { cluster, card: false, live: false };
   const [header, doFirst, ...overview] = drawOverview(place, replies);
@@ -115,7 +118,7 @@ export function makeReport({ replies, checked, permissions }: ReportData, { name
   };
 }
 
-function nodeFinder(replies: Replies, nodes: readonly string[]): (finding: KnownFinding) => string | undefined {
+function nodeFinder(replies: Replies, nodes: readonly string[]): (finding: SavedFinding) => string | undefined {
   const hosts = new Map(rows(answerOf(replies['Guests']), 'guests').map((row) => [number(row, 'vmid'), text(row, 'node')]));
   return ({ on, node, vmid }) => hosts.get(vmid) ?? node ?? nodeInName(on, nodes);
 }

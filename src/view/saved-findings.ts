@@ -4,8 +4,8 @@ import { ApiError } from '../api/errors.ts';
 import { checkJsonLimits } from '../api/json-limits.ts';
 import type { Permissions } from '../api/permissions.ts';
 import type { Requirement } from '../api/requirement.ts';
+import type { CarriedFinding, GapReason, IncompleteCheck, SavedEntry, SavedFinding } from '../findings/health-run.ts';
 import type { SavedRun } from '../findings/news.ts';
-import type { CarriedFinding, IncompleteCheck, KnownEntry, KnownFinding, Reason } from '../findings/run-record.ts';
 import { items, number, type Row, record, text, texts } from './answers.ts';
 import { earlierFindingsIn, JUDGED_IN_FORMAT_1 } from './earlier-reports.ts';
 import { type Element, h, unescapeHtml } from './tree.ts';
@@ -89,7 +89,7 @@ function timeIn(row: Row, key: string): number {
   return new Date((number(row, key) ?? 0) * 1000).getTime() / 1000 || 0;
 }
 
-function findingIn(row: Row): KnownFinding {
+function findingIn(row: Row): SavedFinding {
   return {
     check: currentCheckId(word(row, 'check')),
     on: word(row, 'on'),
@@ -112,7 +112,7 @@ function carriedIn(row: Row): CarriedFinding {
   return { ...findingIn(row), seenAt: timeIn(row, 'seenAt'), despite: texts(row, 'despite') };
 }
 
-function entryIn(row: Row): KnownEntry {
+function entryIn(row: Row): SavedEntry {
   return { key: word(row, 'key'), text: word(row, 'text'), isSuspended: row['isSuspended'] === true };
 }
 
@@ -121,7 +121,7 @@ function incompleteIn(row: Row): IncompleteCheck {
 }
 
 /** Up to format 3, a reason is only its words. */
-function reasonIn(saved: unknown): Reason {
+function reasonIn(saved: unknown): GapReason {
   if (typeof saved === 'string') return { id: '', isExact: false, words: saved };
   const row = record(saved);
   return {

@@ -9,7 +9,7 @@ const MAX_NAMED = 3;
 const CLOSED: ReadonlySet<unknown> = new Set(['error', 'offline', 'unknown']);
 
 export interface Cause {
-  /** The places or the data that it keeps out of sight. Empty if only `why` says that. */
+  /** The places or the data that it hides. Empty if only `why` says that. */
   readonly names: readonly string[];
   readonly why: string;
   /** True if it is no news, because the recommended token lacks the same while nothing is wrong. */
@@ -53,7 +53,7 @@ function problemCauses(answers: readonly Answer[]): readonly Cause[] {
   for (const problem of problems) {
     const why = [text(problem, 'message'), text(problem, 'needs')].filter(Boolean).join(' Needs ');
     const places = placesOf(problem);
-    // One failed read doesn't put a whole node out of sight.
+    // One failed read doesn't hide a whole node.
     const isPartOf = (place: Row): boolean => isHost(place) && !down.has(place['node']);
     const nameOf = (place: Row): string => `${isPartOf(place) ? 'data on ' : ''}${placeName(place)}`;
     const names = places.filter((place) => isHost(place) || !down.has(place['node'])).map(nameOf);

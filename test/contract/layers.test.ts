@@ -8,7 +8,7 @@ import { listRepoFiles } from '../support/tree.ts';
 /** Tests may import anything. */
 const sources = new Map(
   listRepoFiles('./src/')
-    .filter((file) => file.endsWith('.ts') && !/\.(?:test|fixture)\.ts$|test-support\.ts$/.test(file))
+    .filter((file) => file.endsWith('.ts') && !file.endsWith('.test.ts'))
     .map((file) => [file, readFileSync(file, 'utf8')]),
 );
 

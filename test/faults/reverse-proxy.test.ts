@@ -5,10 +5,10 @@ import { createConnection } from '../../src/api/connection.ts';
 import { toApiError } from '../../src/api/errors.ts';
 import { createSession } from '../../src/api/session.ts';
 import type { ConnectionSettings } from '../../src/config/settings.ts';
-import { makeCertificates } from '../../src/config/test-support.ts';
 import { createCall } from '../../src/pve/api/call.ts';
 import { pve } from '../../src/pve/api/product.ts';
 import { Secret } from '../../src/redact/secret.ts';
+import { makeCertificates } from '../support/settings.ts';
 import { clusterAt, openSmallServer } from '../support/small-server.ts';
 
 const opened: { close(): unknown }[] = [];

@@ -54,7 +54,7 @@ test.each([
 test('every cache above src/api/ is keyed by all that decides what a caller can see, or is listed', () => {
   // The CLI and the browser have one user.
   const files = listRepoFiles('./src/').filter(
-    (file) => /\.ts$/.test(file) && !/\.(?:test|fixture)\.ts$|^src\/(?:api|cli|view\/browser)\//.test(file),
+    (file) => /\.ts$/.test(file) && !/\.test\.ts$|^src\/(?:api|cli|view\/browser)\//.test(file),
   );
   const found = files.flatMap((file) => lastingIn(readFileSync(file, 'utf8')).map((name) => ({ file, name })));
   expect(found.filter(({ name }) => !Object.hasOwn(SAFE, name))).toEqual([]);

@@ -1,9 +1,9 @@
 /** Runs the checks on a cluster's facts, and records what they had to do without. */
 
 import type { Acceptance } from '../../config/settings.ts';
-import type { KnownGuest, Surroundings } from '../../findings/accepting.ts';
+import type { ClusterObjects, TaggedGuest } from '../../findings/accepting.ts';
 import { type FindingTarget, vmidsOf } from '../../findings/finding.ts';
-import { type Circumstances, type Judgement, runChecks } from '../../findings/judge.ts';
+import { type Judgement, type JudgeOptions, runChecks } from '../../findings/judge.ts';
 import { sightOfServers } from '../../pbs/checks/sight.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { creationTimeOf } from '../backups/read-creation-times.ts';
@@ -22,7 +22,7 @@ export interface Focus {
 
 export interface HealthVerdict extends Omit<Judgement<Check>, 'failed'> {
   readonly unchecked: readonly Unchecked[];
-  readonly around: Surroundings;
+  readonly around: ClusterObjects;
   /** What the backup servers listed, for the report to tell a finding that is resolved from one that vanished with its mount. */
   readonly servers: ReturnType<typeof sightOfServers>;
   /** Number of checks that should have run. */
@@ -41,7 +41,7 @@ export function causeChecksOf(checks: readonly Check[], entries: readonly Accept
   return healthChecks.filter(({ id }) => causes.has(id) && !ids.has(id));
 }
 
-interface ClusterCircumstances extends Omit<Circumstances, 'isInFocus' | 'idle' | 'around'> {
+interface HealthOptions extends Omit<JudgeOptions, 'isInFocus' | 'idle' | 'around'> {
   readonly focus: Focus;
   readonly guests: readonly Guest[];
 }
@@ -49,23 +49,23 @@ interface ClusterCircumstances extends Omit<Circumstances, 'isInFocus' | 'idle' 
 export function judgeHealth(
   asked: readonly Check[],
   facts: HealthFacts,
-  { focus, guests, ...circumstances }: ClusterCircumstances,
+  { focus, guests, ...options }: HealthOptions,
 ): HealthVerdict {
   const checks = asked.filter(({ needs }) => !needs.some((name) => facts[name].omissions.some((o) => o.skipped === 'absent')));
   const isOff = (guest: Guest): boolean => usageOf(guest, facts.details.data?.get(guest.vmid)?.config) === 'off';
   const idle = new Set(guests.filter(isOff).map(({ vmid }) => vmid));
-  const around = surroundingsIn(facts, guests);
+  const around = objectsIn(facts, guests);
   const { failed, lapsed, ...judgement } = runChecks(
     checks,
     facts,
     {
-      ...circumstances,
+      ...options,
       allChecks: healthChecks,
       around,
       idle,
       isInFocus: (on) => isInFocus(on, focus),
     },
-    causeChecksOf(checks, circumstances.acceptances),
+    causeChecksOf(checks, options.acceptances),
   );
   const tripped = failed.map(
     ({ check, error }): Unchecked => ({
@@ -86,9 +86,9 @@ export function judgeHealth(
   return { ...judgement, lapsed: certain, around, servers, unchecked, total: checks.length };
 }
 
-function surroundingsIn({ details, nodes, storages }: HealthFacts, guests: readonly Guest[]): Surroundings {
+function objectsIn({ details, nodes, storages }: HealthFacts, guests: readonly Guest[]): ClusterObjects {
   const configs = new Map([...(details.data?.values() ?? [])].map(({ guest, config }) => [guest.vmid, config]));
-  const known = guests.map(({ vmid, type, name, node, tags }): [number, KnownGuest] => [
+  const known = guests.map(({ vmid, type, name, node, tags }): [number, TaggedGuest] => [
     vmid,
     { type, name, node, tags, created: creationTimeOf(configs.get(vmid), []) },
   ]);

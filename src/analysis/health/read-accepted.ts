@@ -2,8 +2,8 @@
 
 import type { Acceptance, AcceptedEntries } from '../../config/settings.ts';
 import {
-  type Belonging,
   belongingAmong,
+  type ClusterMatch,
   type ConfiguredCluster,
   guestsNamedIn,
   isStray,
@@ -22,11 +22,11 @@ export interface ClusterEntries extends AcceptedEntries {
 }
 
 /** Sends requests only if an entry's cluster can't be told from the settings. */
-export async function readBelonging(
+export async function readClusterMatch(
   call: Call,
   inventory: Inventory,
   entries: readonly Acceptance[],
-): Promise<(entry: Acceptance) => Belonging> {
+): Promise<(entry: Acceptance) => ClusterMatch> {
   const here = configuredAs(call);
   if (!entries.some((entry) => needsMarks(entry, here))) return belongingAmong(entries, here, NO_MARKS);
   const unproven = entries.filter((entry) => isStray(entry, here) && entry.clusterIdentity === undefined);
@@ -35,7 +35,7 @@ export async function readBelonging(
 
 export async function readAcceptedEntries(call: Call, inventory: Inventory): Promise<ClusterEntries> {
   const { entries, skipped = [], fault } = await allEntries(call.session.health);
-  const belonging = await readBelonging(call, inventory, entries);
+  const belonging = await readClusterMatch(call, inventory, entries);
   const here = configuredAs(call);
   return {
     entries: entries.filter((entry) => belonging(entry) === 'own'),

@@ -71,8 +71,8 @@ export function gapsOf(unchecked: readonly Unchecked[], label: Label, told: read
 function hiddenOf(unchecked: readonly Unchecked[], label: Label, told: readonly Hidden[]): readonly Hidden[] {
   const known = new Set(told.map(requirementText));
   const denied = unchecked.flatMap(({ needs, ...gap }) => (needs === undefined ? [] : [{ ...gap, needs }]));
-  const untold = denied.filter(({ needs }) => !known.has(requirementText(needs)));
-  const kinds = [...groupBy(untold, ({ what }) => what).values()];
+  const unlisted = denied.filter(({ needs }) => !known.has(requirementText(needs)));
+  const kinds = [...groupBy(unlisted, ({ what }) => what).values()];
   const alike = groupBy(kinds, (kind) =>
     unique(kind.map(({ needs }) => privilegesText(needs)))
       .toSorted()

@@ -2,7 +2,7 @@
 
 import type { HealthVerdict } from '../../analysis/health/judge.ts';
 import type { Acceptance } from '../../config/settings.ts';
-import type { Belonging } from '../../findings/accepted-cluster.ts';
+import type { ClusterMatch } from '../../findings/accepted-cluster.ts';
 import type { Terms } from './entries.ts';
 
 export interface AcceptContext {
@@ -18,7 +18,7 @@ export interface AcceptContext {
   /** How new entries name the cluster. @throws ApiError */
   readCluster(): Promise<Pick<Terms, 'cluster' | 'clusterIdentity'>>;
   /** Tells whose the file's entries are. If the cluster can't be read, only their address counts. */
-  readBelonging(entries: readonly Acceptance[]): Promise<(entry: Acceptance) => Belonging>;
+  readClusterMatch(entries: readonly Acceptance[]): Promise<(entry: Acceptance) => ClusterMatch>;
   /** @throws UsageError if there is nobody to ask */
   confirm(question: string): Promise<boolean>;
   /** Prints to standard output. */

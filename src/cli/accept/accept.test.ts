@@ -58,7 +58,7 @@ function run(words: string[], flags = {}, context = {}) {
       return { ...read, unchecked, around: { ...read.around, nodes: ['pve1', 'pve2'] } };
     },
     readCluster: async () => ({ cluster: 'lab' }),
-    readBelonging: async () => (entry) => ((entry.cluster ?? 'lab') === 'lab' ? 'own' : 'other'),
+    readClusterMatch: async () => (entry) => ((entry.cluster ?? 'lab') === 'lab' ? 'own' : 'other'),
     confirm: async () => true,
     show: (lines) => shown.push(...lines),
     say: () => undefined,

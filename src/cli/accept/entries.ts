@@ -3,7 +3,7 @@
 import { groupBy } from '../../collections/group-by.ts';
 import type { Acceptance, AcceptedCause } from '../../config/settings.ts';
 import { entryKey } from '../../findings/accepted-entries.ts';
-import { faultOf, faultOfAnyGuest, guestAtFault, type Surroundings } from '../../findings/accepting.ts';
+import { type ClusterObjects, faultOf, faultOfAnyGuest, guestAtFault } from '../../findings/accepting.ts';
 import { causesAmong, findingsOf, troublesIn } from '../../findings/causes.ts';
 import type { Found } from '../../findings/check.ts';
 import { vmidsOf } from '../../findings/finding.ts';
@@ -13,7 +13,7 @@ import { rankOf } from '../../findings/severity.ts';
 export type Terms = Pick<Acceptance, 'reason' | 'until' | 'cluster' | 'clusterIdentity' | 'cause' | 'allWarnings'>;
 
 /** One entry for each fault, which holds only while it is the same object and the finding gets no worse. */
-export function entriesAccepting(findings: readonly Found[], around: Surroundings, terms: Terms): readonly Acceptance[] {
+export function entriesAccepting(findings: readonly Found[], around: ClusterObjects, terms: Terms): readonly Acceptance[] {
   const { cluster, clusterIdentity, ...rest } = terms;
   const byFault = groupBy(findings, (found) => JSON.stringify([found.check.id, found.finding.on.name, faultOf(found)]));
   return [...byFault.values()].map((same) => {
@@ -41,7 +41,7 @@ export function entriesAccepting(findings: readonly Found[], around: Surrounding
 export function entriesForTag(
   tag: string,
   findings: readonly Found[],
-  around: Surroundings,
+  around: ClusterObjects,
   terms: Terms,
 ): readonly Acceptance[] {
   const countGuests = (some: readonly Found[]): number => new Set(some.map(({ finding }) => vmidsOf(finding.on).join())).size;

@@ -1,5 +1,5 @@
 import { faultName } from '../../findings/accept-text.ts';
-import { guestOf, type Surroundings } from '../../findings/accepting.ts';
+import { type ClusterObjects, guestOf } from '../../findings/accepting.ts';
 import { type Found, shortId } from '../../findings/check.ts';
 import { titleOf } from '../../findings/finding.ts';
 import { shellWord } from '../../words/shell-word.ts';
@@ -9,7 +9,7 @@ export function nameOf({ finding: { on, fault } }: Found): string {
   return faultName({ name: on.name, fault });
 }
 
-export function findingLine(found: Found, around: Surroundings): string {
+export function findingLine(found: Found, around: ClusterObjects): string {
   const { check, finding, severity } = found;
   const title = titleOf(finding.on) === finding.on.name ? undefined : finding.on.title;
   const label = [shellWord(nameOf(found)), guestOf(finding.on, around)?.name ?? title].filter(Boolean).join(' ');

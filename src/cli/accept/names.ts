@@ -1,7 +1,7 @@
 /** Decides which findings a person means by what they typed. */
 
 import type { HealthVerdict } from '../../analysis/health/judge.ts';
-import { directNamesOf, faultOf, guestNamesOf, isWithin, namedBy, type Surroundings } from '../../findings/accepting.ts';
+import { type ClusterObjects, directNamesOf, faultOf, guestNamesOf, isWithin, namedBy } from '../../findings/accepting.ts';
 import type { Found } from '../../findings/check.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 
@@ -43,12 +43,12 @@ function plainly(name: string): string {
   return oneLine(name, Number.POSITIVE_INFINITY).toLowerCase();
 }
 
-export function findingsNamed(name: string, findings: readonly Found[], around: Surroundings): readonly Found[] {
+export function findingsNamed(name: string, findings: readonly Found[], around: ClusterObjects): readonly Found[] {
   return itemsNamed(name, (object) => findingsOn(object, findings, around), faultOf);
 }
 
 /** A name that is the whole name of an object means only that one. */
-function findingsOn(typed: string, findings: readonly Found[], around: Surroundings): readonly Found[] {
+function findingsOn(typed: string, findings: readonly Found[], around: ClusterObjects): readonly Found[] {
   const known = new Set(findings.flatMap(({ finding: { on } }) => [...directNamesOf(on), ...guestNamesOf(on, around)]));
   const names = speltLike(typed, [...known], (name) => [name]);
   // A job's title is shown in quotation marks, which the shell takes off.

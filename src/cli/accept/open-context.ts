@@ -5,7 +5,7 @@ import { healthChecks } from '../../analysis/health/checks/catalog.ts';
 import { backupServerChecks } from '../../analysis/health/checks/pbs.ts';
 import { examine } from '../../analysis/health/examine.ts';
 import { readHealthBase } from '../../analysis/health/read/read-facts.ts';
-import { readBelonging } from '../../analysis/health/read-accepted.ts';
+import { readClusterMatch } from '../../analysis/health/read-accepted.ts';
 import { readClusterMarks } from '../../analysis/health/read-cluster-marks.ts';
 import { type CallContext, createCallContext } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
@@ -36,14 +36,14 @@ export function contextOn(runtime: Runtime, { file, say, isConfirmed }: Options)
       logExcerpts: runtime.settings.logExcerpts,
     });
 
-  async function belongingOf(entries: readonly Acceptance[]): ReturnType<AcceptContext['readBelonging']> {
+  async function clusterMatchOf(entries: readonly Acceptance[]): ReturnType<AcceptContext['readClusterMatch']> {
     if (cluster === undefined) return (entry) => (entry.cluster === undefined ? 'own' : 'other');
     const here = { name: cluster, hosts };
     const byAddress = belongingAmong(entries, here, NO_MARKS);
     if (!entries.some((entry) => needsMarks(entry, here))) return byAddress;
     try {
       const call = clusterCallIn(newCall());
-      return await readBelonging(call, await readInventory(call), entries);
+      return await readClusterMatch(call, await readInventory(call), entries);
     } catch (thrown) {
       if (!(thrown instanceof ApiError)) throw thrown;
       say(`only entries for the present address count, because the cluster can't be read: ${thrown.message}`);
@@ -70,8 +70,8 @@ export function contextOn(runtime: Runtime, { file, say, isConfirmed }: Options)
       const { identity } = await readClusterMarks(call, await readInventory(call));
       return { cluster: hosts?.get(cluster)?.[0] ?? cluster, clusterIdentity: identity };
     },
-    async readBelonging(entries) {
-      const belonging = await belongingOf(entries.map((entry) => inTodaysNames(entry, hosts)));
+    async readClusterMatch(entries) {
+      const belonging = await clusterMatchOf(entries.map((entry) => inTodaysNames(entry, hosts)));
       return (entry) => belonging(inTodaysNames(entry, hosts));
     },
     confirm: async (question) => isConfirmed || confirmed(question),

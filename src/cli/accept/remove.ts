@@ -4,7 +4,7 @@ import { counted, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import type { Acceptance } from '../../config/settings.ts';
 import { entryText, faultName } from '../../findings/accept-text.ts';
-import type { Surroundings } from '../../findings/accepting.ts';
+import type { ClusterObjects } from '../../findings/accepting.ts';
 import { type Found, shortId } from '../../findings/check.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { AcceptContext } from './accept-context.ts';
@@ -86,7 +86,7 @@ async function entriesByName(
 function entriesOfFindings(
   name: string,
   all: readonly Found[],
-  around: Surroundings,
+  around: ClusterObjects,
   entries: readonly Acceptance[],
 ): readonly Acceptance[] {
   const meant = new Set(findingsNamed(name, all, around));

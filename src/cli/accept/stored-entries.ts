@@ -18,7 +18,7 @@ export interface StoredEntries {
 /** @throws UnusableFile */
 export async function readStored(context: AcceptContext): Promise<StoredEntries> {
   const entries = (await readEntries(context.file)).map(withTodaysIds);
-  const belonging = await context.readBelonging(entries);
+  const belonging = await context.readClusterMatch(entries);
   return {
     own: entries.filter((entry) => belonging(entry) === 'own'),
     other: entries.filter((entry) => belonging(entry) === 'other'),

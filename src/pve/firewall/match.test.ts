@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { NAMES, ranges } from '../../../test/support/firewall-match.ts';
 import { rule } from '../../../test/support/health-facts.ts';
-import { NAMES, ranges } from './firewall-match.fixture.ts';
 import { macroPatterns } from './macros.ts';
 import { matchRule, type Packet, sourceInSet } from './match.ts';
 import { scopesOf } from './names.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { NAMES, ranges } from '../../../test/support/firewall-match.ts';
 import { rule } from '../../../test/support/health-facts.ts';
-import { NAMES, ranges } from './firewall-match.fixture.ts';
 import type { FirewallNames } from './names.ts';
 import { type GuestSide, type PathFacts, tracePath, type VnetSide } from './path.ts';
 import type { FirewallRule } from './read-rules.ts';

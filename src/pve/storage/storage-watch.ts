@@ -47,7 +47,7 @@ export function createStorageWatch(now: () => number): StorageWatch {
 
   function suspectsAmong(node: string, storages: readonly string[]): readonly string[] {
     const own = [...reads].filter((read) => read.node === node);
-    const usual = median(own.filter(({ storage }) => storage === undefined).map(timeOf));
+    const usual = lowerMiddle(own.filter(({ storage }) => storage === undefined).map(timeOf));
     const hangs = (storage: string): boolean =>
       own.some((read) => read.storage === storage && read.ended === undefined && timeOf(read) >= usual * HANGS_AT);
     const hanging = storages.filter(hangs);
@@ -57,6 +57,7 @@ export function createStorageWatch(now: () => number): StorageWatch {
   return { watch, suspectsAmong };
 }
 
-function median(values: readonly number[]): number {
+/** Never between two values: of a quick read and one that is stuck, the quick one is the usual. */
+function lowerMiddle(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? 0;
 }

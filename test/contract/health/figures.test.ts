@@ -4,9 +4,9 @@ import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
 import { defineCheck } from '../../../src/analysis/health/checks/define-check.ts';
 import { entryOf, FACT_NAMES } from '../../../src/analysis/health/facts/catalog.ts';
 import { checkContext } from '../../../src/findings/check.ts';
+import { figuresOf } from '../../../src/findings/current-findings.ts';
 import { CLUSTER } from '../../../src/findings/finding.ts';
 import { runChecks } from '../../../src/findings/judge.ts';
-import { figuresOf } from '../../../src/findings/known-findings.ts';
 import { factsOf, NOW } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';
 

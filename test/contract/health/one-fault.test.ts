@@ -4,28 +4,28 @@ import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
 import type { Check } from '../../../src/analysis/health/checks/define-check.ts';
 import { entriesAccepting } from '../../../src/cli/accept/entries.ts';
 import type { Acceptance } from '../../../src/config/settings.ts';
-import { NO_SURROUNDINGS } from '../../../src/findings/accepting.ts';
+import { NO_OBJECTS } from '../../../src/findings/accepting.ts';
 import { checkContext, type Found } from '../../../src/findings/check.ts';
 import { compareFindings, hasChanged, hasWorsened } from '../../../src/findings/compare-findings.ts';
+import { currentFindingsOf, savedEntriesOf } from '../../../src/findings/current-findings.ts';
+import type { HealthRun } from '../../../src/findings/health-run.ts';
 import { runChecks } from '../../../src/findings/judge.ts';
-import { knownEntriesOf, knownFindingsOf } from '../../../src/findings/known-findings.ts';
-import type { Run } from '../../../src/findings/run-record.ts';
 import { factsOf, type GivenFacts, NOW } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';
 
 function judged(check: Check, given: GivenFacts, acceptances: readonly Acceptance[] = []) {
   const judgement = runChecks([check], factsOf(given), { by: checkContext(NOW * 1000, {}), acceptances });
   expect(judgement.failed).toEqual([]);
-  const run: Run = {
+  const run: HealthRun = {
     asOf: NOW,
     release: 'this',
-    findings: knownFindingsOf(judgement),
+    findings: currentFindingsOf(judgement),
     carried: [],
     judged: [check.id],
     incomplete: [],
     unseen: [],
     denied: [],
-    entries: knownEntriesOf(judgement.entries),
+    entries: savedEntriesOf(judgement.entries),
   };
   return { alarms: judgement.findings.filter(({ severity }) => severity !== 'info'), run };
 }
@@ -52,7 +52,7 @@ describe.each(withSecond)('$id', ({ check, fires, second }) => {
     expect(further).not.toEqual([]);
     expect(both, 'two faults share an identity').toEqual([...new Set(both)]);
 
-    const entries = entriesAccepting(known, NO_SURROUNDINGS, { reason: 'known', cluster: undefined });
+    const entries = entriesAccepting(known, NO_OBJECTS, { reason: 'known', cluster: undefined });
     expect(judged(check, fires, entries).alarms).toEqual([]);
     expect(judged(check, second, entries).alarms.map(identityOf)).toEqual(further);
 

@@ -36,7 +36,7 @@ export const unavailableTargetCheck = defineCheck({
             isServer: definition?.plugin === 'pbs',
             hasWorked: workingJobs?.has(job.id) === true,
             sleeps: isOftenAway(absences, name),
-            isMadeUpFor: haveRecentBackups(on.vmids, coverage),
+            hasOtherBackups: haveRecentBackups(on.vmids, coverage),
           });
           const causedBy = fault === 'unreachable' ? ([{ check: 'PVE-S01', storage: name }] as const) : undefined;
           const faultTitle = `${name} ${FAULTS[fault]}`;
@@ -62,26 +62,26 @@ function faultOf(definition: StorageDefinition | undefined, storages: readonly S
   return parts.length > 0 && parts.every(({ state }) => state === 'inactive') ? 'unreachable' : undefined;
 }
 
-interface Circumstances {
+interface TargetFacts {
   readonly isServer: boolean;
   /** Whether the job's last run was on time and succeeded. That also holds for a storage that has just died. */
   readonly hasWorked: boolean;
   /** Whether the storage is often away; undefined if its history wasn't read. */
   readonly sleeps: boolean | undefined;
   /** Whether all the job's guests have a recent backup elsewhere. */
-  readonly isMadeUpFor: boolean;
+  readonly hasOtherBackups: boolean;
 }
 
 /** The severity, with the evidence for it. The first case that applies decides. */
 function gradeOf(
   { hasHook }: BackupJob,
   fault: Fault,
-  { isServer, hasWorked, sleeps, isMadeUpFor }: Circumstances,
+  { isServer, hasWorked, sleeps, hasOtherBackups }: TargetFacts,
 ): readonly [Severity, string] {
   const canReturn = fault === 'disabled' || fault === 'unreachable';
   if (canReturn && hasWorked && sleeps === true) return ['info', ", but it is often away, and the job's last run worked"];
   if (fault === 'disabled' && hasHook && sleeps !== false) return ['info', '; fine if its script enables it for each run'];
-  if (isMadeUpFor) return ['warning', '; its guests have recent backups elsewhere'];
+  if (hasOtherBackups) return ['warning', '; its guests have recent backups elsewhere'];
   if (!canReturn || !(hasWorked || hasHook || isServer)) return ['critical', ''];
   return ['warning', sleeps === false ? ", and it isn't usually away this long" : '; fine if it is switched on for each run'];
 }

@@ -260,8 +260,8 @@ function checkSeverity(check: CephCheck, flags: readonly string[]): Severity {
 function causesOf({ check }: CephCheck, flags: readonly string[]): readonly Cause[] | undefined {
   const cause = EXPLAINED_BY[check];
   if (cause !== 'PVE-E03') return cause && [{ check: cause }];
-  const gravest = flags.filter((flag) => flagSeverity([flag]) === flagSeverity(flags));
-  return gravest.map((fault) => ({ check: cause, fault }));
+  const mostSevere = flags.filter((flag) => flagSeverity([flag]) === flagSeverity(flags));
+  return mostSevere.map((fault) => ({ check: cause, fault }));
 }
 
 /** One of Ceph's checks stands for all the daemons or pools that have its fault. Its details name them. */

@@ -77,8 +77,8 @@ export const diskChecks: readonly Check[] = [
             ? 'the counter is never reset; if it rises, check the cable, the backplane and the controller'
             : 'if the counts rise, replace the disk';
           // Even a low count matters if ZFS has trouble with the same disk.
-          const grave = signs.filter(({ severity }) => severity !== 'info');
-          const faults = grave.length === 0 && inPools.length > 0 ? signs : grave;
+          const alarms = signs.filter(({ severity }) => severity !== 'info');
+          const faults = alarms.length === 0 && inPools.length > 0 ? signs : alarms;
           const mild = signs.filter((sign) => !faults.includes(sign)).map(({ text }) => text);
           if (faults.length === 0) return [{ on, evidence: mild.join(', '), severity: 'info', remark }];
           const severity = signs.some((sign) => sign.severity === 'critical') ? 'critical' : 'warning';

@@ -26,7 +26,7 @@ const CAUSES: readonly { readonly says: RegExp; readonly check: CheckId }[] = [
   { says: /\bvolume '.*' does not exist/, check: 'PVE-G30' },
 ];
 
-interface Surroundings {
+interface JobFacts {
   readonly coverage: ReadonlyMap<number, GuestCoverage>;
   readonly known: readonly Guest[];
   readonly storages: readonly Storage[];
@@ -64,7 +64,7 @@ function ownCauses({ vmid, why = '' }: GuestOutcome): readonly Cause[] {
   return CAUSES.filter(({ says }) => says.test(why)).map(({ check }) => ({ check, vmid }));
 }
 
-function findingOf(runs: FailedRuns, fault: string, around: Surroundings): Finding {
+function findingOf(runs: FailedRuns, fault: string, around: JobFacts): Finding {
   const { job, last, count, since, guests, isWhole } = runs;
   const { coverage, known } = around;
   const on = onJob(job, known);
@@ -73,7 +73,7 @@ function findingOf(runs: FailedRuns, fault: string, around: Surroundings): Findi
   const losesNothing = isWhole && guests.length > 0 && guests.every(({ vmid, isSaved }) => isSaved || isGone(vmid));
   // A run that failed before its first guest, or broke off, puts all of the job's guests at risk.
   const vmids = guests.length === 0 ? on.vmids : guests.map(({ vmid }) => vmid);
-  const isMadeUpFor = isWhole && haveRecentBackups(vmids, coverage);
+  const hasOtherBackups = isWhole && haveRecentBackups(vmids, coverage);
   const failures = count === 1 ? 'last run failed' : `${count} failures in a row since ${isoTime(since)?.slice(0, 10)}`;
   const worded = (what: string | undefined): string =>
     [`${failures} on ${last.node}`, what].filter(Boolean).join(': ') +
@@ -82,7 +82,7 @@ function findingOf(runs: FailedRuns, fault: string, around: Surroundings): Findi
     on: { ...on, node: last.node, vmids },
     fault,
     faultTitle: fault === last.node ? `on ${fault}` : `guest ${fault}`,
-    severity: count < CRITICAL_STREAK || losesNothing || isMadeUpFor ? 'warning' : 'critical',
+    severity: count < CRITICAL_STREAK || losesNothing || hasOtherBackups ? 'warning' : 'critical',
     causedBy: [
       ...guests.flatMap(ownCauses),
       ...(guests.length === 0 ? causedByJob(job, 'PVE-B04') : []),
@@ -96,7 +96,7 @@ function findingOf(runs: FailedRuns, fault: string, around: Surroundings): Findi
 }
 
 /** A full storage explains a fault only if all its failures were for lack of space. */
-function fullTarget({ job, last, guests }: FailedRuns, { storages, nodes }: Surroundings): readonly Cause[] {
+function fullTarget({ job, last, guests }: FailedRuns, { storages, nodes }: JobFacts): readonly Cause[] {
   const errors = guests.length === 0 ? [last.status] : guests.map(({ why }) => why);
   const target = storages.find((s) => s.storage === targetOf(job, last.node) && s.nodes.includes(last.node));
   return target !== undefined && errors.every(saysNoSpace) ? causedByFull(target, nodes) : [];

@@ -25,12 +25,12 @@ interface GuestFault extends Pick<Finding, 'fault' | 'evidence'> {
   readonly isChoice: boolean;
 }
 
-type Surroundings = { readonly [K in 'clusterFirewall' | 'networks' | 'details']?: FactData[K] | undefined };
+type FirewallFacts = { readonly [K in 'clusterFirewall' | 'networks' | 'details']?: FactData[K] | undefined };
 
 /** Grades the faults of each guest's firewall. */
 export function eachGuest(
   guests: FactData['details'],
-  { clusterFirewall, networks, details }: Surroundings,
+  { clusterFirewall, networks, details }: FirewallFacts,
   faultsOf: (detail: GuestDetail, reach: Reach) => readonly GuestFault[],
 ): readonly Finding[] {
   const publicNics = publicNicsAmong([...(details?.values() ?? [])].flatMap(({ config }) => config?.nics ?? []));

@@ -1,6 +1,6 @@
 /** Explains a thin storage that holds far more than its guests use. */
 
-import { formatBytes, shortList } from '../../../answer/units.ts';
+import { formatBytes, shortList, sum } from '../../../answer/units.ts';
 import type { Storage } from '../../../pve/storage/read-storage.ts';
 import type { GuestUse } from '../../../pve/storage-map/storage-map.ts';
 import type { FactData } from '../facts/catalog.ts';
@@ -38,8 +38,4 @@ function mostUsedBy({ guest, config, disks }: GuestUse, inside: FactData['fileSy
   const all = sum(config.disks.filter(({ kind }) => kind === 'disk').map(({ size }) => size));
   const unlisted = Math.max(0, all - sum(systems.map(({ total }) => total)));
   return Math.min(here, sum(systems.map(({ used }) => used)) + unlisted);
-}
-
-function sum(sizes: readonly (number | undefined)[]): number {
-  return sizes.reduce<number>((total, size = 0) => total + size, 0);
 }

@@ -141,10 +141,10 @@ export const storageChecks: readonly Check[] = [
           proof === undefined ? nodesWithoutMount(s, poolNames(storages, zfsPools), nodes) : nodesWithItOnRoot(s, nodes);
         const isMountedElsewhere = s.shared && affected.length < (s.reports?.length ?? 0);
         const holdsBackups = s.content.includes('backup');
-        const isGrave = (proof !== undefined || isMountedElsewhere) && (holdsBackups || holdsDisks(s));
+        const isCritical = (proof !== undefined || isMountedElsewhere) && (holdsBackups || holdsDisks(s));
         // Images and templates can be downloaded again.
         const isHarmless = proof === undefined && !holdsBackups && !holdsDisks(s);
-        const severity = isGrave ? 'critical' : 'warning';
+        const severity = isCritical ? 'critical' : 'warning';
         const verb = proof === undefined ? 'has the size and usage of' : 'is on';
         const where = [`${s.place ?? 'it'} ${verb} the root file system`, ...whenFull(outlook)].join(', ');
         return affected.map(

@@ -35,8 +35,8 @@ export function outcomeOf(
   if (does(last, 'backup')) {
     // The later backup may be another job's or a script's, on another storage.
     if (savedElsewhere?.has(last.upid) === true) return undefined;
-    const isJobWell = failedRuns?.every((run) => run.last.upid !== last.upid) === true;
-    return recovery !== undefined && isJobWell ? 'succeeded later' : undefined;
+    const hasJobRecovered = failedRuns?.every((run) => run.last.upid !== last.upid) === true;
+    return recovery !== undefined && hasJobRecovered ? 'succeeded later' : undefined;
   }
   if (recovery !== undefined) return 'succeeded later';
   if (INTERRUPTED.test(last.status ?? '') && !endedInShutdown(last, latestTasks)) return 'cancelled';

@@ -84,8 +84,8 @@ export const backupFacts = {
         ...omission,
         why: "backup sizes and verification state can't be read",
       }));
-      const isBlind = missing.length > 0 && all.every(({ source }) => source === 'dry-run');
-      return { data: isBlind ? undefined : true, omissions: missing };
+      const hasNoData = missing.length > 0 && all.every(({ source }) => source === 'dry-run');
+      return { data: hasNoData ? undefined : true, omissions: missing };
     },
   },
   /** Only set if every storage listed all its backups, those of deleted guests too. */

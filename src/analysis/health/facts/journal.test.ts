@@ -9,7 +9,7 @@ import { readForReport } from '../../../server/read-for-report.ts';
 import { healthChecks } from '../checks/catalog.ts';
 import { examine } from '../examine.ts';
 import { readHealthBase } from '../read/read-facts.ts';
-import { incompleteChecksOf } from '../run-of.ts';
+import { incompleteChecksOf } from '../run-results.ts';
 import { withDisks } from './journal.ts';
 
 const CHECK = 'PVE-N18';

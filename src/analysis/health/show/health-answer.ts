@@ -16,7 +16,7 @@ import { compareNames, type FindingGroup, groupsOf, troubleGroups } from '../../
 import { rankOf, type Severity } from '../../../findings/severity.ts';
 import { names as namesTool, see, type Words } from '../../../words/phrase.ts';
 import type { HealthVerdict } from '../judge.ts';
-import { checkedOf, incompleteChecksOf } from '../run-of.ts';
+import { incompleteChecksOf, runResultsOf } from '../run-results.ts';
 import { type CheckSelection, namesChecks } from '../select-checks.ts';
 import { explainedBy, gapsOf, hidesTrouble, isReportedElsewhere, uncheckedRows } from '../unchecked.ts';
 import { countsColumns, countsRecord } from './counts-record.ts';
@@ -79,7 +79,7 @@ export interface HealthResult extends Outcome {
   readonly acceptedFault: string | undefined;
 }
 
-interface Showing extends CheckSelection {
+interface AnswerOptions extends CheckSelection {
   readonly severity?: Severity | undefined;
   readonly ignored?: boolean | undefined;
   readonly context: RowContext;
@@ -99,7 +99,7 @@ interface Showing extends CheckSelection {
 /** The length that the text of a plain call aims for. */
 const BRIEF_CHARS = 6_400;
 
-export function healthAnswer(result: HealthResult, showing: Showing): HealthAnswer {
+export function healthAnswer(result: HealthResult, showing: AnswerOptions): HealthAnswer {
   const { verdict } = result;
   const { context, severity: minimum = 'info', picksColumns, isPart = false } = showing;
   const isDetailed = namesChecks(showing);
@@ -127,7 +127,7 @@ export function healthAnswer(result: HealthResult, showing: Showing): HealthAnsw
       incomplete_checks: uncheckedRows(incomplete.filter(({ needs }) => needs === undefined)),
     },
     inView: { ...viewSections(troubles, verdict.accepted, context), unseen: unseenRows(verdict), ...showing.inView },
-    kept: () => checkedOf(result, (on) => labelOf(on, context)),
+    kept: () => runResultsOf(result, (on) => labelOf(on, context)),
     gaps: explainedBy(
       'incomplete_checks says why',
       mergeGaps(result.gaps, gapsOf(verdict.unchecked, hiddenData, result.gaps.hidden)),
@@ -141,7 +141,7 @@ export function healthAnswer(result: HealthResult, showing: Showing): HealthAnsw
   return shortenedTo(BRIEF_CHARS, healthOutput, { ...answer, ...longest, shorter: forms }, showing.now);
 }
 
-function paged(rows: readonly FindingRow[], { keyPrefix = [], unfinished }: Showing): Paged<FindingRow> {
+function paged(rows: readonly FindingRow[], { keyPrefix = [], unfinished }: AnswerOptions): Paged<FindingRow> {
   const firstOf = ({ names, faults = [] }: FindingRow): string => [names[0], ...faults.slice(0, 1)].join(' ');
   return { rows, key: (row) => [...keyPrefix, rankOf(row.severity), row.priority, row.id, firstOf(row)], unfinished };
 }
@@ -159,7 +159,7 @@ function explaining([worst]: readonly FindingGroup<Trouble>[], { vmid, area }: C
 }
 
 /** A long answer to a plain call leaves out its info findings, and then shortens the lists in its warnings if that makes it brief. */
-function* everShorter(answer: HealthAnswer, troubles: readonly FindingGroup<Trouble>[], showing: Showing) {
+function* everShorter(answer: HealthAnswer, troubles: readonly FindingGroup<Trouble>[], showing: AnswerOptions) {
   const { context } = showing;
   const withRows = (rows: readonly FindingRow[]) => ({
     sections: answer.sections,

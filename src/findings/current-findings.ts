@@ -9,9 +9,9 @@ import { findingsOf } from './causes.ts';
 import type { Found } from './check.ts';
 import type { FindingTarget } from './finding.ts';
 import { troubleGroups } from './groups.ts';
+import type { CurrentFinding, Notice, SavedEntry } from './health-run.ts';
 import type { Judgement } from './judge.ts';
 import { mentions } from './pair-findings.ts';
-import type { FreshFinding, KnownEntry, Notice } from './run-record.ts';
 
 /** As in the view, from which earlier releases took the names that they saved. */
 const MAX_NAME = 1_000;
@@ -20,18 +20,18 @@ const MAX_FIGURES = 200;
 type Labeller = (on: FindingTarget) => string;
 
 /** The open findings, most urgent first, and then the accepted ones. */
-export function knownFindingsOf(
+export function currentFindingsOf(
   { findings, accepted }: Pick<Judgement<unknown>, 'findings' | 'accepted'>,
   labelOf: Labeller = ({ name }) => name,
-): readonly FreshFinding[] {
+): readonly CurrentFinding[] {
   const open = troubleGroups(findings).flatMap(({ check, members }) =>
     members.flatMap(findingsOf).map((found) => ({
-      ...knownFinding(found, labelOf),
+      ...currentFinding(found, labelOf),
       under: found.check.id === check.id ? undefined : check.id,
     })),
   );
   const closed = accepted.map((found) => ({
-    ...knownFinding(found, labelOf),
+    ...currentFinding(found, labelOf),
     accepted: true,
     acceptedBy: keyOf(found.entry),
     isByTag: found.entry.tag !== undefined,
@@ -39,7 +39,7 @@ export function knownFindingsOf(
   return [...open, ...closed];
 }
 
-function knownFinding(found: Found, labelOf: Labeller): FreshFinding {
+function currentFinding(found: Found, labelOf: Labeller): CurrentFinding {
   const { check, finding, severity } = found;
   const { on, fault, faultTitle } = finding;
   const figures = figuresOf(found);
@@ -73,12 +73,12 @@ function keyOf(entry: Acceptance): string {
   return `${entryKey(entry)} ${entry.severity ?? ''}`;
 }
 
-function knownEntry(entry: Acceptance): KnownEntry {
+function savedEntry(entry: Acceptance): SavedEntry {
   return { key: keyOf(entry), text: oneLine(entryText(entry), MAX_NAME) };
 }
 
-export function knownEntriesOf({ inForce }: EntryStates): readonly KnownEntry[] {
-  return inForce.map(({ entry }) => knownEntry(entry));
+export function savedEntriesOf({ inForce }: EntryStates): readonly SavedEntry[] {
+  return inForce.map(({ entry }) => savedEntry(entry));
 }
 
 /** @param fileFault what is wrong with the file of accepted findings */
@@ -88,8 +88,8 @@ export function noticesOf(
 ): readonly Notice[] {
   const elsewhere = lapsed.filter(({ lapse }) => lapse === 'other-address');
   return [
-    ...elsewhere.map(({ entry }): Notice => ({ kind: 'another-address', ...knownEntry(entry) })),
-    ...broad.map(({ entry }): Notice => ({ kind: 'broad', ...knownEntry(entry) })),
+    ...elsewhere.map(({ entry }): Notice => ({ kind: 'another-address', ...savedEntry(entry) })),
+    ...broad.map(({ entry }): Notice => ({ kind: 'broad', ...savedEntry(entry) })),
     ...skipped.map(
       (entry): Notice => ({
         kind: 'skipped',

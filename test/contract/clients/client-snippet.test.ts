@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { CLIENTS, type HostEnvironment } from './clients.ts';
-import { clientSnippet, DEFAULT_ENV_FILE, type EntryOptions } from './entry.ts';
-import { installLink } from './links.ts';
-import { renderFile } from './render.ts';
+import { CLIENTS, type HostEnvironment } from '../../../src/cli/clients/clients.ts';
+import { clientSnippet, DEFAULT_ENV_FILE, type EntryOptions } from '../../../src/cli/clients/entry.ts';
+import { installLink } from '../../../src/cli/clients/links.ts';
+import { renderFile } from '../../../src/cli/clients/render.ts';
 
 const OPTIONS: EntryOptions = {
   name: 'proxmox',

@@ -1,61 +1,61 @@
 /** Compares what two health checks could see. */
 
-import { requirementText } from '../api/requirement.ts';
-import { deniedOnlyIn, had } from './compare-privileges.ts';
-import type { CarriedFinding, IncompleteCheck, KnownFinding, Reason, Run } from './run-record.ts';
+import { holds } from '../api/permissions.ts';
+import { type Requirement, requirementText } from '../api/requirement.ts';
+import type { CarriedFinding, GapReason, HealthRun, IncompleteCheck, SavedFinding } from './health-run.ts';
 
-export interface SightChange {
+export interface VisibilityChange {
   /** The nodes that have stopped answering, e.g. `pve2 is not responding`. */
   readonly newlyUnanswered: readonly string[];
-  readonly lostSight: readonly string[];
+  readonly noLongerVisible: readonly string[];
   readonly lostPrivileges: readonly string[];
   /** Ids of the checks that see less than they did. */
   readonly lostChecks: readonly string[];
   readonly seenAgain: readonly string[];
 }
 
-export function compareSight(before: Run, now: Run, isSameRelease: boolean): SightChange {
-  const [then, today] = [sightOf(before), sightOf(now)];
+export function compareVisibility(before: HealthRun, now: HealthRun, isSameRelease: boolean): VisibilityChange {
+  const [then, today] = [visibilityOf(before), visibilityOf(now)];
   const lostChecks = before.judged.filter((check) => seesLess(check, then, today, isSameRelease));
-  // What is wholly out of sight no longer says what is missing inside it, and says so again when it is back.
-  const isBlinder = lostChecks.length > 0;
-  const places = isBlinder ? [] : added(now.unseen, before.unseen);
-  const privileges = isBlinder ? [] : deniedOnlyIn(before, now);
+  // An unreachable node or server reports no gaps of its own. Don't take that for a recovery.
+  const seesLessNow = lostChecks.length > 0;
+  const places = seesLessNow ? [] : added(now.unseen, before.unseen);
+  const privileges = seesLessNow ? [] : deniedOnlyIn(before, now);
   return {
     newlyUnanswered: added(before.unanswered, now.unanswered),
-    lostSight: [...added(before.unseen, now.unseen), ...emptied(before, now).map((place) => `the backups in ${place}`)],
+    noLongerVisible: [...added(before.unseen, now.unseen), ...emptied(before, now).map((place) => `the backups in ${place}`)],
     lostPrivileges: deniedOnlyIn(now, before),
     lostChecks,
     seenAgain: [...places, ...privileges.map((privilege) => `what needs ${privilege}`)],
   };
 }
 
-export function hasLostSight({ newlyUnanswered, lostSight, lostPrivileges, lostChecks }: SightChange): boolean {
-  return newlyUnanswered.length + lostSight.length + lostPrivileges.length + lostChecks.length > 0;
+export function hasLostVisibility({ newlyUnanswered, noLongerVisible, lostPrivileges, lostChecks }: VisibilityChange): boolean {
+  return newlyUnanswered.length + noLongerVisible.length + lostPrivileges.length + lostChecks.length > 0;
 }
 
 /** A namespace whose own mount has gone looks empty, without any error. */
-function emptied(before: Run, now: Run): readonly string[] {
+function emptied(before: HealthRun, now: HealthRun): readonly string[] {
   return added(now.holding, before.holding).filter((place) => isListed(place, now));
 }
 
-/** A mount most often goes missing when its server restarts, so what a datastore held is remembered while it is out of sight. */
-export function holdingToKeep(now: Run, before: Run | undefined): readonly string[] {
+/** A mount most often goes missing when its server restarts, so what a datastore held is remembered while it can't be listed. */
+export function holdingToKeep(now: HealthRun, before: HealthRun | undefined): readonly string[] {
   const unlisted = (before?.holding ?? []).filter((place) => !isListed(place, now));
   return [...new Set([...(now.holding ?? []), ...unlisted])];
 }
 
-function isListed(place: string, { listed = [] }: Run): boolean {
+function isListed(place: string, { listed = [] }: HealthRun): boolean {
   return listed.some((datastore) => `${place}/`.startsWith(`${datastore}/`));
 }
 
 /** What one run could see. */
-export interface Sight {
+export interface Visibility {
   ran(check: string): boolean;
   gapOf(check: string): IncompleteCheck | undefined;
-  limitsOf(finding: KnownFinding): readonly string[];
+  limitsOf(finding: SavedFinding): readonly string[];
   /** False for a privilege that the token lacked in this run too, whether or not a read needed it. */
-  couldLose(reason: Reason): boolean;
+  couldLose(reason: GapReason): boolean;
   /** Whether the check certainly didn't look there. If in doubt, a finding is new rather than old. */
   missed(check: string, node: string | undefined): boolean;
   /** Whether the run would have the finding if it still applied. If in doubt, a finding is open rather than resolved. */
@@ -63,7 +63,7 @@ export interface Sight {
 }
 
 /** @param lacked privileges that the token lacked, besides those that the run missed */
-export function sightOf(run: Run, lacked: readonly string[] = []): Sight {
+export function visibilityOf(run: HealthRun, lacked: readonly string[] = []): Visibility {
   const ran = new Set(run.judged);
   const holding = new Set(run.holding);
   const gaps = new Map(run.incomplete.map((gap) => [gap.check, gap]));
@@ -78,7 +78,7 @@ export function sightOf(run: Run, lacked: readonly string[] = []): Sight {
     ran: (check) => ran.has(check),
     gapOf: (check) => gaps.get(check),
     limitsOf: ({ check }) => limits.get(check) ?? denied,
-    couldLose: ({ needs }) => needs === undefined || had(run, needs),
+    couldLose: ({ needs }) => needs === undefined || hadPrivilege(run, needs),
     missed: (check, node) => !ran.has(check) || (node !== undefined && gaps.get(check)?.nodes.includes(node) === true),
     wouldFind(finding, node) {
       const gap = gaps.get(finding.check);
@@ -89,14 +89,14 @@ export function sightOf(run: Run, lacked: readonly string[] = []): Sight {
       // A guest can have moved to where the check has never looked.
       if (finding.node !== undefined && node !== finding.node) return false;
       // What didn't hide the finding then doesn't hide it now.
-      const wasThere = ({ id, words }: Reason): boolean => finding.despite.includes(id) || finding.despite.includes(words);
+      const wasThere = ({ id, words }: GapReason): boolean => finding.despite.includes(id) || finding.despite.includes(words);
       return gap.reasons.length > 0 && gap.reasons.every(wasThere);
     },
   };
 }
 
 /** Another release may have dropped a check, or may read more for it, without anything having changed. */
-function seesLess(check: string, then: Sight, today: Sight, isSameRelease: boolean): boolean {
+function seesLess(check: string, then: Visibility, today: Visibility, isSameRelease: boolean): boolean {
   const [old, gap] = [then.gapOf(check), today.gapOf(check)];
   if (gap === undefined) return isSameRelease && !today.ran(check);
   const losses = gap.reasons.filter(then.couldLose);
@@ -109,8 +109,8 @@ function seesLess(check: string, then: Sight, today: Sight, isSameRelease: boole
   return old.nodes.length > 0 && (gap.nodes.length === 0 || gap.nodes.some((node) => !old.nodes.includes(node)));
 }
 
-/** A host that is back shows again what can't be read on it. That was out of sight all along. */
-function cameBackWith({ host, isExact }: Reason, old: IncompleteCheck, gap: IncompleteCheck): boolean {
+/** A host that is back shows again what can't be read on it. That isn't a new loss. */
+function cameBackWith({ host, isExact }: GapReason, old: IncompleteCheck, gap: IncompleteCheck): boolean {
   const back = old.reasons.filter(({ id, isWholeHost }) => isWholeHost === true && gap.reasons.every((now) => now.id !== id));
   return back.some((reason) => !isExact || reason.host === host);
 }
@@ -120,4 +120,23 @@ function added(before: readonly string[] | undefined, now: readonly string[] | u
   if (before === undefined || now === undefined) return [];
   const old = new Set(before);
   return now.filter((name) => !old.has(name));
+}
+
+/** Every run needs these, so a run that didn't miss one had it. */
+const ALWAYS_NEEDED: ReadonlySet<string> = new Set(['Sys.Audit', 'VM.Audit', 'Datastore.Audit']);
+
+/** Whether the token is known to have met the requirement in that run. One that it never met isn't lost. */
+export function hadPrivilege({ permissions, denied }: HealthRun, needs: Requirement): boolean {
+  const { privilege, or = [], and = [], path } = needs;
+  if (denied === undefined) return false;
+  if (permissions === undefined) return ALWAYS_NEEDED.has(privilege) && denied.every((other) => other.privilege !== privilege);
+  // The permissions don't list a path on which the token has none, so they overlook a NoAccess entry.
+  if (denied.some((other) => other.path === path && other.privilege === privilege)) return false;
+  const isHeld = (name: string): boolean => holds(permissions, name, path);
+  return [privilege, ...or].some(isHeld) && and.every(isHeld);
+}
+
+/** What `lacking` was denied although the token of `other` had it. */
+function deniedOnlyIn(lacking: HealthRun, other: HealthRun): readonly string[] {
+  return (lacking.denied ?? []).filter((needs) => hadPrivilege(other, needs)).map(requirementText);
 }

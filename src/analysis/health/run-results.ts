@@ -4,9 +4,9 @@ import { brokenIn } from '../../api/outage.ts';
 import type { Gaps, Where } from '../../api/reading.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
 import { groupBy } from '../../collections/group-by.ts';
+import { currentFindingsOf, noticesOf, savedEntriesOf } from '../../findings/current-findings.ts';
 import type { FindingTarget } from '../../findings/finding.ts';
-import { knownEntriesOf, knownFindingsOf, noticesOf } from '../../findings/known-findings.ts';
-import type { Checked, IncompleteCheck, Reason } from '../../findings/run-record.ts';
+import type { GapReason, IncompleteCheck, RunResults } from '../../findings/health-run.ts';
 import type { HealthVerdict } from './judge.ts';
 import type { Unchecked } from './missing-data.ts';
 import { hidesTrouble } from './unchecked.ts';
@@ -17,16 +17,16 @@ interface Result {
   readonly acceptedFault: string | undefined;
 }
 
-export function checkedOf({ verdict, gaps, acceptedFault }: Result, labelOf: (on: FindingTarget) => string): Checked {
+export function runResultsOf({ verdict, gaps, acceptedFault }: Result, labelOf: (on: FindingTarget) => string): RunResults {
   const denied = [...gaps.hidden, ...verdict.unchecked.flatMap(({ needs }) => needs ?? [])].map(requirementIn);
   return {
-    findings: knownFindingsOf(verdict, labelOf),
+    findings: currentFindingsOf(verdict, labelOf),
     judged: verdict.run.map(({ id }) => id),
     incomplete: incompleteChecksOf(verdict),
     unanswered: silentNodesIn(verdict),
     denied: uniqueBy(denied, requirementText),
     ...verdict.servers,
-    entries: knownEntriesOf(verdict.entries),
+    entries: savedEntriesOf(verdict.entries),
     notices: noticesOf(verdict, acceptedFault),
   };
 }
@@ -38,7 +38,7 @@ function silentNodesIn({ unchecked }: HealthVerdict): readonly string[] {
 }
 
 export function incompleteChecksOf({ unchecked }: Pick<HealthVerdict, 'unchecked'>): readonly IncompleteCheck[] {
-  // A guest without an agent stays out of sight in every run, so it says nothing about the findings of the others.
+  // A guest without an agent is unchecked in every run, so it says nothing about the findings of the others.
   const open = unchecked.filter((u) => u.whole || (hidesTrouble(u) && u.skipped !== 'unable'));
   return [...groupBy(open, ({ check }) => check.id)].map(([check, same]) => {
     const isAnywhere = same.some(({ whole, nodes }) => whole || nodes === undefined);
@@ -52,7 +52,7 @@ export function incompleteChecksOf({ unchecked }: Pick<HealthVerdict, 'unchecked
   });
 }
 
-function reasonsOf({ why, what = 'data', needs, nodes, places, skipped }: Unchecked): readonly Reason[] {
+function reasonsOf({ why, what = 'data', needs, nodes, places, skipped }: Unchecked): readonly GapReason[] {
   const words = String(why);
   if (needs !== undefined)
     return [{ id: `${what} needs ${requirementText(needs)}`, isExact: true, words, needs: requirementIn(needs) }];
@@ -66,7 +66,7 @@ function placeKey({ node, storage, vmid, server, datastore }: Where): string {
   return [node, storage, vmid, server, datastore].join('/');
 }
 
-function hostOf({ node, server, storage, vmid, datastore }: Where): Pick<Reason, 'host' | 'isWholeHost'> {
+function hostOf({ node, server, storage, vmid, datastore }: Where): Pick<GapReason, 'host' | 'isWholeHost'> {
   const host = node ?? server;
   return { host, isWholeHost: host !== undefined && (storage ?? vmid ?? datastore) === undefined };
 }

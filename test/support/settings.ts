@@ -1,9 +1,9 @@
 import { generate } from 'selfsigned';
-import { ConfigErrors } from './config-error.ts';
-import { type LoadOptions, loadSettings } from './load-settings.ts';
-import type { FileText, ReadFile } from './read-file.ts';
-import type { Settings } from './settings.ts';
-import type { Environment } from './variables.ts';
+import { ConfigErrors } from '../../src/config/config-error.ts';
+import { type LoadOptions, loadSettings } from '../../src/config/load-settings.ts';
+import type { FileText, ReadFile } from '../../src/config/read-file.ts';
+import type { Settings } from '../../src/config/settings.ts';
+import type { Environment } from '../../src/config/variables.ts';
 
 /** A well-formed token secret that must never appear in any output. */
 export const SECRET = 'c0ffee00-1234-4abc-8def-5ec2e75ec2e7';

@@ -5,7 +5,7 @@ import type { Requirement } from '../api/requirement.ts';
 import type { Severity } from './severity.ts';
 
 /** A finding is known by its check, its object and its fault, so it stays the same when its numbers change or its guest migrates. */
-export interface KnownFinding {
+export interface SavedFinding {
   readonly check: string;
   /** The object's name, e.g. `pve2`, `110` or `pve2/local`. */
   readonly on: string;
@@ -30,7 +30,7 @@ export interface KnownFinding {
 }
 
 /** A finding of today's run, with what needn't be saved. */
-export interface FreshFinding extends KnownFinding {
+export interface CurrentFinding extends SavedFinding {
   readonly formerNames?: readonly string[] | undefined;
   /** Whether its evidence has the key of its fault. */
   readonly namesFault?: boolean | undefined;
@@ -44,7 +44,7 @@ export interface FreshFinding extends KnownFinding {
 }
 
 /** A finding of an earlier run that later ones couldn't check. */
-export interface CarriedFinding extends KnownFinding {
+export interface CarriedFinding extends SavedFinding {
   /** When it was last seen, in seconds since the epoch. */
   readonly seenAt: number;
   /** What its check couldn't see at that time, and the privileges that the token lacked. */
@@ -52,7 +52,7 @@ export interface CarriedFinding extends KnownFinding {
 }
 
 /** Something that a check couldn't see. */
-export interface Reason {
+export interface GapReason {
   /** Which data and where, whatever the error was. Empty in reports of earlier releases. */
   readonly id: string;
   /** False if the reader didn't say where the data is missing. Only equal words then prove that the same is missing. */
@@ -71,11 +71,11 @@ export interface IncompleteCheck {
   /** Nodes where the check could not be run; empty means that it could be anywhere. */
   readonly nodes: readonly string[];
   /** Empty if what is left out can change from one run to the next. */
-  readonly reasons: readonly Reason[];
+  readonly reasons: readonly GapReason[];
 }
 
 /** An entry that accepts findings. */
-export interface KnownEntry {
+export interface SavedEntry {
   readonly key: string;
   /** Its name for people, e.g. `B13 502:scsi1`. */
   readonly text: string;
@@ -84,22 +84,22 @@ export interface KnownEntry {
 }
 
 /** Something that is wrong with the entries: one is too `broad`, is `skipped` or is for `another-address`, or their file is `broken`. */
-export interface Notice extends KnownEntry {
+export interface Notice extends SavedEntry {
   readonly kind: 'broad' | 'skipped' | 'another-address' | 'broken';
 }
 
 /** The result of one health check. What may be undefined wasn't recorded by earlier releases. */
-export interface Run {
+export interface HealthRun {
   readonly asOf: number;
   /** Equal for two runs only if they name and grade findings alike. */
   readonly release: string | undefined;
   /** Open and accepted. */
-  readonly findings: readonly FreshFinding[];
+  readonly findings: readonly CurrentFinding[];
   readonly carried: readonly CarriedFinding[];
   /** Ids of the checks that ran, at least in part. */
   readonly judged: readonly string[];
   readonly incomplete: readonly IncompleteCheck[];
-  /** Names of the nodes, storages, guests and servers that were out of sight. */
+  /** Names of the nodes, storages, guests and servers that couldn't be seen. */
   readonly unseen: readonly string[] | undefined;
   /** The nodes that count as online but don't answer, e.g. `pve2 is not responding`. No finding stands for them. */
   readonly unanswered?: readonly string[] | undefined;
@@ -111,9 +111,9 @@ export interface Run {
   /** The datastores and namespaces that showed a backup, e.g. `pbs main/office`. */
   readonly holding?: readonly string[] | undefined;
   /** The entries in force, whether or not they accept a finding today. */
-  readonly entries?: readonly KnownEntry[] | undefined;
+  readonly entries?: readonly SavedEntry[] | undefined;
   readonly notices?: readonly Notice[] | undefined;
 }
 
 /** The part of a run that the health check knows by itself. */
-export type Checked = Omit<Run, 'asOf' | 'release' | 'carried' | 'unseen' | 'permissions'>;
+export type RunResults = Omit<HealthRun, 'asOf' | 'release' | 'carried' | 'unseen' | 'permissions'>;

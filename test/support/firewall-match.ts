@@ -1,7 +1,7 @@
 /** Addresses and names for the firewall tests. */
 
-import { type IpRange, parseIpRange } from '../inventory/ip-ranges.ts';
-import type { FirewallNames } from './names.ts';
+import type { FirewallNames } from '../../src/pve/firewall/names.ts';
+import { type IpRange, parseIpRange } from '../../src/pve/inventory/ip-ranges.ts';
 
 export function ranges(...texts: string[]): IpRange[] {
   return texts.flatMap((t) => parseIpRange(t) ?? []);

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import type { Acceptance } from '../config/settings.ts';
+import { currentFindingsOf } from './current-findings.ts';
 import { CLUSTER } from './finding.ts';
-import { knownFindingsOf } from './known-findings.ts';
 
 function acceptedBy(more: Partial<Acceptance>) {
   const entry = { id: 'PVE-G01', reason: 'known', ...more };
   const check = { id: 'PVE-G01', area: 'guests', severity: 'warning', what: '', why: '' } as const;
   const found = { check, severity: check.severity, finding: { on: CLUSTER, evidence: '' } };
-  return knownFindingsOf({ findings: [], accepted: [{ ...found, entry, reason: entry.reason }] })[0];
+  return currentFindingsOf({ findings: [], accepted: [{ ...found, entry, reason: entry.reason }] })[0];
 }
 
 test('another reason or expiry is no new acceptance, but another severity is', () => {
