@@ -11,6 +11,7 @@ import type { Call } from '../api/call.ts';
 import { findFloodStart, linesBetween, NO_SIFTINGS, rateOf, runsOutOfTime, type Siftings, siftingsOf } from './journal-flood.ts';
 import { type Cursor, type Filter, type JournalSource, openJournal, type Page } from './journal-page.ts';
 import { PeriodStart } from './journal-period.ts';
+import { readInTurn } from './journal-turns.ts';
 
 /** Most of a quiet node's day. Later pages are sized by how fast the lines came. */
 const FIRST_PAGE_LINES = 2_000;
@@ -128,9 +129,10 @@ class BackwardRead {
 
   async #readPeriod(): Promise<Stop> {
     this.#setReserve();
-    let next = this.#request(Math.min(FIRST_PAGE_LINES, this.#linesLeft));
+    let next: Promise<Page | undefined> = this.#request(Math.min(FIRST_PAGE_LINES, this.#linesLeft));
     for (;;) {
       const page = await next;
+      if (page === undefined) return 'time';
       // A short page doesn't show where the journal begins: a step of the clock can end one early.
       if (page.oldest === undefined || page.oldest.text === this.#oldest?.text)
         return this.#isBeforePeriod() ? 'period' : 'journal-start';
@@ -142,12 +144,12 @@ class BackwardRead {
       const isNextNeeded = page.oldest.time >= (this.#query.neededSince ?? Number.POSITIVE_INFINITY);
       const readsAhead = isNextNeeded && !isFlooded && this.#reasonToStop() === undefined;
 
-      const ahead = readsAhead ? this.#request(this.#nextPageLines(page)) : undefined;
+      const ahead = readsAhead ? this.#requestOlder(page) : undefined;
       await this.#handOver(inPeriod);
       if (isFlooded && !this.#hasEnough && this.#cutAt === undefined) await this.#skipFlood(page, page.oldest);
       const stop = this.#reasonToStop();
       if (stop !== undefined) return stop;
-      next = ahead ?? this.#request(this.#nextPageLines(page));
+      next = ahead ?? this.#requestOlder(page);
     }
   }
 
@@ -166,14 +168,20 @@ class BackwardRead {
   #request(lines: number): Promise<Page> {
     const { until, onlyKernel } = this.#query;
     const filter: Filter | undefined = onlyKernel && this.#source.hasFilters ? { kernel: true } : undefined;
-    const page = this.#source
-      .page({ lines, before: this.#oldest ?? until, boot: this.#boot, filter })
-      .catch((thrown: unknown) => {
-        const hasLongLines = thrown instanceof ApiError && thrown.kind === 'too-large' && lines > 10;
-        if (!hasLongLines) throw thrown;
-        this.#maxPageLines = Math.ceil(lines / 10);
-        return this.#request(this.#maxPageLines);
-      });
+    return this.#source.page({ lines, before: this.#oldest ?? until, boot: this.#boot, filter }).catch((thrown: unknown) => {
+      const hasLongLines = thrown instanceof ApiError && thrown.kind === 'too-large' && lines > 10;
+      if (!hasLongLines) throw thrown;
+      this.#maxPageLines = Math.ceil(lines / 10);
+      return this.#request(this.#maxPageLines);
+    });
+  }
+
+  /** Undefined if the time ends while other reads have their turn. A read that fits in one page needn't wait. */
+  #requestOlder(newer: Page): Promise<Page | undefined> {
+    const lines = this.#nextPageLines(newer);
+    const { node, maxLines } = this.#query;
+    const request = (): Promise<Page> => this.#request(lines);
+    const page = maxLines > MAX_PAGE_LINES ? readInTurn(this.#call.session, node, this.#msLeft(), request) : request();
     // A page that is read ahead can fail before it is awaited.
     page.catch(() => undefined);
     return page;

@@ -1,0 +1,38 @@
+/**
+ * In an incident, a whole team asks for the same journal. Deep reads take turns page by page, so that they advance together and leave
+ * one of the node's three request slots to first pages and other calls. Callers share the queue, as they share the node; no data
+ * passes from one to another.
+ */
+
+import pLimit, { type LimitFunction } from 'p-limit';
+import type { Session } from '../../api/session.ts';
+
+const PAGES_AT_A_TIME = 2;
+
+const queuesOfClusters = new WeakMap<Session['address'], Map<string, LimitFunction>>();
+
+function queueOf({ address }: Session, node: string): LimitFunction {
+  const queues = queuesOfClusters.get(address) ?? new Map<string, LimitFunction>();
+  const queue = queues.get(node) ?? pLimit(PAGES_AT_A_TIME);
+  queuesOfClusters.set(address, queues.set(node, queue));
+  return queue;
+}
+
+/** Undefined, without a request, if the turn doesn't come within `maxWaitMs`. */
+export function readInTurn<T>(session: Session, node: string, maxWaitMs: number, read: () => Promise<T>): Promise<T | undefined> {
+  return new Promise((resolve, reject) => {
+    let hasLeft = false;
+    const timer = setTimeout(
+      () => {
+        hasLeft = true;
+        resolve(undefined);
+      },
+      Math.max(0, maxWaitMs),
+    );
+    const takeTurn = async (): Promise<T | undefined> => {
+      clearTimeout(timer);
+      return hasLeft ? undefined : read();
+    };
+    queueOf(session, node)(takeTurn).then(resolve, reject);
+  });
+}
