@@ -13,8 +13,8 @@ import type { ApiResponse } from './response.ts';
  * @param own scrubber for the secret that authenticated the request
  */
 export function parseResponse(product: Product, path: string, raw: RawResponse, own: Scrubber, at: number): ApiResponse {
-  const body = product.redaction(path).journal ? finishedJournal(raw.body) : raw.body;
-  const { value, redacted } = redactResponse(product.redaction, path, parseBody(product, body), own);
+  const body = product.redaction(path).journal ? parseJournal(product, raw.body) : parseBody(product, raw.body);
+  const { value, redacted } = redactResponse(product.redaction, path, body, own);
   const changes = value['changes'];
   return {
     data: value.data,
@@ -28,14 +28,20 @@ export function parseResponse(product: Product, path: string, raw: RawResponse, 
   };
 }
 
+const JOURNAL_START = '{"data":[';
+
 /** The status is sent before the journal's reader has run. If that finds no entry, it ends after the opening bracket. */
-function finishedJournal(body: string): string {
-  if (body === '{"data":[') return '{"data":[]}';
-  const isBrokenOff = body === '' || (body.startsWith('{"data":[') && !body.trimEnd().endsWith('}'));
-  if (!isBrokenOff) return body;
-  throw new ApiError('upstream', 'The program that reads the journal failed before it had finished.', {
-    hint: 'Run journalctl --verify on the host to look for a damaged file.',
-  });
+function parseJournal(product: Product, body: string): ResponseBody {
+  if (body === JOURNAL_START) return { data: [] };
+  try {
+    return parseBody(product, body);
+  } catch (thrown) {
+    const isBrokenOff = body === '' || body.startsWith(JOURNAL_START);
+    if (!isBrokenOff) throw thrown;
+    throw new ApiError('upstream', 'The program that reads the journal failed before it had finished.', {
+      hint: 'Run journalctl --verify on the host to look for a damaged file.',
+    });
+  }
 }
 
 function parseBody({ name, help }: Product, body: string): ResponseBody {

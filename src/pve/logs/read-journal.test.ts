@@ -231,7 +231,7 @@ describe.each(RELEASES)('%s', (_name, options) => {
 
   test('an empty journal is no failure, but a reader that fails is', async () => {
     expect(await read([])).toMatchObject({ lines: 0, stop: 'journal-start' });
-    for (const body of ['', '{"data":["s=1;i=2"\n,"Nov 30']) {
+    for (const body of ['', '{"data":["s=1;i=2"\n,"Nov 30', '{"data":[{"t":1,"msg":"a"}']) {
       h.demo.faults.add({ kind: 'changed', match: /journal/, times: 1, change: () => ({ body }) });
       await expect(read(stream(5, 100, 0))).rejects.toMatchObject({ kind: 'upstream' });
     }
