@@ -28,6 +28,12 @@ test('a short read stops at 10,000 lines and says so, and the deep read goes on'
   expect(deep).toMatchObject({ coverage: 'complete', data: [{ isWhole: true, baseline: DAY, faults: [{ device: 'sdb' }] }] });
 });
 
+test("a journal that gives no line at all isn't taken for a quiet one", async () => {
+  h.demo.faults.add({ kind: 'changed', match: /journal/, times: 1, change: () => ({ body: '{"data":[' }) });
+  const read = await readLastDayDigests(createCall(h.session), ['pve1']);
+  expect(read).toMatchObject({ coverage: 'partial', data: [{ isWhole: false, linesRead: 0 }] });
+});
+
 test('a call reads the last day of each node once', async () => {
   giveJournal(h.demo.world, 'pve2', [[HOUR, DISK_ERROR, 3]]);
   const call = createCall(h.session);

@@ -123,8 +123,8 @@ async function readDigest(call: Call, node: string, period: Period, depth: Depth
   });
   const from = Math.max(reach.reached, period.from);
   const skipped = reach.skipped.filter(({ to }) => to > period.from);
-  const isCut = from > period.from;
-  const isWhole = skipped.length === 0 && (!isCut || reach.stop === 'journal-start');
+  const isCut = from > period.from || isBlank(reach);
+  const isWhole = skipped.length === 0 && !isBlank(reach) && (!isCut || reach.stop === 'journal-start');
   return withGaps(
     { ...digestOf(tally.buckets(), period), node, from, isWhole },
     isCut ? reach.gaps : NO_GAPS,
@@ -133,7 +133,14 @@ async function readDigest(call: Call, node: string, period: Period, depth: Depth
   );
 }
 
-function cutText(node: string, { stop, reached }: JournalReach): string {
+/** The node's reader answers alike if there is no line and if it fails to find its place. */
+function isBlank({ stop, lines }: JournalReach): boolean {
+  return stop === 'journal-start' && lines === 0;
+}
+
+function cutText(node: string, reach: JournalReach): string {
+  if (isBlank(reach)) return `the journal of ${node} gave no lines: it begins later, or its reader failed`;
+  const { stop, reached } = reach;
   return `the journal of ${node} ${stop === 'journal-start' ? 'has no lines before' : 'was read back to'} ${isoTime(reached)}`;
 }
 
