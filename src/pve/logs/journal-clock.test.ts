@@ -51,3 +51,10 @@ test.each<[string, string | undefined, Record<string, string> | [string, string]
   const timeOf = pageClock({ first: (times[0] ?? 0) + 0.4, last: times.at(-1) ?? 0 }, zoneNamed(zone ?? 'Mars/Olympus'));
   expect(lines.map(([clock]) => timeOf(clock))).toEqual(times);
 });
+
+test("cron's hourly line shows that the hour has come twice, although the time never goes back", () => {
+  const span = { first: seconds('2026-10-25T00:17:01'), last: seconds('2026-10-25T01:30:00') };
+  const timeOf = pageClock(span, zoneNamed('Europe/Berlin'));
+  const times = [timeOf('Oct 25 02:17:01', true), timeOf('Oct 25 02:17:01', true), timeOf('Oct 25 02:30:00')];
+  expect(times).toEqual([span.first, seconds('2026-10-25T01:17:01'), span.last]);
+});

@@ -2,7 +2,7 @@
 
 import { numberOf, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
-import { DAY, MINUTE } from '../../time/durations.ts';
+import { DAY, HOUR, MINUTE } from '../../time/durations.ts';
 import type { Call } from '../api/call.ts';
 
 const QUARTER_S = 15 * MINUTE;
@@ -58,13 +58,15 @@ const DISORDER_S = MINUTE;
 
 /**
  * Returns a function that takes the times of a page's lines (`Nov 30 07:00:01`), oldest first, and gives seconds since the epoch.
+ * On a quiet node, only a line that comes once an hour shows that an hour has come twice.
  *
  * @param zone if it is unknown, the first line and its cursor tell the offset
  */
-export function pageClock(span: PageSpan, zone: TimeZone | undefined): (clock: string) => number {
+export function pageClock(span: PageSpan, zone: TimeZone | undefined): (clock: string, isHourly?: boolean) => number {
   let previous: number | undefined;
+  let nextHourly = 0;
   let day = { name: '', midnight: 0, offsets: [0] };
-  return (clock) => {
+  return (clock, isHourly = false) => {
     const seconds = secondsOf(clock);
     if (day.name === '' || !clock.startsWith(day.name)) {
       const name = clock.slice(0, 6);
@@ -75,10 +77,10 @@ export function pageClock(span: PageSpan, zone: TimeZone | undefined): (clock: s
     }
     const local = day.midnight + seconds;
     const [offset = 0, other] = day.offsets;
+    const notBefore = Math.max(previous ?? span.first, isHourly ? nextHourly : 0);
     previous =
-      other === undefined || zone === undefined
-        ? local - offset
-        : onDayOfChange(local, [offset, other], zone, previous ?? span.first);
+      other === undefined || zone === undefined ? local - offset : onDayOfChange(local, [offset, other], zone, notBefore);
+    if (isHourly) nextHourly = previous + HOUR;
     return previous;
   };
 }
@@ -109,11 +111,11 @@ function offsetsAround(midnight: number, zone: TimeZone): number[] {
   return [...new Set([zone.offsetAt(midnight - DAY), zone.offsetAt(midnight + 2 * DAY)])];
 }
 
-/** When summer time ends, an hour comes twice. A line belongs to the first, unless that would put it before the previous line. */
-function onDayOfChange(local: number, [before, after]: readonly [number, number], zone: TimeZone, previous: number): number {
+/** When summer time ends, an hour comes twice. A line belongs to the first, unless that would put it before `notBefore`. */
+function onDayOfChange(local: number, [before, after]: readonly [number, number], zone: TimeZone, notBefore: number): number {
   const early = local - before;
   const late = local - after;
   if (zone.offsetAt(early) !== before) return late;
   const comesTwice = zone.offsetAt(late) === after;
-  return comesTwice && early < previous - DISORDER_S ? late : early;
+  return comesTwice && early < notBefore - DISORDER_S ? late : early;
 }

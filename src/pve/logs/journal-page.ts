@@ -105,10 +105,15 @@ function pageOf(
   for (const row of counted) {
     if (isReboot(row)) boot -= 1;
     if (!(row instanceof JournalLine)) continue;
-    if (row.time !== undefined) time = typeof row.time === 'number' ? row.time / 1e6 : timeOfText(row.time);
+    if (row.time !== undefined) time = typeof row.time === 'number' ? row.time / 1e6 : timeOfText(row.time, isHourly(row));
     entries.push({ time, program: row.program, pid: row.pid, priority: row.priority, message: row.message, boot });
   }
   return { entries: entries.reverse(), oldest };
+}
+
+/** Debian's cron logs this once an hour on every node. */
+function isHourly({ program, message }: JournalLine): boolean {
+  return program === 'CRON' && message.includes('/etc/cron.hourly');
 }
 
 function isReboot(row: JournalLine | JournalMark): boolean {
