@@ -25,7 +25,7 @@ function filesOf(names: readonly string[]): string[] {
 }
 
 test('each guarantee has a row', () => {
-  expect(rows).toHaveLength(4);
+  expect(rows).toHaveLength(5);
 });
 
 test.each(rows)('$guarantee: the files exist, and have about as many lines as it says', ({ names, lines }) => {
@@ -43,6 +43,8 @@ test.each([
   ['defines what a product allows', /^export const (?:endpoints|segments|redaction|\w+: Product<)/m],
   ['reveals a secret', /\.reveal\(\)/],
   ['redacts a response', /\b(?:redactResponse|parseResponse)\(/],
+  ['sees raw journal text', /\bSealedText\.sorter\(/],
+  ['decides what a digest quotes', /\bquoteOfLine\(/],
   ['opens a session', /\b(?:createSession|createConnection|sessionFor)\(/],
   ['runs a tool for a caller', /\b(?:runTool|respond|scopeRuntime)\(/],
 ])("the list has every file of the server's that %s", (_, pattern) => {
