@@ -63,8 +63,11 @@ const MAX_ENDING_CHARS = 40;
 
 /** Further lines are a dump, or the rest of somebody's value. */
 function lineOf(message: string): string {
-  const end = message.indexOf('\n', 1);
-  return end < 0 ? message : message.slice(0, end);
+  if (!message.includes('\n', 1)) return message;
+  const [first = '', second] = message.replace(/^\n/, '').split('\n', 2);
+  // Proxmox says on the second line which part of a setting is wrong.
+  const isContinued = first.endsWith('format error') && first.includes("unable to parse value of '");
+  return isContinued && second ? `${first}: ${second}` : first;
 }
 
 /** How a command failed, if the line ends with that. */

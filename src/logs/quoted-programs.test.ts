@@ -92,6 +92,7 @@ test.each([
   `iscsid[5]: Config file line 57 has no value: ${WORD}`,
   `mount[5]: mount.cifs: bad option '${WORD}'`,
   `pve-firewall[5]: /etc/pve/firewall/cluster.fw (line 7) - errors in rule parameters: IN ACCEPT -x # ${WORD}`,
+  `pvestatd[5]: vm 140 - unable to parse value of 'smbios1' - format error\nserial: bad value '${WORD}'`,
 ])('nothing in the digest repeats the password in %s', (line) => {
   const digest = digestWith(line);
   expect(digest.boots[0]?.lastLines.at(-1)).toMatchObject({ count: 1, priority: 3 });
@@ -132,8 +133,8 @@ test.each([
     `Error: authentication failed - user account or token disabled or expired`,
   ],
   [
-    `vm 113 - unable to parse value of 'memory' - format errorcurrent: type check ('integer') failed - got '2G'`,
-    `vm 113 - unable to parse value of 'memory' - format errorcurrent: type check ('integer') failed - got '2G'`,
+    `vm 113 - unable to parse value of 'memory' - format error\ncurrent: type check ('integer') failed - got '2G'`,
+    `vm 113 - unable to parse value of 'memory' - format error: current: type check ('integer') failed - got '2G'`,
   ],
   [
     `unable to parse value of 'pasword': unexpected property 'pasword'`,
