@@ -4,7 +4,12 @@ const hooks = new URL('dev/test/register-hooks.mjs', import.meta.url).href;
 // This process needs them for `globalSetup`.
 await import(hooks);
 
-export default defineConfig({
+const ALL = ['{src,test,packages/*/src}/**/*.test.ts'];
+/** Tests of load, paging, time-outs, whole clusters and whole processes, and the simulator's own. `npm test` runs all others. */
+const SLOW = ['{src,test}/**/*.slow.test.ts', 'test/{e2e,faults,recorded}/**/*.test.ts', 'packages/*/src/**/*.test.ts'];
+
+// Without `--mode fast` or `--mode slow`, any test can be run.
+export default defineConfig(({ mode }) => ({
   test: {
     // Node.js imports the files itself. Vite's runner is slower to load them, and to call from one to another.
     experimental: { viteModuleRunner: false, nodeLoader: false },
@@ -12,14 +17,15 @@ export default defineConfig({
     // Test files share imported modules, and each cleans up after itself.
     isolate: false,
     globalSetup: 'test/support/temporary-folder.ts',
-    include: ['src/**/*.test.ts', 'packages/*/src/**/*.test.ts', 'test/**/*.test.ts'],
+    include: mode === 'slow' ? SLOW : ALL,
+    exclude: mode === 'fast' ? SLOW : [],
     // These only end a test that hangs. Some take over a minute on a slow machine.
     testTimeout: 180_000,
     hookTimeout: 180_000,
     // The identity provider of the tests warns that it isn't set up for production.
     onConsoleLog: (text) => !text.includes('oidc-provider WARNING'),
     pool: 'forks',
-    // Use three workers even on a two-core machine, because some tests mostly wait for timeouts.
-    maxWorkers: 3,
+    // Each worker loads and compiles the whole program. A third pays only for the slow tests, many of which wait for time-outs.
+    maxWorkers: mode === 'fast' ? 2 : 3,
   },
-});
+}));

@@ -31,7 +31,8 @@ jobs:
           cache: npm
       - run: bash .ci/run
         if: matrix.os == 'ubuntu-latest'
-      - run: npm ci --no-audit --no-fund && npm test
+      # More than `npm test`, because the commands and their files must work on Windows too.
+      - run: npm ci --no-audit --no-fund && npm run build && npx vitest run --exclude "**/*.slow.test.ts"
         if: matrix.os != 'ubuntu-latest'
 
   package:

@@ -1,5 +1,5 @@
 /**
- * growth.test.ts counts the steps of each pattern. The code around the patterns has no steps to count, so this compares CPU times,
+ * growth-steps.slow.test.ts counts the steps of each pattern. The code around the patterns has no steps to count, so this compares CPU times,
  * to which waiting for a busy machine doesn't add.
  */
 import fc from 'fast-check';
