@@ -104,7 +104,11 @@ export function createBreaker(product: Product, now: () => number): Breaker {
         const wait = variable('number', Math.ceil((entry.until - t) / 1000));
         const next = entry.probing ? 'retrying now' : phrase`next retry in ${wait} s`;
         const { label, kind, outage, hint } = dependency;
-        throw new ApiError(kind, phrase`${label} did not respond ${ago} s ago; ${next}.`, { hint, broken: outage });
+        throw new ApiError(kind, phrase`${label} did not respond ${ago} s ago; ${next}.`, {
+          hint,
+          broken: outage,
+          isUnsent: true,
+        });
       }
       // Let this request through to test whether the target has recovered. Other requests keep failing fast until it completes.
       for (const { entry } of affected) {

@@ -46,6 +46,7 @@ export interface Connection {
   readonly name: string;
   /** The configured URLs and pinned certificates, by which others that refer to the same server can be recognised. */
   readonly address: { readonly urls: readonly string[]; readonly fingerprints: readonly string[] };
+  readonly stateFolder: ConnectionSettings['stateFolder'];
   /** What must not appear in a response, besides the token that it was read with. */
   readonly secrets: KnownSecrets;
   now(): number;
@@ -60,7 +61,7 @@ export function createConnection(
   open: OpenSender = createSender,
   secrets: KnownSecrets = knownSecrets(headerSecrets(settings)),
 ): Connection {
-  const { name, urls, tls, headers, timeoutMs } = settings;
+  const { name, urls, tls, headers, timeoutMs, stateFolder } = settings;
   const limits = createLimits();
   const breaker = createBreaker(product, now);
   const connectMs = Math.min(timeoutMs, product.connectMs ?? (urls.length > 1 ? CONNECT_MS.several : CONNECT_MS.only));
@@ -154,7 +155,16 @@ export function createConnection(
     return new ApiError('timeout', phrase`${label}: ${cause.words}.`, { hint: outage?.next ?? wait, broken: outage, cause });
   }
 
-  return { product, name, address: { urls, fingerprints: tls.fingerprints }, secrets, now, send, close: () => sender.close() };
+  return {
+    product,
+    name,
+    address: { urls, fingerprints: tls.fingerprints },
+    stateFolder,
+    secrets,
+    now,
+    send,
+    close: () => sender.close(),
+  };
 }
 
 function laneOf({ node, lane }: Route): string | undefined {

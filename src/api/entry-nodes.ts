@@ -7,7 +7,7 @@ import { checkJsonLimits } from './json-limits.ts';
 import { rawOf } from './lenient.ts';
 import type { HostResponse, Product, Relay, Route } from './product.ts';
 import { proxyError } from './proxy-error.ts';
-import { TransportError, timeoutError } from './transport-error.ts';
+import { isUnsent, TransportError, timeoutError } from './transport-error.ts';
 import { unreachableError } from './unreachable-error.ts';
 import type { UrlBackoff } from './url-backoff.ts';
 
@@ -76,9 +76,10 @@ export function createEntryNodes(product: Product, urls: UrlBackoff, sender: Sen
 
   /** The API closes idle connections and retires workers without warning, so a dropped request is sent once more. */
   async function sendAgain(index: number, request: ApiRequest): Promise<SendResult> {
-    const first = await send(index, request);
-    if (!isDropped(first)) return first;
-    const again = await send(index, request);
+    const { timeouts = 1, isSentOnce = false } = request.route;
+    const first = await send(index, request, timeouts * timeoutMs);
+    if (!isDropped(first) || isSentOnce) return first;
+    const again = await send(index, request, timeouts * timeoutMs);
     return again instanceof TransportError && isDropped(again) ? new TransportError('lost', `${again.message}, twice`) : again;
   }
 
@@ -168,6 +169,7 @@ export function createEntryNodes(product: Product, urls: UrlBackoff, sender: Sen
       const blamed = blame(relayed, outcome);
       if (blamed === 'entry') {
         failures.push({ received, index });
+        if (request.route.isSentOnce === true && !isUnsent(received)) break;
         continue;
       }
       // The request succeeded on another node, so avoid the failed nodes for a while.

@@ -36,6 +36,8 @@ export interface ApiErrorDetail {
   readonly status?: number | undefined;
   /** The underlying outage, if it also affects other reads: `pve2 is not responding`. */
   readonly broken?: Outage | undefined;
+  /** True if the request is certain not to have reached the server, although its kind doesn't say so. */
+  readonly isUnsent?: boolean;
   readonly cause?: unknown;
 }
 
@@ -55,6 +57,7 @@ export class ApiError extends Error {
   readonly reason: string | undefined;
   readonly status: number | undefined;
   readonly broken: Outage | undefined;
+  readonly isUnsent: boolean;
 
   constructor(kind: ErrorKind, words: Words, detail: ApiErrorDetail = {}) {
     super(String(words), detail.cause === undefined ? undefined : { cause: detail.cause });
@@ -66,6 +69,7 @@ export class ApiError extends Error {
     this.reason = detail.reason;
     this.status = detail.status;
     this.broken = detail.broken;
+    this.isUnsent = detail.isUnsent ?? false;
   }
 }
 

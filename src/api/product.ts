@@ -52,6 +52,10 @@ export interface Route {
   readonly part: Words;
   /** True if nearly every tool needs this part. */
   readonly isVital?: boolean;
+  /** How many times the configured timeout it can take; 1 by default. */
+  readonly timeouts?: number;
+  /** True if a second copy could do harm. Once it may have arrived, it is not repeated, at this URL or another. */
+  readonly isSentOnce?: boolean;
 }
 
 /** How to tell which node of a cluster caused a failure. */

@@ -42,6 +42,7 @@ export interface Session {
   /** The name of the cluster or server in the settings. */
   readonly name: string;
   readonly address: Connection['address'];
+  readonly stateFolder: Connection['stateFolder'];
   /** The API token ID: `user@realm!token`. */
   readonly identity: string;
   /** Short hash of name, token id and secret. */
@@ -146,6 +147,7 @@ export function createSession(
     product,
     name,
     address: connection.address,
+    stateFolder: connection.stateFolder,
     identity: tokenId,
     key: sessionKey(name, tokenId, secret),
     scrubber,

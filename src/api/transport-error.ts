@@ -31,6 +31,11 @@ export class TransportError extends Error {
   }
 }
 
+/** Whether the request is certain not to have left this machine. */
+export function isUnsent(result: unknown): boolean {
+  return result instanceof TransportError && (result.phase === 'connect' || result.phase === 'tls');
+}
+
 /** Builds the error for a connection or response timeout. */
 export function timeoutError(phase: 'connect' | 'timeout', ms: number): TransportError {
   const what = phase === 'connect' ? 'no connection' : 'no answer';

@@ -32,6 +32,7 @@ export function unreachableError(
   if (failedIn('connect') === undefined)
     return new ApiError('tls', `None of the configured ${host}s can be trusted ${each}.`, { hint });
   return new ApiError('unreachable', `None of the configured ${host}s can be reached ${each}.`, {
+    isUnsent: true,
     hint:
       hint ?? `Check ${prefix}_URL (https://host:${port}), the network and any firewall between this machine and the ${host}.`,
   });

@@ -65,6 +65,8 @@ async function connect(script: string, demo: Demo, folder: string): Promise<Clie
     // Don't let the child process inherit a real cluster's settings from the environment.
     env: {
       ...getDefaultEnvironment(),
+      HOME: folder,
+      USERPROFILE: folder,
       PROXMOX_URL: demo.entryNodes.map(({ url }) => url).join(','),
       PROXMOX_TOKEN_ID: id,
       PROXMOX_TOKEN_SECRET: secret,

@@ -10,6 +10,9 @@ import { asksFor, isSet } from '../config/variables.ts';
 import { DEMO_ACCEPTED_FILE, USUAL_ACCEPTED_FILE, withAcceptedFindings } from './accepted-findings.ts';
 import { DEFAULT_ENV_FILE } from './clients/entry.ts';
 
+/** Not XDG_STATE_HOME: clients and cron don't pass it on, and all of a user's processes must agree. */
+const STATE_FOLDER = '~/.local/state/mcp-proxmox';
+
 /** The settings; call `close` after use. */
 export interface OpenedSettings {
   readonly settings: Settings & { readonly acceptedFile: string };
@@ -41,7 +44,7 @@ export async function openSettings(
       throw new ConfigErrors([
         new ConfigError('--fault', { what: 'works only with the demo cluster', accepts: 'it with --demo' }),
       ]);
-    const settings = await loadSettings({ ...options, flags: await withUsualFile(flags, printLine) });
+    const settings = withStateFolder(await loadSettings({ ...options, flags: await withUsualFile(flags, printLine) }));
     return { settings: await withAcceptedFindings(settings, USUAL_ACCEPTED_FILE, printLine), close: async () => undefined };
   }
   const [{ startDemo }, { demoClusterSettings, demoServerSettings }] = await Promise.all([
@@ -61,6 +64,14 @@ export async function openSettings(
     await embedded.close();
     throw thrown;
   }
+}
+
+function withStateFolder(settings: Settings): Settings {
+  const stateFolder = resolvePath(STATE_FOLDER, process.cwd());
+  return {
+    ...settings,
+    backupServers: new Map([...settings.backupServers].map(([name, one]) => [name, { ...one, stateFolder }])),
+  };
 }
 
 /** Falls back on the file that `setup` writes. Any part of another connection rules that out, so that two are never mixed. */

@@ -147,8 +147,9 @@ describe('T18 only GET can be sent', () => {
         (sourceOf.get(file) ?? '').replace(/\.exec\(/g, ''),
       ),
     );
-    // The audit log is the exception: it writes to a file that the administrator chooses.
-    expect(wrong.map(named).filter((name) => name !== 'server/audit-log.ts')).toEqual([]);
+    // The audit log writes to a file that the administrator chooses, and the backup server's guard to its own folder.
+    const exceptions = ['server/audit-log.ts', 'pbs/api/pending-requests.ts'];
+    expect(wrong.map(named).filter((name) => !exceptions.includes(name))).toEqual([]);
   });
 
   it('T19 nothing in the server prints to standard output', () => {

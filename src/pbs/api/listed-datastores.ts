@@ -18,6 +18,10 @@ export const readListedDatastores = oncePerCall(async (call: ServerCall): Promis
   return rows.flatMap(listedDatastore).sort((a, b) => byText(a.datastore, b.datastore));
 });
 
+export async function readDatastoreNames(call: ServerCall): Promise<readonly string[]> {
+  return (await readListedDatastores(call)).map(({ datastore }) => datastore);
+}
+
 /** Whether the server would open a datastore in this state. */
 export function isReadable({ state }: { readonly state: string }): boolean {
   return state === 'available' || state === 'read-only';

@@ -1,10 +1,20 @@
-import { withoutPlaceholders } from '../../api/allow-list.ts';
-import type { Product } from '../../api/product.ts';
+import { endpointIn, type Params, withoutPlaceholders } from '../../api/allow-list.ts';
+import type { Product, Route } from '../../api/product.ts';
 import { BACKUP_SERVER } from '../../config/products.ts';
-import { endpoints } from './endpoints.ts';
+import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
 import { errorFromResponse } from './http-error.ts';
 import { redaction } from './redaction-rules.ts';
 import { UPID } from './upid.ts';
+
+/** Disks may have to spin up, or be cold. And the server goes on with a request that we give up, so its answer is worth waiting for. */
+const DATASTORE_TIMEOUTS = 6;
+
+function routeOf(path: string, { store }: Params): Route {
+  const { opens } = endpointIn<BackupServerEndpoint>(endpoints, path);
+  const target = store === undefined ? { part: withoutPlaceholders(path) } : { part: `datastore ${store}`, lane: String(store) };
+  if (opens === 'no-datastore') return target;
+  return { ...target, timeouts: DATASTORE_TIMEOUTS, isSentOnce: opens !== 'off-the-workers' };
+}
 
 /** Proxmox Backup Server, as `src/api/` sees it. */
 export const pbs: Product<typeof endpoints> = {
@@ -20,8 +30,7 @@ export const pbs: Product<typeof endpoints> = {
   connectMs: 3_000,
   authorization: (tokenId, secret) => `PBSAPIToken=${tokenId}:${secret}`,
   toError: errorFromResponse,
-  routeOf: (path, { store }) =>
-    store === undefined ? { part: withoutPlaceholders(path) } : { part: `datastore ${store}`, lane: String(store) },
+  routeOf,
   help: {
     prefix: BACKUP_SERVER.prefix,
     port: BACKUP_SERVER.port,

@@ -104,3 +104,13 @@ function lineOf(path: string): readonly string[] {
   const parts = path.split('/').filter((part) => part !== '');
   return [...parts.map((_, index) => `/${parts.slice(0, parts.length - index).join('/')}`), '/'];
 }
+
+/** A namespace whose snapshots the token can list; the root if possible. */
+export function listableNamespace(rights: Rights, store: string): string {
+  const top = `/datastore/${store}`;
+  const path = [top, ...[...rights.granted.keys()].filter((one) => one.startsWith(`${top}/`))].find(
+    (one) => rights.has('Datastore.Audit', one) || rights.has('Datastore.Backup', one),
+  );
+  if (path === undefined) throw needsAudit(top);
+  return path.slice(top.length + 1);
+}

@@ -6,10 +6,10 @@ import { withTimeout } from '../../promises/with-timeout.ts';
 import { perServer, type Silence, type UnguardedCall } from './server-call.ts';
 
 /**
- * A shorter wait, as at the end of a call, is no silence. An opened datastore may be busy with a long list, and a server that has
- * lost a worker can take 3 s to notice a request.
+ * A shorter wait, as at the end of a call, is no silence. A server that has lost a worker can take 3 s to notice a request. A large
+ * datastore that has responded has no such limit, because cold disks can take longer than a call to list it.
  */
-const FAIR_WAIT_MS = { unopened: 3_000, opened: 8_000, server: 5_000 };
+const FAIR_WAIT_MS = { unopened: 3_000, small: 8_000, server: 5_000 };
 /** When a request has waited this long, the server is asked whether it still responds at all. */
 const PING_AFTER_MS = 2_000;
 /** How long a silent datastore is left alone. The pause doubles each time, because every lost request keeps one of some hundred threads. */
@@ -35,8 +35,11 @@ export interface Watch extends Silence {
   over(store: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse>;
   /** Throws if the datastore was silent in this call, or shortly before. */
   throwIfSilent(store: string): void;
-  /** Notes that a datastore has been opened on a worker. Its next pause is a short one again. */
-  noteOpened(store: string): void;
+  noteSmall(store: string): void;
+  /** Notes that a datastore has been listed on a worker. Its next pause is a short one again. */
+  noteListed(store: string): void;
+  /** Notes that the server is stuck in an earlier request for the datastore. */
+  noteStuck(store: string, error: ApiError): void;
   /** How many requests for the datastore this process is waiting for. */
   countWaiting(store: string): number;
 }
@@ -46,7 +49,7 @@ export function createWatch(call: UnguardedCall): Watch {
   const silent = new Map<string, ApiError>();
   const answeredAt = new Map<string, number>();
   const ownWaits = new Set<Wait>();
-  const opened = new Set<string>();
+  const small = new Set<string>();
   let ping: Promise<unknown> | undefined;
 
   async function over(part: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse> {
@@ -56,7 +59,7 @@ export function createWatch(call: UnguardedCall): Watch {
       answeredAt.set(SERVER, call.now());
       return answer;
     } catch (thrown) {
-      if (isUnanswered(toApiError(thrown))) sendPing();
+      if (mayStillRun(toApiError(thrown))) sendPing();
       throw thrown;
     } finally {
       clearTimeout(timer);
@@ -79,7 +82,7 @@ export function createWatch(call: UnguardedCall): Watch {
   }
 
   function showsSilence(wait: Wait, error: ApiError): boolean {
-    if (!isUnanswered(error)) return false;
+    if (!mayStillRun(error)) return false;
     if (call.remaining() <= EARLY_MS) return isOverdue(wait);
     // A connection that fails says something about the server, and nothing about a datastore.
     const isConnectionFailure = error.kind !== 'timeout' && error.status === undefined;
@@ -90,7 +93,8 @@ export function createWatch(call: UnguardedCall): Watch {
   function isOverdue({ part, since }: Wait): boolean {
     const waited = call.now() - Math.max(since, answeredAt.get(part) ?? since);
     if (part === SERVER) return waited >= FAIR_WAIT_MS.server;
-    return waited >= (opened.has(part) ? FAIR_WAIT_MS.opened : FAIR_WAIT_MS.unopened);
+    if (!answeredAt.has(part)) return waited >= FAIR_WAIT_MS.unopened;
+    return small.has(part) && waited >= FAIR_WAIT_MS.small;
   }
 
   function noteSilence(part: string, error: ApiError): void {
@@ -127,10 +131,9 @@ export function createWatch(call: UnguardedCall): Watch {
       const error = silent.get(store);
       if (error !== undefined) throw error;
     },
-    noteOpened(store) {
-      opened.add(store);
-      pauses.delete(store);
-    },
+    noteSmall: (store) => small.add(store),
+    noteListed: (store) => pauses.delete(store),
+    noteStuck: (store, error) => silent.set(store, error),
     countWaiting: (store) => [...waits].filter(({ part }) => part === store).length,
   };
 }
@@ -139,6 +142,6 @@ export function createWatch(call: UnguardedCall): Watch {
  * Whether the server may still be working on the request, or never got it. A status above 500 is a proxy's, which may have given up
  * waiting. The lock is the configuration's: the server gives up on it when another request hangs while holding it.
  */
-export function isUnanswered({ kind, status = 0, reason = '' }: ApiError): boolean {
+export function mayStillRun({ kind, status = 0, reason = '' }: ApiError): boolean {
   return kind === 'timeout' || kind === 'unreachable' || status > 500 || reason.includes('Unable to acquire lock');
 }

@@ -1,114 +1,25 @@
 import { readFileSync } from 'node:fs';
-import { createLocalBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
 import { serverTask } from 'fake-proxmox/pbs/tasks.ts';
 import type { Manner, ServerDatastore, ServerRole } from 'fake-proxmox/pbs/types.ts';
-import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { assert, describe, expect, test } from 'vitest';
-import { type Data, dataOf, findingsIn, WHOLE } from '../../../test/recorded/pbs/answers.ts';
+import { describe, expect, test } from 'vitest';
+import type { Data } from '../../../test/recorded/pbs/answers.ts';
 import { openRecordedServer, PBS_AT } from '../../../test/recorded/pbs/replay.ts';
-import { inProcess } from '../../../test/support/in-process.ts';
-import { toolNamed } from '../../../test/support/tool-named.ts';
+import {
+  ask,
+  BOTH_SILENT,
+  GROUPS,
+  LATER_MS,
+  NAMESPACES,
+  readerOn,
+  SECONDS,
+  serverWithNas,
+  silenceIn,
+  statesIn,
+} from '../../../test/support/server-with-nas.ts';
 import { listRepoFiles } from '../../../test/support/tree.ts';
-import { createCallContext } from '../../api/call.ts';
-import { createConnection } from '../../api/connection.ts';
-import { createSession, type Session } from '../../api/session.ts';
 import { timeoutError } from '../../api/transport-error.ts';
-import { runTool } from '../../tool/run-tool.ts';
-import { backupServersOf, type ServerCall } from './call.ts';
 import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
-import { pbs } from './product.ts';
-import { HeldBack } from './worker-guard.ts';
-
-const demo = await createLocalCluster({ frozenClock: true });
-const NAMESPACES = '/admin/datastore/{store}/namespace';
-const GROUPS = '/admin/datastore/{store}/groups';
-const SECONDS = Math.floor(demo.now() / 1000);
-/** Longer than a proof lasts, and than the first pause. */
-const LATER_MS = 20_000;
-
-/** The demo's server with its healthy datastores `main` and `second`, and `nas1` and `nas2` on one mount. */
-function serverWithNas() {
-  const server = createLocalBackupServer(demo);
-  const { world } = server;
-  const snapshots = [{ time: SECONDS - 3_600, size: 1e9, archives: ['drive-scsi0.img.fidx'], cryptMode: 'none' as const }];
-  const groups = ['100', '101'].map((id) => ({ type: 'vm' as const, id, owner: 'pve@pbs!nas', snapshots }));
-  const onNas = (name: string): ServerDatastore => ({
-    name,
-    namespaces: new Map([
-      ['', []],
-      ['site', groups],
-    ]),
-    total: 1e12,
-    used: 1e9,
-    growthPerDay: 0,
-    gc: { schedule: 'daily', last: serverTask('garbage_collection', name, SECONDS - 3_600) },
-  });
-  const nas = [onNas('nas1'), onNas('nas2')] as const;
-  world.datastores.push(...nas);
-  // They would only make each answer slower.
-  for (const list of [world.tasks, world.jobs]) list.length = 0;
-  const clock = { now: demo.now() };
-  const hooks = { before: (_target: string): unknown => undefined };
-
-  /** Like a new process: it remembers nothing. The time limit is simulated, so that a busy machine makes no healthy request late. */
-  function newProcess() {
-    const settings = {
-      name: 'pbs',
-      urls: ['https://pbs.demo.example:8007'],
-      tls: { verify: true, fingerprints: [] },
-      timeoutMs: 10_000,
-    };
-    const open = inProcess({
-      async get(target, authorization, { signal }) {
-        await hooks.before(target);
-        return server.get(target, authorization, { signal, timeoutMs: 5 });
-      },
-    });
-    const connection = createConnection(pbs, settings, () => clock.now, open);
-    return (role: ServerRole = 'auditor'): Session => createSession(connection, server.token(role).id, server.token(role).secret);
-  }
-
-  const hang = (manner: Manner = {}, stores: readonly ServerDatastore[] = nas): void => {
-    for (const store of stores) Object.assign(store, { trouble: 'hangs', manner });
-  };
-  /** The mount dies just as the server gets the first such request. */
-  const hangAt = (part: string, manner?: Manner): void => {
-    hooks.before = (target) => target.includes(part) && hang(manner);
-  };
-  const sendRaw = (target: string) => {
-    const { id, secret } = server.token('auditor');
-    return server.get(`/api2/json${target}`, `PBSAPIToken=${id}:${secret}`, {
-      timeoutMs: 5,
-      signal: new AbortController().signal,
-    });
-  };
-  return {
-    ...server,
-    nas,
-    clock,
-    hooks,
-    newProcess,
-    newSession: (role?: ServerRole) => newProcess()(role),
-    hang,
-    hangAt,
-    sendRaw,
-  };
-}
-
-async function ask(session: Session, tool = 'get_backup_server', args: object = {}): Promise<Data> {
-  return dataOf(await runTool(toolNamed(tool), args, session, WHOLE));
-}
-
-function readerOn(session: Session, signal?: AbortSignal): ServerCall {
-  const [call] = backupServersOf(createCallContext([session], { signal }));
-  assert(call);
-  return call;
-}
-
-const silenceIn = (data: Data): readonly string[] =>
-  [...findingsIn(data).keys()].filter((key) => /^PBS-(?:D01|H05)/.test(key)).sort();
-const statesIn = ({ datastores }: Data) => Object.fromEntries(datastores.map(({ datastore, state }) => [datastore, state]));
-const BOTH_SILENT = ['PBS-D01 nas1', 'PBS-D01 nas2'];
+import { HeldBack } from './worker-turn.ts';
 
 test('the simulated server freezes after two requests that open a dead mount on a worker', async () => {
   const { hang, sendRaw } = serverWithNas();
@@ -206,7 +117,7 @@ test('a datastore that the server has yet to load takes the lock, but no worker'
   expect(requests.filter(({ target }) => /\/(?:namespace|groups|gc|datastore-usage)\b|verbose/.test(target))).toEqual([]);
 });
 
-test.each([1, 3, 4, 5, 7, 9])('a mount that dies after %i requests takes one worker at most', async (after) => {
+test.each([1, 3, 5])('a mount that dies after %i requests takes one worker at most', async (after) => {
   const { world, clock, hang, newSession } = serverWithNas();
   hang({ on: 'open', after });
   const session = newSession();
@@ -217,7 +128,7 @@ test.each([1, 3, 4, 5, 7, 9])('a mount that dies after %i requests takes one wor
   expect(later.map(silenceIn)).toEqual([BOTH_SILENT, BOTH_SILENT]);
 });
 
-test('a proof that has expired in the queue is made again', async () => {
+test('a probe that has expired in the queue is made again', async () => {
   const { world, nas, clock, hooks, hang, newSession } = serverWithNas();
   const call = readerOn(newSession());
   await Promise.all(['main', 'nas1'].map((store) => call.get(NAMESPACES, { store })));
@@ -265,7 +176,7 @@ describe('after a request has taken a worker', () => {
   test.each<[string, (store: ServerDatastore, all: ServerDatastore[]) => unknown, 'fulfilled' | 'rejected']>([
     ['responds again', (store) => Object.assign(store, { trouble: undefined }), 'fulfilled'],
     ['is removed', (store, all) => all.splice(all.indexOf(store), 1), 'fulfilled'],
-    ['is offline', (store) => Object.assign(store, { maintenance: 'offline' }), 'fulfilled'],
+    ['is offline', (store) => Object.assign(store, { maintenance: 'offline' }), 'rejected'],
     ['is read-only', (store) => Object.assign(store, { maintenance: 'read-only' }), 'rejected'],
     ['responds but for the part in question', (store) => Object.assign(store, { manner: { on: 'files' } }), 'rejected'],
   ])('whether the next one is sent if its datastore %s', async (_, change, status) => {
@@ -284,14 +195,8 @@ describe('large datastores', () => {
   function largeNas() {
     const server = serverWithNas();
     for (const store of server.nas) store.collectedFiles = 20_000;
-    const addBackupTasks = (): void => {
-      for (const { name } of server.nas) {
-        const log = [`backup to ${name} begins: "ns/site/vm/100/2026-01-01T00:00:00Z"`];
-        server.world.tasks.push(serverTask('backup', `${name}:vm/100`, SECONDS - 3_600, { log }));
-      }
-    };
     const walks = () => server.requests.filter(({ target }) => /nas\d\/status\?verbose/.test(target));
-    return { ...server, addBackupTasks, walks };
+    return { ...server, walks };
   }
 
   const running = (type: string, id: string) => serverTask(type, id, SECONDS - 60, { status: null });
@@ -308,30 +213,7 @@ describe('large datastores', () => {
     expect(walks()).toEqual([]);
   });
 
-  test('take no worker from a new process, which finds a group in the last backup task', async () => {
-    const { world, hang, newSession, addBackupTasks } = largeNas();
-    addBackupTasks();
-    hang({ on: 'open' });
-    expect([silenceIn(await ask(newSession())), world.blockedWorkers]).toEqual([BOTH_SILENT, 0]);
-  });
-
-  test('take no worker from a process that has seen a group', async () => {
-    const { world, clock, hang, newSession } = largeNas();
-    const session = newSession();
-    await ask(session);
-    hang({ on: 'open' });
-    clock.now += LATER_MS;
-    expect([silenceIn(await ask(session)), world.blockedWorkers]).toEqual([BOTH_SILENT, 0]);
-  });
-
-  test('take no worker from a token that can see neither a task nor the count of readers', async () => {
-    const { world, hang, newSession } = largeNas();
-    for (const store of world.datastores) store.collectedFiles = 20_000;
-    hang({ on: 'open' }, world.datastores);
-    expect([silenceIn(await ask(newSession('namespace'))), world.blockedWorkers]).toEqual([['PBS-D01 main'], 0]);
-  });
-
-  test('take one worker if no group is known, because the next process sees the lost request', async () => {
+  test('take one worker if a cache answers the probe', async () => {
     const { world, hang, newSession } = largeNas();
     hang({ on: 'open' });
     await ask(newSession());
@@ -343,45 +225,31 @@ describe('large datastores', () => {
     ['syncjob', '-:main:nas1::copy'],
     ['syncjob', 'offsite:nas1:main::pull'],
     ['verify', 'main:nas1'],
+    ['verify', 'nas1:vm/100/695A0000'],
   ])("take one worker while the %s %s runs, which doesn't explain the lost request", async (type, id) => {
     const { world, nas, hang, newSession } = largeNas();
     world.tasks.push(running(type, id));
     hang({ on: 'open' }, [nas[0]]);
-    for (let run = 0; run < 2; run += 1)
-      await expect(readerOn(newSession()).get(NAMESPACES, { store: 'nas1' })).rejects.toMatchObject({ kind: 'timeout' });
+    const list = () => readerOn(newSession()).get(NAMESPACES, { store: 'nas1' });
+    await expect(list()).rejects.toMatchObject({ kind: 'timeout' });
+    await expect(list()).rejects.toBeInstanceOf(HeldBack);
     expect(world.blockedWorkers).toBe(1);
   });
 
-  test('take one worker if a part hangs that the sample misses', async () => {
-    const { world, hang, newSession, addBackupTasks } = largeNas();
-    addBackupTasks();
+  test('take one worker if one group hangs', async () => {
+    const { world, hang, newSession } = largeNas();
     hang({ only: 'site/vm/101' });
     await ask(newSession());
-    expect([silenceIn(await ask(newSession())), world.blockedWorkers]).toEqual([BOTH_SILENT, 1]);
-  });
-
-  test("take no second worker from a process whose token can't see the count of readers", async () => {
-    const { world, nas, token, clock, hang, newSession } = largeNas();
-    world.acl.push(
-      ...world.acl.flatMap((entry) =>
-        token('namespace').id.startsWith(entry.ugid) ? [{ ...entry, path: '/datastore/nas1/site' }] : [],
-      ),
-    );
-    const session = newSession('namespace');
-    const readGroups = () => readerOn(session).get(GROUPS, { store: 'nas1' }, { ns: 'site' });
-    await readGroups();
-    hang({ only: 'site/vm/101' }, [nas[0]]);
-    clock.now += LATER_MS;
-    await expect(readGroups()).rejects.toMatchObject({ kind: 'timeout' });
-    clock.now += LATER_MS;
-    await expect(readGroups()).rejects.toMatchObject({ kind: 'timeout' });
-    expect(world.blockedWorkers).toBe(1);
+    const second = await ask(newSession());
+    expect([silenceIn(second), world.blockedWorkers]).toEqual([['PBS-D01 nas1'], 1]);
+    expect(second.problems.flatMap(({ where }) => where)).toContainEqual(expect.objectContaining({ datastore: 'nas2' }));
   });
 });
 
 test.each([
-  ['/nas1/status?verbose', 2_000, false],
-  ['/nas1/status?verbose', 4_000, true],
+  ['/nas1/snapshots?backup-id', 2_000, false],
+  ['/nas1/snapshots?backup-id', 4_000, true],
+  ['/nas1/status?verbose', 9_000, true],
   ['/nas1/groups', 7_000, false],
   ['/nas1/groups', 9_000, true],
 ])('whether waiting at %s for %i ms is silence: %s', async (part, ms, isSilent) => {

@@ -2,134 +2,99 @@
  * Keeps a datastore that hangs from freezing the whole backup server. The server has one worker thread per core and never cancels
  * a request, so each request that opens a dead mount on a worker takes that worker for good.
  *
- * Such a request is sent only right after a proof that its datastore responds, which needs no memory of earlier calls. A mount can
- * still die in between, so a server gets one such request at a time, and none after one has gone unanswered.
+ * Such a request needs its turn (worker-turn.ts), so that we never hold more than one. A probe comes first (probe.ts), so that we
+ * rarely hold any.
  */
-import pLimit, { type LimitFunction } from 'p-limit';
 import { endpointIn, type Params, type PathParams, type Query } from '../../api/allow-list.ts';
-import { ApiError, cancelledError, outOfTimeError, toApiError } from '../../api/errors.ts';
+import { oncePerCall } from '../../api/ask-once.ts';
+import { lateError } from '../../api/in-time.ts';
 import { textOf } from '../../api/lenient.ts';
-import { attempt } from '../../api/reading.ts';
 import type { ApiResponse } from '../../api/response.ts';
-import { withTimeout } from '../../promises/with-timeout.ts';
+import { TIMED_OUT, withTimeout } from '../../promises/with-timeout.ts';
 import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
 import { isReadable, readListedDatastores } from './listed-datastores.ts';
-import { createProofs, type Opened } from './proof.ts';
+import type { Opened } from './pending-requests.ts';
+import { createProbes } from './probe.ts';
 import { needsAudit, readRights } from './rights.ts';
-import { rememberSampleGroup } from './sample-group.ts';
-import { perServer, type ServerCall, type UnguardedCall } from './server-call.ts';
-import { createWatch, isUnanswered } from './silence.ts';
+import type { ServerCall, UnguardedCall } from './server-call.ts';
+import { createWatch } from './silence.ts';
+import { createTurns, HeldBack } from './worker-turn.ts';
 
-/** How long a request waits to see whether the datastore that holds it back has recovered. */
-const RECOVERY_MS = 2_000;
+const NAMESPACES = '/admin/datastore/{store}/namespace';
+const GROUPS = '/admin/datastore/{store}/groups';
+/** The part of a call's time that one step can take, so that the rest of the answer is still read. */
+const SHARE = 0.55;
 /** Longer than any request's own timeout. */
 const UNHURRIED_MS = 3_600_000;
-/** Stands for a route that opens every datastore. No datastore can have this name. */
-const ALL = '*';
 
 type Path = keyof typeof endpoints;
 type Request<P extends Path = Path> = readonly [path: P, params: PathParams<P>, query?: Query | undefined];
 
-interface Workers {
-  readonly inTurn: LimitFunction;
-  /** What the request opened that went unanswered, and may have taken a worker. */
-  lost?: Opened | undefined;
-}
-
-const workersOf = perServer((): Workers => ({ inTurn: pLimit(1) }));
-
-/** The error for a request that wasn't sent, because the server may have no worker to spare. Its own datastore responds. */
-export class HeldBack extends ApiError {
-  /** For a list of groups: their snapshots, if the proof has listed them. */
-  readonly snapshots: ApiResponse | undefined;
-
-  constructor(snapshots: ApiResponse | undefined) {
-    super(
-      'upstream',
-      "It was not read in full: an earlier request went unanswered, and a second could stop the server's backups.",
-    );
-    this.snapshots = snapshots;
-  }
-}
-
 export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   const watch = createWatch(unguarded);
   const call: ServerCall = { ...unguarded, silence: watch, get };
-  const workers = workersOf(call);
-  const recoveries = new Map<Opened, Promise<unknown>>();
-  // Both requests only load the datastore on a worker, and the proof's first request has done that for them.
-  const proofs = createProofs(call, watch, {
-    walk: (store) => watch.over(store, unguarded.get('/admin/datastore/{store}/status', { store }, { verbose: true })),
-    collection: (store) =>
-      workers.inTurn(() => (workers.lost ? undefined : send(['/admin/gc', {}, { store }], store, { stores: [store] }))),
-  });
+  const stepMs = call.remaining() * SHARE;
+  const probes = createProbes(call, watch, (store) =>
+    watch.over(store, unguarded.get('/admin/datastore/{store}/status', { store }, { verbose: true })),
+  );
+  const turns = createTurns(call, watch, probes);
+
+  /** A probe and a reader both ask for this. */
+  const listAll = oncePerCall(
+    (_: ServerCall, store: string, ns: string) =>
+      watch.over(store, unguarded.get('/admin/datastore/{store}/snapshots', { store }, { ns: textOf(ns) })),
+    (store, ns) => `${store}/${ns}`,
+  );
 
   async function get(...request: Request): Promise<ApiResponse> {
     const [path, params, query = {}] = request;
     const { opens } = endpointIn<BackupServerEndpoint>(endpoints, path);
     if (opens === 'no-datastore') return watch.over(undefined, unguarded.get(...request));
-    if (opens === 'all-on-a-worker') return sendProven(request, ALL, { stores: await readEveryDatastore(call) });
+    if (opens === 'all-on-a-worker') return sendInTurn(request, undefined, { stores: await readEveryDatastore(call) });
     const store = storeIn(params, query);
     const namespace = textOf(query['ns']) ?? '';
     if (opens === 'off-the-workers') {
       const isWhole = query['backup-type'] === undefined && query['backup-id'] === undefined;
-      return (isWhole ? proofs.listed(store, namespace) : undefined) ?? watch.over(store, unguarded.get(...request));
+      return isWhole ? listAll(call, store, namespace) : watch.over(store, unguarded.get(...request));
     }
-    if (path !== '/admin/datastore/{store}/groups') return sendProven(request, store, { stores: [store] });
-    const groups = await sendProven(request, store, { stores: [store], groupsOf: namespace });
-    rememberSampleGroup(call, store, namespace, groups.data);
-    return groups;
-  }
-
-  /** The proof comes before the queue, so that a dead datastore holds up no other. If it expires there, it is made again. */
-  async function sendProven(request: Request, store: string, opened: Opened): Promise<ApiResponse> {
-    watch.throwIfSilent(store);
-    await proofs.prove(opened);
-    if (workers.lost !== undefined) await withTimeout(RECOVERY_MS, recoveryOf(workers.lost));
-    const response = await workers.inTurn(() => {
-      watch.throwIfSilent(store);
-      if (workers.lost) throw new HeldBack(opened.groupsOf === undefined ? undefined : proofs.listed(store, opened.groupsOf));
-      return opened.stores.every(proofs.isFresh) ? send(request, store, opened) : undefined;
-    });
-    if (response === undefined) return sendProven(request, store, opened);
-    watch.noteOpened(store);
+    const groupsOf = path === GROUPS ? namespace : undefined;
+    if (path === NAMESPACES || path === GROUPS) await inTime(probeListing(store, groupsOf));
+    const response = await sendInTurn(request, store, { stores: [store], groupsOf });
+    if (path === GROUPS) watch.noteListed(store);
     return response;
   }
 
-  /** Waits for the request's own outcome even if the caller leaves, because the server goes on working on it. */
-  async function send<P extends Path>(request: Request<P>, store: string, opened: Opened): Promise<ApiResponse> {
-    // The session may ask for the release first, and a failure of that says nothing about the datastore.
-    if (endpointIn<BackupServerEndpoint>(endpoints, request[0]).since !== undefined) await call.release();
-    if (call.signal.aborted) throw cancelledError();
-    if (call.remaining() <= 0) throw outOfTimeError();
+  async function probeListing(store: string, groupsOf: Opened['groupsOf']): Promise<void> {
+    await probes.lookUp(store);
+    if (await probes.isSmall(store)) return probes.rehearse(store, groupsOf);
+    if (!(await turns.isInDoubt(store))) return;
+    if (groupsOf !== undefined) throw new HeldBack('the datastore has readers that no task explains');
+    await probes.rehearse(store, undefined);
+  }
+
+  /** The probe comes before the queue, so that a dead datastore holds up no other. If it expires there, it is made again. */
+  async function sendInTurn(request: Request, store: string | undefined, opened: Opened): Promise<ApiResponse> {
     const [path, params, query = {}] = request;
-    const unhurried = { signal: new AbortController().signal, deadline: call.now() + UNHURRIED_MS, sent: () => undefined };
-    // The session sends the two as one request, and counts it for the call.
-    const forCaller = unguarded.get(path, params, query);
-    const [, outcome] = await Promise.allSettled([
-      forCaller,
-      watch.over(store, call.session.get(path, params, query, unhurried)),
-    ]);
-    if (outcome.status === 'rejected' && isUnanswered(toApiError(outcome.reason))) workers.lost = opened;
-    return forCaller;
+    await inTime(Promise.all(opened.stores.map(probes.lookUp)));
+    // The session may ask for the release first, and a failure of that says nothing about the datastore.
+    if (endpointIn<BackupServerEndpoint>(endpoints, path).since !== undefined) await call.release();
+    let response: Promise<ApiResponse> | undefined;
+    await turns.take(opened, () => {
+      if (!opened.stores.every(probes.isFresh)) return undefined;
+      // The session sends the two as one request. The second goes on if the caller leaves, as the server does.
+      response = inTime(unguarded.get(path, params, query));
+      // The caller gets a failure below, once the turn is over.
+      void Promise.allSettled([response]);
+      const unhurried = { signal: new AbortController().signal, deadline: call.now() + UNHURRIED_MS, sent: () => undefined };
+      return watch.over(store, call.session.get(path, params, query, unhurried));
+    });
+    return response ?? sendInTurn(request, store, opened);
   }
 
-  /** Tries once per call. A failure leaves the requests held back, and they say so. */
-  function recoveryOf(lost: Opened): Promise<unknown> {
-    const recovery = recoveries.get(lost) ?? attempt({}, () => recover(lost));
-    recoveries.set(lost, recovery);
-    return recovery;
-  }
-
-  async function recover(lost: Opened): Promise<void> {
-    const [listed, rights] = await Promise.all([readListedDatastores(call), readRights(call)]);
-    const isInUse = (store: string): boolean => {
-      const found = listed.find(({ datastore }) => datastore === store);
-      // A datastore that this token can't see may well be there.
-      return found === undefined ? !rights.has('Datastore.Audit', `/datastore/${store}`) : isReadable(found);
-    };
-    await proofs.proveRecovered({ ...lost, stores: lost.stores.filter(isInUse) });
-    if (workers.lost === lost) workers.lost = undefined;
+  async function inTime<T>(step: Promise<T>): Promise<T> {
+    const result = await withTimeout(stepMs, step);
+    if (result === TIMED_OUT) throw lateError('It');
+    return result;
   }
 
   return call;
@@ -141,7 +106,7 @@ function storeIn(params: Params, query: Query): string {
   return store;
 }
 
-/** A route that opens every datastore also opens those that the token can't see, and so can't prove. */
+/** A route that opens every datastore also opens those that the token can't see, and so can't probe. */
 async function readEveryDatastore(call: ServerCall): Promise<readonly string[]> {
   const rights = await readRights(call);
   const { hidden } = rights.canSeeAll('datastores', 'Datastore.Audit', '/datastore');

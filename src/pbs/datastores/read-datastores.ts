@@ -13,12 +13,12 @@ import {
   withGaps,
 } from '../../api/reading.ts';
 import { type ServerCall, withDeadline } from '../api/call.ts';
-import { isReadable, type ListedDatastore, readListedDatastores } from '../api/listed-datastores.ts';
-import { hiddenGaps, type Rights } from '../api/rights.ts';
-import { HeldBack } from '../api/worker-guard.ts';
+import { isReadable, type ListedDatastore, readDatastoreNames, readListedDatastores } from '../api/listed-datastores.ts';
+import { hiddenGaps, listableNamespace, type Rights, readRights } from '../api/rights.ts';
+import { HeldBack } from '../api/worker-turn.ts';
 import { aclPathOf, type Place } from './place.ts';
 
-export { isReadable };
+export { isReadable, readDatastoreNames };
 
 /** `error`: the server can't open it. `unknown`: it did not respond, or this token can't open it. */
 export type DatastoreState = ListedDatastore['state'] | 'error' | 'unknown';
@@ -31,16 +31,12 @@ export interface Datastore extends Omit<ListedDatastore, 'state'> {
   readonly isSilent: boolean;
   /** The namespaces that this token can see, sorted; the root is empty. Undefined if they can't be listed. */
   readonly namespaces: readonly string[] | undefined;
-  /** If the list of namespaces was held back: those that it had when last listed, or else the root. */
+  /** If the list of namespaces was held back: those that it had when last listed, or else the highest that the token can list. */
   readonly likelyNamespaces?: readonly string[] | undefined;
 }
 
 /** By datastore. */
 const lastNamespaces = createCallerMemory<Map<string, readonly string[]>>();
-
-export async function readDatastoreNames(call: ServerCall): Promise<readonly string[]> {
-  return (await readListedDatastores(call)).map(({ datastore }) => datastore);
-}
 
 /**
  * Lists the datastores with their namespaces. Each one whose backups can't be listed is named in the gaps.
@@ -121,7 +117,7 @@ const readNamespaces = oncePerCall(
       return withGaps({ namespaces });
     } catch (thrown) {
       if (!(thrown instanceof HeldBack)) throw thrown;
-      const likelyNamespaces = lastNamespaces.get(call)?.get(store) ?? [''];
+      const likelyNamespaces = lastNamespaces.get(call)?.get(store) ?? [listableNamespace(await readRights(call), store)];
       return withGaps({ namespaces: undefined, likelyNamespaces }, gapFrom(thrown, { datastore: store }));
     }
   },

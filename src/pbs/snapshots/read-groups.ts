@@ -4,9 +4,9 @@ import { commaList, intOf, listOf, type Raw, rowsOf, textOf, timeOf } from '../.
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { groupBy } from '../../collections/group-by.ts';
-import type { ServerCall } from '../api/call.ts';
+import { type ServerCall, withDeadline } from '../api/call.ts';
 import { readRights } from '../api/rights.ts';
-import { HeldBack } from '../api/worker-guard.ts';
+import { HeldBack } from '../api/worker-turn.ts';
 import { type Place, placeText } from '../datastores/place.ts';
 import { visibleGroupsAt } from '../datastores/read-datastores.ts';
 
@@ -82,12 +82,15 @@ const readGroups = oncePerCall(async (call: ServerCall, { datastore, namespace }
 }, placeText);
 
 async function readGroupRows(call: ServerCall, { datastore, namespace }: Place): Promise<readonly Raw[]> {
+  const [params, query] = [{ store: datastore }, { ns: textOf(namespace) }];
   try {
-    const { data } = await call.get('/admin/datastore/{store}/groups', { store: datastore }, { ns: textOf(namespace) });
+    const { data } = await call.get('/admin/datastore/{store}/groups', params, query);
     return listOf(data, 'the backup groups');
   } catch (thrown) {
-    if (!(thrown instanceof HeldBack) || thrown.snapshots === undefined) throw thrown;
-    return groupRowsFrom(listOf(thrown.snapshots.data, 'the snapshots'));
+    if (!(thrown instanceof HeldBack) || !thrown.isBlocked || call.silence.isSilent(datastore)) throw thrown;
+    // This holds no worker, but it opens every snapshot, and may hang like the request before it.
+    const { data } = await withDeadline(call, call.remaining() / 2).get('/admin/datastore/{store}/snapshots', params, query);
+    return groupRowsFrom(listOf(data, 'the snapshots'));
   }
 }
 

@@ -244,6 +244,8 @@ function filesOf({ type }: ServerGroup, { size, archives, cryptMode }: ServerSna
 /** The datastores that a running task keeps open. */
 function storesUsedBy({ jobs }: ServerWorld, { type, id }: ServerTask): Partial<Record<'reads' | 'writes', string | undefined>> {
   const [first, otherStore, ownStore, , jobId] = id.split(':');
+  // The verification of a new backup goes on with that backup's handle.
+  if (type === 'verify' && /\/[0-9A-F]{8}$/.test(id)) return { writes: first };
   if (type !== 'syncjob') return /^(?:verif|reader|tape-backup)/.test(type) ? { reads: first } : {};
   if (jobs.some((job) => job.config.id === jobId && job.config['sync-direction'] === 'push')) return { reads: ownStore };
   return { reads: first === '-' ? otherStore : undefined, writes: ownStore };

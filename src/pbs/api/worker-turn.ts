@@ -1,0 +1,177 @@
+/**
+ * The one rule: while a request of ours may hold one of a server's workers, no process sends it another that can. A request that is
+ * under way is waited for. One that nobody waits for any more blocks the rest until the server is known to be done with it.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import pLimit from 'p-limit';
+import { inSentence } from '../../answer/units.ts';
+import { oncePerCall } from '../../api/ask-once.ts';
+import { ApiError, cancelledError, outOfTimeError, toApiError } from '../../api/errors.ts';
+import { attempt } from '../../api/reading.ts';
+import { TIMED_OUT, withTimeout } from '../../promises/with-timeout.ts';
+import { readIdentity } from '../host/read-identity.ts';
+import { readDatastoreNames } from './listed-datastores.ts';
+import { type Opened, type Outcome, type OwnRequest, openPendingRequests, type PendingRequest } from './pending-requests.ts';
+import type { Probes } from './probe.ts';
+import { judgeReaders } from './reader-count.ts';
+import type { ServerCall } from './server-call.ts';
+import { mayStillRun, type Watch } from './silence.ts';
+
+/** Cold disks can take this long to list a large datastore. Only a request that takes longer raises an alarm. */
+const OVERDUE_MS = 60_000;
+/** A process that left sooner than this saw no sign of a hang. */
+const BRIEF_MS = 3_000;
+/** The part of a call's time that it waits for one earlier request. */
+const PATIENCE = 0.4;
+const POLL_MS = 40;
+const RISK = "another could stop the server's backups";
+
+/** The error for a request that wasn't sent. It says nothing against the datastore that it was for. */
+export class HeldBack extends ApiError {
+  /** False if an earlier request is merely under way. */
+  readonly isBlocked: boolean;
+
+  constructor(why: string, isBlocked = true) {
+    super('upstream', `Not read in full: ${why}.`);
+    this.isBlocked = isBlocked;
+  }
+}
+
+export interface Turns {
+  /**
+   * Runs `send` once no other request is pending, or throws `HeldBack`.
+   *
+   * @param send returns a promise that settles when the request itself ends, or undefined if it has sent nothing
+   */
+  take(opened: Opened, send: () => Promise<unknown> | undefined): Promise<void>;
+  /** Whether a datastore has readers that nothing explains. One may be a request of another user or machine that hangs. */
+  isInDoubt(store: string): Promise<boolean>;
+}
+
+export function createTurns(call: ServerCall, watch: Watch, probes: Probes): Turns {
+  const patienceMs = call.remaining() * PATIENCE;
+  const oneAtATime = pLimit(1);
+  const firstSeen = new Map<string, number>();
+  const ended = new Set<string>();
+  const pendingOf = oncePerCall(async (_: ServerCall) => openPendingRequests(call, (await readIdentity(call)).fingerprints));
+
+  async function take(opened: Opened, send: () => Promise<unknown> | undefined): Promise<void> {
+    const own = await waitForTurn(opened);
+    const request = send();
+    if (request === undefined) return own.end('answered');
+    firstSeen.set(own.name, call.now());
+    await withTimeout(
+      patienceMs,
+      request.then(
+        () => own.end('answered'),
+        (thrown: unknown) => own.end(outcomeOf(toApiError(thrown))),
+      ),
+    );
+  }
+
+  async function waitForTurn(opened: Opened): Promise<OwnRequest> {
+    const pending = await pendingOf(call);
+    const list = (): readonly PendingRequest[] => pending.list().filter(({ name }) => !ended.has(name));
+    for (;;) {
+      await throwIfBlocked();
+      if (call.signal.aborted) throw cancelledError();
+      if (call.remaining() <= 0) throw outOfTimeError();
+      const earlier = list();
+      if (earlier.length === 0) {
+        // Each process writes before it looks again, so of two that come at once, at least one sees the other.
+        const own = pending.add(opened);
+        if (list().every(({ name }) => name === own.name)) return own;
+        own.end('answered');
+      }
+      for (const { name } of earlier) {
+        const since = firstSeen.get(name) ?? call.now();
+        firstSeen.set(name, since);
+        if (call.now() - since >= patienceMs)
+          throw new HeldBack('an earlier request is still under way; try again in a minute', false);
+      }
+      await sleep(POLL_MS * Math.random());
+    }
+  }
+
+  async function throwIfBlocked(): Promise<void> {
+    const pending = await pendingOf(call);
+    for (const request of pending.list()) if (request.state !== 'awaited') await throwUnlessEnded(call, request);
+    if (pending.lacksFolder) await throwIfUnexplained(call);
+  }
+
+  const throwUnlessEnded = oncePerCall(
+    async (_: ServerCall, request: PendingRequest): Promise<void> => {
+      const [pending, visible] = await Promise.all([pendingOf(call), readDatastoreNames(call)]);
+      const stores = request.stores.length > 0 ? request.stores : visible;
+      const untilOverdue = (): number => (request.state === 'failed' ? 0 : request.sentAt + OVERDUE_MS - call.now());
+      const readers = await Promise.all(stores.map((store) => judgeReaders(call, store, Math.min(untilOverdue(), patienceMs))));
+      const held = stores.filter((_, index) => readers[index] === 'unexplained');
+      const isKnown = !readers.includes('unknown');
+      if (held.length === 0 && (isKnown || (await isHarmless(request)))) {
+        pending.remove(request);
+        ended.add(request.name);
+        return;
+      }
+      const error = blockError(
+        stores.filter((store) => visible.includes(store)),
+        pending.fileOf(request.name),
+      );
+      if (untilOverdue() <= 0) for (const store of held) watch.noteStuck(store, error);
+      throw error;
+    },
+    ({ name }) => name,
+  );
+
+  /** Without the count, this keeps a killed process from shutting a healthy server out. */
+  async function isHarmless(request: PendingRequest): Promise<boolean> {
+    if (request.state !== 'left' || request.seenAt - request.sentAt >= BRIEF_MS) return false;
+    const rehearsal = Promise.all(request.stores.map((store) => probes.rehearse(store, request.groupsOf)));
+    const { data } = await attempt({}, async () => (await withTimeout(patienceMs, rehearsal)) !== TIMED_OUT);
+    return data === true;
+  }
+
+  /** Without files, only the count shows what other processes have sent. */
+  const throwIfUnexplained = oncePerCall(async (_: ServerCall): Promise<void> => {
+    const stores = await readDatastoreNames(call);
+    const readers = await Promise.all(
+      stores.map((store) => judgeReaders(call, store, patienceMs, () => watch.countWaiting(store))),
+    );
+    const held = stores.filter((_, index) => readers[index] === 'unexplained');
+    if (held.length === 0) return;
+    throw new HeldBack(
+      `a request for ${subjectOf(held)} may hang, and ${RISK}. Check its disks. If they are only busy, make ${shown(call.session.stateFolder)} a folder that only this user can write to`,
+    );
+  });
+
+  const isInDoubt = oncePerCall(async (_: ServerCall, store: string): Promise<boolean> => {
+    await throwIfBlocked();
+    const pending = await pendingOf(call);
+    const countOwn = (): number =>
+      watch.countWaiting(store) + pending.list().filter(({ stores }) => stores.includes(store)).length;
+    return (await judgeReaders(call, store, 0, countOwn)) === 'unexplained';
+  }, String);
+
+  return { take: (opened, send) => oneAtATime(take, opened, send), isInDoubt: (store) => isInDoubt(call, store) };
+}
+
+/** A request is cancelled only when the program ends. */
+function outcomeOf(error: ApiError): Outcome {
+  if (error.kind === 'cancelled') return 'left';
+  return mayStillRun(error) && !error.isUnsent ? 'failed' : 'answered';
+}
+
+function blockError(stores: readonly string[], file: string | undefined): HeldBack {
+  const clear = file === undefined ? 'restart mcp-proxmox' : `delete ${shown(file)}`;
+  return new HeldBack(
+    `a request for ${subjectOf(stores)} got no answer, and ${RISK}. Check its disks. If this lasts after they respond or the server has restarted, ${clear}`,
+  );
+}
+
+function subjectOf(stores: readonly string[]): string {
+  return stores.length === 0 ? 'another datastore' : `datastore ${inSentence(stores, 'or', 2)}`;
+}
+
+/** A caller over HTTP needn't learn the user's name. */
+function shown(path = ''): string {
+  return path.replace(/^.*(?=[/\\]\.local[/\\]state[/\\])/, '~');
+}
