@@ -2,6 +2,7 @@ import { phrase, type Words } from '../words/phrase.ts';
 import { ApiError, type ErrorKind, toApiError } from './errors.ts';
 import type { Outage } from './outage.ts';
 import type { Requirement } from './requirement.ts';
+import { TransportError } from './transport-error.ts';
 
 /** Where a problem occurred. */
 export interface Where {
@@ -108,9 +109,11 @@ function aboutWhy(gaps: readonly Gaps[]): Pick<Gaps, 'whyAt' | 'isByDesign'> {
 export function problemFrom(thrown: unknown, where: Where): Problem {
   const error: ApiError = toApiError(thrown, placeText(where));
   const { kind, words, reason, needs, hides, broken } = error;
+  // The call has other data from the cluster, so a request that took too long doesn't show that its node is out of reach.
+  const isLate = where.node !== undefined && error.cause instanceof TransportError && error.cause.phase === 'timeout';
   return {
     where,
-    kind,
+    kind: isLate ? 'timeout' : kind,
     message: words,
     needs,
     ...(reason === undefined ? {} : { reason }),

@@ -25,7 +25,7 @@ export function unreachableError(
     return new ApiError(
       'unreachable',
       `${whole.charAt(0).toUpperCase()}${whole.slice(1)} was reached, but did not respond ${each}.`,
-      { hint },
+      { hint, cause: (lost ?? failedIn('timeout'))?.error },
     );
   }
   const hint = failedIn('tls')?.error.hint;
