@@ -139,6 +139,8 @@ export type CheckId =
   | 'PVE-G37'
   | 'PVE-G38'
   | 'PVE-G39'
+  | 'PVE-G40'
+  | 'PVE-G41'
   | 'PVE-H01'
   | 'PVE-H02'
   | 'PVE-H03'

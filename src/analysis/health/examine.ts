@@ -9,7 +9,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { NO_PRIVILEGES } from '../../pve/api/outages.ts';
 import { outageOf } from '../../pve/inventory/outage.ts';
 import { readClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
-import { type Inventory, reportGaps, withAges } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
 import type { Check } from './checks/define-check.ts';
 import type { FactName, HealthFacts } from './facts/catalog.ts';
 import { causeChecksOf, type Focus, factsOf, type HealthVerdict, judgeHealth } from './judge.ts';
@@ -30,7 +30,7 @@ interface Request extends Partial<Focus>, Partial<Pick<HealthScope, 'deep' | 'br
 
 export interface Examination {
   readonly base: HealthBase;
-  /** The inventory, with `reportedAgo` set on nodes whose data is stale. */
+  /** The inventory, with guests as they were read live, and `reportedAgo` set on nodes whose data is stale. */
   readonly inventory: Inventory;
   readonly facts: HealthFacts;
   readonly scan: GuestScan | undefined;
@@ -58,21 +58,21 @@ export async function examine(call: Call, base: HealthBase, request: Request): P
   const absent = await absencesAmong(call, factsOf(checks));
   const possible = checks.filter(({ needs }) => !needs.some((name) => absent.has(name)));
   const needed = new Set<FactName>(['nodes', ...factsOf(possible.sort(bySeverity)), ...factsOf(causes), ...absent.keys()]);
-  const [{ entries: acceptances, unsure, skipped, fault }, { facts, scan, remembered }] = await Promise.all([
+  const [{ entries: acceptances, unsure, skipped, fault }, { base: current, facts, scan, remembered }] = await Promise.all([
     readAcceptedEntries(call, base.inventory),
     readHealthFacts(call, needed, { ...place, after, upTo, deep, brief, budget, advice: compareAdvice(checks, node) }),
   ]);
+  const { inventory } = current;
   const by = checkContext(call.now(), health.thresholds);
   const judged = judgeHealth(checks, facts, {
     by,
     focus: { node, vmid },
-    guests: base.inventory.guests,
+    guests: inventory.guests,
     acceptances,
     unsure,
     skipped,
   });
   const { verdict, acceptedFault } = shownTo(call, { verdict: judged, acceptedFault: fault });
-  const inventory = withLiveAges(call, base, facts);
   const gaps = mergeGaps(base.guests, base.storages, reportGaps(inventory));
   const observed = brokenIn([...Object.values(facts).flatMap(({ omissions }) => omissions), ...gaps.problems]);
   const inFocus = { ...inventory, nodes: inventory.nodes.filter((n) => n.node === host) };
@@ -81,7 +81,7 @@ export async function examine(call: Call, base: HealthBase, request: Request): P
     ? outageOf(inventory, facts.membership.data?.quorate, observed)
     : [...outageOf(inFocus, undefined, []), ...observed];
   return {
-    base,
+    base: current,
     inventory,
     facts,
     scan,
@@ -104,12 +104,4 @@ async function lacksQuorum(call: Call, { inventory, seesCluster }: HealthBase): 
   if (!seesCluster || inventory.nodes.every(({ status }) => status === 'online')) return false;
   // If this fails, so does the check of the quorum, which reports it.
   return (await attempt({}, () => readClusterStatus(call))).data?.quorate === false;
-}
-
-/** Works out how stale the inventory's metrics are, using the live node uptimes that the checks have already read. */
-function withLiveAges({ session }: Call, { inventory }: HealthBase, { nodeStatus }: HealthFacts): Inventory {
-  const live = [...(nodeStatus.data ?? [])].flatMap(([node, { uptime }]) =>
-    uptime === undefined ? [] : [[node, uptime] as const],
-  );
-  return withAges(session, inventory, new Map(live));
 }

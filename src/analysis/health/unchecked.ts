@@ -57,11 +57,11 @@ type Label = (hidden: readonly Unchecked[]) => string;
  * @param told the missing privileges that the answer names already
  */
 export function gapsOf(unchecked: readonly Unchecked[], label: Label, told: readonly Hidden[] = []): Gaps {
-  const problems = unchecked.flatMap(({ needs, kind, skipped, nodes, why }): Problem[] =>
-    needs !== undefined || kind === undefined || skipped !== undefined
-      ? []
-      : (nodes?.map((node) => ({ node })) ?? [{}]).map((where) => ({ where, kind, message: why })),
-  );
+  const problems = unchecked.flatMap(({ needs, kind, skipped, nodes, why, problem }): Problem[] => {
+    if (needs !== undefined || kind === undefined || skipped !== undefined) return [];
+    if (problem?.where.node !== undefined) return [problem];
+    return (nodes?.map((node) => ({ node })) ?? [{}]).map((where) => ({ where, kind, message: why }));
+  });
   const hidden = hiddenOf(unchecked, label, told);
   const isPartial = unchecked.some(({ skipped }) => skipped !== 'unable' && skipped !== 'asked');
   return { ...NO_GAPS, problems, hidden, coverage: isPartial ? 'partial' : 'complete' };

@@ -1,15 +1,17 @@
 import { bool, bytes, deprecated, duration, int, list, number, percent, record, text } from '../../answer/spec.ts';
 import { counted, shareOf } from '../../answer/units.ts';
-import { attempt, deniedAsHidden, mergeGaps } from '../../api/reading.ts';
+import { attempt, deniedAsHidden, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import { see, type Words } from '../../words/phrase.ts';
+import { isFrozen } from '../inventory/guest-state.ts';
 import { readAhead } from '../inventory/read-ahead.ts';
-import { type Guest, type Inventory, offlineGaps } from '../inventory/read-inventory.ts';
+import { type Guest, type Inventory, offlineGaps, reportGaps } from '../inventory/read-inventory.ts';
 import { resolveGuest } from '../inventory/resolve.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import { guest } from '../tool/params.ts';
 import { describeHostMemory } from './guest-memory.ts';
 import { cpuNotes, guestTitle, stateInWords } from './guest-text.ts';
+import { ageOfCopy, withLiveGuests, withLiveStatus } from './live-guests.ts';
 import { parseGuestConfig, summarizeConfig } from './read-guest-config.ts';
 import { type GuestStatus, readGuestStatus } from './read-guest-status.ts';
 import { readPending } from './read-pending.ts';
@@ -96,22 +98,33 @@ export const getGuestStatus = defineTool({
     }
     const changes = pending.data?.changes.map((change) => change.key) ?? [];
     const config = pending.data === undefined ? undefined : parseGuestConfig(pending.data.running, target.type);
+    const current = withLiveStatus(target, status.data);
+    const aged = withLiveGuests(inventory, new Map([[target.vmid, status.data]]));
+    const isStale = ageOfCopy(target, status.data) !== undefined;
+    const isSilent = current.vitals?.isMonitorSilent === true;
     const state = [
-      describeState(status.data, target),
-      ...describeHostMemory(target, call.session.health.thresholds),
+      describeState(current),
+      ...(isSilent
+        ? [`QEMU didn't answer its monitor${isFrozen(current) ? ' and uses no CPU' : ''}, so its state is unconfirmed`]
+        : []),
+      ...describeHostMemory(current, call.session.health.thresholds),
       ...(changes.length === 0 ? [] : [counted(changes.length, 'pending change')]),
     ];
-    const isDown = stateOf(status.data) !== 'running' && !target.template;
+    const isDown = (current.status !== 'running' || isSilent) && !current.template;
     return {
-      headline: `${guestTitle({ ...target, name: status.data.name ?? target.name })}: ${state.join('; ')}`,
+      headline: `${guestTitle(current)}: ${state.join('; ')}`,
       sections: {
         status: {
-          ...(isMultiGuest ? shortRow : statusRow)(status.data, target),
+          ...(isMultiGuest ? shortRow : statusRow)(status.data, current),
           cpus: (config && summarizeConfig(config).cpus) ?? status.data.cpus,
           pending_changes: nonEmpty(changes),
         },
       },
-      gaps: mergeGaps(status, deniedAsHidden(pending, 'pending changes')),
+      gaps: mergeGaps(
+        status,
+        deniedAsHidden(pending, 'pending changes'),
+        isStale ? reportGaps(aged, new Set([target.node])) : NO_GAPS,
+      ),
       notes: [...notes, ...cpuNotes(target, config), ...(isMultiGuest ? [LEFT_OUT_OF_SEVERAL] : [])],
       next: isDown && !isMultiGuest ? [see('get_guest', `vmid=${target.vmid} shows why it isn't running`)] : [],
     };
@@ -132,14 +145,8 @@ function hasStaleMetrics(guest: Guest): boolean {
   return guest.maxMem !== undefined;
 }
 
-function describeState(status: GuestStatus, guest: Guest): string {
-  const lock = status.lock ?? guest.lock;
-  return `${stateInWords(stateOf(status))}${status.template || guest.template ? ', template' : ''}${lock === undefined ? '' : `, locked (${lock})`}`;
-}
-
-/** Prefers the QMP status, which is more specific than running/stopped and matches the cluster's guest lists. */
-function stateOf({ qmpStatus, status }: GuestStatus): string {
-  return qmpStatus ?? status;
+function describeState({ status, template, lock }: Guest): string {
+  return `${stateInWords(status)}${template ? ', template' : ''}${lock === undefined ? '' : `, locked (${lock})`}`;
 }
 
 /** Picks the values that are useful for comparing guests. */
@@ -164,10 +171,8 @@ function statusRow(status: GuestStatus, guest: Guest) {
   const { pressure } = status;
   return {
     ...status,
-    status: stateOf(status),
+    status: guest.status,
     qmp_status: status.qmpStatus === status.status ? undefined : status.qmpStatus,
-    // Take CPU usage from the resource list. The status endpoint is unreliable: each API worker process reports 0 the first time it
-    // is asked.
     cpu: guest.cpu,
     mem: shareOf(status.mem, status.maxMem),
     mem_used: status.mem,
@@ -195,8 +200,8 @@ function statusRow(status: GuestStatus, guest: Guest) {
     pressure_memory: pressure?.memorySome,
     agent_enabled: status.agent,
     ha: status.haState ?? guest.haState ?? (status.haManaged === undefined ? undefined : 'not managed'),
-    lock: status.lock ?? guest.lock,
-    template: status.template || guest.template ? true : undefined,
+    lock: guest.lock,
+    template: guest.template ? true : undefined,
     pool: guest.pool,
     tags: nonEmpty(guest.tags),
   };

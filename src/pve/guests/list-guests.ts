@@ -18,6 +18,7 @@ import { ApiError } from '../../api/errors.ts';
 import { byText } from '../../api/lenient.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { derive } from '../../collections/derive.ts';
+import { groupBy } from '../../collections/group-by.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { noSuch } from '../../tool/no-such.ts';
@@ -225,11 +226,14 @@ function statesText(found: readonly Listed[]): string {
 }
 
 function memoryNotes(found: readonly Listed[]): readonly string[] {
-  const vmids = found.filter(({ guest }) => showsHostMemory(guest)).map(({ guest }) => guest.vmid);
-  if (vmids.length === 0) return [];
-  return [
-    `For ${shortList(vmids, 8)}, mem is what the VM takes on the host, cache included: no balloon driver reports from inside.`,
-  ];
+  const byHost = found.map(({ guest }) => guest).filter(showsHostMemory);
+  const groups = groupBy(byHost, ({ isGuessed }) =>
+    isGuessed ? 'pvestatd has no figures from QEMU, so "running" is unconfirmed too' : 'no balloon driver reports from inside',
+  );
+  return [...groups].map(([why, guests]) => {
+    const vmids = guests.map(({ vmid }) => vmid);
+    return `For ${shortList(vmids, 8)}, mem is what the VM takes on the host, cache included: ${why}.`;
+  });
 }
 
 function nodesOf(found: readonly Listed[]): ReadonlySet<string> {

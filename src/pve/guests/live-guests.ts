@@ -25,6 +25,13 @@ export function withLiveStatus(guest: Guest, live: GuestStatus): Guest {
     disk: ifRunning(live.disk),
     maxDisk: live.maxDisk ?? guest.maxDisk,
     uptime: ifRunning(live.uptime),
+    vitals: {
+      readAt: live.readAt,
+      wasRunning: guest.status === 'running' || guest.status === 'unknown',
+      isMonitorSilent: live.isGuessed && live.pid !== undefined,
+      reportedAt: live.reportedAt,
+      disksIdle: live.disksIdle,
+    },
   };
 }
 
@@ -47,12 +54,12 @@ export function withLiveGuests(inventory: Inventory, statuses: ReadonlyMap<numbe
 
 /** If QEMU doesn't answer, the API says "running" of any VM that has a process. Then the copy may know better. */
 function stateOf(guest: Guest, live: GuestStatus): string {
-  if (live.isMonitorSilent && HALTED.has(guest.status)) return guest.status;
+  if (live.isGuessed && HALTED.has(guest.status)) return guest.status;
   return live.qmpStatus ?? live.status;
 }
 
 /** In seconds; undefined unless the copy is stale. */
-function ageOfCopy(guest: Guest, live: GuestStatus): number | undefined {
+export function ageOfCopy(guest: Guest, live: GuestStatus): number | undefined {
   if (guest.uptime === undefined || live.uptime === undefined) return undefined;
   const age = live.uptime - guest.uptime;
   return isOverdue(age) ? age : undefined;

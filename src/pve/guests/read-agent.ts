@@ -9,6 +9,7 @@ import type { Call } from '../api/call.ts';
 import { isAgentSilent } from '../api/http-error.ts';
 import type { Privilege } from '../api/privileges.ts';
 import { clockDifference } from '../inventory/clock-difference.ts';
+import { isFrozen, isRunningVm } from '../inventory/guest-state.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { normalMac } from './guest-nics.ts';
 
@@ -62,7 +63,7 @@ export interface GuestUser {
 
 /** Whether the agent is worth querying. It only responds in a running VM, and a timeout takes several seconds. */
 export function canQueryAgent(guest: Guest, enabled: boolean): boolean {
-  return guest.type === 'qemu' && guest.status === 'running' && enabled;
+  return isRunningVm(guest) && enabled && !isFrozen(guest);
 }
 
 /** Whether the settings keep a call from entering guests that it wasn't asked about. */

@@ -11,8 +11,14 @@ export interface GuestStatus {
   readonly status: string;
   /** QEMU's state: `running`, `paused`, `prelaunch`, `postmigrate`, ...; VMs only. */
   readonly qmpStatus: string | undefined;
-  /** True if the VM has a process, but its monitor didn't answer within the API's 3 s. `qmpStatus` is then a guess. */
-  readonly isMonitorSilent: boolean;
+  /** True if nothing in the response came from QEMU, to which the API gives 3 s. `qmpStatus` is then a guess. */
+  readonly isGuessed: boolean;
+  /** When the response arrived, in seconds since the epoch. */
+  readonly readAt: number;
+  /** When the balloon driver last reported, by the node's clock. */
+  readonly reportedAt: number | undefined;
+  /** Seconds since the guest last accessed any of its disks. */
+  readonly disksIdle: number | undefined;
   /** CPUs available to the guest, capped at the host's count. May be fractional if a CPU limit is set. */
   readonly cpus: number | undefined;
   /** In bytes. */
@@ -73,11 +79,11 @@ const FROM_MONITOR = ['running-qemu', 'running-machine', 'blockstat', 'proxmox-s
  */
 export async function readGuestStatus(call: Call, guest: Guest): Promise<GuestStatus> {
   const where = { node: guest.node, vmid: guest.vmid };
-  const { data } = await call.get(`/nodes/{node}/${guest.type}/{vmid}/status/current`, where);
-  return parseGuestStatus(data, guest.type);
+  const { data, at } = await call.get(`/nodes/{node}/${guest.type}/{vmid}/status/current`, where);
+  return parseGuestStatus(data, guest.type, at / 1000);
 }
 
-export function parseGuestStatus(data: unknown, type: GuestType): GuestStatus {
+export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0): GuestStatus {
   const row = rawOf(data);
   const status = textOf(row['status']) ?? 'unknown';
   // Guests that aren't running report meaningless zeros.
@@ -89,7 +95,10 @@ export function parseGuestStatus(data: unknown, type: GuestType): GuestStatus {
     name: cleaned(row['name']),
     status,
     qmpStatus: type === 'qemu' ? textOf(row['qmpstatus']) : undefined,
-    isMonitorSilent: type === 'qemu' && row['qmpstatus'] === 'running' && FROM_MONITOR.every((key) => row[key] === undefined),
+    readAt,
+    reportedAt: whileLive(positive(balloon['last_update'])),
+    disksIdle: idleTimeOf(rawOf(row['blockstat'])),
+    isGuessed: type === 'qemu' && row['qmpstatus'] === 'running' && FROM_MONITOR.every((key) => row[key] === undefined),
     cpus: numberOf(row['cpus']),
     mem: whileLive(row['mem']),
     maxMem: numberOf(row['maxmem']),
@@ -118,6 +127,11 @@ export function parseGuestStatus(data: unknown, type: GuestType): GuestStatus {
     template: boolOf(row['template']) ?? false,
     tags: tagsOf(row['tags']).map((tag) => cleanText(tag)),
   };
+}
+
+function idleTimeOf(disks: Raw): number | undefined {
+  const nanoseconds = Object.values(disks).flatMap((disk) => numberOf(rawOf(disk)['idle_time_ns']) ?? []);
+  return nanoseconds.length === 0 ? undefined : Math.min(...nanoseconds) / 1e9;
 }
 
 function parsePressure(row: Raw): Pressure | undefined {

@@ -16,6 +16,15 @@ export function isActive(guest: Pick<Guest, 'status' | 'template'>): boolean {
   return !guest.template && (guest.status === 'running' || HALTED.has(guest.status));
 }
 
+export function isRunningVm({ type, status }: Guest): boolean {
+  return type === 'qemu' && status === 'running';
+}
+
+/** Whether a VM's process neither answers nor runs. Even an idle VM uses a little CPU. */
+export function isFrozen({ vitals, cpu }: Guest): boolean {
+  return vitals?.isMonitorSilent === true && cpu === 0;
+}
+
 /** Returns the status to show in lists, where a template appears as `template` rather than `stopped`. */
 export function statusOf({ status, template }: Pick<Guest, 'status' | 'template'>): string {
   return template ? 'template' : status;

@@ -58,6 +58,23 @@ export interface Guest {
   readonly maxDisk: number | undefined;
   /** In seconds. */
   readonly uptime: number | undefined;
+  /** True if pvestatd seems to have had no answer from QEMU. It then lists "running", and the host's view of the memory. */
+  readonly isGuessed?: true | undefined;
+  /** Only set if the guest's live status was read. */
+  readonly vitals?: Vitals | undefined;
+}
+
+/** A VM's signs of life. Times are in seconds. */
+interface Vitals {
+  /** By our clock. */
+  readonly readAt: number;
+  /** False if the inventory, a few seconds earlier, had it stopped or halted. */
+  readonly wasRunning: boolean;
+  readonly isMonitorSilent: boolean;
+  /** When its balloon driver last reported, by its node's clock. */
+  readonly reportedAt: number | undefined;
+  /** For how long it has accessed none of its disks. */
+  readonly disksIdle: number | undefined;
 }
 
 export interface Node extends NodeState {
@@ -236,7 +253,14 @@ function parseGuest(row: Raw, type: GuestType, node: string | undefined): Guest 
     disk: type === 'lxc' && running ? numberOf(row['disk']) : undefined,
     maxDisk: numberOf(row['maxdisk']),
     uptime: running ? numberOf(row['uptime']) : undefined,
+    isGuessed: type === 'qemu' && running && lacksQemuFigures(row) ? true : undefined,
   };
+}
+
+/** The disk counters come from QEMU, and any VM that has booted from a disk has read something. */
+function lacksQemuFigures(row: Raw): boolean {
+  const mem = numberOf(row['mem']);
+  return numberOf(row['diskread']) === 0 && numberOf(row['diskwrite']) === 0 && (numberOf(row['memhost']) ?? mem) === mem;
 }
 
 /**

@@ -62,6 +62,7 @@ qm enroll-efi-keys {vm}
 qm guest cmd {vm} ping
 qm listsnapshot {vm}
 qm pending {vm}
+qm reset {vm}
 qm resume {vm}
 qm set {vm} --agent --cpu --delete --net --onboot --ide0 --ide2 --sata0 --scsi0 --scsi1 --DISK --DRIVE
 qm start {vm}

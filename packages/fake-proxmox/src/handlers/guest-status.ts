@@ -88,7 +88,7 @@ export function vmStatus(world: DemoWorld, request: HandlerRequest, guest: DemoG
           'running-qemu': runningQemu(world, request, guest),
           ...(guest.balloonMin === undefined
             ? {}
-            : { balloon: guest.maxmem, ballooninfo: balloonInfo(guest), freemem: guest.maxmem - guest.mem }),
+            : { balloon: guest.maxmem, ballooninfo: balloonInfo(guest, seconds(request)), freemem: guest.maxmem - guest.mem }),
         }
       : {}),
   };
@@ -101,7 +101,7 @@ function runningMachine(configured: unknown): string {
   return machine === 'pc' ? 'pc-i440fx-10.0+pve1' : machine;
 }
 
-function balloonInfo(guest: DemoGuest): Row {
+function balloonInfo(guest: DemoGuest, now: number): Row {
   return {
     actual: guest.maxmem,
     max_mem: guest.maxmem,
@@ -111,7 +111,7 @@ function balloonInfo(guest: DemoGuest): Row {
     mem_swapped_out: 0,
     major_page_faults: 1211,
     minor_page_faults: 20_811_903,
-    last_update: 1,
+    last_update: now - 1,
   };
 }
 

@@ -3,6 +3,7 @@ import { backupChecks } from './backups.ts';
 import { cephChecks } from './ceph.ts';
 import { certificateChecks } from './certificates.ts';
 import { clusterChecks } from './cluster.ts';
+import { deadVmChecks } from './dead-vms.ts';
 import type { Check } from './define-check.ts';
 import { diskChecks } from './disks.ts';
 import { failoverChecks } from './failover.ts';
@@ -52,6 +53,7 @@ export const healthChecks: readonly Check[] = [
   ...backupServerChecks,
   ...taskChecks,
   ...guestChecks,
+  ...deadVmChecks,
   ...guestConfigChecks,
   ...guestFileSystemChecks,
   ...guestStartChecks,

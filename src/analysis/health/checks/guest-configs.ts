@@ -103,8 +103,16 @@ export const guestConfigChecks: readonly Check[] = [
     remark: 'qemu-guest-agent must run in the guest',
     needs: ['agents'],
     judge: ({ agents }) =>
-      each(agents, ({ agent }, { uptime = BOOTING }) =>
-        agent === 'silent' && uptime >= BOOTING ? 'no response to a ping' : undefined,
+      each(agents, ({ agent }, { vmid, uptime = BOOTING }) =>
+        agent === 'silent' && uptime >= BOOTING
+          ? {
+              evidence: 'no response to a ping',
+              causedBy: [
+                { check: 'PVE-G40', vmid },
+                { check: 'PVE-G41', vmid },
+              ],
+            }
+          : undefined,
       ),
   }),
   defineCheck({

@@ -71,6 +71,7 @@ export const guestChecks: readonly Check[] = [
     why: "it isn't running; a common cause is full or unreachable storage",
     command: 'ssh <node> qm status <vmid> --verbose',
     needs: ['guestStates'],
+    also: ['liveStatus'],
     uses: ['details', 'storageMap', 'latestTasks'],
     quotesNothing: true,
     judge: ({ guestStates, details, storageMap, latestTasks = [] }) =>
@@ -98,6 +99,7 @@ export const guestChecks: readonly Check[] = [
     why: "a container may have processes killed; in a VM it may just be file cache (the host can't tell without the balloon driver)",
     next: see('get_guest_status', 'vmid=<vmid>'),
     needs: ['guestStates'],
+    uses: ['liveStatus'],
     limits: ['guest-memory'],
     measure: ({ guestStates }) =>
       guestStates

@@ -12,6 +12,7 @@ import { firewallFacts } from './firewall.ts';
 import { guestFacts } from './guests.ts';
 import { haFacts } from './ha.ts';
 import { journalFacts } from './journal.ts';
+import { liveStatusFacts } from './live-status.ts';
 import { networkFacts } from './network.ts';
 import { nodeFacts } from './nodes.ts';
 import { peerFacts } from './peers.ts';
@@ -38,6 +39,7 @@ const FACTS = {
   ...updateFacts,
   ...firewallFacts,
   ...guestFacts,
+  ...liveStatusFacts,
   ...fileSystemFacts,
   ...peerFacts,
   ...journalFacts,

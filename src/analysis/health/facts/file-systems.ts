@@ -4,6 +4,7 @@ import { ApiError } from '../../../api/errors.ts';
 import { type Reading, withGaps } from '../../../api/reading.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { agentPrivilege, type FileSystem, readFileSystems } from '../../../pve/guests/read-agent.ts';
+import { isRunningVm } from '../../../pve/inventory/guest-state.ts';
 import { MAX_EXCLUDING_VMS, readExcludedFileSystems } from '../../../pve/storage-map/read-excluded-file-systems.ts';
 import { clusterFact, type Facts, RECENT_S, type ReadContext } from '../read/define-fact.ts';
 import type { GuestDetail } from '../read/guest-detail.ts';
@@ -13,6 +14,7 @@ import { agents, configsOf, details } from './guests.ts';
 export const fileSystemFacts = {
   fileSystems: guestFact('file systems of running VMs', 1, readVmFileSystems, {
     from: [details, agents],
+    isOf: isRunningVm,
     right: agentPrivilege,
     quotesNothing: true,
   }),
@@ -25,9 +27,8 @@ export const fileSystemFacts = {
 } as const satisfies Facts;
 
 /** Only the guest agent knows how full the file systems inside a running VM are. */
-async function readVmFileSystems(call: Call, { guest, config, agent }: GuestDetail): Promise<Partial<GuestDetail>> {
-  // Without the configuration, the agent's state is unknown. The failure to read it has already been reported.
-  if (guest.type !== 'qemu' || guest.status !== 'running' || config === undefined) return {};
+async function readVmFileSystems(call: Call, { guest, agent }: GuestDetail): Promise<Partial<GuestDetail>> {
+  if (!isRunningVm(guest)) return {};
   if (agent !== 'answers') throw new ApiError('not-configured', 'Guest agent not enabled or not responding');
   return { fileSystems: await readFileSystems(call, guest) };
 }

@@ -5,12 +5,13 @@ import { agentPrivilege, canQueryAgent, readAgentState } from '../../../pve/gues
 import { agentEnabled, type GuestConfig, parseGuestConfig, summarizeConfig } from '../../../pve/guests/read-guest-config.ts';
 import { readPending } from '../../../pve/guests/read-pending.ts';
 import { readSnapshots } from '../../../pve/guests/read-snapshots.ts';
-import { isManaged } from '../../../pve/inventory/guest-state.ts';
+import { isManaged, isRunningVm } from '../../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { MAX_STOPPED, readLastStarts } from '../../../pve/tasks/read-last-starts.ts';
 import { readDevicesInUse, readMissingImages } from '../../placement/read-start-facts.ts';
 import { baseFact, clusterFact, completeOnly, type Facts, omissionsOf, RECENT_S, type ReadContext } from '../read/define-fact.ts';
 import { guestFact, guestsWithKnownState, readFullScan } from '../read/read-guests.ts';
+import { liveStatus } from './live-status.ts';
 
 const guests = baseFact(({ inventory, guests: gaps }) => ({ data: inventory.guests, omissions: omissionsOf(gaps) }));
 
@@ -31,7 +32,15 @@ export const agents = guestFact(
     config !== undefined && canQueryAgent(guest, agentEnabled(config.values.get('agent')))
       ? { agent: await readAgentState(call, guest) }
       : {},
-  { from: [details], right: agentPrivilege, disturbs: 'guests', keep: 300, quotesNothing: true },
+  {
+    from: [details],
+    after: [liveStatus],
+    isOf: isRunningVm,
+    right: agentPrivilege,
+    disturbs: 'guests',
+    keep: 300,
+    quotesNothing: true,
+  },
 );
 
 export const guestFacts = {

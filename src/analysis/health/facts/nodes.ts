@@ -1,5 +1,6 @@
 /** Facts about the state of each node. */
 
+import { type Inventory, withAges } from '../../../pve/inventory/read-inventory.ts';
 import { isBuiltIn, readCertificates, readUsesAcme } from '../../../pve/maintenance/read-certificates.ts';
 import { readMetrics } from '../../../pve/metrics/read-metrics.ts';
 import { readZfsCaches } from '../../../pve/nodes/node-memory.ts';
@@ -20,11 +21,13 @@ import {
   offlineOmissions,
   type PerNode,
   type ReadContext,
+  staleOmissions,
 } from '../read/define-fact.ts';
 
 const history = nodeFact('node histories', (call, node) => readMetrics(call, { kind: 'node', node }, 'hour'), {
   quotesNothing: true,
 });
+const nodeStatus = nodeFact('node swap and load', readNodeStatus, { quotesNothing: true });
 const certificates = nodeFact('certificates', readCertificates, { quotesNothing: true });
 
 export const nodeFacts = {
@@ -37,7 +40,8 @@ export const nodeFacts = {
         const needs = { privilege: 'Sys.Audit', path: `/nodes/${node}` };
         return reports ? denied(needs, [node]) : { why: `${node} reports no data`, nodes: [node] };
       });
-    return { data: asked.filter((n) => n.hasMetrics), omissions: [...offlineOmissions(scope), ...withoutMetrics] };
+    const data = asked.filter((n) => n.hasMetrics && n.reportedAgo === undefined);
+    return { data, omissions: [...offlineOmissions(scope), ...withoutMetrics, ...staleOmissions(asked)] };
   }),
   services: nodeFact('system services', readServices, { quotesNothing: true }),
   certificates,
@@ -45,7 +49,7 @@ export const nodeFacts = {
   usesAcme: { what: 'ACME settings', node: 1, from: [certificates], quotesNothing: true, read: readAcme },
   clocks: nodeFact('clocks', readNodeClock, { quotesNothing: true }),
   versions: nodeFact('installed versions', readNodeVersions, { quotesNothing: true }),
-  nodeStatus: nodeFact('node swap and load', readNodeStatus, { quotesNothing: true }),
+  nodeStatus,
   /** Averaged over the last hour, because the value in a node's status depends on which API worker handles the request. */
   ioWait: hourlyMean('iowait'),
   /** Averaged over the last hour. */
@@ -57,6 +61,14 @@ export const nodeFacts = {
   }),
   dns: nodeFact('name servers', readDns, { quotesNothing: true }),
 } as const satisfies Facts;
+
+/** The inventory with `reportedAgo` set on nodes whose data is stale, going by their live uptimes if a check reads those anyway. */
+export async function readAgedInventory({ call, base, wanted, once }: ReadContext): Promise<Inventory> {
+  if (!wanted.includes(nodeStatus)) return base.inventory;
+  const { data = [] } = await once(nodeStatus.read);
+  const uptimes = [...data].flatMap(([node, { uptime }]) => (uptime === undefined ? [] : [[node, uptime] as const]));
+  return withAges(call.session, base.inventory, new Map(uptimes));
+}
 
 function hourlyMean(series: string): FactEntry<PerNode<number | undefined>> {
   const mean = (values: readonly number[]) =>

@@ -67,9 +67,10 @@ export function budgetFor(checks: readonly Check[], guests: readonly Guest[], no
   return { guests: [...guests].sort(byRisk), limits, leftOut: new Set(isLarge ? nonCriticalNodeFacts() : []) };
 }
 
-/** Guests in use come first, then those that HA protects, then the largest. */
+/** VMs that pvestatd got no answer from come first, then guests in use, then those that HA protects, then the largest. */
 function byRisk(a: Guest, b: Guest): number {
   return (
+    Number(b.isGuessed ?? false) - Number(a.isGuessed ?? false) ||
     Number(isActive(b)) - Number(isActive(a)) ||
     Number(isManaged(b.haState)) - Number(isManaged(a.haState)) ||
     (b.maxDisk ?? 0) - (a.maxDisk ?? 0) ||

@@ -20,7 +20,13 @@ describe('omissionsOf', () => {
     expect(omissions.map((omission) => ({ ...omission, why: String(omission.why) }))).toEqual([
       { why: 'needs Sys.Audit on /nodes/n1', needs: { privilege: 'Sys.Audit', path: '/nodes/n1' }, nodes: ['n1'] },
       { why: 'node n2: no answer', nodes: ['n2'], places: [{ node: 'n2' }], kind: 'timeout' },
-      { why: 's: Not active', nodes: ['n2'], places: [{ node: 'n2', storage: 's' }], kind: 'unreachable' },
+      {
+        why: 's: Not active',
+        problem: expect.objectContaining({ message: 'Not active.' }),
+        nodes: ['n2'],
+        places: [{ node: 'n2', storage: 's' }],
+        kind: 'unreachable',
+      },
       { why: 'reading guests needs VM.Audit on /vms', needs: { privilege: 'VM.Audit', path: '/vms' } },
     ]);
   });

@@ -7,7 +7,7 @@ import { fanOut } from '../../../api/fan-out.ts';
 import { attemptReading, type Gaps, isNotApplicable, type Problem, type Reading } from '../../../api/reading.ts';
 import { type Requirement, requirementText } from '../../../api/requirement.ts';
 import type { Call } from '../../../pve/api/call.ts';
-import { type Guest, type Inventory, onlineNodes } from '../../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, type Node, onlineNodes } from '../../../pve/inventory/read-inventory.ts';
 import { asClause, phrase } from '../../../words/phrase.ts';
 import type { Omission } from '../missing-data.ts';
 
@@ -77,6 +77,8 @@ export interface ReadContext extends HealthScope {
   readonly wanted: readonly FactEntry<unknown>[];
   /** Runs a read function only once, however many checks need its result. */
   once<T>(read: (context: ReadContext) => Promise<T>): Promise<T>;
+  /** Returns `base`, corrected by all that this health check reads live. It waits for those reads. */
+  currentBase(): Promise<HealthBase>;
   /** Returns the call with which to read another fact. */
   callFor(fact: FactEntry<unknown>): Call;
   /** Those of these storages that can be why the node didn't list its storages, going by this health check's other requests. */
@@ -157,9 +159,15 @@ export function nodeFact<T>(
   };
 }
 
-/** Defines a `Fact` that is computed from `HealthBase` and needs no extra requests. */
+/** Defines a `Fact` that is computed from `HealthBase` and needs no extra requests. It sees what other facts have read live. */
 export function baseFact<T>(compute: (base: HealthScope['base'], scope: HealthScope) => Fact<T>): FactEntry<T> {
-  return { quotesNothing: true, read: async (context) => unknownIfEmpty(compute(context.base, context)) };
+  return {
+    quotesNothing: true,
+    async read(context) {
+      const base = await context.currentBase();
+      return unknownIfEmpty(compute(base, { ...context, base }));
+    },
+  };
 }
 
 /** Marks the data as missing for offline nodes. */
@@ -226,6 +234,13 @@ export function offlineOmissions({ base, node }: HealthScope, among?: ReadonlySe
     .map((n) => ({ why: `${n.node} is ${n.status}`, nodes: [n.node] }));
 }
 
+/** Reports those of these nodes whose part of the inventory is too old to conclude anything from. */
+export function staleOmissions(nodes: readonly Node[]): readonly Omission[] {
+  return nodes
+    .filter(({ reportedAgo }) => reportedAgo !== undefined)
+    .map(({ node }) => ({ why: `${node} reports no current data`, nodes: [node] }));
+}
+
 /** Treats an empty result as unknown if the read was incomplete: there may be items in the part that wasn't read. */
 export function unknownIfEmpty<T>({ data, omissions }: Fact<T>): Fact<T> {
   const isEmpty = data instanceof Map ? data.size === 0 : Array.isArray(data) && data.length === 0;
@@ -251,6 +266,6 @@ function omissionOf(problem: Problem): Omission {
   // A feature that the release lacks or the cluster doesn't use counts as skipped, not as missing data.
   if (isNotApplicable(problem)) return { why: 'not available in this release or cluster', nodes, skipped: 'asked' };
   const words = asClause(problem.message);
-  const why = storage === undefined ? words : phrase`${storage}: ${words}`;
-  return { why, nodes, places: [problem.where], kind: problem.kind, broken: problem.broken };
+  const omission = { why: words, nodes, places: [problem.where], kind: problem.kind, broken: problem.broken };
+  return storage === undefined ? omission : { ...omission, why: phrase`${storage}: ${words}`, problem };
 }

@@ -12,21 +12,26 @@ import { ALL_STORAGES, createStorageWatch, type StorageWatch } from '../../../pv
 import { createPatience, type Wait } from './patience.ts';
 
 const STORAGE_LIST = '/nodes/{node}/storage';
+const VM_STATUS = '/nodes/{node}/qemu/{vmid}/status/current';
 const SLOTS = 3;
-/** A dead mount holds one of pvedaemon's three workers for each request. One must stay free, or nobody can log in or start a guest. */
-const STORAGE_SLOTS = 2;
+/**
+ * A dead mount or a frozen QEMU holds one of pvedaemon's three workers for each request. One must stay free, or nobody can log in or
+ * start a guest.
+ */
+const HANGING_SLOTS = 2;
 /** How long nothing must have happened before the open reads of storages count as stuck, in milliseconds. */
 const QUIET_MS = 250;
 
 /** How a request is queued. Requests with the same `key` share a queue. */
 type Queueing = { readonly node: string } & (
   | { readonly kind: 'storage' | 'agent'; readonly key: string; readonly hangs: string }
-  | { readonly kind: 'other'; readonly key?: string; readonly hangs?: undefined }
+  | { readonly kind: 'other'; readonly key?: string; readonly hangs?: string }
 );
 
 function queueingFor(path: string, { node: given = '', storage, vmid }: Params): Queueing {
   const node = String(given);
   if (path.includes('/agent/')) return { node, kind: 'agent', key: `${node} agents`, hangs: 'The guest agent' };
+  if (path === VM_STATUS) return { node, kind: 'other', key: `${node} monitors`, hangs: "The VM's status" };
   if (vmid !== undefined) return { node, kind: 'other', key: `${node} guests` };
   if (!path.startsWith(STORAGE_LIST) || path.endsWith('/rrddata')) return { node, kind: 'other' };
   const hangs = storage === undefined ? 'The list of storages' : 'The storage';
@@ -62,7 +67,7 @@ export function createPacing({ now }: Pick<Call, 'now'>, patient: boolean, stora
       const ask = () => call.get(path, params, query);
       const { storage = ALL_STORAGES }: Params = params;
       const watched = () => watch(queueing.node, queueing.kind === 'storage' ? String(storage) : undefined, ask);
-      const send = () => wait(queueing, queueing.kind === 'agent' ? ask : watched);
+      const send = () => wait(queueing, queueing.kind === 'agent' || path === VM_STATUS ? ask : watched);
       const list = queueing.kind === 'storage' ? listBefore(params) : undefined;
       if (list !== undefined) await list;
       const response = inTurn(queueing, send);
@@ -99,13 +104,14 @@ function createQueues() {
     if (open.other > 0) resize(1);
     if (open.storage === 0) admitAgents();
     const isStuck = open.other === 0 && open.storage > 0;
-    timers = isStuck ? [setTimeout(resize, QUIET_MS, STORAGE_SLOTS), setTimeout(admitAgents, 2 * QUIET_MS)] : [];
+    timers = isStuck ? [setTimeout(resize, QUIET_MS, HANGING_SLOTS), setTimeout(admitAgents, 2 * QUIET_MS)] : [];
   }
 
-  async function inTurn<T>({ kind, node, key }: Queueing, send: () => Promise<T>): Promise<T> {
+  async function inTurn<T>({ kind, node, key, hangs }: Queueing, send: () => Promise<T>): Promise<T> {
     if (kind === 'storage') return queueIn(byKey, key, 1)(() => queueIn(storages, node, 1)(send));
     if (kind === 'agent' && open.storage > 0) await new Promise<void>((admit) => waitingAgents.push(admit));
-    return key === undefined ? send() : queueIn(byKey, key, SLOTS)(send);
+    const width = kind === 'other' && hangs !== undefined ? HANGING_SLOTS : SLOTS;
+    return key === undefined ? send() : queueIn(byKey, key, width)(send);
   }
 
   return <T>(queueing: Queueing, send: () => Promise<T>): Promise<T> => {

@@ -3,8 +3,10 @@
 import { attempt } from '../../../api/reading.ts';
 import { HEALTH_SKIPS } from '../../../config/settings.ts';
 import type { Call, RememberingCall } from '../../../pve/api/call.ts';
+import { withLiveGuests } from '../../../pve/guests/live-guests.ts';
 import { guestCoverage, readInventory, storageCoverage } from '../../../pve/inventory/read-inventory.ts';
 import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from '../facts/catalog.ts';
+import { readAgedInventory } from '../facts/nodes.ts';
 import type { Omission } from '../missing-data.ts';
 import { type FactEntry, type HealthBase, type HealthScope, RECENT_S, type ReadContext, withSources } from './define-fact.ts';
 import { createPacing } from './pacing.ts';
@@ -27,7 +29,11 @@ export async function readHealthBase(call: Call): Promise<HealthBase> {
 
 /** Whether this data needs a separate request for each guest. */
 export function isPerGuestFact(name: FactName): boolean {
-  return withSources(entryOf(name)).some(({ guest }) => guest !== undefined);
+  return isPerGuest(entryOf(name));
+}
+
+function isPerGuest(entry: FactEntry<unknown>): boolean {
+  return withSources(entry).some(({ guest }) => guest !== undefined);
 }
 
 /** Data that an earlier call has read. */
@@ -38,6 +44,8 @@ export interface ReusedData {
 }
 
 interface FactReading {
+  /** Corrected by what was read live. */
+  readonly base: HealthBase;
   readonly facts: HealthFacts;
   readonly scan: GuestScan | undefined;
   readonly remembered: readonly ReusedData[];
@@ -57,6 +65,7 @@ export async function readHealthFacts(call: Call, needed: ReadonlySet<FactName>,
   const read = new Map([...first, ...(await readAll(last))]);
   const facts = FACT_NAMES.map((name) => [name, read.get(name) ?? { data: undefined, omissions: whyUnread(name) ?? [] }]);
   return {
+    base: await once(readCurrentBase),
     // The cast is safe: every fact name has an entry, and any data in it comes from that fact's reader.
     facts: Object.fromEntries(facts) as HealthFacts,
     scan: wanted.some(isPerGuestFact) ? await once(scanGuests) : undefined,
@@ -67,6 +76,16 @@ export async function readHealthFacts(call: Call, needed: ReadonlySet<FactName>,
         return what === undefined || age < 1 ? [] : [{ what, age }];
       }),
   };
+}
+
+async function readCurrentBase({ base, wanted, once }: ReadContext): Promise<HealthBase> {
+  const inventory = await once(readAgedInventory);
+  if (!wanted.some(isPerGuest)) return { ...base, inventory };
+  const { details } = await once(scanGuests);
+  const statuses = [...details].flatMap(([vmid, { live }]) => (live === undefined ? [] : [[vmid, live] as const]));
+  const { nodes } = withLiveGuests(inventory, new Map(statuses));
+  const guests = inventory.guests.map((guest) => details.get(guest.vmid)?.guest ?? guest);
+  return { ...base, inventory: { ...inventory, nodes, guests } };
 }
 
 /** The facts that this call can never have, and why. */
@@ -97,6 +116,7 @@ function createReader(call: Call, wanted: readonly FactEntry<unknown>[], scope: 
   const entries = new Map<unknown, FactEntry<unknown>>(wanted.flatMap(withSources).map((entry) => [entry.read, entry]));
   const memories = new Map<FactEntry<unknown>, RememberingCall>();
   const reads = new Map<unknown, Promise<unknown>>();
+  const shared = { ...scope, wanted, once, callFor, suspectsAmong, currentBase: () => once(readCurrentBase) };
 
   function callFor(entry: FactEntry<unknown> | undefined): Call {
     // By then the queues are empty, and a dead mount may have used up the patience.
@@ -108,7 +128,7 @@ function createReader(call: Call, wanted: readonly FactEntry<unknown>[], scope: 
   }
 
   function once<T>(read: (context: ReadContext) => Promise<T>): Promise<T> {
-    const found = reads.get(read) ?? read({ ...scope, call: callFor(entries.get(read)), wanted, once, callFor, suspectsAmong });
+    const found = reads.get(read) ?? read({ ...shared, call: callFor(entries.get(read)) });
     reads.set(read, found);
     // The cast is safe because results are keyed by the reader that produced them.
     return found as Promise<T>;

@@ -7,6 +7,7 @@ import { requirementText } from '../../../api/requirement.ts';
 import { groupBy } from '../../../collections/group-by.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { readableGuests } from '../../../pve/guests/config-scan.ts';
+import { withLiveStatus } from '../../../pve/guests/live-guests.ts';
 import type { agentPrivilege } from '../../../pve/guests/read-agent.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { readByGuest } from '../../../pve/tool/guest-by-guest.ts';
@@ -20,6 +21,7 @@ import {
   omissionsOf,
   RECENT_S,
   type ReadContext,
+  staleOmissions,
   unknownIfEmpty,
   withSources,
 } from './define-fact.ts';
@@ -31,6 +33,10 @@ type Details = ReadonlyMap<number, GuestDetail>;
 /** One kind of per-guest data, such as snapshots. */
 interface GuestFact extends FactEntry<Details> {
   readonly from: readonly FactEntry<unknown>[];
+  /** Facts that it waits for if they are read anyway. */
+  readonly after?: readonly FactEntry<unknown>[];
+  /** The guests that have such data, if not all do. Coverage counts only these. */
+  readonly isOf?: (guest: Guest) => boolean;
   /** Checks for the privilege needed to read this data. If the token lacks it, no guests are queried. */
   readonly right: typeof agentPrivilege | undefined;
   /** @param known the guest, plus the data already read for the facts in `from` */
@@ -41,7 +47,11 @@ export function guestFact(
   what: string,
   requests: number,
   readPart: GuestFact['readPart'],
-  { from = [], right, ...rest }: Partial<Pick<GuestFact, 'from' | 'right' | 'disturbs' | 'keep' | 'quotesNothing'>> = {},
+  {
+    from = [],
+    right,
+    ...rest
+  }: Partial<Pick<GuestFact, 'from' | 'after' | 'isOf' | 'right' | 'disturbs' | 'keep' | 'quotesNothing'>> = {},
 ): GuestFact {
   const fact: GuestFact = {
     what,
@@ -79,6 +89,8 @@ function isGuestFact(fact: FactEntry<unknown>): fact is GuestFact {
 export interface GuestScan {
   /** Number of guests of which anything was read. */
   readonly read: number;
+  /** All that was read. */
+  readonly details: Details;
   /** The last vmid that was read, if a deep check ran out of time. */
   readonly stoppedAfter: number | undefined;
   /** Data that the token lacks the privilege to read. */
@@ -114,6 +126,7 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
   const onPage = asked.filter(({ vmid }) => vmid <= (stoppedAfter ?? upTo));
   return {
     read: onPage.filter(({ vmid }) => reader.details.has(vmid)).length,
+    details: new Map(reader.details),
     stoppedAfter,
     denied,
     resultOf(fact) {
@@ -123,10 +136,13 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
       const problems = [...failures, ...lost].filter(({ where }) => (where.vmid ?? 0) <= (stoppedAfter ?? upTo));
       const failed = new Set(problems.map(({ where }) => where.vmid));
       const read = onPage.filter(isRead);
-      const guests = onPage.filter((guest) => !isRead(guest) && !failed.has(guest.vmid)).length;
-      const why = `${fact.what} were read for ${read.length} of ${onPage.length} guests`;
+      const due = onPage.filter((guest) => fact.isOf?.(reader.details.get(guest.vmid)?.guest ?? guest) ?? true);
+      const sound = due.filter(({ vmid }) => !failed.has(vmid));
+      const guests = sound.filter((guest) => !isRead(guest)).length;
+      const why = `${fact.what} were read for ${sound.length - guests} of ${due.length} guests`;
+      const details = read.map((guest) => reader.details.get(guest.vmid) ?? { guest }).filter(({ guest }) => !guest.template);
       return {
-        details: new Map(read.map((guest) => [guest.vmid, reader.details.get(guest.vmid) ?? { guest }])),
+        details: new Map(details.map((detail) => [detail.guest.vmid, detail])),
         problems,
         unread: guests === 0 ? [] : [{ why, skipped: 'budget', guests }],
       };
@@ -162,10 +178,13 @@ function createGuestReader(context: ReadContext, facts: readonly GuestFact[]) {
 
   async function readPart(call: Call, guest: Guest, fact: GuestFact): Promise<void> {
     const { node, vmid } = guest;
-    await read(guest, fact.from);
+    await read(guest, [...fact.from, ...(fact.after ?? [])]);
+    // A source that failed has been reported, and what it lacks mustn't be taken for an answer.
+    const lacksSource = fact.from.some((source) => problems.get(source)?.some(({ where }) => where.vmid === vmid));
     try {
-      const part = await fact.readPart(call, details.get(vmid) ?? { guest }, context);
-      details.set(vmid, { guest, ...details.get(vmid), ...part });
+      const part = lacksSource ? {} : await fact.readPart(call, details.get(vmid) ?? { guest }, context);
+      const known = { ...details.get(vmid), ...part };
+      details.set(vmid, { ...known, guest: corrected(guest, known) });
     } catch (thrown) {
       problems.get(fact)?.push(...gapFrom(thrown, { node, vmid }).problems);
     }
@@ -182,6 +201,12 @@ function createGuestReader(context: ReadContext, facts: readonly GuestFact[]) {
     await Promise.all(reads);
   }
   return { facts, details, done, problems, read };
+}
+
+/** While a node isn't reporting, the inventory doesn't even say which guests are templates. */
+function corrected(guest: Guest, { live, config }: Partial<GuestDetail>): Guest {
+  if (live !== undefined) return withLiveStatus(guest, live);
+  return config?.values.get('template') === '1' ? { ...guest, template: true } : guest;
 }
 
 async function readInOrder(call: Call, guests: readonly Guest[], reader: GuestReader) {
@@ -273,9 +298,13 @@ function offlineGuestOmissions(scope: HealthScope): readonly Omission[] {
 /** Returns the guests whose current state is known. For the rest, the cluster only has the last reported state. */
 export function guestsWithKnownState(scope: HealthScope): Fact<readonly Guest[]> {
   const { inventory, guests } = scope.base;
+  const stale = new Set(inventory.nodes.filter(({ reportedAgo }) => reportedAgo !== undefined).map(({ node }) => node));
+  const isKnown = ({ node, template, vitals }: Guest): boolean => vitals !== undefined || template || !stale.has(node);
+  const asked = readableGuests(inventory).filter((g) => isAbout(g, scope));
+  const unknownOn = inventory.nodes.filter(({ node }) => asked.some((g) => g.node === node && !isKnown(g)));
   return {
-    data: readableGuests(inventory).filter((g) => isAbout(g, scope)),
-    omissions: [...offlineGuestOmissions(scope), ...omissionsOf(guests)],
+    data: asked.filter(isKnown),
+    omissions: [...offlineGuestOmissions(scope), ...staleOmissions(unknownOn), ...omissionsOf(guests)],
   };
 }
 

@@ -116,11 +116,13 @@ export function nodeRows({ base: { guests }, inventory, facts }: Examination) {
 }
 
 /** Summarises the running tasks and the guests that are off, locked or suspended. */
-export function guestSummary({ inventory: { guests }, facts: { running } }: Examination, now: number) {
+export function guestSummary({ inventory: { guests, nodes }, facts: { running } }: Examination, now: number) {
   const real = guests.filter((g) => !g.template);
   const onDisk = real.filter((g) => g.status === 'stopped' && g.lock === 'suspended');
   const off = real.filter((g) => g.status === 'stopped' && !onDisk.includes(g));
   const tasks = (running.data ?? []).filter((task) => !does(task, 'console'));
+  // Only pvestatd closes the entry of a task whose worker has died.
+  const lagging = new Set(nodes.filter((n) => !n.reports || n.reportedAgo !== undefined).map(({ node }) => node));
   const locked = real.filter((g) => g.lock !== undefined && !onDisk.includes(g));
   const idle = {
     locked: firstOf(locked.map((g) => `${labelOf(g)} (${g.lock})`)),
@@ -133,7 +135,8 @@ export function guestSummary({ inventory: { guests }, facts: { running } }: Exam
       tasks.map((task) => {
         const vmid = taskVmid(task);
         const who = vmid === undefined ? (task.id ?? task.node) : labelled(vmid, guests);
-        return `${task.type} ${who}${task.start === undefined ? '' : ` (started ${formatDuration(now - task.start)} ago)`}`;
+        const started = task.start === undefined ? '' : ` (started ${formatDuration(now - task.start)} ago)`;
+        return `${task.type} ${who}${started}${lagging.has(task.node) ? ', unless it has ended since' : ''}`;
       }),
     ),
   };

@@ -1,0 +1,93 @@
+import { describe, expect, test } from 'vitest';
+import { askLive, findingsIn, MISSED, SILENT, UPTIME } from '../../../test/support/live-cluster.ts';
+import { GIB } from '../../../test/support/small-cluster.ts';
+import { ApiError } from '../../api/errors.ts';
+import { rowsOf } from '../../api/lenient.ts';
+
+const ids = (answer: Record<string, unknown>) => findingsIn(answer).map(({ id }) => id);
+const gaps = (answer: Record<string, unknown>) => rowsOf(answer['incomplete_checks']).map(({ why }) => why);
+
+describe("a guest's live status beats pvestatd's copy", () => {
+  test.each(['check_health', 'get_cluster_overview'])('%s finds a paused VM that is listed as running', async (tool) => {
+    const { answer } = await askLive({ vms: [{ copy: MISSED, live: { qmpstatus: 'io-error' } }, {}] }, tool);
+    expect(ids(answer)).toContain('PVE-G02');
+    if (tool === 'get_cluster_overview')
+      expect(answer['nodes']).toContainEqual(expect.objectContaining({ node: 'n1', running: 1 }));
+  });
+
+  test("get_guest_status doesn't bring up the host's view of memory", async () => {
+    const [missed, usual] = await Promise.all(
+      [MISSED, {}].map((copy) => askLive({ vms: [{ copy }] }, 'get_guest_status', { vmid: 100 })),
+    );
+    expect(missed?.answer).toEqual(usual?.answer);
+  });
+
+  test('get_guest_status reports a stale copy, and takes no CPU usage from it', async () => {
+    const { answer } = await askLive({ vms: [{ copy: { uptime: UPTIME - 180 } }] }, 'get_guest_status', { vmid: 100 });
+    expect(answer['problems']).toMatchObject([{ where: [{ node: 'n1' }] }]);
+    expect(answer['status']).not.toHaveProperty('cpu');
+  });
+
+  test('no finding rests on a stale copy', async () => {
+    const vms = [{ copy: { status: 'paused' } }, { copy: { uptime: UPTIME - 180 } }];
+    const { answer } = await askLive({ vms, node: { disk: 99, maxdisk: 100 } }, 'check_health');
+    const fresh = await askLive({ vms: [{ live: { qmpstatus: 'paused' } }], node: { disk: 99, maxdisk: 100 } }, 'check_health');
+    expect(ids(fresh.answer).filter((id) => !ids(answer).includes(id))).toEqual(expect.arrayContaining(['PVE-G02', 'PVE-N02']));
+    expect(gaps(answer)).toContain('n1 reports no current data');
+  });
+
+  test.each([{}, { area: ['backups'] }])(
+    "a template isn't missed by backup jobs while its node doesn't report: %j",
+    async (args) => {
+      const unknown = { status: 'unknown' };
+      const vms = [{ copy: unknown }, { copy: unknown, live: { status: 'stopped', template: 1 }, config: { template: 1 } }];
+      const responses = { '/cluster/backup': [{ id: 'nightly', vmid: '999', schedule: '02:00', storage: 'nas' }] };
+      const { answer } = await askLive({ vms, node: unknown, responses }, 'check_health', args);
+      expect(rowsOf(answer['findings']).find(({ id }) => id === 'PVE-B01')).toMatchObject({ on: ['100'] });
+    },
+  );
+
+  test('a state that QEMU has not confirmed is a gap', async () => {
+    const { answer } = await askLive({ vms: [{ live: SILENT }] }, 'check_health', { check: ['G40'] });
+    expect(answer['incomplete_checks']).toMatchObject([{ run: 'partly' }]);
+  });
+});
+
+describe('gaps are called what they are', () => {
+  test("an abandoned request isn't a silent agent", async () => {
+    const { answer } = await askLive({ vms: [{ agent: 'abandoned' }, { agent: 'answers' }] }, 'check_health', { check: ['G28'] });
+    expect([gaps(answer), answer['problems']]).toMatchObject([[], [{ kind: 'timeout' }]]);
+  });
+
+  test('coverage counts only the running VMs whose file systems were read', async () => {
+    const vms = Array.from({ length: 400 }, (_, i) =>
+      i < 300 ? { agent: i % 2 ? ('answers' as const) : ('abandoned' as const) } : { copy: { status: 'stopped' } },
+    );
+    const { answer, asked } = await askLive({ vms }, 'check_health', { area: ['guests'] });
+    const read = asked.filter((request) => request.startsWith('get-fsinfo')).length;
+    expect(gaps(answer)).toContain(`file systems of running VMs were read for ${read} of 300 guests`);
+  });
+
+  test("a storage that fails isn't reported as its node", async () => {
+    const storage = { storage: 'usb', type: 'dir', content: 'backup' };
+    const responses = {
+      '/storage': [storage],
+      '/cluster/resources': [
+        { type: 'node', node: 'n1', status: 'online' },
+        { type: 'qemu', node: 'n1', vmid: 100, status: 'stopped' },
+        { ...storage, type: 'storage', node: 'n1', status: 'unknown' },
+      ],
+      '/nodes/{node}/storage/{storage}/content': new ApiError('upstream', 'Not mounted'),
+    };
+    const { answer } = await askLive({ vms: [{}], responses }, 'check_health', { area: ['backups'] });
+    expect(answer['problems']).toMatchObject([{ kind: 'unreachable', where: [{ node: 'n1', storage: 'usb' }] }]);
+  });
+});
+
+test.each([
+  [GIB, 1],
+  [GIB / 2, 0],
+])('get_guest_config notes that a VM without a valid memory line runs with %i bytes', async (maxmem, notes) => {
+  const { answer } = await askLive({ vms: [{ live: { maxmem } }] }, 'get_guest_config', { vmid: 100 });
+  expect(JSON.stringify(answer).split('100.conf').length - 1).toBe(notes);
+});
