@@ -1,12 +1,13 @@
 import { z } from 'zod';
 import { bool, bytes, entries, int, list, number, prose, record, table, text, time } from '../../answer/spec.ts';
-import { counted } from '../../answer/units.ts';
+import { counted, formatBytes } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { attempt, type Gaps, mergeGaps, NO_GAPS, problemFrom } from '../../api/reading.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { see, textFor } from '../../words/phrase.ts';
 import type { Call } from '../api/call.ts';
+import { isRunningVm } from '../inventory/guest-state.ts';
 import { readAhead } from '../inventory/read-ahead.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';
@@ -18,7 +19,14 @@ import type { GuestDisk } from './guest-disks.ts';
 import type { GuestNic } from './guest-nics.ts';
 import { guestTitle } from './guest-text.ts';
 import { hasCloudInit } from './read-cloud-init.ts';
-import { type ConfigQuery, ENVIRONMENT_HINT, type GuestConfig, isEnvironmentBug, readGuestConfig } from './read-guest-config.ts';
+import {
+  type ConfigQuery,
+  ENVIRONMENT_HINT,
+  type GuestConfig,
+  isEnvironmentBug,
+  readGuestConfig,
+  summarizeConfig,
+} from './read-guest-config.ts';
 import { readGuestStatus } from './read-guest-status.ts';
 import { type PendingChange, readCloudInitChanges, readPending } from './read-pending.ts';
 import { readSnapshots } from './read-snapshots.ts';
@@ -88,7 +96,7 @@ export const getGuestConfig = defineTool({
       tags: list(),
       created: time(),
       boot_disk: bytes("size of the boot disk or root file system; only if the configuration can't be read"),
-      not_set: list('options left at their default'),
+      not_set: list("options left at their default, or set to a value that Proxmox VE can't parse"),
       defaults: list('what applies because it is not set'),
     }),
     disks: table({
@@ -121,6 +129,7 @@ export const getGuestConfig = defineTool({
     const image = hasCloudInit(target, config) ? cloudInit : undefined;
     const changes = pending?.data?.changes ?? [];
     const waiting = pendingRows(changes, image?.data ?? []);
+    const memoryNotes = args.snapshot === undefined && !isMultiGuest ? await readLostMemoryNotes(call, target, config) : [];
     const other = otherEntries(config).filter(([key]) => !isMultiGuest || isTelling(key));
     return {
       headline: headline(guestTitle(target), config, waiting.length, args),
@@ -137,6 +146,7 @@ export const getGuestConfig = defineTool({
       gaps: mergeGaps(NO_GAPS, ...[pending, image].filter((gap) => gap !== undefined)),
       notes: [
         ...resolved.notes,
+        ...memoryNotes,
         ...(isMultiGuest ? [leftOutOfSeveral(args.notes === true)] : []),
         ...(hasExpiredSecureBootKeys(config)
           ? ['The Secure Boot certificates of 2011 have expired, and efidisk0 lacks ms-cert=2023k.']
@@ -152,6 +162,17 @@ export const getGuestConfig = defineTool({
     };
   },
 });
+
+/** The API drops a line that it can't parse without saying so. Only the running VM shows that there was one. */
+async function readLostMemoryNotes(call: Call, guest: Guest, config: GuestConfig): Promise<readonly string[]> {
+  if (!isRunningVm(guest) || config.values.has('memory')) return [];
+  const { data } = await attempt({}, () => readGuestStatus(call, guest));
+  const size = data?.maxMem ?? guest.maxMem;
+  if (size === undefined || size === summarizeConfig(config).memory) return [];
+  return [
+    `It runs with ${formatBytes(size)}, but would start with the default memory. The line was removed, or has a value that Proxmox VE can't parse and ignores: see /etc/pve/qemu-server/${guest.vmid}.conf on ${guest.node}.`,
+  ];
+}
 
 function leftOutOfSeveral(hasNotes: boolean): string {
   const notes = hasNotes ? `, and notes lose their HTML and end after ${MAX_NOTES_CHARS} characters` : '';
