@@ -3,9 +3,9 @@
 import { groupBy } from '../collections/group-by.ts';
 import { DAY, MINUTE } from '../time/durations.ts';
 import type { BootSession } from './boot-sessions.ts';
-import { lastWordsIn } from './last-words.ts';
 import { linesIn } from './line-group.ts';
 import { isSlowLink } from './port-changes.ts';
+import { lastWordsIn } from './service-programs.ts';
 import { isSpawnFailure } from './spawn-failures.ts';
 import type { Bucket } from './tally.ts';
 import type { Template } from './templates.ts';

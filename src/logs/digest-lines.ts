@@ -1,9 +1,8 @@
 /** The one way to pick and to word the lines of a digest, for every answer that shows some. */
 
-import { counted, formatDuration, formatTime, isoTime, shortList, sum } from '../answer/units.ts';
-import { HOUR } from '../time/durations.ts';
+import { counted, formatDuration, formatTime, isoTime, shortList } from '../answer/units.ts';
 import type { Period } from '../time/period.ts';
-import type { Boot, Digest, LineGroup } from './digest.ts';
+import type { Boot, LineGroup } from './digest.ts';
 import { shortenError } from './error-line.ts';
 import { PRIORITIES } from './journal-entry.ts';
 
@@ -97,17 +96,6 @@ export function chronicText(groups: readonly LineGroup[]): string | undefined {
 function chronicLineText({ program, example = 'not quoted', count, onset }: LineGroup): string {
   const since = onset === undefined ? '' : `; first seen on ${isoTime(onset)?.slice(0, 10)}`;
   return `${program}: ${shortenError(example, MAX_CHRONIC_CHARS)} (${counted(count, 'line')}${since})`;
-}
-
-/** Says how many lines were read, how many of them `shown` doesn't stand for, and whether there were days to compare with. */
-export function countsText(digests: readonly Digest[], shown: readonly LineGroup[]): string {
-  const read = sum(digests.map(({ linesRead }) => linesRead));
-  const leftOut = Math.max(read - sum(shown.map(({ count, related }) => count + related)), 0);
-  const counts = `Read ${counted(read, 'line')} of the journal, and left out ${leftOut}`;
-  const baseline = Math.min(...digests.filter(({ linesRead }) => linesRead > 0).map((digest) => digest.baseline));
-  if (read === 0) return `${counts}.`;
-  if (baseline < HOUR) return `${counts}. No earlier days were read to compare with, so lines that are shown may be ordinary.`;
-  return `${counts}, after comparing with the ${formatDuration(baseline)} before.`;
 }
 
 /** HA reports what became of a guest: that it didn't start, or was moved. Why is in other lines. */

@@ -7,10 +7,9 @@ import { FAULTS } from './faults.ts';
 import { startsContainer } from './guests-of-lines.ts';
 import { namesIn, wholeFirstLineOf } from './line-shape.ts';
 import { quoteOfLine } from './quoted-programs.ts';
-import { isRefusal } from './refusals.ts';
 import type { Bucket } from './tally.ts';
 import type { Template } from './templates.ts';
-import { isTransient } from './tone.ts';
+import { isRefusal, isTransient } from './tone.ts';
 
 export type Buckets = readonly [Bucket, ...Bucket[]];
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row, repeated } from '../../test/support/digest.ts';
 import { DAY, HOUR, MINUTE } from '../time/durations.ts';
 import type { Digest } from './digest.ts';
-import { countsText, troubleIn } from './digest-lines.ts';
+import { troubleIn } from './digest-lines.ts';
 
 const digest = (...rows: readonly Row[]): Digest => digestOfRows([...ordinaryDays(), ...rows]);
 const examples = ({ news }: Digest) => news.map(({ example }) => example);
@@ -104,9 +104,6 @@ describe('what is news', () => {
   test('without earlier days nothing is called new, and the counts say so', () => {
     const alone = digestOfRows([[500, 'pvestatd[9]: mount error: refused']]);
     expect(alone).toMatchObject({ news: [{ category: 'rare' }], baseline: 0, linesRead: 1 });
-    expect(countsText([alone], [])).toMatchInlineSnapshot(
-      `"Read 1 line of the journal, and left out 1. No earlier days were read to compare with, so lines that are shown may be ordinary."`,
-    );
   });
 });
 
@@ -150,10 +147,14 @@ describe('planned work', () => {
 test.each([
   ['pvedaemon[7]: worker 12 failed: unable to fork', 'error'],
   ['kernel: widget: recovery not successful', 'warning'],
-  ['myapp[7]: client disconnected', 'info'],
   ['myapp[7]: write failed', 'warning'],
 ])('a new line "%s" has the level %s', (line, level) => {
   expect(digest([500, line]).news).toMatchObject([{ level }]);
+});
+
+test("a few mild lines of a program that isn't quoted are left out, unless it calls them warnings", () => {
+  expect(digest([500, 'myapp[7]: client disconnected', 6]).news).toEqual([]);
+  expect(digest([500, 'myapp[7]: client disconnected', 4]).news).toMatchObject([{ level: 'info', priority: 4 }]);
 });
 
 describe('folding and order', () => {

@@ -5,7 +5,7 @@ import type { Period } from '../time/period.ts';
 import { classifyBootLines, significantInShutdown } from './boot-noise.ts';
 import { bootSessionsIn } from './boot-sessions.ts';
 import { bootOf } from './boots.ts';
-import type { Digest, Fault } from './digest.ts';
+import type { Digest, Fault, LineGroup } from './digest.ts';
 import { foldReports, foldSiblings, withoutCopies } from './fold-lines.ts';
 import { containerStartsIn, endsGuest, guestFinder } from './guests-of-lines.ts';
 import { groupOf, linesIn } from './line-group.ts';
@@ -13,6 +13,7 @@ import { echoesOfPlannedWork } from './planned-work.ts';
 import { withPortChanges } from './port-changes.ts';
 import { ranked } from './rank-lines.ts';
 import type { Bucket } from './tally.ts';
+import { WARNING_PRIORITY } from './tone.ts';
 import { type Candidate, type Scope, unusualIn } from './unusual-lines.ts';
 import { usbPortsIn } from './usb-ports.ts';
 
@@ -50,7 +51,7 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
     return time === undefined || time < period.from ? [] : [bootOf(time, session, sessions[at - 1], scope.guestOf)];
   });
   const ends = boots.flatMap(({ after, lastSeen }) => (after === 'clean' ? [] : (lastSeen ?? [])));
-  const news = [...unusual, ...doubtful.map(asInfo)].filter(({ group }) => group.category !== 'chronic');
+  const news = [...unusual, ...doubtful.map(asInfo)].filter(({ group }) => group.category !== 'chronic' && saysSomething(group));
   const chronic = [...unusual.filter(({ group }) => group.category === 'chronic'), ...foldReports(atEveryBoot)];
   const ofPeriod = buckets.filter(inPeriod);
   const linesAbout = pickerOf(news, chronic, ends);
@@ -65,6 +66,11 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
     linesRead: linesIn(ofPeriod),
     baseline: Math.max(period.from - read.from, 0),
   };
+}
+
+/** Of a program that isn't quoted, only a complaint or a flood is worth a row. */
+function saysSomething({ example, level, category, priority }: LineGroup): boolean {
+  return example !== undefined || level !== 'info' || category === 'burst' || (priority !== undefined && priority <= WARNING_PRIORITY);
 }
 
 function asInfo(candidate: Candidate): Candidate {

@@ -3,7 +3,7 @@
 import { groupBy } from '../collections/group-by.ts';
 import { HOUR, MINUTE } from '../time/durations.ts';
 import type { Period } from '../time/period.ts';
-import { lastWordsIn } from './last-words.ts';
+import { lastWordsIn } from './service-programs.ts';
 import type { Bucket } from './tally.ts';
 import { isTrouble } from './tone.ts';
 

@@ -1,3 +1,12 @@
+/** Connects systemd's services with the programs that log for them. */
+
+import { groupBy } from '../collections/group-by.ts';
+import type { Bucket } from './tally.ts';
+import { isTransient, isTrouble } from './tone.ts';
+
+const FAILED = /^([\w.-]+)(?:@\S*)?\.service: Failed with result/;
+const LAST_SECONDS = 10;
+
 /** The daemons that log under another name than that of their service. */
 const PROGRAMS: ReadonlyMap<string, string> = new Map([
   ['pve-cluster', 'pmxcfs'],
@@ -9,6 +18,19 @@ const PROGRAMS: ReadonlyMap<string, string> = new Map([
   ['nut-server', 'upsd'],
   ['nut-driver', 'usbhid-ups'],
 ]);
+
+/** systemd only says that a service failed. Why it did is in what its daemon said just before. */
+export function lastWordsIn(buckets: readonly Bucket[]): ReadonlySet<Bucket> {
+  const ofSystemd = buckets.filter(({ template }) => template.family === 'systemd');
+  const failures = groupBy(ofSystemd, ({ template }) => programOf(FAILED.exec(template.text)?.[1] ?? ''));
+  return new Set(
+    buckets.filter(({ template: { program, tone, text }, first, last }) => {
+      const ofService = failures.get(program);
+      if (ofService === undefined || !isTrouble(tone) || isTransient(text)) return false;
+      return ofService.some((failure) => failure.last >= first && failure.first - last < LAST_SECONDS);
+    }),
+  );
+}
 
 /** @param service without `.service` and without an instance */
 export function programOf(service: string): string {

@@ -3,7 +3,6 @@
 import { kindOf, wordsOf } from './error-line.ts';
 import type { JournalEntry } from './journal-entry.ts';
 import type { ProgramFamily } from './quoted-programs.ts';
-import { isRoutineRefusal } from './refusals.ts';
 
 /**
  * - `routine`: what people and timers do on a healthy node, however seldom
@@ -99,13 +98,25 @@ const TRANSIENT = anyOf(
   /RRDC? update error|client closed connection|^connection timed out$|^connect to \S+:25: Network is unreachable/,
 );
 
+/** AppArmor refuses something at every start of most containers. Only some refusals keep a program from working. */
+const REFUSAL = /apparmor="DENIED"/;
+const OF_SHARE = /fstype="(?:nfs|cifs|fuse(?!ctl))/;
+/** The other profiles each confine one program, which is written to do without. */
+const BY_CONTAINERS_PROFILE = /profile="lxc-/;
+/** systemd tries to sandbox its services, and goes on if it can't. Its helpers have their names in brackets. */
+const OF_SYSTEMD = /comm="(?:\(|systemd)/;
+const OF_RUNTIME = /comm="(?:runc|crun|dockerd|containerd|podman|snap-)/;
+const OFTEN_TRIED = /operation="(?:ptrace|signal|getattr|file_inherit|file_lock)"/;
+/** Only a runtime for nested containers can't do without these. */
+const OF_NESTING = /operation="(?:u?mount|change_profile)"/;
+
 const GOOD_NEWS = /\b(?:link (?:is |status definitely )?up|is up|recovered|restored|(?<!not )successful(?:ly)?)\b/i;
 
 /** Before 9.2.4, a line's priority is known only if its text repeats it, as that of pmxcfs does. */
 const SAYS_CRITICAL = /^\[\w+\] crit: /;
 
 const ERROR_PRIORITY = 3;
-const WARNING_PRIORITY = 4;
+export const WARNING_PRIORITY = 4;
 
 export function toneOf({ program, priority }: JournalEntry, family: ProgramFamily | undefined, message: string): Tone {
   const isSevere = priority === undefined ? SAYS_CRITICAL.test(message) : priority <= ERROR_PRIORITY;
@@ -139,4 +150,14 @@ export function soundsBad(message: string): boolean {
 
 export function isTrouble(tone: Tone): boolean {
   return tone === 'warning' || tone === 'error';
+}
+
+export function isRefusal(message: string): boolean {
+  return REFUSAL.test(message);
+}
+
+function isRoutineRefusal(message: string): boolean {
+  if (!isRefusal(message) || OF_SHARE.test(message)) return false;
+  if (!BY_CONTAINERS_PROFILE.test(message) || OF_SYSTEMD.test(message)) return true;
+  return OF_NESTING.test(message) ? !OF_RUNTIME.test(message) : OFTEN_TRIED.test(message);
 }

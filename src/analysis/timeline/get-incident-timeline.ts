@@ -5,7 +5,7 @@ import { extra, int, prose, table, text, time, whole } from '../../answer/spec.t
 import { counted, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { mergeGaps } from '../../api/reading.ts';
-import { chronicText, countsText } from '../../logs/digest-lines.ts';
+import { chronicText } from '../../logs/digest-lines.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
@@ -15,6 +15,7 @@ import { startTicks } from '../../pve/tasks/read-tasks.ts';
 import { restartsIn } from '../../pve/tasks/repeats.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { node, since, until, vmid } from '../../pve/tool/params.ts';
+import { HOUR } from '../../time/durations.ts';
 import { parseTimeParam } from '../../tool/time-param.ts';
 import { see, type Words } from '../../words/phrase.ts';
 import { shellWord } from '../../words/shell-word.ts';
@@ -24,7 +25,7 @@ import { guestBootEvents, nodeBootEvents } from './boot-events.ts';
 import { foldNodes, isEchoOfTask } from './echoes.ts';
 import { haEvents, haNow } from './ha-events.ts';
 import { historyEvents, peakToCompare } from './history-events.ts';
-import { chronicLines, journalEvents } from './journal-events.ts';
+import { chronicLines, type FocusedDigest, journalEvents } from './journal-events.ts';
 import { logEvents } from './log-events.ts';
 import { rankEvents } from './rank-events.ts';
 import { readTimelineSources, type TimelineQuery, type TimelineSources } from './read-sources.ts';
@@ -96,13 +97,13 @@ export const getIncidentTimeline = defineTool({
       headline: timelineHeadline(all, query, { gaps, hasJournal: data.digests.length > 0, otherTrouble, restarts, ofEnds }),
       sections: { events: paged(events), log_excerpt: after === undefined ? data.excerpt : undefined },
       gaps,
-      notes: notesOf(data, query, events),
+      notes: notesOf(data, query),
       next: [...(ofOtherTrouble ?? []), ...unquoted.slice(0, 1), ...peakStep(data, query)],
     };
     if (args.severity !== undefined || limit !== undefined) return answer;
     // Every page is shortened as the first one is, so that they show the same events.
     const first = { ...answer, sections: { ...answer.sections, log_excerpt: data.excerpt } };
-    const { inText, notes } = shortenedTo(BRIEF_CHARS, output, withShorterForms(first, events, data, query), asked * 1000);
+    const { inText, notes } = shortenedTo(BRIEF_CHARS, output, withShorterForms(first, events), asked * 1000);
     return { ...answer, inText, notes };
   },
 });
@@ -161,18 +162,13 @@ function paged(events: readonly TimelineEvent[]) {
 }
 
 /** The text leaves out the least telling events, one by one. The data has them all. */
-function withShorterForms(
-  answer: Timeline,
-  events: readonly TimelineEvent[],
-  data: TimelineSources,
-  query: TimelineQuery,
-): Timeline {
+function withShorterForms(answer: Timeline, events: readonly TimelineEvent[]): Timeline {
   const ranked = rankEvents(events).slice(0, MAX_ROWS);
   function* forms() {
     for (let count = ranked.length; count >= Math.min(FEWEST_ROWS, ranked.length); count -= 1) {
       const kept = new Set(ranked.slice(0, count));
       const shown = events.filter((event) => kept.has(event));
-      const notes = [...leftOutNote(events.filter((event) => !kept.has(event))), ...notesOf(data, query, shown)];
+      const notes = [...leftOutNote(events.filter((event) => !kept.has(event))), ...(answer.notes ?? [])];
       yield { sections: answer.sections, inText: { events: paged(foldNodes(shown)) }, notes };
     }
   }
@@ -187,10 +183,11 @@ function leftOutNote(leftOut: readonly TimelineEvent[]): readonly string[] {
   return [`The text leaves out ${counted(leftOut.length, 'event')}${among}: severity=info lists all.`];
 }
 
-function notesOf(data: TimelineSources, { guest, node }: TimelineQuery, shown: readonly TimelineEvent[]): readonly string[] {
+function notesOf(data: TimelineSources, query: TimelineQuery): readonly string[] {
+  const { guest, node } = query;
   const troubled = data.ha === undefined ? [] : haNow(data.ha, { vmid: guest?.vmid, node });
   return [
-    ...journalNotes(data, shown),
+    ...journalNotes(data, query),
     ...(troubled.length > 0 ? [`HA keeps no history. Current states: ${shortList(troubled, 8)}.`] : []),
     ...(data.moreTasks ? ['More tasks ran in this period than were read. A shorter period shows them all.'] : []),
     ...(guest === undefined
@@ -201,17 +198,20 @@ function notesOf(data: TimelineSources, { guest, node }: TimelineQuery, shown: r
   ];
 }
 
-function journalNotes({ digests }: TimelineSources, shown: readonly TimelineEvent[]): readonly string[] {
+function journalNotes({ digests }: TimelineSources, { guest }: TimelineQuery): readonly string[] {
   if (digests.length === 0)
     return [
       'The journal would add kills for lack of memory, errors of disks, network and services, earlier boots, and the last lines before a crash.',
     ];
   const chronic = chronicText(chronicLines(digests.flatMap((digest) => digest.chronic)));
-  return [
-    countsText(
-      digests,
-      shown.flatMap(({ lines }) => lines ?? []),
-    ),
-    ...(chronic === undefined ? [] : [`${chronic}.`]),
-  ];
+  return [...comparisonNote(digests, guest !== undefined), ...(chronic === undefined ? [] : [`${chronic}.`])];
+}
+
+function comparisonNote(digests: readonly FocusedDigest[], isOfGuest: boolean): readonly string[] {
+  const withNews = digests.filter(({ news }) => news.length > 0);
+  if (withNews.some(({ baseline }) => baseline < HOUR))
+    return ["No earlier days were read to compare with, so the journal's lines may be ordinary."];
+  if (withNews.length > 0 || digests.some(({ boots }) => boots.length > 0)) return [];
+  const read = digests.every(({ isWhole }) => isWhole) ? 'the journal' : 'what was read of the journal';
+  return [`Nothing unusual${isOfGuest ? ' about this guest' : ''} in ${read}.`];
 }
