@@ -5,6 +5,7 @@ import type { Period } from '../time/period.ts';
 import type { Boot, LineGroup } from './digest.ts';
 import { shortenError } from './error-line.ts';
 import { PRIORITIES } from './journal-entry.ts';
+import { isTransient } from './tone.ts';
 
 const MAX_LINES = 4;
 const MAX_LAST_LINES = 3;
@@ -24,13 +25,19 @@ export function troubleIn(groups: readonly LineGroup[]): readonly LineGroup[] {
   return groups.filter(({ level }) => level !== 'info');
 }
 
+/** Like {@link troubleIn}, and with the faults that a request has revealed. A guest agent that didn't answer is not one of those. */
+export function complaintsIn(groups: readonly LineGroup[]): readonly LineGroup[] {
+  return groups.filter(({ level, isProvoked, example = '' }) => (isProvoked ? !isTransient(example) : level !== 'info'));
+}
+
 /** `kernel: I/O error, dev sda (12 times in 5 min)`. The time of the first line is left to the caller. */
 export function groupText(group: LineGroup): string {
-  const { program, example, count, first, last, lastShare, alike, related } = group;
+  const { program, example, count, first, last, lastShare, alike, related, isProvoked } = group;
   const span = last - first < 1 ? '' : ` in ${formatDuration(last - first)}`;
   if (example === undefined) return `${program}: ${counted(count, 'line')}${priorityText(group)}${span}, not quoted`;
   const remarks = [
-    ...(count > 1 ? [`${count} times${span}`] : []),
+    ...(isProvoked ? ['logged only when a client asked'] : []),
+    ...(count > 1 && !isProvoked ? [`${count} times${span}`] : []),
     ...(lastShare === undefined ? [] : [`last ${lastShare}`]),
     ...(alike.length > 0 ? [`also ${shortList(alike)}`] : []),
     ...(related > 0 ? [`with ${counted(related, 'more line')}`] : []),

@@ -40,6 +40,10 @@ export interface LineGroup {
   readonly vmids: readonly number[];
   /** The process of QEMU that logged them, or the one of which the kernel speaks. */
   readonly process?: number | undefined;
+  /** True if a task's worker logged them. They concern that task's guest, and no other. */
+  readonly isOfTask: boolean;
+  /** True if a client's request caused them. They are `info`, and their times and number say only when somebody asked. */
+  readonly isProvoked: boolean;
   readonly fault: FaultKind | undefined;
   /** The devices, guests and addresses in the example. */
   readonly names: readonly string[];

@@ -70,6 +70,7 @@ export function guestFinder(buckets: readonly Bucket[]): (bucket: Bucket) => num
   return (bucket) => {
     // A report of a kill names the guest that asked for memory before the one that was killed.
     if (VICTIM.test(bucket.template.text)) return guests.get(keyOf(bucket.boot, bucket.process));
+    if (bucket.task !== undefined) return bucket.task.vmid ?? bucket.template.vmid;
     if (bucket.template.vmid !== undefined) return bucket.template.vmid;
     return bucket.process === undefined
       ? (crashed.get(bucket) ?? ofVolumes.get(bucket))

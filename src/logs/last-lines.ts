@@ -34,7 +34,7 @@ export function endingOf(session: BootSession, next: BootSession): Ending {
   const isUsual = (bucket: Bucket): boolean =>
     !isSeldom(bucket) && linesIn(ofShapes.get(bucket.template.shape) ?? []) >= USUAL_LINES;
   const noise = bootNoiseIn(session, next);
-  const isRecent = (bucket: Bucket): boolean => end - bucket.last < LAST_SECONDS && !noise.has(bucket);
+  const isRecent = (bucket: Bucket): boolean => end - bucket.last < LAST_SECONDS && !noise.has(bucket) && !bucket.isProvoked;
   const recent = newestFirst.filter((bucket) => isRecent(bucket) && !PORT_CHATTER.test(bucket.template.text));
   // A guest's start is routine, and yet can be what froze the node.
   const notable = recent.filter(({ template }) => template.tone !== 'routine' || template.vmid !== undefined);

@@ -29,7 +29,7 @@ const FIGURES_OF_REFUSAL = /^audit: type=1400 audit\(\S+\): | (?:class|namespace
 
 /** @param buckets oldest first */
 export function groupOf(buckets: Buckets, category: Category, vmid: number | undefined): LineGroup {
-  const [{ template, process }] = buckets;
+  const [{ template, process, task, isProvoked = false }] = buckets;
   const { program, priority, fault } = template;
   const quote = quoteOf(buckets[0]);
   const count = linesIn(buckets);
@@ -47,6 +47,8 @@ export function groupOf(buckets: Buckets, category: Category, vmid: number | und
     level: levelOf(template, { count, first, last, category }),
     vmids: vmid === undefined ? [] : [vmid],
     process,
+    isOfTask: task !== undefined,
+    isProvoked,
     fault: fault?.kind,
     names: namesIn(quote ?? ''),
     alike: [],

@@ -51,6 +51,17 @@ export function guestNamedIn(message: string): number | undefined {
   return id === undefined ? undefined : Number(id);
 }
 
+/** These are logged on a task's own node, by its worker or the worker's parent. Other lines can name the task of another node. */
+export function isTaskLine(message: string): boolean {
+  return /^(?:<[^>]*> (?:starting|end) task|[a-z ]+ (?:VM|CT) \d+:) UPID:/.test(message);
+}
+
+/** Whether a backup job's worker turns to a guest with this line, or is done with one. */
+export function backupStepIn(message: string): 'begins' | 'ends' | undefined {
+  if (/^INFO: Starting Backup of VM \d/.test(message)) return 'begins';
+  return /^(?:INFO: Finished Backup of VM \d|ERROR: Backup of VM \d+ failed)/.test(message) ? 'ends' : undefined;
+}
+
 /** The process that the kernel kills, or the VM's process of which it speaks. */
 export function processNamedIn(message: string): number | undefined {
   const pid = /(?:Killed process |,pid=|kvm ?\[|task kvm:|\/KVM\[)(\d+)/.exec(message)?.[1];

@@ -11,15 +11,17 @@ import { containerStartsIn, endsGuest, guestFinder } from './guests-of-lines.ts'
 import { groupOf, linesIn } from './line-group.ts';
 import { echoesOfPlannedWork } from './planned-work.ts';
 import { withPortChanges } from './port-changes.ts';
+import { revealedIn, withProvokedMarked } from './provoked-lines.ts';
 import { ranked } from './rank-lines.ts';
 import type { Bucket } from './tally.ts';
+import { withTasks } from './task-workers.ts';
 import { WARNING_PRIORITY } from './tone.ts';
 import { type Candidate, type Scope, unusualIn } from './unusual-lines.ts';
 import { usbPortsIn } from './usb-ports.ts';
 
 /** @param tallied oldest first; those before the period show what is ordinary */
 export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
-  const buckets = withPortChanges(tallied);
+  const buckets = withPortChanges(withProvokedMarked(withTasks(tallied)));
   const inPeriod = ({ first }: Bucket): boolean => first >= period.from;
   const read = { from: buckets[0]?.first ?? period.from, to: period.to };
   const scope: Scope = { period, read, guestOf: guestFinder(buckets) };
@@ -33,7 +35,7 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
   ]);
   const echoes = echoesOfPlannedWork(buckets);
   const unusual = unusualIn(
-    judged.filter((bucket) => !echoes.has(bucket)),
+    judged.filter((bucket) => !echoes.has(bucket) && !bucket.isProvoked),
     scope,
   );
   const doubtful = unusualIn(
@@ -54,7 +56,7 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
   const news = [...unusual, ...doubtful.map(asInfo)].filter(({ group }) => group.category !== 'chronic' && saysSomething(group));
   const chronic = [...unusual.filter(({ group }) => group.category === 'chronic'), ...foldReports(atEveryBoot)];
   const ofPeriod = buckets.filter(inPeriod);
-  const linesAbout = pickerOf(news, chronic, ends);
+  const linesAbout = pickerOf({ news, chronic, revealed: revealedIn(ofPeriod, [...news, ...chronic], scope) }, ends);
   return {
     ...linesAbout(() => true),
     linesAbout,
@@ -70,16 +72,23 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
 
 /** Of a program that isn't quoted, only a complaint or a flood is worth a row. */
 function saysSomething({ example, level, category, priority }: LineGroup): boolean {
-  return example !== undefined || level !== 'info' || category === 'burst' || (priority !== undefined && priority <= WARNING_PRIORITY);
+  if (example !== undefined || level !== 'info' || category === 'burst') return true;
+  return priority !== undefined && priority <= WARNING_PRIORITY;
 }
 
 function asInfo(candidate: Candidate): Candidate {
   return { ...candidate, group: { ...candidate.group, level: 'info' } };
 }
 
-function pickerOf(news: readonly Candidate[], chronic: readonly Candidate[], ends: readonly number[]): Digest['linesAbout'] {
+function pickerOf(
+  { news, chronic, revealed }: Record<'news' | 'chronic' | 'revealed', readonly Candidate[]>,
+  ends: readonly number[],
+): Digest['linesAbout'] {
   return (isAbout) => ({
-    news: ranked(foldReports(foldSiblings(withoutCopies(news.filter(({ group }) => isAbout(group))))), ends),
+    news: [
+      ...ranked(foldReports(foldSiblings(withoutCopies(news.filter(({ group }) => isAbout(group))))), ends),
+      ...foldSiblings(revealed.filter(({ group }) => isAbout(group))).map(({ group }) => group),
+    ],
     chronic: foldSiblings(chronic.filter(({ group }) => isAbout(group)))
       .map(({ group }) => group)
       .sort((a, b) => b.count - a.count),

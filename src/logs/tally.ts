@@ -4,6 +4,7 @@ import type { SealedText } from '../redact/sealed-text.ts';
 import { MINUTE } from '../time/durations.ts';
 import type { Period } from '../time/period.ts';
 import type { JournalEntry } from './journal-entry.ts';
+import { backupStepIn, isTaskLine } from './line-shape.ts';
 import { createSorter, type Template } from './templates.ts';
 
 /** The lines of one template within a minute. */
@@ -12,6 +13,12 @@ export interface Bucket {
   readonly boot: number;
   /** The process that the lines are from or about, where that tells which guest they concern. */
   readonly process: number | undefined;
+  /** Set if the program that logged them runs tasks. */
+  readonly pid: number | undefined;
+  /** Set if a task's worker logged them. */
+  readonly task?: { readonly vmid: number | undefined };
+  /** True if a client's request caused them. */
+  readonly isProvoked?: boolean;
   /** The places of the first and the last line in the journal. Unlike times, places stay in order when the clock is set. */
   place: number;
   readonly lastPlace: number;
@@ -29,9 +36,13 @@ interface Tally {
   buckets(): readonly Bucket[];
 }
 
+/** A task's worker logs under the name of the program that started it. */
+const RUNS_TASKS = /^(?:pvedaemon|pveproxy|pvescheduler|pve-guests|pve-ha-lrm|pvesh|pvesr|qm|pct|vzdump)$/;
+
 export function createTally(period: Period): Tally {
   const templateOf = createSorter();
   const openBuckets = new Map<Template, Bucket>();
+  const openByPid = new Map<number, Map<Template, Bucket>>();
   const buckets: Bucket[] = [];
   let place = 0;
 
@@ -40,12 +51,23 @@ export function createTally(period: Period): Tally {
     return bucket.boot === boot && bucket.process === process && isSameSide && Math.abs(bucket.last - time) < MINUTE;
   }
 
+  function openBucketsOf(pid: number | undefined, { text }: Template): Map<Template, Bucket> {
+    if (pid === undefined) return openBuckets;
+    // Beyond such a line, the same words from the same PID can be about another guest.
+    if (isTaskLine(text) || backupStepIn(text) !== undefined) openByPid.clear();
+    const open = openByPid.get(pid) ?? new Map<Template, Bucket>();
+    openByPid.set(pid, open);
+    return open;
+  }
+
   function add(entry: JournalEntry): void {
     place -= 1;
     const { time, boot, message } = entry;
     const template = templateOf(entry);
     const process = template.family === 'guests' ? entry.pid : template.process;
-    const bucket = openBuckets.get(template);
+    const pid = RUNS_TASKS.test(entry.program) ? entry.pid : undefined;
+    const open = openBucketsOf(pid, template);
+    const bucket = open.get(template);
     if (bucket !== undefined && continues(bucket, entry, process)) {
       bucket.place = place;
       bucket.first = time;
@@ -53,8 +75,8 @@ export function createTally(period: Period): Tally {
       bucket.message = message;
       return;
     }
-    const begun: Bucket = { template, boot, process, place, lastPlace: place, first: time, last: time, count: 1, message };
-    openBuckets.set(template, begun);
+    const begun: Bucket = { template, boot, process, pid, place, lastPlace: place, first: time, last: time, count: 1, message };
+    open.set(template, begun);
     buckets.push(begun);
   }
 

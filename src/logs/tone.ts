@@ -92,7 +92,7 @@ const BAD_STATE = anyOf(
 );
 
 const TRANSIENT = anyOf(
-  /(?<!SASL )[Aa]uthentication fail|pam_\w+\(|\[preauth\]|kex_exchange|problem with client|'guest-(?:ping|info|\S*get-\S+)' failed|\bnot running\b/,
+  /(?<!SASL )[Aa]uthentication fail|pam_\w+\(|\[preauth\]|kex_exchange|problem with client|'guest-(?:ping|info|\S*get-\S+)' failed|qga command failed - unable to open|\bnot running\b/,
   /_(?:initialize|dispatch) failed|can't initialize service|ipcc_send_rec|^Use of uninitialized value|: reset [\w-]+ USB device/,
   /^libceph: osd\d+ \S+ socket closed \(con state OPEN\)|\[TOTEM \] Retransmit List/,
   /RRDC? update error|client closed connection|^connection timed out$|^connect to \S+:25: Network is unreachable/,

@@ -50,6 +50,7 @@ export function unusualIn(buckets: readonly Bucket[], scope: Scope): readonly Ca
 
 /** If the journal doesn't tell which VM a process of QEMU is, the VM's own status may. */
 function whose(bucket: Bucket, { guestOf }: Scope): number | string | undefined {
+  if (bucket.task !== undefined) return `task of ${guestOf(bucket)}`;
   return guestOf(bucket) ?? (bucket.template.program === 'QEMU' ? `process ${bucket.process}` : undefined);
 }
 

@@ -138,3 +138,39 @@ test.each([
   expect(read.chronic).toHaveLength(1);
   expect(guestJournalIn(read, about, { ...SOUND, troubles: [{ from: NOW - DAY, to: NOW }] }).chronic).toEqual([]);
 });
+
+describe("a task's error", () => {
+  const LOCKED = 'VM is locked (backup)';
+  const worker = (subject: string, text: string): Row[] => {
+    const upid = `UPID:n1:000001F4:00000002:${(NOW - 600).toString(16).toUpperCase()}:${subject}:root@pam:`;
+    return [
+      [600, `pvedaemon[70]: <root@pam> starting task ${upid}`],
+      [599, `pvedaemon[500]: ${text}`, 3],
+    ];
+  };
+  const troubles = [{ from: NOW - 610, to: NOW - 590 }];
+
+  test.each([
+    ['qmstart:141', LOCKED],
+    ['qmstart:141', 'the device is in use by VM 140'],
+    ['vzdump:', "unable to find command 'sendmail'"],
+  ])('of %s is shown neither with another guest nor with its task: %s', (subject, text) => {
+    const rows = worker(subject, text);
+    expect(journalOf({ troubles }, ...rows)).toMatchObject({ own: [], below: [], nearby: [] });
+    const [task] = starts([600, 'start failed']);
+    expect(task && linesOfTask(digest(rows), task, [{ vmid: 140 }], whole([task]))).toEqual([]);
+  });
+
+  test("is its own guest's, unless the task's status says the same", () => {
+    const rows = worker('qmstart:140', LOCKED);
+    expect(journalOf({}, ...rows).own).toMatchObject([{ example: LOCKED }]);
+    expect(journalOf({ tasks: starts([600, LOCKED]) }, ...rows).own).toEqual([]);
+  });
+});
+
+test("a fault that a request reveals is shown, but doesn't date the guest's trouble", () => {
+  const revealed: Row = [900, "pvedaemon[7]: vm 140 - unable to parse value of 'memory' - format error", 4];
+  const ping: Row = [900, "pvedaemon[7]: VM 140 qga command 'guest-ping' failed - got timeout", 3];
+  const hang: Row = [890, 'kernel: INFO: task sync:9 blocked for more than 122 seconds.'];
+  expect(journalOf({}, revealed, ping, hang)).toMatchObject({ own: [{ isProvoked: true, level: 'info' }], nearby: [] });
+});

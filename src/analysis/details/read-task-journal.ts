@@ -53,7 +53,7 @@ export function linesOfTask(
 ): readonly LineGroup[] {
   const period = timeOfTask(task);
   const about = guests.map((guest) => linesAboutGuest(digest, guest));
-  const during = about.flatMap(({ own }) => own).filter((group) => cameIn(group, period));
+  const during = about.flatMap(({ own }) => own).filter((group) => !group.isProvoked && cameIn(group, period));
   const ofNode = linesAtTheTime(about[0]?.ofNode ?? [], [period]);
   const boot = does(task, 'start') ? digest.boots.findLast(({ time }) => time <= period.from)?.time : undefined;
   const earlier = listed.tasks.filter(({ id }) => id === task.id);

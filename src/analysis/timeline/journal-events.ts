@@ -3,7 +3,7 @@
 import { sum } from '../../answer/units.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import type { LineGroup } from '../../logs/digest.ts';
-import { beginAlike, groupText, troubleIn } from '../../logs/digest-lines.ts';
+import { beginAlike, complaintsIn, groupText, troubleIn } from '../../logs/digest-lines.ts';
 import { FAULTS } from '../../logs/faults.ts';
 import { journalShapeOf } from '../../logs/line-shape.ts';
 import { familyOf } from '../../logs/quoted-programs.ts';
@@ -49,7 +49,7 @@ export function journalEvents(digest: FocusedDigest, span: Period): readonly Tim
     what: `${prefix}${groupText(lines)}`,
     lines,
     place,
-    isRoutine: isLogIn(lines),
+    isRoutine: isLogIn(lines) || (lines.isProvoked && complaintsIn([lines]).length === 0),
   });
   const news = digest.news.slice(0, MAX_GROUPS);
   const isShown = (last: LineGroup): boolean => news.some((group) => beginAlike(group, last));

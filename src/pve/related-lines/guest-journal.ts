@@ -1,7 +1,7 @@
 /** What the last day of its node's journal says about one guest. */
 
 import type { Boot, Digest, LineGroup } from '../../logs/digest.ts';
-import { troubleIn } from '../../logs/digest-lines.ts';
+import { complaintsIn } from '../../logs/digest-lines.ts';
 import { type FaultKind, faultTypeOf } from '../../logs/faults.ts';
 import type { Period } from '../../time/period.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
@@ -13,7 +13,7 @@ const BEFORE_STOP_SECONDS = 30;
 
 /** Each list has its most telling line first. */
 export interface GuestJournal {
-  /** The complaints about the guest itself, its storages and the devices that it was given. */
+  /** The complaints about the guest itself, its storages and the devices that it was given, without its tasks' statuses. */
   readonly own: readonly LineGroup[];
   /** The complaints about the pools, disks and links under those. */
   readonly below: readonly LineGroup[];
@@ -47,8 +47,8 @@ export interface GuestPast {
 
 export function guestJournalIn(digest: Digest, about: GuestLines, past: GuestPast): GuestJournal {
   const { guest, since, tasks } = past;
-  const own = troubleIn(about.own).filter(({ last }) => last > since);
-  const below = troubleIn(about.below);
+  const own = complaintsIn(about.own).filter(({ last }) => last > since);
+  const below = complaintsIn(about.below);
   const stoppedAt = digest.guestStops.get(guest.vmid);
   const boot = digest.boots.at(-1);
 
@@ -66,7 +66,7 @@ export function guestJournalIn(digest: Digest, about: GuestLines, past: GuestPas
   const quotedFaults = new Set(ofNode.map(({ fault }) => fault));
   const faults = about.ofNode.filter(({ vmids }) => vmids.length === 0).flatMap(({ fault }) => fault ?? []);
   return {
-    own,
+    own: own.filter((group) => !echoes(group, tasks)),
     below,
     ofBoot: ofNode.filter((group) => ofBoot.includes(group)),
     nearby: ofNode.filter((group) => !ofBoot.includes(group)),

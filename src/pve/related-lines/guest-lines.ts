@@ -37,7 +37,7 @@ export interface GuestLines {
   readonly own: readonly LineGroup[];
   /** The news about what those stand on. */
   readonly below: readonly LineGroup[];
-  /** The rest of the node's news, without that of other guests. */
+  /** The rest of the node's news, without that of other guests, of tasks and of requests. */
   readonly ofNode: readonly LineGroup[];
   /** The frequent complaints about the guest itself that ordinary days have too. */
   readonly chronic: readonly LineGroup[];
@@ -60,7 +60,7 @@ export function linesAboutGuest(digest: Digest, guest: LoggedGuest): GuestLines 
   };
 }
 
-type Relation = 'own' | 'below' | 'node' | 'other guest';
+type Relation = 'own' | 'below' | 'node' | 'other';
 
 function judgeOf(guest: LoggedGuest, host: HostNames): (group: LineGroup) => Relation {
   const { vmid, config, addresses = [], needs = [], links = [] } = guest;
@@ -71,12 +71,14 @@ function judgeOf(guest: LoggedGuest, host: HostNames): (group: LineGroup) => Rel
   return (group) => {
     // A long example has lost its middle.
     const text = [group.example ?? '', ...group.names].join('\n');
+    if (group.isOfTask && group.vmids.length > 0) return group.vmids.includes(vmid) ? 'own' : 'other';
     if (group.vmids.includes(vmid) || isOfProcess(group, guest) || identity.test(text)) return 'own';
     if (address.test(text) && !isOfClient(group)) return 'own';
     // The node's want of memory is every guest's matter, whichever it kills.
-    if (group.vmids.length > 0) return faultTypeOf(group)?.part === 'memory' ? 'node' : 'other guest';
+    if (group.vmids.length > 0) return faultTypeOf(group)?.part === 'memory' ? 'node' : 'other';
     if (used.test(text)) return 'own';
-    return below.test(text) ? 'below' : 'node';
+    if (below.test(text)) return 'below';
+    return group.isOfTask || group.isProvoked ? 'other' : 'node';
   };
 }
 

@@ -3,7 +3,7 @@
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import type { LineGroup } from '../../logs/digest.ts';
-import { lineText, troubleIn } from '../../logs/digest-lines.ts';
+import { complaintsIn, lineText } from '../../logs/digest-lines.ts';
 import { faultTypeOf } from '../../logs/faults.ts';
 import type { Call } from '../api/call.ts';
 import { type NodeDigest, readLastDayDigests } from '../logs/read-digest.ts';
@@ -48,7 +48,9 @@ export function pickLines(
   digests: readonly NodeDigest[],
   pick: (digest: NodeDigest) => readonly LineGroup[],
 ): readonly PickedLine[] {
-  const found = digests.flatMap((digest) => troubleIn(pick(digest)).map((group, rank) => ({ node: digest.node, group, rank })));
+  const found = digests.flatMap((digest) =>
+    complaintsIn(pick(digest)).map((group, rank) => ({ node: digest.node, group, rank })),
+  );
   // What both nodes have logged stands once.
   const distinct = [...groupBy(found, ({ group }) => `${group.program} ${group.example}`).values()].map(([first]) => first);
   return distinct

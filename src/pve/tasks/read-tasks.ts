@@ -1,7 +1,8 @@
 import { eachNode } from '../../api/fan-out.ts';
-import { byText, intOf, listOf, textOf, timeOf } from '../../api/lenient.ts';
+import { byText, listOf, textOf, timeOf } from '../../api/lenient.ts';
 import { mergeGaps, type Reading } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
+import { guestOfTask } from '../../logs/task-workers.ts';
 import { cleanText, repairMojibake } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
 import { DAY } from '../../time/durations.ts';
@@ -229,7 +230,5 @@ export function nameOfTask({ type, id, node }: Task): string {
 
 /** Returns the vmid of a guest task, or undefined for other tasks. */
 export function taskVmid(task: Pick<Task, 'id'> & Partial<Pick<Task, 'type'>>): number | undefined {
-  // An OSD's number can look like a vmid.
-  if (task.type?.startsWith('ceph')) return undefined;
-  return task.id !== undefined && /^[1-9]\d{2,8}$/.test(task.id) ? intOf(task.id) : undefined;
+  return guestOfTask(task.type, task.id);
 }

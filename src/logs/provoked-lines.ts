@@ -1,0 +1,66 @@
+/**
+ * Lines that a node logs only because a client, such as this program, asked it something. Their times and their number say when and
+ * how often somebody looked. What they say can still be true.
+ */
+
+import { groupBy } from '../collections/group-by.ts';
+import { groupOf } from './line-group.ts';
+import { journalShapeOf } from './line-shape.ts';
+import type { Bucket } from './tally.ts';
+import type { Template } from './templates.ts';
+import { isTrouble } from './tone.ts';
+import type { Candidate, Scope } from './unusual-lines.ts';
+
+const ANSWERS_REQUESTS = /^pve(?:daemon|proxy)$/;
+
+/** What they log while they answer a request that only reads. */
+const WHILE_ANSWERING: readonly RegExp[] = [
+  /vanished client/,
+  /^VM \d+ (?:q(?:ga|mp) command.*'(?:guest-(?:ping|info|\S*get-)|query-)|qga command failed - unable to open)/,
+  /unable to parse (?:value|config|line)|ignore config line/,
+  /^(?:unable to|could not) activate storage|^storage '\S+' is not online|^mount error|^zfs error|^no such (?:logical )?volume/,
+  /error fetching datastores|Cannot find datastore|^proxmox-backup-client failed/,
+  /^command '(?:\S*\/)?(?:qemu-img info|smartctl|lvs|vgs|pvs|lsblk|z(?:fs|pool) (?:list|get|status))\b/,
+];
+
+/** These say nothing about the node. Asking for its time starts timedated. */
+const ONLY_OF_REQUEST = /vanished client|systemd-timedated|org\.freedesktop\.timedate1/;
+
+/** Returns the same buckets. Those that a request provoked are marked, and no longer sound like trouble. */
+export function withProvokedMarked(buckets: readonly Bucket[]): readonly Bucket[] {
+  const templates = [...new Set(buckets.map(({ template }) => template))];
+  // pvestatd asks every ten seconds what a client asks now and then.
+  const ofStatus = new Set(templates.filter(({ program, tone }) => program === 'pvestatd' && isTrouble(tone)).map(wordingOf));
+  const provoked = new Set(templates.filter((template) => canBeProvoked(template, ofStatus)));
+  return buckets.map((bucket) =>
+    bucket.task === undefined && provoked.has(bucket.template)
+      ? { ...bucket, isProvoked: true, template: { ...bucket.template, tone: 'routine' } }
+      : bucket,
+  );
+}
+
+function canBeProvoked(template: Template, ofStatus: ReadonlySet<string>): boolean {
+  const { program, tone, text } = template;
+  if (!ANSWERS_REQUESTS.test(program)) return tone === 'routine' && ONLY_OF_REQUEST.test(text);
+  return WHILE_ANSWERING.some((pattern) => pattern.test(text)) || ofStatus.has(wordingOf(template));
+}
+
+/** Equal for the same complaint about the same thing, whichever program logs it. */
+function wordingOf({ text, names }: Pick<Template, 'text' | 'names'>): string {
+  return `${journalShapeOf(text)} ${names}`;
+}
+
+/**
+ * Each complaint that requests have brought to light, once, unless the node has logged it by itself too.
+ *
+ * @param buckets those of the period
+ */
+export function revealedIn(buckets: readonly Bucket[], shown: readonly Candidate[], { guestOf }: Scope): readonly Candidate[] {
+  const known = new Set(shown.filter(({ group }) => group.level !== 'info').map(({ bucket }) => wordingOf(bucket.template)));
+  const provoked = buckets.filter(({ isProvoked, template }) => isProvoked && !ONLY_OF_REQUEST.test(template.text));
+  const ofTexts = groupBy(provoked, ({ template }) => template.text);
+  const ofWordings = groupBy([...ofTexts.values()], ([{ template }]) => wordingOf(template));
+  return [...ofWordings]
+    .filter(([wording]) => !known.has(wording))
+    .map(([, [[bucket]]]) => ({ bucket, group: groupOf([bucket], 'rare', guestOf(bucket)), isOld: false }));
+}

@@ -1,0 +1,66 @@
+/** A task's worker logs its errors without naming its guest. Its PID is in the task's UPID, which is in the journal too. */
+
+import { groupBy } from '../collections/group-by.ts';
+import { backupStepIn, isTaskLine } from './line-shape.ts';
+import type { Bucket } from './tally.ts';
+
+const UPID = /(end task )?(UPID:[^:]+:([\dA-F]{8}):[\dA-F]{8,9}:([\dA-F]{8}):([^:]+):([^:]*):)/;
+/** A UPID has whole seconds, and a worker can log before its parent does. */
+const TOLERANCE_SECONDS = 1;
+
+interface Worker {
+  readonly process: string;
+  readonly from: number;
+  /** After its end, the same PID can be another process. */
+  to: number;
+  readonly vmid: number | undefined;
+}
+
+/** The guest of a task's id. An OSD's number can look like a vmid. */
+export function guestOfTask(type: string | undefined, id: string | undefined): number | undefined {
+  return !type?.startsWith('ceph') && /^[1-9]\d{2,8}$/.test(id ?? '') ? Number(id) : undefined;
+}
+
+/**
+ * Returns the same buckets, with the task of those that a worker logged.
+ *
+ * @param buckets oldest first
+ */
+export function withTasks(buckets: readonly Bucket[]): readonly Bucket[] {
+  const ofProcesses = groupBy(workersIn(buckets), ({ process }) => process);
+  // A backup job's worker takes one guest after the other.
+  const beingBackedUp = new Map<Worker, number | undefined>();
+  return buckets.map((bucket) => {
+    const { template, first, pid } = bucket;
+    if (pid === undefined) return bucket;
+    const worker = ofProcesses.get(processKey(bucket, pid))?.findLast(({ from, to }) => from <= first && first <= to);
+    // The worker of a task for many guests starts a task for each.
+    if (worker === undefined || isTaskLine(template.text)) return bucket;
+    const step = backupStepIn(template.text);
+    if (step === 'begins') beingBackedUp.set(worker, template.vmid);
+    const vmid = worker.vmid ?? beingBackedUp.get(worker);
+    if (step === 'ends') beingBackedUp.delete(worker);
+    return { ...bucket, task: { vmid } };
+  });
+}
+
+function workersIn(buckets: readonly Bucket[]): readonly Worker[] {
+  const byUpid = new Map<string, Worker>();
+  for (const bucket of buckets.filter(({ pid, template }) => pid !== undefined && isTaskLine(template.text))) {
+    const [, isEnd, upid, pid = '', start = '', type, id] = UPID.exec(bucket.message.abridged) ?? [];
+    if (upid === undefined) continue;
+    const worker = byUpid.get(upid) ?? {
+      process: processKey(bucket, Number.parseInt(pid, 16)),
+      from: Math.min(Number.parseInt(start, 16), bucket.first) - TOLERANCE_SECONDS,
+      to: Number.POSITIVE_INFINITY,
+      vmid: guestOfTask(type, id),
+    };
+    if (isEnd !== undefined) worker.to = bucket.first + TOLERANCE_SECONDS;
+    byUpid.set(upid, worker);
+  }
+  return [...byUpid.values()];
+}
+
+function processKey({ boot, template }: Bucket, pid: number): string {
+  return `${boot} ${template.program} ${pid}`;
+}
