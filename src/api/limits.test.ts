@@ -114,7 +114,7 @@ test('a remembering call reuses a response until it is too old, and tells its ag
 test('other calls read anew, and what they read replaces the remembered response', async () => {
   const { asked, call } = clusterThat(() => ({}));
   await call().remembering(60_000).get(CONFIG, GUEST);
-  await call().remembering(60_000, { refresh: true }).get(CONFIG, GUEST);
+  await call().get(CONFIG, GUEST);
   const fresh = await call().get(CONFIG, GUEST);
   expect(await call().remembering(60_000).get(CONFIG, GUEST)).toBe(fresh);
   expect(asked).toHaveLength(3);

@@ -23,12 +23,10 @@ export interface Requester extends Patience {
   readonly memory?: Memory | undefined;
 }
 
-/** For costly reads that needn't be fresh. The times are in milliseconds. */
+/** For costly reads that needn't be fresh. */
 export interface Memory {
-  /** A response up to this age is good enough. */
-  readonly acceptMs: number;
-  /** A new response is kept this long. */
-  readonly keepMs: number;
+  /** A response up to this age is good enough, and a new one is kept this long. */
+  readonly ms: number;
   /** Whether a failure is as costly to repeat as the read, and is remembered like a response. */
   isLasting(error: ApiError): boolean;
 }
@@ -98,7 +96,7 @@ export function createSession(
     const requirements = releaseRequirements(path, endpoint, query);
     if (requirements.length > 0) await releases.check(requirements, readerFor(requester));
     const { cacheMs = 0, keepMs = 0 } = endpoint;
-    const cached = cache.find(pathAndQuery, Math.max(cacheMs, requester.memory?.acceptMs ?? 0));
+    const cached = cache.find(pathAndQuery, Math.max(cacheMs, requester.memory?.ms ?? 0));
     if (cached !== undefined) return cached;
     if (requester.signal.aborted) throw cancelledError();
     if (now() >= requester.deadline) throw outOfTimeError();
@@ -114,7 +112,7 @@ export function createSession(
       const response = parseResponse(product, path, raw, scrubber, now());
       releases.observe(path, response);
       gate?.observe(path, raw.body);
-      cache.keep(pathAndQuery, response, raw.body.length, Math.max(cacheMs, keepMs, requester.memory?.keepMs ?? 0));
+      cache.keep(pathAndQuery, response, raw.body.length, Math.max(cacheMs, keepMs, requester.memory?.ms ?? 0));
       return response;
     });
   }
@@ -134,7 +132,7 @@ export function createSession(
     const error = product.toError(request, scrubbed, releases.last());
     if (error.kind === 'unauthenticated') lastRefusal = { error, until: now() + REFUSED_MS };
     if (error.kind === 'forbidden') cache.keepDenial(request.pathAndQuery, error);
-    else if (memory?.isLasting(error) === true) cache.keep(request.pathAndQuery, { error, at: now() }, 0, memory.keepMs);
+    else if (memory?.isLasting(error) === true) cache.keep(request.pathAndQuery, { error, at: now() }, 0, memory.ms);
     return error;
   }
 

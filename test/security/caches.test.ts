@@ -27,8 +27,8 @@ const SAFE: Readonly<Record<string, string>> = {
 };
 
 const LASTING = [
-  // A map keyed by a call ends with that call.
-  /(\w+)(?::[^=\n]+)? =\s+new Weak(?:Map|Set)(?!<(?:Server)?Call\b)/g,
+  // What ends with its call is kept with `oncePerCall`.
+  /(\w+)(?::[^=\n]+)? =\s+new Weak(?:Map|Set)\b/g,
   /(\w+)(?::[^=\n]+)? =\s+new LRUCache\b/g,
   /(\w+) = perServer\b/g,
   // At the top level of a module: a variable, or a collection that starts empty and isn't declared read-only or named as a constant.

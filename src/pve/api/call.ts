@@ -21,9 +21,9 @@ export interface Call extends ProductCall<typeof endpoints> {
   guestMoved(): Promise<boolean>;
   /**
    * Returns the same call for costly reads: it accepts responses from nodes that are up to `ms` milliseconds old, and keeps new ones
-   * that long. Cluster-wide lists and privileges stay fresh. With `refresh`, it reads anew and only keeps the responses.
+   * that long. Cluster-wide lists and privileges stay fresh.
    */
-  remembering(ms: number, options?: { readonly refresh?: boolean }): RememberingCall;
+  remembering(ms: number): RememberingCall;
 }
 
 export interface RememberingCall extends Call {
@@ -80,14 +80,14 @@ function clusterCall(base: ProductCall<typeof endpoints>): Call {
     rights: createRights(get, session.identity),
     release: async () => (await base.release()) ?? NEWEST_KNOWN,
     guestMoved,
-    remembering: (ms, { refresh = false } = {}) => remembering(call, refresh ? 0 : ms, ms),
+    remembering: (ms) => remembering(call, ms),
   };
   return call;
 }
 
-function remembering(call: Call, acceptMs: number, keepMs: number): RememberingCall {
+function remembering(call: Call, ms: number): RememberingCall {
   // Each request to a silent agent blocks one of the node's workers for 3 s.
-  const memory = { acceptMs, keepMs, isLasting: isAgentSilent };
+  const memory = { ms, isLasting: isAgentSilent };
   let oldest: number | undefined;
   return {
     ...call,

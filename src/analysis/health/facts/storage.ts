@@ -82,6 +82,6 @@ async function readSilentStorages({ call, base, node, suspectsAmong }: ReadConte
   // A node with a storage that is known to be dead would only wait for it again, and another check reports that one.
   const rows = inventory.storages.filter((row) => (node ?? row.node) === row.node && !hasDeadStorage(row.node, inventory));
   const shared = mergeStorages({ ...inventory, storages: rows }, []).filter((storage) => storage.shared);
-  const { data, ...gaps } = await readLiveState(call.remembering(1000 * FORECAST_S, { refresh: true }), shared, inventory);
+  const { data, ...gaps } = await readLiveState(call, shared, inventory);
   return withGaps(withLikelySuspects(data.silent, suspectsAmong), gaps, base.storages);
 }

@@ -74,7 +74,7 @@ export function createPacing({ now }: Pick<Call, 'now'>, patient: boolean, stora
       if (path === STORAGE_LIST) lists.set(queueing.node, response);
       return response;
     };
-    const remembering: Call['remembering'] = (...how) => paced(call.remembering(...how));
+    const remembering: Call['remembering'] = (ms) => paced(call.remembering(ms));
     return { ...call, get, remembering };
   }
   return { paced, suspectsAmong };
