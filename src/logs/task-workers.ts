@@ -7,6 +7,8 @@ import type { Bucket } from './tally.ts';
 const UPID = /(end task )?(UPID:[^:]+:([\dA-F]{8}):[\dA-F]{8,9}:([\dA-F]{8}):([^:]+):([^:]*):)/;
 /** A UPID has whole seconds, and a worker can log before its parent does. */
 const TOLERANCE_SECONDS = 1;
+/** Each must be redacted before its UPID can be read, which is costly. */
+const MAX_TASK_LINES = 20_000;
 
 interface Worker {
   readonly process: string;
@@ -46,7 +48,8 @@ export function withTasks(buckets: readonly Bucket[]): readonly Bucket[] {
 
 function workersIn(buckets: readonly Bucket[]): readonly Worker[] {
   const byUpid = new Map<string, Worker>();
-  for (const bucket of buckets.filter(({ pid, template }) => pid !== undefined && isTaskLine(template.text))) {
+  const taskLines = buckets.filter(({ pid, template }) => pid !== undefined && isTaskLine(template.text));
+  for (const bucket of taskLines.slice(-MAX_TASK_LINES)) {
     const [, isEnd, upid, pid = '', start = '', type, id] = UPID.exec(bucket.message.abridged) ?? [];
     if (upid === undefined) continue;
     const worker = byUpid.get(upid) ?? {
