@@ -1,0 +1,25 @@
+import { expect, test } from 'vitest';
+import { digestOfRows } from '../../test/support/digest.ts';
+import { FAULTS, type FaultKind } from './faults.ts';
+
+const EXAMPLES: Record<FaultKind, string> = {
+  'host-oom': 'kernel: Out of memory: Killed process 900 (kvm)',
+  'limit-oom': 'kernel: Memory cgroup out of memory: Killed process 900 (java)',
+  disk: 'kernel: I/O error, dev sda, sector 4096 op 0x0:(READ)',
+  'bad-sectors': 'smartd[7]: Device: /dev/sda [SAT], 8 Currently unreadable (pending) sectors',
+  'file-system': 'kernel: EXT4-fs (dm-7): Remounting filesystem read-only',
+  'pool-full': 'kernel: device-mapper: thin: 252:4: switching pool to out-of-data-space (queue IO) mode',
+  hardware: 'kernel: EDAC MC0: 1 UE memory read error',
+  'corrected-error': 'kernel: EDAC MC0: 1 CE memory read error',
+  overheating: 'kernel: thermal thermal_zone0: critical temperature reached (101 C), shutting down',
+  hang: 'kernel: BUG: soft lockup - CPU#3 stuck for 26s!',
+  'kernel-crash': 'kernel: BUG: kernel NULL pointer dereference, address: 0000000000000008',
+  'guest-crash': 'QEMU[900]: KVM: entry failed, hardware error 0x80000021',
+  'network-card': 'kernel: e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:',
+};
+
+test.each(Object.entries(FAULTS))('%s is recognised, and has the level of its grade', (kind, { grade }) => {
+  const { faults, news } = digestOfRows([[900, EXAMPLES[kind] ?? expect.unreachable('The fault needs an example.')]]);
+  expect(faults).toMatchObject([{ kind }]);
+  expect(news).toMatchObject([{ fault: kind, level: grade === 'mild' ? 'warning' : 'error' }]);
+});
