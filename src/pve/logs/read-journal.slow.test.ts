@@ -1,6 +1,7 @@
+import { setImmediate } from 'node:timers/promises';
 import type { DemoOptions } from 'fake-proxmox/types.ts';
 import { giveJournal, type JournalRow } from 'fake-proxmox/world/journal.ts';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
 import type { Query } from '../../api/allow-list.ts';
 import { tooLarge } from '../../api/json-limits.ts';
@@ -57,14 +58,18 @@ describe.each(RELEASES)('%s', (_name, options) => {
     expect(await read(rows)).toMatchObject({ stop: 'journal-start', lines: 3_000, reached: now() - 3_000 });
   });
 
-  test("stops within a page when the call's time is up, and says how far it got", async () => {
+  test("stops within a page shortly before the call's time is up, and says how far it got", async () => {
     giveJournal(h.demo.world, 'pve1', stream(1_000, 1_000, 0));
+    const call = createCall(h.session);
     let taken = 0;
-    const call = { ...createCall(h.session), remaining: () => (taken < 400 ? 5_000 : 0) };
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     const reach = await readJournal(call, { node: 'pve1', since: now() - 900, maxLines: 9_000 }, (entries) => {
       taken += entries.length;
-    });
+      vi.advanceTimersByTime(call.remaining() * 0.46);
+    }).finally(() => vi.useRealTimers());
+    await setImmediate();
     expect(reach).toMatchObject({ stop: 'time', lines: 400, reached: now() - 400 });
+    expect(taken).toBe(400);
   });
 
   test('a period that lies before the journal is not reported as read', async () => {

@@ -7,6 +7,7 @@ import { setImmediate } from 'node:timers/promises';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, gapFrom, NO_GAPS } from '../../api/reading.ts';
 import { isFromKernel, type JournalEntry } from '../../logs/journal-entry.ts';
+import { TIMED_OUT, withTimeout } from '../../promises/with-timeout.ts';
 import type { Call } from '../api/call.ts';
 import { findFloodStart, linesBetween, NO_SIFTINGS, rateOf, runsOutOfTime, type Siftings, siftingsOf } from './journal-flood.ts';
 import { type Cursor, type Filter, type JournalSource, openJournal, type Page } from './journal-page.ts';
@@ -23,6 +24,8 @@ const PORTION_LINES = 200;
 const FLOOD_SHARE = 0.7;
 /** The share of the call's remaining time that one read can take. */
 const TIME_SHARE = 0.8;
+/** After this share, a read ends even within a page. If it outlasted its call, the answer would lose all that it has read. */
+const LAST_SHARE = 0.9;
 
 /** Times are in seconds since the epoch. */
 export interface JournalQuery {
@@ -88,8 +91,9 @@ class BackwardRead {
   #maxPageLines = MAX_PAGE_LINES;
   #handedOver = 0;
   #hasEnough = false;
-  /** The time of the last entry that was handed over, if the call's time ended before the next. */
-  #cutAt: number | undefined;
+  /** The time of the last entry that was handed over. */
+  #lastTime: number | undefined;
+  #isCutShort = false;
   /** The oldest entry so far, and its boot. */
   #oldest: Cursor | undefined;
   #boot = 0;
@@ -111,7 +115,13 @@ class BackwardRead {
 
   async run(): Promise<JournalReach> {
     try {
-      return this.#reach(await this.#readPeriod(), NO_GAPS);
+      const read = this.#readPeriod();
+      const stop = await withTimeout(this.#call.remaining() * LAST_SHARE, read);
+      if (stop !== TIMED_OUT) return this.#reach(stop, NO_GAPS);
+      // With nothing to lose, wait for the first page or for the reason why it doesn't come.
+      if (this.#lastTime === undefined) return this.#reach(await read, NO_GAPS);
+      this.#isCutShort = true;
+      return { ...this.#reach('time', NO_GAPS), reached: this.#lastTime };
     } catch (thrown) {
       // Only the API's failures leave what was read worth having.
       if (this.#oldest === undefined || !(thrown instanceof ApiError)) throw thrown;
@@ -122,9 +132,9 @@ class BackwardRead {
   #reach(stop: Stop, gaps: Gaps): JournalReach {
     const { since, until } = this.#query;
     // Without any entry before `until`, the journal doesn't reach into the period.
-    const oldest = this.#cutAt ?? this.#start.suspectedStep ?? this.#oldest?.time ?? until ?? since;
+    const oldest = this.#start.suspectedStep ?? this.#oldest?.time ?? until ?? since;
     const reached = stop === 'period' ? since : Math.max(since, oldest);
-    return { lines: this.#handedOver, reached, stop, skipped: this.#skipped, gaps };
+    return { lines: this.#handedOver, reached, stop, skipped: [...this.#skipped], gaps };
   }
 
   async #readPeriod(): Promise<Stop> {
@@ -146,7 +156,7 @@ class BackwardRead {
 
       const ahead = readsAhead ? this.#requestOlder(page) : undefined;
       await this.#handOver(inPeriod);
-      if (isFlooded && !this.#hasEnough && this.#cutAt === undefined) await this.#skipFlood(page, page.oldest);
+      if (isFlooded && !this.#hasEnough && !this.#isCutShort) await this.#skipFlood(page, page.oldest);
       const stop = this.#reasonToStop();
       if (stop !== undefined) return stop;
       next = ahead ?? this.#requestOlder(page);
@@ -155,7 +165,7 @@ class BackwardRead {
 
   #reasonToStop(): Stop | undefined {
     if (this.#hasEnough) return 'enough';
-    if (this.#cutAt !== undefined) return 'time';
+    if (this.#isCutShort) return 'time';
     if (this.#isBeforePeriod() && this.#start.suspectedStep === undefined) return 'period';
     if (this.#linesLeft <= 0) return 'lines';
     return this.#msLeft() <= 0 ? 'time' : undefined;
@@ -192,12 +202,10 @@ class BackwardRead {
     const wanted = this.#query.onlyKernel ? entries.filter(isFromKernel) : entries;
     for (let at = 0; at < wanted.length && !this.#hasEnough; at += PORTION_LINES) {
       await setImmediate();
-      if (at > 0 && this.#call.remaining() <= 0) {
-        this.#cutAt = wanted[at - 1]?.time;
-        return;
-      }
+      if (this.#isCutShort) return;
       const portion = wanted.slice(at, at + PORTION_LINES);
       this.#handedOver += portion.length;
+      this.#lastTime = portion.at(-1)?.time;
       this.#hasEnough = this.#take(portion) === 'enough';
     }
   }
