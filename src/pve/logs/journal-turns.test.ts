@@ -59,3 +59,11 @@ test("a deep read whose turn doesn't come keeps its newest page, and a short rea
   await Promise.all(reads);
   expect(seen.olderPages).toBe(3);
 });
+
+test('many deep reads share the lines of two', async () => {
+  const { read, seen, release } = heldReads();
+  const reads = Array.from({ length: 12 }, () => read(10_500));
+  await expect.poll(() => seen.lines, { timeout: 10_000 }).toBe(12 * 2_000);
+  release();
+  expect((await Promise.all(reads)).filter(({ stop }) => stop === 'lines')).toHaveLength(2);
+});

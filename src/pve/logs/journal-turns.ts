@@ -36,3 +36,9 @@ export function readInTurn<T>(session: Session, node: string, maxWaitMs: number,
     queueOf(session, node)(takeTurn).then(resolve, reject);
   });
 }
+
+/** The share of its lines that a deep read can have beside the others. Each keeps a tally, so the memory would grow with their number. */
+export function fairShare(session: Session, node: string): number {
+  const { activeCount, pendingCount } = queueOf(session, node);
+  return Math.min(1, PAGES_AT_A_TIME / (activeCount + pendingCount + 1));
+}

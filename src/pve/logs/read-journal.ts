@@ -12,7 +12,7 @@ import type { Call } from '../api/call.ts';
 import { findFloodStart, linesBetween, NO_SIFTINGS, rateOf, runsOutOfTime, type Siftings, siftingsOf } from './journal-flood.ts';
 import { type Cursor, type Filter, type JournalSource, openJournal, type Page } from './journal-page.ts';
 import { PeriodStart } from './journal-period.ts';
-import { readInTurn } from './journal-turns.ts';
+import { fairShare, readInTurn } from './journal-turns.ts';
 
 /** Most of a quiet node's day. Later pages are sized by how fast the lines came. */
 const FIRST_PAGE_LINES = 2_000;
@@ -149,6 +149,7 @@ class BackwardRead {
       this.#oldest = page.oldest;
       this.#boot = page.entries.at(-1)?.boot ?? this.#boot;
       this.#linesLeft -= page.entries.length;
+      this.#keepToShare(page);
       const inPeriod = this.#start.admit(page.entries);
       const isFlooded = this.#isFlooded(page);
       const isNextNeeded = page.oldest.time >= (this.#query.neededSince ?? Number.POSITIVE_INFINITY);
@@ -161,6 +162,19 @@ class BackwardRead {
       if (stop !== undefined) return stop;
       next = ahead ?? this.#requestOlder(page);
     }
+  }
+
+  #isDeep(): boolean {
+    return this.#query.maxLines > MAX_PAGE_LINES;
+  }
+
+  #keepToShare(page: Page): void {
+    const { node, maxLines } = this.#query;
+    const share = Math.floor(maxLines * fairShare(this.#call.session, node));
+    const left = share - this.#handedOver - page.entries.length;
+    if (!this.#isDeep() || left >= this.#linesLeft) return;
+    this.#linesLeft = left;
+    this.#setReserve();
   }
 
   #reasonToStop(): Stop | undefined {
@@ -186,12 +200,11 @@ class BackwardRead {
     });
   }
 
-  /** Undefined if the time ends while other reads have their turn. A read that fits in one page needn't wait. */
+  /** Undefined if the time ends while other reads have their turn. */
   #requestOlder(newer: Page): Promise<Page | undefined> {
     const lines = this.#nextPageLines(newer);
-    const { node, maxLines } = this.#query;
     const request = (): Promise<Page> => this.#request(lines);
-    const page = maxLines > MAX_PAGE_LINES ? readInTurn(this.#call.session, node, this.#msLeft(), request) : request();
+    const page = this.#isDeep() ? readInTurn(this.#call.session, this.#query.node, this.#msLeft(), request) : request();
     // A page that is read ahead can fail before it is awaited.
     page.catch(() => undefined);
     return page;
