@@ -94,7 +94,7 @@ describe('get_incident_timeline', () => {
 
   test("a guest's timeline has the backup jobs that included it, once", async () => {
     const rows = tableOf((await auditor.call('get_incident_timeline', { vmid: 100, since: '3d' }, WIDE)).text);
-    expect(rows.filter(({ what }) => what?.includes('backed up 100'))).toHaveLength(1);
+    expect(rows.filter(({ what }) => what?.includes('100 was backed up'))).toHaveLength(1);
   });
 
   test("one node's timeline doesn't report that another node is offline", async () => {
