@@ -126,7 +126,8 @@ async function readLoggedCreation(
   { guest, since }: UncertainGuest,
   config: GuestConfig | undefined,
 ): Promise<Reading<number | undefined>> {
-  const query = { vmid: guest.vmid, since: since || undefined, perNode: MAX_TASKS };
+  // Only a task that is found changes anything, so how far back the list reaches isn't asked.
+  const query = { vmid: guest.vmid, since: since || undefined, completeSince: Number.POSITIVE_INFINITY, perNode: MAX_TASKS };
   const own = await readTasks(call, inventory, { ...query, node: guest.node });
   // The guest may have been restored on another node since.
   const asksAll = creationTimeOf(undefined, own.data.tasks) !== undefined && inventory.nodes.length > 1;

@@ -16,15 +16,15 @@ import { inTrouble, needRows, needsTable, nextForNeeds } from '../../pve/needs/n
 import { taskExcerpt } from '../../pve/tasks/failure-reason.ts';
 import { guestRows, involvedIn, vmidsOfTask } from '../../pve/tasks/involved.ts';
 import { isTroubled, isUnexplained } from '../../pve/tasks/read-causes.ts';
+import { readTaskLogForSearch, readTaskLogHead, readTaskLogTail, type TaskLog } from '../../pve/tasks/read-task-log.ts';
 import {
-  readTaskLogForSearch,
-  readTaskLogHead,
-  readTaskLogTail,
+  FAILURES,
+  hasSucceeded,
+  parseUpid,
   readTaskStatus,
-  type TaskLog,
+  type TaskState,
   type TaskStatus,
-} from '../../pve/tasks/read-task-log.ts';
-import { FAILURES, hasSucceeded, parseUpid, type TaskState } from '../../pve/tasks/read-tasks.ts';
+} from '../../pve/tasks/read-tasks.ts';
 import { describeError, isHarmful, type SurvivedError, survivedErrors } from '../../pve/tasks/survived-errors.ts';
 import { backupOutcomes, causeIn, explainFailure, type FailureReading, leavesCauseOpen } from '../../pve/tasks/task-failure.ts';
 import { does } from '../../pve/tasks/task-types.ts';

@@ -20,6 +20,7 @@ import { type Inventory, readInventory } from '../../pve/inventory/read-inventor
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { inTrouble, needColumns, needRows, nextForNeeds } from '../../pve/needs/need-rows.ts';
 import { isTroubled, isUnexplained, readCauses, readEvidence } from '../../pve/tasks/read-causes.ts';
+import { ALL_TASKS } from '../../pve/tasks/read-kept-since.ts';
 import {
   FAILURES,
   JOBS_NAME_NO_GUEST,
@@ -45,8 +46,6 @@ import { type MissingTools, phrase, textFor } from '../../words/phrase.ts';
 import { metLock, readRival, rivalText } from './read-rival.ts';
 import { faultsNow, readListedTaskNeeds } from './read-task-needs.ts';
 
-/** Set high enough to get all of a node's tasks. A lower limit wouldn't be faster, because the node scans its whole list anyway. */
-const MAX_TASKS_PER_NODE = 5_000;
 /** How far back to look for consecutive failures, in seconds. */
 const ROW_SPAN = 30 * DAY;
 /** Maximum number of logs that are read for one answer. */
@@ -111,7 +110,10 @@ export const listRecentTasks = defineTool({
       });
     // Look further back for problems, because a run of failures may have begun before the requested time span.
     const since = from === undefined || !isTrouble(args.state) ? from : from - ROW_SPAN;
-    const reading = await readTasks(call, inventory, { node: args.node, since, until: to, perNode: MAX_TASKS_PER_NODE });
+    // Without a period, the answer is about all that the nodes have kept.
+    const period = { since, until: to, completeSince: args.state === 'running' ? Number.POSITIVE_INFINITY : (from ?? 0) };
+    // A lower limit wouldn't be faster, because a node scans its whole list anyway.
+    const reading = await readTasks(call, inventory, { node: args.node, ...period, perNode: ALL_TASKS });
     if (reading.data.answered === 0) throw noneAnswered(reading, inventory);
     const { state, ...others } = args;
     const alike = reading.data.tasks.filter(filterOf(others));
@@ -143,6 +145,9 @@ export const listRecentTasks = defineTool({
     const [adjective, rest] = state === undefined ? ['', ''] : STATE_WORDS[state];
     const total = counted(tasks.length, `${visiblePrefix(reading)}${adjective}task`);
     const caveat = reading.problems.length === 0 ? '' : ' (from the nodes that responded)';
+    const hasDropped =
+      state !== 'running' && [...reading.data.keptSince.values()].some((oldest = 0) => oldest > (from ?? oldest));
+    const reach = hasDropped ? '; the oldest tasks of this period are no longer listed' : '';
     const byState = state === undefined || state === 'problem' ? summary(tasks) : '';
     const stuck = hung.length === 0 ? '' : `; ${counted(hung.length, 'running task')} may be stuck`;
     const rowOf = ({ count, since, recovery, ...t }: Task & Streak) => ({
@@ -157,7 +162,7 @@ export const listRecentTasks = defineTool({
     const recoveries = new Map(rows.map(({ last, recovery }) => [last, recovery]));
     const everyRun = tasks.map((task) => rowOf({ ...task, ...streakOf([task]), recovery: recoveries.get(task) }));
     return {
-      headline: `${total}${rest}${caveat}${byState}${stuck}${rival.data ?? ''}${faultsNow(ailing, args.node)}`,
+      headline: `${total}${rest}${caveat}${byState}${reach}${stuck}${rival.data ?? ''}${faultsNow(ailing, args.node)}`,
       sections: {
         tasks: { rows: keyed.map(rowOf), key: sortKey },
         depends_on: nonEmpty(needRows(ailing, args.node)),
@@ -175,7 +180,7 @@ export const listRecentTasks = defineTool({
         evidence,
         needs,
         rival,
-        truncationGaps(reading.data.more, `only the newest ${MAX_TASKS_PER_NODE} tasks of each node were read`),
+        truncationGaps(reading.data.more, `only the newest ${ALL_TASKS} tasks of each node were read`),
       ),
       notes: [
         ...hung.map(
@@ -191,7 +196,6 @@ export const listRecentTasks = defineTool({
         ...(unread === 0
           ? []
           : [`The cause of failure was not looked up for ${counted(unread, 'task')}; use get_task to see it.`]),
-        ...(from === undefined ? ['Each node keeps only its last 1,000 to 2,000 tasks.'] : []),
       ],
       next: nextForNeeds(ailing),
     };

@@ -63,8 +63,8 @@ describe('get_incident_timeline', () => {
     expect(text).toMatch(/authentication failure.*\(2 times in/);
     // Expected requests: two for tasks, three for metrics, two for replication status, the failed backup's log, and one for each
     // remaining source, the log of a task that warned, and the cluster's release.
-    // On two nodes, the journal, the privilege for it and the node's release take one each.
-    expect(stats.requests).toBeLessThanOrEqual(25);
+    // On two nodes, the journal, the privilege for it and the node's release take one each. So do the two running tasks.
+    expect(stats.requests).toBeLessThanOrEqual(27);
   });
 
   test('without Sys.Syslog, the log is reported as hidden and the other events are shown', async () => {

@@ -5,8 +5,9 @@ import { quoted } from '../../logs/log-excerpt.ts';
 import type { Call } from '../api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { taskExcerpt } from '../tasks/failure-reason.ts';
+import { keepsTasksOf } from '../tasks/read-kept-since.ts';
 import { readTaskLogForSearch } from '../tasks/read-task-log.ts';
-import { hasSucceeded, parseTasks, readTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
+import { hasSucceeded, readTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
 import { isVague, linesOfBackup } from '../tasks/task-failure.ts';
 import {
   type BackupLog,
@@ -151,13 +152,4 @@ export async function readRunExcerpt(call: Call, vmid: number, run: GuestRun | u
     const { lines } = await readTaskLogForSearch(call, node, upid);
     return quoted(taskExcerpt(linesOfBackup(lines, vmid)));
   });
-}
-
-/**
- * Whether a node's task history goes back as far as `time`. Nodes keep only their last 1,000 to 2,000 tasks, so older runs may be
- * missing.
- */
-async function keepsTasksOf(call: Call, node: string, time: number): Promise<boolean> {
-  const { data } = await call.get('/nodes/{node}/tasks', { node }, { until: Math.floor(time), limit: 10 });
-  return parseTasks(data).some(({ end }) => end !== undefined && end <= time);
 }

@@ -37,8 +37,10 @@ export interface LastRunsQuery {
  * Source: GET /nodes/{node}/tasks?typefilter=vzdump.
  */
 export async function readBackupTasks(call: Call, inventory: Inventory, node: string): Promise<Reading<readonly Task[]>> {
-  const since = Math.floor(call.now() / 1000 / DAY) * DAY - BACKUP_HISTORY;
-  const { data, ...gaps } = await readTasks(call, inventory, { node, type: 'vzdump', since, perNode: PER_NODE });
+  const today = Math.floor(call.now() / 1000 / DAY) * DAY;
+  // The older runs only say for how long a job has been failing.
+  const period = { since: today - BACKUP_HISTORY, completeSince: today + DAY - UNKNOWN_SCHEDULE };
+  const { data, ...gaps } = await readTasks(call, inventory, { node, type: 'vzdump', ...period, perNode: PER_NODE });
   return { data: data.tasks.filter(({ state }) => state !== 'running'), ...gaps };
 }
 

@@ -1,5 +1,5 @@
 import { attemptReading, NOT_ASKED, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
-import { DAY, HOUR } from '../../time/durations.ts';
+import { HOUR } from '../../time/durations.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
 import { readTasks } from '../tasks/read-tasks.ts';
@@ -7,8 +7,6 @@ import { momentsOf, type TasksAt } from './explain.ts';
 import type { Observation } from './observe.ts';
 
 const MAX_TASKS = 1_000;
-/** A node drops its older tasks, so further back than this, an empty list proves nothing. */
-const KEPT = 14 * DAY;
 
 /**
  * Reads a node's tasks around some observations, in one request. Sends none if they have no time, or the node is offline.
@@ -27,11 +25,13 @@ export async function readTasksAt(
   const first = Math.min(...moments.map(({ from }) => from));
   const since = first - before;
   const until = Math.max(...moments.map(({ to }) => to)) + HOUR;
-  const { data, ...gaps } = await attemptReading(() => readTasks(call, inventory, { node, since, until, perNode: MAX_TASKS }));
+  const query = { node, since, until, completeSince: first, perNode: MAX_TASKS };
+  const { data, ...gaps } = await attemptReading(() => readTasks(call, inventory, query));
   if (data === undefined || data.answered === 0) return withGaps(undefined, gaps);
   const oldest = data.tasks.at(-1)?.start ?? Number.POSITIVE_INFINITY;
-  const listedSince = data.more ? oldest : Math.min(oldest, call.now() / 1000 - KEPT);
+  const listedSince = data.more ? oldest : (data.keptSince.get(node) ?? 0);
   const cut = truncationGaps(data.more && oldest > first, `only the newest ${MAX_TASKS} tasks of ${node} were read`);
-  const completeSince = gaps.coverage === 'complete' ? listedSince : Number.POSITIVE_INFINITY;
+  const completeSince =
+    gaps.hidden.length + gaps.problems.length === 0 && gaps.coverage !== 'unknown' ? listedSince : Number.POSITIVE_INFINITY;
   return withGaps({ tasks: data.tasks, completeSince }, gaps, cut);
 }

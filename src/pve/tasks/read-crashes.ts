@@ -51,7 +51,12 @@ export async function readCrashes(
     booted,
     ({ node }) => ({ node }),
     async ({ node, boot }) => {
-      const reading = await readTasks(call, inventory, { node, since: now - 2 * CRASH_SPAN, perNode: MAX_TASKS });
+      const reading = await readTasks(call, inventory, {
+        node,
+        since: now - 2 * CRASH_SPAN,
+        completeSince: now - CRASH_SPAN,
+        perNode: MAX_TASKS,
+      });
       const { tasks, more } = reading.data;
       const isCut = more && tasks.every(({ start = 0 }) => start >= boot);
       const crashes = crashesIn(tasks, boot).filter((time) => now - time < CRASH_SPAN);

@@ -1,13 +1,14 @@
 /** One guest's latest tasks, and those of them that still matter. */
 
-import { attempt, type Hidden, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, type Gaps, type Hidden, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { DAY } from '../../time/durations.ts';
 import type { Call } from '../api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { explainsLock, hasLeftOverLock } from './left-over-lock.ts';
 import { isTroubled, readEvidence } from './read-causes.ts';
-import { newestTaskFirst, parseTasks, ranSince, type Task } from './read-tasks.ts';
-import { does, isHaRequest } from './task-types.ts';
+import { droppedTaskGaps, readKeptSince } from './read-kept-since.ts';
+import { newestTaskFirst, parseTasks, ranSince, type Task, taskVmid, withLiveStates } from './read-tasks.ts';
+import { does, isHaRequest, stopsGuest } from './task-types.ts';
 
 /** Enough to get past the consoles and backups of a few weeks. */
 export const MAX_GUEST_TASKS = 50;
@@ -23,18 +24,29 @@ export async function readGuestTasks(
 ): Promise<Reading<readonly Task[] | undefined>> {
   const { node, vmid } = guest;
   const read = await attempt({ node, vmid }, async () => {
-    const own = await readTasksOn(call, node, vmid);
+    const own = await withLiveStates(call, await readTasksOn(call, node, vmid));
     if (!hasLeftOverLock(guest, own.filter(isRunning))) return own;
     // A backup job is not listed under the guests that it locks.
     const active = parseTasks((await call.get('/nodes/{node}/tasks', { node }, { source: 'active' })).data);
-    return [...own, ...active.filter((task) => isRunning(task) && explainsLock(task, guest))].sort(newestTaskFirst);
+    const holders = active.filter((task) => isRunning(task) && explainsLock(task, guest) && taskVmid(task) !== vmid);
+    return [...own, ...(await withLiveStates(call, holders))].sort(newestTaskFirst);
   });
   // If the inventory has this node's metrics, the token must have Sys.Audit on it. An explicit check is only needed if the node has
   // stopped reporting.
   const home = inventory.nodes.find((n) => n.node === node);
   const seesAll = home?.reports === false ? await call.rights.has('Sys.Audit', `/nodes/${node}`) : home?.hasMetrics === true;
   const hidden: Hidden[] = seesAll ? [] : [{ what: "other users' tasks", privilege: 'Sys.Audit', path: `/nodes/${node}` }];
-  return { ...read, ...mergeGaps(read, { problems: [], coverage: seesAll ? 'complete' : 'partial', hidden }) };
+  const dropped = read.data === undefined ? NO_GAPS : await readDroppedGaps(call, guest, read.data);
+  return { ...read, ...mergeGaps(read, dropped, { problems: [], coverage: seesAll ? 'complete' : 'partial', hidden }) };
+}
+
+/** Says so if the node has dropped the tasks that would show who started or stopped the guest lately. */
+async function readDroppedGaps(call: Call, { node, uptime = 0, template }: Guest, tasks: readonly Task[]): Promise<Gaps> {
+  const isShown = tasks.some((task) => does(task, 'start') || stopsGuest(task));
+  if (template || isShown || uptime >= RECENT || tasks.length >= MAX_GUEST_TASKS) return NO_GAPS;
+  const since = call.now() / 1000 - (uptime || RECENT);
+  const kept = await readKeptSince(call, node, since);
+  return mergeGaps(kept, droppedTaskGaps(new Map([[node, kept.data]]), since, call.now()));
 }
 
 /** Source: GET /nodes/{node}/tasks?vmid=. */

@@ -2,10 +2,18 @@ import { attempt, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../
 import { DAY } from '../../time/durations.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
-import { LONG_TASK_S, newestTaskFirst, ranSince, readClusterTasks, readTasks, type Task, type TaskState } from './read-tasks.ts';
+import { IN_CLUSTER_LIST } from './read-kept-since.ts';
+import {
+  LONG_TASK_S,
+  newestTaskFirst,
+  ranSince,
+  readClusterTasks,
+  readTasks,
+  type Task,
+  type TaskState,
+  withLiveStates,
+} from './read-tasks.ts';
 
-/** The cluster task list includes only this many recent tasks from each node. */
-const RECENT = 25;
 /** Maximum number of tasks to read from each busy node. */
 const PER_NODE = 500;
 /** Task states that count as a problem. */
@@ -47,8 +55,9 @@ export async function readLastDayTasks(
   const since = call.now() / 1000 - DAY;
   // Skip offline nodes, whose entries in the task list may be out of date.
   const listed = all.data.filter((task) => isOnline(inventory.nodes, task.node));
-  const recent = listed.filter((task) => node === undefined || task.node === node);
-  const running = listed.filter((task) => task.state === 'running');
+  const isInScope = (task: Task): boolean => node === undefined || task.node === node;
+  const recent = await withLiveStates(call, listed.filter(isInScope));
+  const running = [...recent, ...listed.filter((task) => !isInScope(task))].filter((task) => task.state === 'running');
   const busy = busyNodes(recent, since);
   const archives = await Promise.all(
     busy.map(async (name) => ({
@@ -57,10 +66,11 @@ export async function readLastDayTasks(
     })),
   );
   const whole = archives.filter(({ data }) => data.answered > 0);
-  const archived = new Set(whole.map(({ name }) => name));
+  const archived = whole.flatMap(({ data }) => data.tasks);
+  const known = new Set(archived.map(({ upid }) => upid));
   const trouble = [
-    ...recent.filter((task) => TROUBLE.includes(task.state) && ranSince(task, since) && !archived.has(task.node)),
-    ...whole.flatMap(({ data }) => data.tasks),
+    ...recent.filter((task) => TROUBLE.includes(task.state) && ranSince(task, since) && !known.has(task.upid)),
+    ...archived,
   ];
   const latest = recent.filter((task) => task.state !== 'running');
   const cut = busy.filter((name) => !whole.some((archive) => archive.name === name && !archive.data.more));
@@ -76,6 +86,8 @@ export async function readLastDayTasks(
 function busyNodes(recent: readonly Task[], since: number): readonly string[] {
   return [...new Set(recent.map((task) => task.node))].sort().filter((node) => {
     const own = recent.filter((task) => task.node === node);
-    return own.length >= RECENT && own.every(({ state, start = 0 }) => state === 'running' || start > since - LONG_TASK_S);
+    return (
+      own.length >= IN_CLUSTER_LIST && own.every(({ state, start = 0 }) => state === 'running' || start > since - LONG_TASK_S)
+    );
   });
 }

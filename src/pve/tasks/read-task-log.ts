@@ -1,9 +1,8 @@
-import { intOf, listOf, rawOf, textOf, timeOf } from '../../api/lenient.ts';
+import { intOf, listOf, textOf } from '../../api/lenient.ts';
 import type { LogLine } from '../../logs/log-excerpt.ts';
 import { cleanText, repairMojibake } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
 import type { Call } from '../api/call.ts';
-import { parseUpid, statusText, type TaskState, taskState } from './read-tasks.ts';
 
 /** Maximum number of lines per request. */
 const PAGE = 5_000;
@@ -19,29 +18,6 @@ export interface TaskLog {
   readonly total: number;
   /** True if the log file no longer exists. Nodes delete old logs. */
   readonly gone: boolean;
-}
-
-/** State of one task as its node reports it. */
-export interface TaskStatus {
-  readonly state: TaskState;
-  /** The API's exit status on one line, without secrets; undefined while the task runs. */
-  readonly exitStatus: string | undefined;
-  /** In seconds since the epoch. */
-  readonly start: number | undefined;
-  readonly pid: number | undefined;
-}
-
-/** Source: GET /nodes/{node}/tasks/{upid}/status. */
-export async function readTaskStatus(call: Call, node: string, upid: string): Promise<TaskStatus> {
-  const row = rawOf((await call.get('/nodes/{node}/tasks/{upid}/status', { node, upid })).data);
-  const running = textOf(row['status']) === 'running';
-  const exit = textOf(row['exitstatus']);
-  return {
-    state: running ? 'running' : taskState(parseUpid(upid)?.type ?? '', exit, true),
-    exitStatus: exit === undefined ? undefined : statusText(exit),
-    start: timeOf(row['starttime']),
-    pid: intOf(row['pid']),
-  };
 }
 
 /**

@@ -1,6 +1,7 @@
 import { eachNode } from '../../api/fan-out.ts';
-import { byText, listOf, textOf, timeOf } from '../../api/lenient.ts';
-import { mergeGaps, type Reading } from '../../api/reading.ts';
+import { inTime } from '../../api/in-time.ts';
+import { byText, intOf, listOf, rawOf, textOf, timeOf } from '../../api/lenient.ts';
+import { complete, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { guestOfTask } from '../../logs/task-workers.ts';
 import { cleanText, repairMojibake } from '../../redact/plain-text.ts';
@@ -9,6 +10,7 @@ import { DAY } from '../../time/durations.ts';
 import { type Period, widened } from '../../time/period.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, offlineGaps, onlineNodes } from '../inventory/read-inventory.ts';
+import { droppedTaskGaps, keptSinceOf, reachesBack, readKeptSince } from './read-kept-since.ts';
 import { does } from './task-types.ts';
 
 /**
@@ -131,6 +133,8 @@ export interface TaskQuery {
   /** Time range, in seconds since the epoch. Includes tasks that started before the range and ended within it. */
   readonly since?: number | undefined;
   readonly until?: number | undefined;
+  /** From when it matters that no task is missing, if that is later than `since`. */
+  readonly completeSince?: number | undefined;
   /** Maximum number of rows per node, newest first. */
   readonly perNode: number;
 }
@@ -142,6 +146,8 @@ export interface TaskList {
   readonly answered: number;
   /** True if the nodes may have older matching tasks. The list is complete as far back as it goes. */
   readonly more: boolean;
+  /** For the nodes that were seen to drop their older tasks: when the oldest that is left ended. */
+  readonly keptSince: ReadonlyMap<string, number | undefined>;
 }
 
 const STATUS_FILTER: Readonly<Record<string, string>> = { ok: 'ok', warning: 'warning', failed: 'error', unknown: 'unknown' };
@@ -153,35 +159,17 @@ const STATUS_FILTER: Readonly<Record<string, string>> = { ok: 'ok', warning: 'wa
  */
 export async function readTasks(call: Call, inventory: Inventory, query: TaskQuery): Promise<Reading<TaskList>> {
   const nodes = onlineNodes(inventory).filter((node) => query.node === undefined || node === query.node);
-  const wanted = query.states?.filter((s) => s !== 'running').map((s) => STATUS_FILTER[s] ?? s);
-  const onlyRunning = query.states?.every((s) => s === 'running') === true;
   const asked = new Set(query.node === undefined ? inventory.nodes.map((n) => n.node) : [query.node]);
   const [out, coverage] = await Promise.all([
-    eachNode(call, nodes, async (_, node) => {
-      const response = await call.get(
-        '/nodes/{node}/tasks',
-        { node },
-        {
-          source: onlyRunning ? 'active' : 'all',
-          limit: query.perNode,
-          vmid: query.vmid,
-          typefilter: query.type,
-          since: query.since === undefined ? undefined : Math.floor(query.since - LONG_TASK_S),
-          until: query.until === undefined ? undefined : Math.ceil(query.until),
-          // The API's status filter drops running tasks, so if those are wanted too, filter on our side instead (below).
-          statusfilter:
-            wanted === undefined || onlyRunning || query.states?.includes('running') === true || wanted.length === 0
-              ? undefined
-              : wanted.join(','),
-        },
-      );
-      return parseTasks(response.data);
-    }),
+    eachNode(call, nodes, (_, node) => readNodeTasks(call, node, query)),
     call.rights.canSeeAll({ privilege: 'Sys.Audit', under: '/nodes', what: "other users' tasks" }),
   ]);
-  const all = out.results.flatMap((r) => r.data);
+  const lists = out.results.map(({ data }) => data.data.tasks);
+  const all = await withLiveStates(call, lists.flat());
+  const keptSince = new Map(out.results.map(({ item, data }) => [item, data.data.keptSince]));
+  const dropped = droppedTaskGaps(keptSince, query.completeSince ?? query.since ?? Number.POSITIVE_INFINITY, call.now());
   // A node that hit the row limit may have older tasks, so truncate the merged list where that node's results end.
-  const horizons = out.results.filter((r) => r.data.length >= query.perNode).map((r) => reachesBackTo(r.data));
+  const horizons = lists.filter((list) => list.length >= query.perNode).map(reachesBackTo);
   const horizon = Math.max(0, ...horizons);
   const { since = 0 } = query;
   const tasks = [...new Map(all.map((t) => [t.upid, t])).values()]
@@ -192,9 +180,89 @@ export async function readTasks(call: Call, inventory: Inventory, query: TaskQue
     )
     .sort(newestTaskFirst);
   return {
-    data: { tasks, answered: out.results.length, more: horizon > since },
-    ...mergeGaps(out.gaps, offlineGaps(inventory, asked), coverage),
+    data: { tasks, answered: out.results.length, more: horizon > since, keptSince },
+    ...mergeGaps(out.gaps, offlineGaps(inventory, asked), coverage, dropped, ...out.results.map(({ data }) => data)),
   };
+}
+
+async function readNodeTasks(
+  call: Call,
+  node: string,
+  query: TaskQuery,
+): Promise<Reading<{ readonly tasks: readonly Task[]; readonly keptSince: number | undefined }>> {
+  const { states = [], since, until, completeSince = since } = query;
+  const onlyRunning = states.length > 0 && states.every((state) => state === 'running');
+  // The API's status filter drops running tasks, so if those are wanted too, the caller filters.
+  const statuses = states.includes('running') ? [] : states.map((state) => STATUS_FILTER[state] ?? state);
+  const filters = {
+    vmid: query.vmid,
+    typefilter: query.type,
+    until: until === undefined ? undefined : Math.ceil(until),
+    statusfilter: statuses.length === 0 ? undefined : statuses.join(','),
+  };
+  const { data } = await call.get(
+    '/nodes/{node}/tasks',
+    { node },
+    {
+      source: onlyRunning ? 'active' : 'all',
+      limit: query.perNode,
+      since: since === undefined ? undefined : Math.floor(since - LONG_TASK_S),
+      ...filters,
+    },
+  );
+  const tasks = parseTasks(data);
+  const isCut = tasks.length >= query.perNode;
+  if (onlyRunning || isCut || reachesBack(data, completeSince ?? 0)) return complete({ tasks, keptSince: undefined });
+  const isFiltered = Object.values(filters).some((filter) => filter !== undefined);
+  if (!isFiltered) return complete({ tasks, keptSince: keptSinceOf(data) });
+  const matters = completeSince !== undefined && completeSince < call.now() / 1000;
+  const kept = matters ? await readKeptSince(call, node, completeSince) : NOT_ASKED;
+  return withGaps({ tasks, keptSince: kept.data }, kept);
+}
+
+/** State of one task as its node reports it. */
+export interface TaskStatus {
+  readonly state: TaskState;
+  /** The API's exit status on one line, without secrets; undefined while the task runs. */
+  readonly exitStatus: string | undefined;
+  /** In seconds since the epoch. */
+  readonly start: number | undefined;
+  readonly pid: number | undefined;
+}
+
+/** Source: GET /nodes/{node}/tasks/{upid}/status. */
+export async function readTaskStatus(call: Call, node: string, upid: string): Promise<TaskStatus> {
+  const row = rawOf((await call.get('/nodes/{node}/tasks/{upid}/status', { node, upid })).data);
+  const running = textOf(row['status']) === 'running';
+  const exit = textOf(row['exitstatus']);
+  return {
+    state: running ? 'running' : taskState(parseUpid(upid)?.type ?? '', exit, true),
+    exitStatus: exit === undefined ? undefined : statusText(exit),
+    start: timeOf(row['starttime']),
+    pid: intOf(row['pid']),
+  };
+}
+
+/** Maximum number of running tasks that one read confirms, and how long it waits for each. */
+const MAX_CONFIRMED = 5;
+const CONFIRM_MS = 1_500;
+
+/**
+ * Corrects the tasks that are listed as running but have ended. The lists learn of an end from pvestatd, so they are stale while
+ * that hangs; a task's own status looks at its process. Pass only the tasks of nodes that are online.
+ */
+export async function withLiveStates(call: Call, tasks: readonly Task[]): Promise<readonly Task[]> {
+  const listed = tasks.filter((task) => task.state === 'running' && !does(task, 'console')).slice(0, MAX_CONFIRMED);
+  const confirm = async (task: Task): Promise<Task> => {
+    if (!listed.includes(task)) return task;
+    const read = readTaskStatus(call, task.node, task.upid).then(complete);
+    // Without an answer, the list is still the best source.
+    const { data: live } = await inTime(read, { what: `The status of ${nameOfTask(task)}`, ms: CONFIRM_MS });
+    if (live?.exitStatus === undefined) return task;
+    // Proxmox VE, too, takes the time at which it notices for the end.
+    return { ...task, state: live.state, status: live.exitStatus, end: Math.floor(call.now() / 1000) };
+  };
+  return listed.length === 0 ? tasks : Promise.all(tasks.map(confirm));
 }
 
 /** The newest 25 tasks of each node. Source: GET /cluster/tasks (empty without Sys.Audit on /). */

@@ -57,10 +57,10 @@ describe('list_recent_tasks and get_task', () => {
     expect(text).toContain('since must be before until');
   });
 
-  test('an empty result mentions that nodes keep only their most recent tasks', async () => {
+  test('an empty result of nodes that have dropped no tasks has no such remark', async () => {
     const { text } = await h.call('list_recent_tasks', { vmid: 9999 });
     expect(text).toMatch(/^0 tasks/);
-    expect(text).toContain('Each node keeps only its last');
+    expect(text).not.toContain('reaches back');
   });
 
   test('following the cursor returns every task exactly once', async () => {
