@@ -1,8 +1,8 @@
 /** Turns what stands out in the history of a node or guest into events. */
 
 import { isWorthComparing } from '../../pve/metrics/companions.ts';
-import { BOOT_TAKES, closeUpOf, tasksAt } from '../../pve/metrics/explain.ts';
-import { minuteOf, observationText, taskText } from '../../pve/metrics/observation-text.ts';
+import { BOOT_TAKES, closeUpOf, leadingTask, tasksAt } from '../../pve/metrics/explain.ts';
+import { minuteOf, observationText, tasksThenText } from '../../pve/metrics/observation-text.ts';
 import { type Observation, observe } from '../../pve/metrics/observe.ts';
 import type { Histories } from '../../pve/metrics/read-longer-history.ts';
 import type { MetricsTarget } from '../../pve/metrics/read-metrics.ts';
@@ -31,11 +31,12 @@ export function historyEvents({ target, points, longer }: History, span: Period,
   const logged = around.logged.filter(({ node, grade }) => node === target.node && grade !== 'info');
   return observe(points, target.kind, span, { longer }).map((observation) => {
     const isMovement = 'series' in observation;
-    const [task] = tasksAt(observation, target, isMovement ? tasks : tasks.filter((one) => stops(one, target)));
+    const met = tasksAt(observation, target, isMovement ? tasks : tasks.filter((one) => stops(one, target)));
+    const task = leadingTask({ observation, target, tasks: met });
     const wasOrdered =
       task !== undefined && (!isMovement || (observation.kind === 'dip' && (stopsGuest(task) || does(task, 'pause'))));
     const wasBooting = !isMovement && boots.some(({ time }) => endsWith(observation, time));
-    const beside = task === undefined ? '' : `; at that time: ${taskText(task)}`;
+    const beside = task === undefined ? '' : `; ${tasksThenText(observation, [task])}`;
     const from = startOf(observation, span);
     // A history dates things only to one of its intervals, which mustn't put an effect ahead of its cause.
     const cause = logged.find(({ time }) => time >= from && time <= from + observation.interval);
@@ -58,9 +59,9 @@ function startOf(observation: Observation, span: Period): number {
   return (first ?? observation).from;
 }
 
-/** A rhythm has its times in its words. */
 function earlierText({ kind, from, isFirst }: Observation): string {
-  return kind === 'rhythm' ? '' : `; it began before this period, ${isFirst ? 'by' : 'at'} ${minuteOf(from)}`;
+  const hasItsTime = kind === 'rhythm' || (kind === 'gap' && isFirst);
+  return hasItsTime ? '' : `; it began before this period, ${isFirst ? 'by' : 'at'} ${minuteOf(from)}`;
 }
 
 interface PeakToCompare {

@@ -4,7 +4,7 @@ import { groupBy } from '../../collections/group-by.ts';
 import { DAY, HOUR, MINUTE } from '../../time/durations.ts';
 import { during, lengthOf, overlapOf, type Period, widened } from '../../time/period.ts';
 import { type Task, taskVmid } from '../tasks/read-tasks.ts';
-import { does } from '../tasks/task-types.ts';
+import { does, movesData, stopsGuest } from '../tasks/task-types.ts';
 import { isMeasured } from './gaps.ts';
 import { isGap, isStall, type Observation } from './observe.ts';
 import { intervalsOf, type MetricsTarget, type Point } from './read-metrics.ts';
@@ -21,6 +21,8 @@ export interface Explained {
   readonly recurs?: Rhythm | undefined;
   /** For a gap or an end: the node just then. */
   readonly host?: Host | undefined;
+  /** Set if only the week's history shows it. */
+  readonly isOfWeek?: true;
   /** Set in an answer about a guest, if it is its node's history that shows it. */
   readonly isOfHost?: true;
 }
@@ -42,7 +44,7 @@ export interface TasksAt {
 }
 
 const MAX_TASKS = 3;
-/** A task and its effect can be this far apart: load lags, and a shutdown takes a while. */
+/** A node goes on recording for this long after it has stopped its guests. */
 const LAG = 3 * MINUTE;
 /** A node records again within this many seconds of its boot. */
 export const BOOT_TAKES = 10 * MINUTE;
@@ -78,12 +80,8 @@ export function tasksAt(observation: Observation, target: MetricsTarget, tasks: 
   const matches = tasks
     .filter((task) => canAffect(task, target, observation))
     .flatMap((task) => {
-      const ran = {
-        from: task.start ?? 0,
-        to: task.state === 'running' ? Number.POSITIVE_INFINITY : (task.end ?? task.start ?? 0),
-      };
-      const met = moments.filter((moment) => ranAt(ran, moment, observation));
-      return met.map((moment) => ({ task, moment, overlap: overlapOf(ran, moment) }));
+      const met = moments.filter((moment) => ranAt(task, moment, observation));
+      return met.map((moment) => ({ task, moment, overlap: overlapOf(runOf(task), moment) }));
     });
   return [...groupBy(matches, ({ task }) => `${task.type} ${task.id}`).values()]
     .filter((runs) => new Set(runs.map(({ moment }) => moment)).size >= moments.length / 2)
@@ -100,9 +98,24 @@ export function withTasks(found: Found, read: TasksAt | undefined): Explained {
   return { ...found, tasks: isKnown ? met : undefined };
 }
 
-/** Whether a task ran at its time. A new level outlasts any task. */
-export function isAccountedFor({ observation, tasks = [] }: Explained): boolean {
-  return tasks.length > 0 && observation.kind !== 'step';
+/** The task to name beside an observation where there is room for only one. A new level outlasts any task. */
+export function leadingTask({ observation, target, tasks = [] }: Explained): Task | undefined {
+  if (observation.kind === 'step') return undefined;
+  const isOwn = (task: Task): boolean => target.kind === 'guest' && taskVmid(task) === target.vmid;
+  return tasks.find((task) => isGap(observation) || isOwn(task) || ranThrough(task, observation));
+}
+
+export function isAccountedFor(explained: Explained): boolean {
+  return leadingTask(explained) !== undefined;
+}
+
+/** A coarse history doesn't show when in an interval something happened, so a short task in it may have run hours apart. */
+export function overlapsForSure(task: Task, observation: Observation): boolean {
+  return observation.interval <= MINUTE || ranThrough(task, observation);
+}
+
+function ranThrough(task: Task, observation: Observation): boolean {
+  return momentsOf(observation).some((moment) => covers(task, moment));
 }
 
 export function comesDaily({ observation, recurs }: Pick<Explained, 'observation' | 'recurs'>): boolean {
@@ -110,29 +123,45 @@ export function comesDaily({ observation, recurs }: Pick<Explained, 'observation
   return rhythm?.every === DAY;
 }
 
-/** Whether something that still goes on began with a boot or a start. */
+/** Whether something that still goes on began within one interval of a boot or a start. */
 export function beganAt(observation: Observation, start: number | undefined): boolean {
   if (start === undefined || isGap(observation) || observation.isFirst) return false;
   const { kind, from, interval, isOngoing } = observation;
   const lasts = kind === 'step' || isOngoing;
   // In a history of days, the same interval means nothing.
-  return lasts && interval <= 3 * HOUR && start >= from - interval - BOOT_TAKES && start <= from + interval;
+  return lasts && interval <= 3 * HOUR && Math.abs(start - from) <= interval;
 }
 
 function canAffect(task: Task, target: MetricsTarget, observation: Observation): boolean {
   if (does(task, 'console', 'update-packages')) return false;
-  if (target.kind !== 'guest' || isStall(observation)) return true;
+  // A task that failed leaves no new level behind.
+  if (observation.kind === 'step' && task.state === 'failed') return false;
+  if (target.kind !== 'guest') return true;
+  if (isStall(observation) && movesData(task)) return true;
   // Backup jobs and bulk actions name no guest.
   return task.id === undefined || taskVmid(task) === target.vmid;
 }
 
-function ranAt(task: Period, moment: Period, observation: Observation): boolean {
+function ranAt(task: Task, moment: Period, observation: Observation): boolean {
   const { interval } = observation;
-  const onset = { from: moment.from - interval - LAG, to: moment.from + interval };
-  // A shutdown can take long, and the gap begins when it ends.
-  if (isGap(observation)) return overlapOf(task, onset) >= 0;
-  const beganWithIt = task.from >= onset.from && task.from <= onset.to;
-  return beganWithIt || overlapOf(task, moment) >= lengthOf(moment) * MIN_COVER;
+  const run = runOf(task);
+  if (covers(task, moment)) return true;
+  if (isGap(observation)) {
+    // Recording can have stopped in the last interval that has a measurement.
+    const from = moment.from - interval - (does(task, 'stop-all') ? LAG : 0);
+    return stopsGuest(task) && overlapOf(run, { from, to: moment.to }) >= 0;
+  }
+  // A change late in a long interval hardly moves its average, and shows only in the next.
+  const from = moment.from - (interval > MINUTE ? interval : 0);
+  return run.to >= from && run.from >= moment.from - interval - LAG && run.from <= moment.from + interval;
+}
+
+function covers(task: Task, moment: Period): boolean {
+  return overlapOf(runOf(task), moment) >= lengthOf(moment) * MIN_COVER;
+}
+
+function runOf({ start = 0, end = start, state }: Task): Period {
+  return { from: start, to: state === 'running' ? Number.POSITIVE_INFINITY : end };
 }
 
 /** What a node's history shows for the start of a gap in its own history, or in that of one of its guests. */

@@ -6,13 +6,14 @@ import { thresholdOf } from '../../config/health-thresholds.ts';
 import { closest } from '../../config/suggest.ts';
 import { lengthOf, type Period } from '../../time/period.ts';
 import { see, type Words } from '../../words/phrase.ts';
-import { readInventory } from '../inventory/read-inventory.ts';
+import { type Inventory, readInventory } from '../inventory/read-inventory.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import { guest, node, since, storage, until } from '../tool/params.ts';
 import { isWorthComparing } from './companions.ts';
 import { isAccountedFor } from './explain.ts';
 import { fillPoints, forecast } from './forecast.ts';
 import { type Gap, gapsOf } from './gaps.ts';
+import { hasMixedMemoryViews } from './memory-views.ts';
 import { digestSeries, type Grid, gridOf, type SeriesDigest } from './metrics-digest.ts';
 import {
   type Asked,
@@ -38,7 +39,7 @@ import {
 import { resolveMetricsTarget } from './metrics-target.ts';
 import { leadText, minuteOf } from './observation-text.ts';
 import { isGap, isStall, type Observation, observe } from './observe.ts';
-import { type Circumstances, readCircumstances } from './read-circumstances.ts';
+import { type Circumstances, lastStartOf, readCircumstances } from './read-circumstances.ts';
 import { readWithLonger } from './read-longer-history.ts';
 import { type MetricsTarget, type Point, SERIES, type SeriesSpec, TIMEFRAMES } from './read-metrics.ts';
 import { needsExplaining, onsetJournalNotes, onsetJournalText, onsetOf, readOnsetJournal } from './read-onset-journal.ts';
@@ -132,9 +133,13 @@ export const getMetrics = defineTool({
               'Another file system took its place, as when a disk is unmounted. per_day is about the present one; avg, max and min cover both.',
             ]
           : []),
+        ...(wanted.some(({ name }) => name === 'mem') ? memoryNotes(target, measured, shown) : []),
         ...notesFor(wanted, digests, target, measured, nodeOnline),
       ],
       next: [
+        ...(digests.length === 0 && isTooYoungFor(asked, target, inventory)
+          ? [see('get_metrics', `${subjectArguments(target)} timeframe=hour shows what is too recent for this history.`)]
+          : []),
         ...(target.kind === 'guest' && seen.some(isStall)
           ? [
               see(
@@ -166,7 +171,7 @@ function journalSteps(
   if (target.kind === 'storage') return [];
   // The timeline leads here with the period of a node's peak, and mustn't be led back to.
   if (target.kind === 'node' && asked.period !== undefined && observed.some(isWorthComparing)) return [];
-  const subject = target.kind === 'guest' ? `vmid=${target.vmid}` : `node=${target.node}`;
+  const subject = subjectArguments(target);
   if (onset !== undefined)
     return [see('get_incident_timeline', `${subject} ${timeArguments(onset)} shows what else happened then.`)];
   if (observed.length > 0 && observed.every(isAccountedFor)) return [];
@@ -176,6 +181,27 @@ function journalSteps(
       `${subject} ${periodArguments(asked)} adds its tasks and the journal, which this answer doesn't cover.`,
     ),
   ];
+}
+
+/** A long history has no point yet for what has run for less than one of its intervals. */
+function isTooYoungFor({ timeframe, period }: Asked, target: MetricsTarget, inventory: Inventory): boolean {
+  return period === undefined && timeframe !== 'hour' && lastStartOf(target, inventory) !== undefined;
+}
+
+function subjectArguments(target: MetricsTarget): string {
+  return target.kind === 'guest' ? `vmid=${target.vmid}` : `node=${target.node}`;
+}
+
+function memoryNotes(target: MetricsTarget, points: readonly Point[], shown: readonly Observation[]): readonly string[] {
+  if (target.kind !== 'guest' || target.type !== 'qemu') return [];
+  if (hasMixedMemoryViews(points))
+    return [
+      "For part of this period, mem is the host's view, because the guest's own didn't arrive. The switch is no change in use.",
+    ];
+  const hasJumped = shown.some((one) => (one.kind === 'peak' || one.kind === 'step') && one.series.name === 'mem');
+  return hasJumped && !points.some(({ values }) => values.has('memhost'))
+    ? ["mem also jumps when the balloon driver starts or stops reporting, which a history from before 9.0 doesn't show."]
+    : [];
 }
 
 function knownSeries(target: MetricsTarget): readonly SeriesSpec[] {
@@ -227,10 +253,14 @@ function isWanted(observation: Observation, named: readonly SeriesSpec[] | undef
   return named === undefined || named.some(({ name }) => moved.includes(name));
 }
 
-function samplesText(grid: Grid, gaps: readonly Gap[]): string {
-  if (gaps.length === 0) return `${resolutionText(grid)}, no gaps`;
+/** The time before the first measurement is no gap: the node or guest may not have existed yet. */
+function samplesText(grid: Grid, all: readonly Gap[]): string {
+  const [first] = all;
+  const samples = `${resolutionText(grid)}${first?.isFirst ? `, none before ${minuteOf(first.to)}` : ''}`;
+  const gaps = all.filter(({ isFirst }) => !isFirst);
+  if (gaps.length === 0) return first === undefined ? `${samples}, no gaps` : samples;
   const longest = formatDuration(Math.max(...gaps.map(lengthOf)));
-  return `${resolutionText(grid)}, ${gaps.length === 1 ? `1 gap of ${longest}` : `${gaps.length} gaps, the longest ${longest}`}`;
+  return `${samples}, ${gaps.length === 1 ? `1 gap of ${longest}` : `${gaps.length} gaps, the longest ${longest}`}`;
 }
 
 function notesFor(

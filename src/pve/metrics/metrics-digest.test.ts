@@ -29,8 +29,8 @@ describe('a series whose interval changes', () => {
       ...Array.from({ length: 4 }, (_u, i) => point(2.5 * DAY + i * HALF, { cpu: 1 })),
     ];
     expect(gridOf(points).resolutions).toEqual([
-      { points: 2, step: DAY },
-      { points: 4, step: HALF },
+      { points: 2, measured: 2, step: DAY },
+      { points: 4, measured: 4, step: HALF },
     ]);
   });
 });

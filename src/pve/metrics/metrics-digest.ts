@@ -1,10 +1,13 @@
 import { type Digest, digest, sparkline } from '../../answer/sparkline.ts';
 import { DAY } from '../../time/durations.ts';
+import { isMeasured } from './gaps.ts';
 import { type Point, type SeriesSpec, seriesValue, type Unit } from './read-metrics.ts';
 
 /** A run of evenly spaced data points. */
 interface Resolution {
   readonly points: number;
+  /** How many of them hold a measurement. */
+  readonly measured: number;
   /** In seconds. */
   readonly step: number;
 }
@@ -28,18 +31,25 @@ const MAX_SLOTS = 20_000;
 export function gridOf(points: readonly Point[]): Grid {
   const steps = points.slice(1).map((point, index) => point.time - (points[index]?.time ?? point.time));
   const [first] = steps;
-  if (first === undefined) return { step: 0, slots: points, resolutions: [{ points: points.length, step: 0 }] };
+  if (first === undefined)
+    return {
+      step: 0,
+      slots: points,
+      resolutions: [{ points: points.length, measured: points.filter(isMeasured).length, step: 0 }],
+    };
   const finest = Math.max(1, Math.min(...steps));
   const span = (points.at(-1)?.time ?? 0) - (points[0]?.time ?? 0);
   const step = Math.max(finest, Math.ceil(span / MAX_SLOTS));
   const slots: Point[] = [];
-  const resolutions: { points: number; step: number }[] = [];
+  const resolutions: { points: number; measured: number; step: number }[] = [];
   points.forEach((point, index) => {
     // Each point covers the time until the next point. For the last point, reuse the previous interval.
     const lasts = steps[index] ?? steps.at(-1) ?? step;
-    const current = resolutions.at(-1);
-    if (current?.step === lasts) current.points += 1;
-    else resolutions.push({ points: 1, step: lasts });
+    const last = resolutions.at(-1);
+    const current = last?.step === lasts ? last : { points: 0, measured: 0, step: lasts };
+    if (current !== last) resolutions.push(current);
+    current.points += 1;
+    current.measured += Number(isMeasured(point));
     for (let n = 0; n < Math.max(1, Math.round(lasts / step)); n += 1) slots.push(point);
   });
   return { step, slots, resolutions: joined(resolutions) };

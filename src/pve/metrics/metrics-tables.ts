@@ -16,12 +16,12 @@ import {
   text,
   time,
 } from '../../answer/spec.ts';
-import { formatDuration } from '../../answer/units.ts';
+import { counted, formatDuration } from '../../answer/units.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import { lengthOf } from '../../time/period.ts';
 import type { Gap } from './gaps.ts';
 import { type Grid, type SeriesDigest, startOf, thinned } from './metrics-digest.ts';
-import { circumstancesText, companionsText, minuteOf, taskText } from './observation-text.ts';
+import { circumstancesText, companionsText, minuteOf, taskThenText } from './observation-text.ts';
 import type { Circumstances } from './read-circumstances.ts';
 import { intervalsOf, type Point, type SeriesSpec, type Unit } from './read-metrics.ts';
 
@@ -128,7 +128,7 @@ export function observationRows(all: readonly Circumstances[]) {
       kind: observation.kind === 'plateau' ? 'spell' : observation.kind,
       series: 'series' in observation ? observation.series.name : undefined,
       what: circumstancesText(one),
-      tasks_then: tasks?.length === 0 ? ['none'] : tasks?.map(taskText),
+      tasks_then: tasks?.length === 0 ? ['none'] : tasks?.map((task) => taskThenText(observation, task)),
       guests_then: guests && companionsText(guests.risen, guests.compared),
     };
   });
@@ -140,7 +140,11 @@ const MAX_GAPS = 5;
 export function spanOf(measured: readonly Point[], grid: Grid, gaps: readonly Gap[]) {
   const newest = gaps
     .slice(-MAX_GAPS)
-    .map((gap) => `${minuteOf(gap.from)} to ${minuteOf(gap.to)} (${formatDuration(lengthOf(gap))})`);
+    .map((gap) =>
+      gap.isFirst
+        ? `before ${minuteOf(gap.to)}`
+        : `${minuteOf(gap.from)} to ${minuteOf(gap.to)} (${formatDuration(lengthOf(gap))})`,
+    );
   const earlier = gaps.length > MAX_GAPS ? [`${gaps.length - MAX_GAPS} earlier`] : [];
   return {
     from: intervalsOf(measured)[0]?.from,
@@ -152,10 +156,8 @@ export function spanOf(measured: readonly Point[], grid: Grid, gaps: readonly Ga
 
 export function resolutionText({ resolutions }: Grid): string {
   return resolutions
-    .map(
-      ({ points, step }) =>
-        `${points} ${points === 1 ? 'sample' : 'samples'}${step === 0 ? '' : ` at ${formatDuration(step)} intervals`}`,
-    )
+    .filter(({ measured }) => measured > 0)
+    .map(({ measured, step }) => `${counted(measured, 'sample')}${step === 0 ? '' : ` at ${formatDuration(step)} intervals`}`)
     .join(', then ');
 }
 

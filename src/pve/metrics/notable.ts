@@ -54,7 +54,10 @@ export function notableIn(
     recent.some(
       ({ observation, recurs }) => recurs === one || (one.kind === observation.kind && overlapOf(one, observation) > 0),
     );
-  return [...recent, ...lasting.filter((one) => !isListed(one)).map((observation) => ({ observation, target }))];
+  return [
+    ...recent,
+    ...lasting.filter((one) => !isListed(one)).map((observation): Found => ({ observation, target, isOfWeek: true })),
+  ];
 }
 
 function isNotable(observation: Observation, target: Subject): boolean {
@@ -158,7 +161,7 @@ export function isOrdinary({ observation, target, tasks = [] }: Explained, earli
     const isOver = observation.kind === 'gap';
     if (target.kind === 'node') return isOver && tasks.some((task) => does(task, 'stop-all'));
     // A backup in stop mode leaves a gap. One that leaves the guest off isn't ordinary.
-    return tasks.some((task) => stopsGuest(task) || does(task, 'pause') || (isOver && isUsualBackup(task, earlier)));
+    return tasks.some((task) => stopsGuest(task) || (isOver && isUsualBackup(task, earlier)));
   }
   if (observation.kind === 'plateau') {
     if (observation.ceiling === undefined) return tasks.some((task) => does(task, 'pause', 'suspend'));

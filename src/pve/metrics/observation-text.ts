@@ -11,16 +11,16 @@ import {
   isoTime,
   wholePercent,
 } from '../../answer/units.ts';
+import { groupBy } from '../../collections/group-by.ts';
 import { DAY, MINUTE } from '../../time/durations.ts';
 import { lengthOf } from '../../time/period.ts';
 import { labelInSentence } from '../inventory/guest-names.ts';
 import type { Task } from '../tasks/read-tasks.ts';
 import { actionName, movesData } from '../tasks/task-types.ts';
 import type { Companion, Compared } from './companions.ts';
-import { type Explained, isAccountedFor } from './explain.ts';
+import { type Explained, leadingTask, overlapsForSure } from './explain.ts';
 import { isGap, type Movement, type Observation } from './observe.ts';
 import type { Circumstances } from './read-circumstances.ts';
-import type { MetricsTarget } from './read-metrics.ts';
 import type { Dip } from './shape/dips.ts';
 import type { Peak } from './shape/peaks.ts';
 import type { Plateau } from './shape/plateaus.ts';
@@ -62,7 +62,9 @@ function levelText(name: string, level: number): string {
 export function observationText(observation: Observation): string {
   if (!('series' in observation)) {
     if (observation.kind === 'end') return 'nothing has been recorded since then';
-    return `nothing was recorded for ${observation.isFirst ? 'at least ' : ''}${formatDuration(lengthOf(observation))}`;
+    // The node or guest may not have existed yet.
+    if (observation.isFirst) return `the history has no measurements before ${minuteOf(observation.to)}`;
+    return `nothing was recorded for ${formatDuration(lengthOf(observation))}`;
   }
   const along = observation.along.slice(0, MAX_ALONG).map(alongText);
   return `${nameOf(observation)} ${shapeText(observation)}${along.length === 0 ? '' : `, with ${inSentence(along)}`}`;
@@ -168,7 +170,7 @@ function clockOf(epochSeconds: number): string {
 }
 
 /** Such as `restore (qmrestore 102) by root@pam`. */
-export function taskText(task: Task): string {
+function taskText(task: Task): string {
   const { type, id, user, state } = task;
   const name = id === undefined ? type : `${type} ${id}`;
   return `${movesData(task) ? `${actionName(task)} (${name})` : name}${user === undefined ? '' : ` by ${user}`}${state === 'failed' ? ', failed' : ''}`;
@@ -201,27 +203,43 @@ function explainedText({ observation, target, recurs, host }: Explained): string
 
 /** The same, with the boot or start at which it began. */
 export function circumstancesText(one: Circumstances): string {
-  const { start, target } = one;
+  const { start } = one;
   if (start === undefined) return explainedText(one);
   const kernel = start.kernel === undefined ? '' : `, and it has run kernel ${start.kernel} since`;
-  return `${explainedText(one)}; ${startText(target)}${kernel}`;
+  return `${explainedText(one)}; ${startText(one)}${kernel}`;
 }
 
-function startText({ kind }: MetricsTarget): string {
-  return `it began when ${kind === 'guest' ? 'the guest was last started or migrated' : 'the node last booted'}`;
+function startText({ target, observation }: Explained): string {
+  const start = target.kind === 'guest' ? 'the guest was last started or migrated' : 'the node last booted';
+  return observation.interval > MINUTE ? `${start} ${withinText(observation)}` : `it began when ${start}`;
+}
+
+/** Such as `at that time: backup (vzdump)`, or `within 3 h of that: qmstart 102` if the history is too coarse to tell. */
+export function tasksThenText(observation: Observation, tasks: readonly Task[]): string {
+  const byTime = groupBy(tasks, (task) => (overlapsForSure(task, observation) ? 'at that time' : withinText(observation)));
+  return [...byTime].map(([when, some]) => `${when}: ${some.map(taskText).join('; ')}`).join('; ');
+}
+
+/** The same for one task, under a heading that says "then". */
+export function taskThenText(observation: Observation, task: Task): string {
+  return overlapsForSure(task, observation) ? taskText(task) : `${taskText(task)} (${withinText(observation)})`;
+}
+
+function withinText({ interval }: Observation): string {
+  return `within ${formatDuration(interval)} of that`;
 }
 
 /** For the headline of get_metrics. */
 export function leadText(one: Circumstances): string {
   const { observation, guests, start, target, recurs } = one;
-  const task = isAccountedFor(one) ? one.tasks?.[0] : undefined;
+  const task = leadingTask(one);
   // Writes can cease because traffic did, so a dip's first series says too little.
   const isShortened = 'series' in observation && observation.kind !== 'dip';
   const what = observationText(isShortened ? { ...observation, along: [] } : observation);
   const parts = [observation.kind === 'rhythm' ? what : `at ${minuteOf(observation.from)}, ${what}`];
   if (recurs !== undefined) parts.push(`it peaks ${rhythmText(recurs)}`);
-  if (start !== undefined) parts.push(startText(target));
-  if (task !== undefined) parts.push(`at that time: ${taskText(task)}`);
+  if (start !== undefined) parts.push(startText(one));
+  if (task !== undefined) parts.push(tasksThenText(observation, [task]));
   // Beside a task, it is no news that no guest rose.
   if (guests !== undefined && (guests.risen.length > 0 || task === undefined))
     parts.push(target.kind === 'storage' ? writersText(guests) : `${risenText(guests)} rose with it`);
@@ -254,6 +272,6 @@ export function historyText(explained: Explained): string {
   // If its node recorded nothing either, the guest may well have been running.
   if (target.kind === 'guest' && isGap(observation) && host?.wasSilent !== true)
     parts.push(observation.kind === 'end' ? 'no task stopped it' : 'no task explains the gap');
-  if (tasks.length > 0) parts.push(`at that time: ${tasks.map(taskText).join('; ')}`);
+  if (tasks.length > 0) parts.push(tasksThenText(observation, tasks));
   return parts.join('; ');
 }

@@ -61,7 +61,8 @@ export async function readCircumstances(
   return withGaps(compared.data, tasks, week, deniedAsHidden(host, "the node's metrics"), status, compared);
 }
 
-function lastStartOf(target: MetricsTarget, { nodes, guests, readAt }: Inventory): number | undefined {
+/** Undefined unless it is running. */
+export function lastStartOf(target: MetricsTarget, { nodes, guests, readAt }: Inventory): number | undefined {
   if (target.kind === 'storage') return undefined;
   const subject =
     target.kind === 'guest'

@@ -2,7 +2,6 @@
 
 import { attempt, attemptReading, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
 import { DAY } from '../../time/durations.ts';
-import { lengthOf } from '../../time/period.ts';
 import { see, type Words } from '../../words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
@@ -92,7 +91,7 @@ export function historyNext(lines: readonly Explained[]): readonly Words[] {
   if (first === undefined) return [];
   const { target, observation } = first;
   const subject = target.kind === 'guest' ? `vmid=${target.vmid}` : `node=${target.node}`;
-  const timeframe = lengthOf(observation) > DAY || observation.kind === 'step' ? ' timeframe=week' : '';
+  const timeframe = first.isOfWeek ? ' timeframe=week' : '';
   const shows = target.kind === 'node' && isLoad(observation) ? 'names the guests that were busy then' : 'shows its history';
   return [see('get_metrics', `${subject}${timeframe} ${shows}.`)];
 }

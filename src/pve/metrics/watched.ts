@@ -1,6 +1,7 @@
 /** The series in which shapes are looked for, and what counts as much in each. */
 
 import { nodeMemory } from '../nodes/node-memory.ts';
+import { inOneMemoryView } from './memory-views.ts';
 import { intervalsOf, type MetricsTarget, type Point, SERIES, seriesValue } from './read-metrics.ts';
 import { type Sample, topOf } from './shape/samples.ts';
 import type { Scale } from './shape/shapes.ts';
@@ -59,7 +60,10 @@ export function samplesOf(points: readonly Point[], kind: MetricsTarget['kind'],
   const series = SERIES[kind].find((one) => one.name === name);
   if (series === undefined) throw new Error(`not a series of a ${kind}: ${name}`);
   const limit = name === 'arcsize' ? 'memtotal' : series.limit;
-  return intervalsOf(points).flatMap(({ from, to, point: { values, highest } }) => {
+  const usable = name === 'mem' ? new Set(inOneMemoryView(points)) : undefined;
+  return intervalsOf(points).flatMap(({ from, to, point }) => {
+    if (usable?.has(point) === false) return [];
+    const { values, highest } = point;
     const average = seriesValue(values, series);
     const whole = limit === undefined ? 1 : values.get(limit);
     if (average === undefined || !whole) return [];

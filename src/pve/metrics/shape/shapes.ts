@@ -55,12 +55,22 @@ function changesOf(samples: readonly Sample[], scale: Scale): readonly Shape[] {
   const cuts = steps.map(({ from }) => samples.findIndex((sample) => sample.from === from));
   const levels = cutAt(samples, cuts).map((level) => without(ramps, level));
   const daily = dailyRhythmsOf(samples, least);
-  const peaks = levels.flatMap((level) => peaksOf(level, least)).filter((peak) => !daily.some((one) => isPartOf(peak, one)));
+  const peaks = levels
+    .flatMap((level) => peaksOf(level, least))
+    .filter((peak) => !daily.some((one) => isPartOf(peak, one)))
+    .filter((peak) => !steps.some((step) => isEdgeOf(step, peak, samples, least)));
   const beat = (faint < least ? shortBeatOf(samples, least / 2) : undefined) ?? beatOf(peaks);
   const irregular = peaks.filter((peak) => beat === undefined || !isPartOf(peak, beat));
   const asLevel = scale.keeps ? asRise : asStep;
   const single = notable(irregular, scale).map((peak) => asLevel(peak, samples) ?? peak);
   return [...withLongPeaks(steps, samples), ...daily, ...(beat === undefined ? [] : [beat]), ...single];
+}
+
+/** A step within a long interval lifts that interval's maximum to the higher level, while its average stays near the lower. */
+function isEdgeOf(step: Step, peak: Peak, samples: readonly Sample[], least: number): boolean {
+  if (during(samples, peak).length > 1 || overlapOf(step, peak) < 0) return false;
+  const beside = without([peak], during(samples, widened(step, lengthOf(peak))));
+  return peak.top <= topOf(beside) + least / 2;
 }
 
 function isApart(step: Step, climb: Period): boolean {
