@@ -50,6 +50,7 @@ const packageIn = (CurrentState: string) => ({
   versions: new Map([['n1', parseNodeVersions([{ Package: 'qemu-server', Version: '9', CurrentState }])]]),
 });
 const dead = (name: string, unit = 'enabled') => service(name, 'dead', { active: 'inactive', unit });
+const hourly = (share: number) => ({ share, minutes: 60 });
 const pair = [node('n1'), node('n2')];
 /** The same status on a second node. */
 const twice = ({ nodeStatus }: ReturnType<typeof status>) => ({
@@ -79,18 +80,18 @@ export const cases: Cases = {
     near: [{ figures: [node('n1', { disk: 84 * GIB }), node('n2', { maxDisk: 0, disk: 0 })] }],
   },
   'PVE-N03': {
-    fires: { figures: [node('n1', { cpu: 0.95 }), node('n2', { cpu: 0.95 })], cpuUse: new Map([['n1', 0.93]]) },
+    fires: { figures: [node('n1', { cpu: 0.95 }), node('n2', { cpu: 0.95 })], cpuUse: new Map([['n1', hourly(0.93)]]) },
     on: ['n1', 'n2:info'],
     second: {
       figures: pair,
       cpuUse: new Map([
-        ['n1', 0.93],
-        ['n2', 0.93],
+        ['n1', hourly(0.93)],
+        ['n2', hourly(0.93)],
       ]),
     },
     near: [
       { figures: [node('n1', { cpu: 0.85 }), node('n2', { cpu: undefined })] },
-      { figures: [node('n1', { cpu: 0.99 })], cpuUse: new Map([['n1', 0.05]]) },
+      { figures: [node('n1', { cpu: 0.99 })], cpuUse: new Map([['n1', hourly(0.05)]]) },
     ],
   },
   'PVE-N04': {
@@ -132,18 +133,18 @@ export const cases: Cases = {
     near: [status({ load: [40, 20, 11] }), status({ load: [] })],
   },
   'PVE-N07': {
-    fires: { ioWait: new Map([['n1', 0.3]]) },
+    fires: { ioWait: new Map([['n1', hourly(0.3)]]) },
     on: ['n1'],
     second: {
       ioWait: new Map([
-        ['n1', 0.3],
-        ['n2', 0.3],
+        ['n1', hourly(0.3)],
+        ['n2', hourly(0.3)],
       ]),
     },
     near: [
       {
         ioWait: new Map([
-          ['n1', 0.1],
+          ['n1', hourly(0.1)],
           ['n2', undefined],
         ]),
       },

@@ -12,6 +12,19 @@ import { see } from '../../../words/phrase.ts';
 import { bytesUsed, type Check, defineCheck, limitCheck } from './define-check.ts';
 
 /** Health checks covering node resources, clocks and name servers. */
+/** An hour's history lacks its newest minutes. */
+const WHOLE_HOUR = 55;
+/** Starting its guests keeps a node busy for this many minutes after a boot. */
+const BRIEF = 15;
+
+function recordedText({ minutes }: { readonly minutes: number }): string {
+  return minutes >= WHOLE_HOUR ? 'the last hour' : `the ${minutes} min recorded in the last hour`;
+}
+
+function mildIfBrief({ minutes }: { readonly minutes: number }): { readonly severity?: 'info' } {
+  return minutes < BRIEF ? { severity: 'info' } : {};
+}
+
 export const nodeChecks: readonly Check[] = [
   limitCheck({
     id: 'PVE-N02',
@@ -49,7 +62,7 @@ export const nodeChecks: readonly Check[] = [
         // A single sample says little: any backup or compilation fills the CPUs for a moment.
         return mean === undefined
           ? { on: onNode(node), share: cpu, of: `${maxCpu} CPUs at the moment`, severity: 'info' }
-          : { on: onNode(node), share: mean, of: `${maxCpu} CPUs over the last hour` };
+          : { on: onNode(node), share: mean.share, of: `${maxCpu} CPUs over ${recordedText(mean)}`, ...mildIfBrief(mean) };
       }),
   }),
   defineCheck({
@@ -84,7 +97,10 @@ export const nodeChecks: readonly Check[] = [
     command: 'ssh <node> cat /proc/pressure/io; ssh <node> vmstat -d',
     needs: ['ioWait'],
     limits: ['io-wait-warning'],
-    measure: ({ ioWait }) => [...ioWait].map(([node, share]) => ({ on: onNode(node), share, of: 'the last hour' })),
+    measure: ({ ioWait }) =>
+      [...ioWait].flatMap(([node, mean]) =>
+        mean === undefined ? [] : [{ on: onNode(node), share: mean.share, of: recordedText(mean), ...mildIfBrief(mean) }],
+      ),
   }),
   defineCheck({
     id: 'PVE-N11',

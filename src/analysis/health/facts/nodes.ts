@@ -1,5 +1,6 @@
 /** Facts about the state of each node. */
 
+import { sum } from '../../../answer/units.ts';
 import { type Inventory, withAges } from '../../../pve/inventory/read-inventory.ts';
 import { isBuiltIn, readCertificates, readUsesAcme } from '../../../pve/maintenance/read-certificates.ts';
 import { readMetrics } from '../../../pve/metrics/read-metrics.ts';
@@ -70,9 +71,15 @@ export async function readAgedInventory({ call, base, wanted, once }: ReadContex
   return withAges(call.session, base.inventory, new Map(uptimes));
 }
 
-function hourlyMean(series: string): FactEntry<PerNode<number | undefined>> {
+interface HourlyMean {
+  readonly share: number;
+  /** How many of the hour's minutes were recorded. */
+  readonly minutes: number;
+}
+
+function hourlyMean(series: string): FactEntry<PerNode<HourlyMean | undefined>> {
   const mean = (values: readonly number[]) =>
-    values.length === 0 ? undefined : values.reduce((sum, value) => sum + value, 0) / values.length;
+    values.length === 0 ? undefined : { share: sum(values) / values.length, minutes: values.length };
   return derivedFact(
     history,
     (nodes) => new Map([...nodes].map(([node, points]) => [node, mean(points.flatMap((p) => p.values.get(series) ?? []))])),

@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { factsOf, NOW, node } from '../../../../test/support/health-facts.ts';
+import { checkContext } from '../../../findings/check.ts';
+import { nodeChecks } from './nodes.ts';
+
+test.each(['PVE-N03', 'PVE-N07'])('%s says how much of the hour was recorded, and a few minutes are no warning', (id) => {
+  const foundIn = (minutes: number) => {
+    const means = new Map([['n1', { share: 0.92, minutes }]]);
+    const facts = factsOf({ figures: [node('n1')], cpuUse: means, ioWait: means });
+    const check = nodeChecks.find((each) => each.id === id);
+    const found = check?.judge(facts, checkContext(NOW * 1000, {}));
+    return found?.map(({ severity = check?.severity, evidence }) => [severity, /(\d+) min/.exec(evidence)?.[1]]);
+  };
+  expect([4, 30, 59].map(foundIn)).toEqual([[['info', '4']], [['warning', '30']], [['warning', undefined]]]);
+});
