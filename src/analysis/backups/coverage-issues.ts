@@ -20,19 +20,20 @@ const QUOTED_CHARS = 100;
 
 /** Everything that is wrong with a guest's backups, beyond what its state says. */
 export function issuesOf(c: GuestCoverage): readonly string[] {
-  const { guest, state, targets = [], lastRun, vanished } = c;
+  const { guest, state, targets = [], vanished } = c;
   const issues = [
     ...new Set(targets.flatMap((target) => targetIssue(target, guest))),
     c.isPoolHidden && "can't see whether a job selects its pool: needs Pool.Audit on /pool",
     c.nearMiss && nearMissText(c.nearMiss, guest),
     lossText(c.leftOut),
-    lastRun?.ok === false && `last run failed${lastRun.why === undefined ? '' : `: ${lastRun.why}`}`,
+    failedRunsText(c),
+    unseenRunText(c),
     loggedErrorsText(c),
     dumpText(c),
     vanished && `the successful backup from ${isoTime(vanished.time)?.slice(0, 16)}Z has been deleted`,
     ...c.flaws,
     ...doubtsOn(c.good[0]),
-    c.newFor !== undefined && `created ${formatDuration(c.newFor)} ago, so its first backup isn't overdue`,
+    c.newFor !== undefined && c.runs.length === 0 && `created ${formatDuration(c.newFor)} ago, so its first backup isn't overdue`,
     c.good.length === 0 && othersText(c.others),
     c.mayPredate && "when it was created was not read, so its backups may be an earlier guest's",
     otherNameText(c.otherName),
@@ -46,6 +47,22 @@ export function issuesOf(c: GuestCoverage): readonly string[] {
     !c.isNodeOnline && targets.length > 0 && `no job can back it up while ${guest.node} is offline`,
   ];
   return issues.filter((issue) => typeof issue === 'string');
+}
+
+function failedRunsText({ runs }: GuestCoverage): string | undefined {
+  const worked = runs.findIndex(({ ok }) => ok);
+  const failed = worked < 0 ? runs : runs.slice(0, worked);
+  const [last] = failed;
+  if (last === undefined) return undefined;
+  return `last ${failed.length === 1 ? 'run' : `${failed.length} runs`} failed${last.why === undefined ? '' : `: ${last.why}`}`;
+}
+
+/** A run that worked, where the storage can't show its backup. */
+function unseenRunText({ runs, good: [newest], state }: GuestCoverage): string | undefined {
+  const run = runs.find(({ ok }) => ok);
+  const isUnseen = state === 'unreachable' || state === 'hidden';
+  if (run === undefined || !isUnseen || (newest?.time ?? 0) >= run.time - MINUTE) return undefined;
+  return `a run backed it up at ${isoTime(run.time)?.slice(0, 16)}Z${run.storage === undefined ? '' : `, to ${run.storage}`}`;
 }
 
 /** Quotes only the most severe error. */

@@ -48,6 +48,17 @@ test.each<[string, readonly GuestRun[], readonly Backup[], readonly RegExp[]]>([
   for (const [index, issue] of issues.entries()) expect(reported[index]).toMatch(issue);
 });
 
+test("a new guest whose storage is away has its runs, and isn't said to wait for its first backup", () => {
+  const given = { jobs: [job({ storage: 'usb' })], creationTimes: new Map([[100, NOW - 2 * H]]) };
+  const failed = [60, 600].map((ago) => run(ago, { ok: false, why: 'away' }));
+  const runs = new Map([[100, [...failed, run(H, { storage: 'usb' })]]]);
+  expect(judge({ ...given, runs }).issues.slice(1)).toEqual([
+    'last 2 runs failed: away',
+    expect.stringMatching(/backed it up .* usb$/),
+  ]);
+  expect(judge(given).issues.slice(1)).toEqual([expect.stringContaining("isn't overdue")]);
+});
+
 const weekly = { schedule: 'sun 01:00' };
 const monthly = { id: 'monthly', schedule: '*-01 01:00' };
 

@@ -63,6 +63,8 @@ export interface GuestCoverage extends BackupEvidence, BackupVerdict {
   readonly skippedPaths: readonly string[];
   /** Describes its backups that can't be relied on. */
   readonly flaws: readonly string[];
+  /** Those that were read, newest first. */
+  readonly runs: readonly GuestRun[];
   readonly lastRun: GuestRun | undefined;
   /** Its last successful run, if the backup that it made is gone. */
   readonly vanished: GuestRun | undefined;
@@ -114,6 +116,7 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       safety,
       skippedPaths: guest.type === 'lxc' ? skippedByAll(targets ?? []) : [],
       flaws: flawsOf(copies, guest.lock, now),
+      runs,
       lastRun: runs[0],
       vanished: vanishedRun(runs, copies, (storage) => isAllRead(guest, facts, storage)),
       ...evidence,

@@ -11,6 +11,7 @@ import {
   readBackupRuns,
   withRunsThatMade,
 } from '../../pve/backups/read-backup-runs.ts';
+import { withRefusedRuns } from '../../pve/backups/read-failed-runs.ts';
 import { readVisibleJobs } from '../../pve/backups/read-jobs.ts';
 import { type Guest, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
@@ -77,7 +78,8 @@ export async function readCoveragePage(
     readPageFacts(call, inventory, guests, page, options),
   ]);
   const { facts, wanted, ...rest } = reading;
-  const judgedBy = ({ byGuest }: BackupRuns) => wanted.map(backupJudge({ ...facts, runs: byGuest }, options));
+  const judgedBy = (read: BackupRuns) =>
+    wanted.map(backupJudge({ ...facts, runs: withRefusedRuns(read, facts.jobs ?? [], wanted) }, options));
   const atFirst = judgedBy(latest.data);
   const newest = atFirst.flatMap(newestIfRecent);
   const further = await withRunsThatMade(call, latest.data, newest, MAX_FURTHER_LOGS);

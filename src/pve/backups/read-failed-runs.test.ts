@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { job } from '../../../test/support/health-facts.ts';
+import { guest, job, task } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { parseInventory } from '../inventory/read-inventory.ts';
-import { jobForCommand, readFailedRuns } from './read-failed-runs.ts';
+import { jobForCommand, readFailedRuns, withRefusedRuns } from './read-failed-runs.ts';
 import type { BackupJob } from './read-jobs.ts';
 
 const DAY = 86_400;
@@ -35,6 +35,15 @@ const read = (statuses: readonly string[], jobs: readonly BackupJob[], more: rea
   return readFailedRuns(call, inventory, jobs, 'n1', 3);
 };
 const all = job('nightly', { schedule: '02:00' });
+
+test("a run that failed before it came to any guest counts for its job's guests on its node", () => {
+  const refused = task('vzdump', { id: undefined, node: 'n1', user: 'root@pam', state: 'failed', status: REFUSED });
+  const log = { task: refused, head: [], guests: [], errors: [], storage: undefined, isOutside: false, isWhole: true };
+  const jobs = [job('some', { selection: { kind: 'guests', vmids: [100, 102] } })];
+  const guests = [guest(100), guest(101), guest(102, { node: 'n2' })];
+  const runs = withRefusedRuns({ byGuest: new Map(), logs: [log] }, jobs, guests);
+  expect([...runs.values()]).toMatchObject([[{ ok: false, why: REFUSED }], [], []]);
+});
 
 describe('failed runs of a job', () => {
   test('are counted since the last success, and include the first failure time and the affected guests', async () => {

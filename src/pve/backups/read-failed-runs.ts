@@ -4,13 +4,15 @@ import { groupBy } from '../../collections/group-by.ts';
 import { DAY } from '../../time/durations.ts';
 import { allowedAge, longestPause } from '../../time/schedule.ts';
 import type { Call } from '../api/call.ts';
-import type { Inventory } from '../inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../inventory/read-inventory.ts';
 import type { LogLine } from '../tasks/read-task-log.ts';
 import { newestTaskFirst, type Task } from '../tasks/read-tasks.ts';
 import { latestPerTimeOfDay, MAX_START_DELAY_S, startedTogether } from '../tasks/streaks.ts';
 import { failedAsOne, type GuestOutcome } from '../tasks/task-failure.ts';
-import { does } from '../tasks/task-types.ts';
-import { commandIn, readBackupLog } from './read-backup-log.ts';
+import { does, isBackupJob } from '../tasks/task-types.ts';
+import { jobSelects } from './job-coverage.ts';
+import { commandIn, type GuestRun, type RunsByGuest, readBackupLog } from './read-backup-log.ts';
+import type { BackupRuns } from './read-backup-runs.ts';
 import { type BackupJob, targetOf } from './read-jobs.ts';
 import { BACKUP_HISTORY, readBackupTasks } from './read-last-runs.ts';
 
@@ -86,6 +88,25 @@ export async function readFailedRuns(
   const newest = [...groupBy(runs, ({ job }) => job).values()].map(([first]) => first);
   const unread = truncationGaps(failed.length > logs, `only the newest ${logs} failed backups on ${node} were read`);
   return withGaps(newest, gaps, out.gaps, unread);
+}
+
+/** Adds to each guest's runs those of its jobs that failed before they came to any guest, and so name none. */
+export function withRefusedRuns(
+  { byGuest, logs }: Pick<BackupRuns, 'byGuest' | 'logs'>,
+  jobs: readonly BackupJob[],
+  guests: readonly Guest[],
+): RunsByGuest {
+  const refused = logs
+    .filter(({ task, guests: named }) => isBackupJob(task) && isScheduled(task) && task.state === 'failed' && named.length === 0)
+    .map(({ task, head }) => ({ task, job: jobOfRun(task, head, jobs) }));
+  const runsOf = (guest: Guest): readonly GuestRun[] => {
+    const missed = refused.filter(
+      ({ task, job }) => job !== undefined && task.node === guest.node && jobSelects(job, guest) === true,
+    );
+    const failed = missed.map(({ task }) => ({ task, time: task.start ?? 0, ok: false, why: task.status, storage: undefined }));
+    return [...(byGuest.get(guest.vmid) ?? []), ...failed].sort((a, b) => b.time - a.time);
+  };
+  return new Map(guests.map((guest) => [guest.vmid, runsOf(guest)]));
 }
 
 /** The job that started a backup task, going by the task's log; undefined unless exactly one job matches. */
