@@ -27,7 +27,7 @@ export interface BackupCopy {
   readonly hasDamagedManifest?: boolean | undefined;
   readonly protected: boolean | undefined;
   readonly encrypted: boolean | undefined;
-  /** `ok`, `failed` or `none`; undefined if it is hidden, or if the storage can't verify. */
+  /** `ok`, `failed`, `failed-elsewhere` or `none`; undefined if it is hidden, or if the storage can't verify. */
   readonly verification: string | undefined;
   readonly verifiedAt?: number | undefined;
   /** The id of the task that verified it, if the cluster lists it. */

@@ -83,9 +83,10 @@ function dumpText({ dump, good: [newest] }: GuestCoverage): string | undefined {
 /** What casts doubt on a backup that has no defect of its own. */
 export function doubtsOn(copy: BackupCopy | undefined): readonly string[] {
   if (copy === undefined) return [];
-  const { storage, isDoubtful, strandedOn } = copy;
+  const { storage, isDoubtful, verification, strandedOn } = copy;
   const doubts = [
     isDoubtful && `its backups on ${storage} may share damaged data: verify them again, skipping none`,
+    verification === 'failed-elsewhere' && `its backup on ${storage} is a copy of one that failed verification: verify it too`,
     isUnchecked(copy) && `whether its backups on ${storage} failed verification was not read`,
     strandedOn && `its newest backup lies on the root file system of ${strandedOn}, where ${storage} isn't mounted`,
   ];

@@ -1,7 +1,10 @@
 import { fanOut } from '../../api/fan-out.ts';
-import { type Problem, type Reading, withGaps } from '../../api/reading.ts';
+import { textOf } from '../../api/lenient.ts';
+import { attemptReading, type Problem, type Reading, withGaps } from '../../api/reading.ts';
+import { parseVerification } from '../../pbs/snapshots/verification.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readStorageBackups } from '../../pve/storage/read-backups.ts';
+import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import type { StorageLocation } from './backup-locations.ts';
 import type { BackupCopy, GuestId } from './copy.ts';
 import type { ServerListing } from './servers/listing.ts';
@@ -45,8 +48,22 @@ export async function readLocations(
 
 async function readLocation(call: Call, place: StorageLocation, guest?: GuestId): Promise<Reading<readonly BackupCopy[]>> {
   const reading = await readStorageBackups(call, { ...place, vmid: guest?.vmid, type: guest?.type });
+  if (reading.data.some(({ verification }) => verification === 'failed')) return withInheritedResults(call, place, reading);
   if (place.isUnmounted !== true) return reading;
   return { ...reading, data: reading.data.map((backup) => ({ ...backup, strandedOn: place.node })) };
+}
+
+/** The cluster lists a failure that came with a sync like a copy's own. If the storage's datastore is unknown, it counts as that. */
+async function withInheritedResults(
+  call: Call,
+  { storage }: StorageLocation,
+  reading: Reading<readonly BackupCopy[]>,
+): Promise<Reading<readonly BackupCopy[]>> {
+  const { data: definitions } = await attemptReading(() => readStorageDefinitions(call));
+  const datastore = definitions?.find((one) => one.storage === storage)?.backupServer?.datastore;
+  const stateOf = ({ verification, verifyTask }: BackupCopy): string | undefined =>
+    parseVerification(verification, verifyTask, { datastore: textOf(datastore) })?.state ?? verification;
+  return { ...reading, data: reading.data.map((copy) => ({ ...copy, verification: stateOf(copy) })) };
 }
 
 export function isJoined(listing: ServerListing | undefined, storage: string | undefined): boolean {

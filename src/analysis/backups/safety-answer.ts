@@ -39,9 +39,12 @@ export function safetyRow(safety: Safety, newest: BackupCopy | undefined): RowOf
 export function describeSafety({ verified, hasSecond, second }: Safety, newest: BackupCopy | undefined, now: number): string {
   const since = (at: number): string => formatDuration(Math.max(0, now - at));
   const when = newest?.verifiedAt === undefined ? '' : ` ${since(newest.verifiedAt)} ago`;
+  const hasOriginalFailed = newest?.verification === 'failed-elsewhere';
+  const isSynced = hasOriginalFailed || newest?.isVerifiedHere === false;
+  const outcome = hasOriginalFailed ? 'failed verification' : 'was verified';
   const verification = {
     yes: `verified${when}`,
-    no: newest?.isVerifiedHere === false ? `only the copy that it was synced from was verified${when}` : 'not verified',
+    no: isSynced ? `only the copy that it was synced from ${outcome}${when}` : 'not verified',
     doubtful: 'in doubt',
     unseen:
       newest?.verification === 'ok' ? `verified${when}, but perhaps only another copy` : "can't see whether it was verified",

@@ -2,8 +2,8 @@
 
 import type { Problem } from '../../api/reading.ts';
 import { groupBy } from '../../collections/group-by.ts';
-import { parseUpid } from '../../pbs/api/upid.ts';
 import { doubtfulAmong } from '../../pbs/snapshots/damage.ts';
+import { parseVerification } from '../../pbs/snapshots/verification.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import type { BackupCopy } from './copy.ts';
 import { type ServerListing, siteAt } from './servers/listing.ts';
@@ -41,13 +41,7 @@ function doubtfulInGroup(copies: readonly BackupCopy[]): readonly BackupCopy[] {
     copy,
     time: copy.time ?? 0,
     finished: copy.unfinished !== true,
-    verification: resultOf(copy),
+    verification: parseVerification(copy.verification, copy.verifyTask),
   }));
   return [...doubtfulAmong(snapshots)].map(({ copy }) => copy);
-}
-
-function resultOf({ verification: state, verifyTask }: BackupCopy) {
-  if (state !== 'ok' && state !== 'failed') return undefined;
-  const task = parseUpid(verifyTask);
-  return { state, time: task?.start, node: task?.node, datastore: task?.id.split(/[:/]/, 1)[0] } as const;
 }

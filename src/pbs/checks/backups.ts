@@ -1,4 +1,4 @@
-import { counted, formatDuration, shortList } from '../../answer/units.ts';
+import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import type { Severity } from '../../findings/severity.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
@@ -32,7 +32,7 @@ export const backupChecks: readonly ServerCheck[] = [
     remark: "add a verify job, or widen a job's namespace and depth",
     parts: ['backups', 'jobs'],
     quotesNothing: true,
-    judge: unverifiedFindings,
+    judge: (report, by) => [...unverifiedFindings(report, by), ...report.groups.flatMap(inheritedFindings)],
   },
   {
     id: 'PBS-V04',
@@ -237,6 +237,26 @@ function unverifiedFindings(report: ServerReport, by: Limits): readonly ServerFi
       return { ...finding(members, where), fault: `/${group.namespace}`, faultTitle: where.trim(), place: group };
     });
   });
+}
+
+/** A verify job skips a copy that has a result, even if that only came with the sync. */
+function inheritedFindings(verdict: GroupVerdict): readonly ServerFinding[] {
+  const copy = verdict.snapshots?.find((snapshot) => verdict.verified.get(snapshot) === 'failed-elsewhere');
+  if (copy === undefined) return [];
+  const original = `${copy.verification?.datastore} on ${copy.verification?.node}`;
+  const day = isoTime(copy.time)?.slice(0, 10);
+  return [
+    {
+      ...about(
+        verdict,
+        `the backup of ${day} failed in ${original}; this copy only inherited that result, and may be the one good backup`,
+      ),
+      fault: 'inherited-failure',
+      faultTitle: 'an inherited result',
+      severity: copy === verdict.usable ? 'warning' : 'info',
+      remark: 'verify this copy without skipping verified snapshots, and keep it until then',
+    },
+  ];
 }
 
 /** False if its recent backups get verified anyway: on arrival, by hand, or before they are synced here. */

@@ -10,7 +10,8 @@ export function damageOf({ hasDamagedManifest, verification, missedChunkAt, data
   if (hasDamagedManifest === true) return 'manifest';
   if (verification?.state === 'failed') return 'failed';
   if (missedChunkAt === undefined) return undefined;
-  const hasPassedSince = verification?.datastore === datastore && (verification?.time ?? 0) >= missedChunkAt;
+  const hasPassedSince =
+    verification?.state === 'ok' && verification.datastore === datastore && (verification.time ?? 0) >= missedChunkAt;
   return hasPassedSince ? undefined : 'chunk';
 }
 
@@ -54,7 +55,7 @@ function doubtedBy<S extends Judged>(chunk: BadChunk, oldestFirst: readonly S[])
 }
 
 function isCleared({ time, verification, datastore }: Judged, chunk: BadChunk): boolean {
-  if (verification === undefined) return false;
+  if (verification?.state !== 'ok') return false;
   if (verification.datastore === chunk.datastore) return (verification.time ?? time) >= chunk.foundAt;
   // A failure that came with a sync says nothing against a copy that passed here.
   if (datastore === undefined || datastore !== chunk.datastore) return true;

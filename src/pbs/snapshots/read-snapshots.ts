@@ -6,19 +6,10 @@ import { isRaw, numberOf, type Raw, rawOf, rowsOf, textOf, timeOf } from '../../
 import { attemptReading, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import type { ServerCall } from '../api/call.ts';
-import { parseUpid } from '../api/upid.ts';
 import { type Place, placeText } from '../datastores/place.ts';
 import { firstLine, type Group, type GroupName, groupName, groupNameOf, groupText, MANIFEST } from './read-groups.ts';
 import { type MissingChunk, readMissingChunks } from './read-missing-chunks.ts';
-
-interface Verification {
-  readonly state: 'ok' | 'failed';
-  /** When the verifying task started. */
-  readonly time: number | undefined;
-  /** The host and the datastore on which it ran. A sync copies the result, so they can be those of another copy. */
-  readonly node: string | undefined;
-  readonly datastore: string | undefined;
-}
+import { parseVerification, readHostName, type Verification } from './verification.ts';
 
 export interface Snapshot extends GroupName {
   /** The time that the client gave, in seconds since the epoch. */
@@ -70,10 +61,12 @@ export const readSnapshots = oncePerCall(
     const query = { ns: textOf(place.namespace), 'backup-type': group?.type, 'backup-id': group?.id };
     const { data } = await call.get('/admin/datastore/{store}/snapshots', { store: place.datastore }, query);
     if (!Array.isArray(data)) throw new ApiError('malformed-answer', 'The API response for the snapshots is not a list.');
+    const hasFailures = data.some((row) => rawOf(rawOf(row)['verification'])['state'] === 'failed');
+    const home = { datastore: place.datastore, node: hasFailures ? await readHostName(call) : undefined };
     const shared: Shared = { archives: new Map(), verifications: new Map() };
     const snapshots: Snapshot[] = [];
     for (const row of data) {
-      const snapshot = isRaw(row) ? snapshotOf(row, place, shared) : undefined;
+      const snapshot = isRaw(row) ? snapshotOf(row, home, shared) : undefined;
       if (snapshot !== undefined) snapshots.push(snapshot);
     }
     return snapshots.sort((a, b) => b.time - a.time);
@@ -170,13 +163,13 @@ export function countOf(groups: readonly Group[]): number {
 /** Values that thousands of snapshots have in common are kept once. */
 interface Shared {
   readonly archives: Map<string, readonly string[]>;
-  readonly verifications: Map<string, Verification>;
+  readonly verifications: Map<string, Verification | undefined>;
 }
 
 /** The server names a snapshot by its date, with a year of four digits. */
 const LAST_TIME = Date.UTC(10_000, 0) / 1000;
 
-function snapshotOf(row: Raw, { datastore }: Place, shared: Shared): Snapshot | undefined {
+function snapshotOf(row: Raw, home: Pick<Verification, 'node' | 'datastore'>, shared: Shared): Snapshot | undefined {
   const name = groupNameOf(row);
   const time = timeOf(row['backup-time']);
   if (name === undefined || time === undefined || time > LAST_TIME) return undefined;
@@ -186,12 +179,13 @@ function snapshotOf(row: Raw, { datastore }: Place, shared: Shared): Snapshot | 
   // A manifest that the server can't parse is listed, but gives no size.
   const hasManifest = files.some(({ filename }) => filename === MANIFEST);
   const finished = hasManifest && size !== undefined;
+  const { state, upid } = rawOf(row['verification']);
   const archives = data.map(({ filename }) => String(filename));
   return {
     type: name.type,
     id: name.id,
     time,
-    datastore,
+    datastore: home.datastore,
     finished,
     hasDamagedManifest: hasManifest && !finished,
     size,
@@ -199,7 +193,7 @@ function snapshotOf(row: Raw, { datastore }: Place, shared: Shared): Snapshot | 
     encryption: finished ? encryptionOf(data.length > 0 ? data : files) : undefined,
     comment: firstLine(row['comment']),
     archives: kept(shared.archives, archives.join(), () => archives),
-    verification: verificationOf(rawOf(row['verification']), shared),
+    verification: kept(shared.verifications, `${state}${textOf(upid)}`, () => parseVerification(state, textOf(upid), home)),
   };
 }
 
@@ -211,15 +205,6 @@ function isArchive(filename: unknown): boolean {
 function encryptionOf(files: readonly Raw[]): Snapshot['encryption'] {
   if (files.some((file) => file['crypt-mode'] === 'encrypt')) return 'encrypted';
   return files.some((file) => file['crypt-mode'] === 'sign-only') ? 'signed' : 'none';
-}
-
-function verificationOf({ state, upid }: Raw, shared: Shared): Verification | undefined {
-  if (state !== 'ok' && state !== 'failed') return undefined;
-  return kept(shared.verifications, `${state}${textOf(upid)}`, () => {
-    const task = parseUpid(textOf(upid));
-    // Every kind of verification task has an id that starts with its datastore.
-    return { state, time: task?.start, node: task?.node, datastore: textOf(task?.id.split(/[:/]/, 1)[0]) };
-  });
 }
 
 function kept<T>(known: Map<string, T>, key: string, make: () => T): T {

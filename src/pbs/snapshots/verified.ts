@@ -7,11 +7,13 @@ import type { Snapshot } from './read-snapshots.ts';
 /**
  * - `doubtful`: it passed, but may need a chunk that has been found bad since
  * - `elsewhere`: the mark came with a sync, and nobody has verified this copy
+ * - `failed-elsewhere`: likewise, but the other copy failed
  * - `unclear`: it passed, but the mark doesn't tell this copy from the original
  * - `outdated`: older than its verify job allows
  * - `not-yet`: a scheduled job covers it, and hasn't run since it was made
  */
-export type Verified = 'ok' | 'failed' | 'doubtful' | 'outdated' | 'elsewhere' | 'unclear' | 'not-yet' | 'never';
+export type Verified =
+  'ok' | 'failed' | 'failed-elsewhere' | 'doubtful' | 'outdated' | 'elsewhere' | 'unclear' | 'not-yet' | 'never';
 
 /** Where a snapshot lies. */
 export interface Location {
@@ -33,7 +35,7 @@ export function verifiedOf(snapshot: Snapshot, { location, verifyJobs: jobs, dou
   const { time, verification } = snapshot;
   if (verification === undefined)
     return jobs.some((job) => isScheduled(job) && isStillToRun(job, time, now)) ? 'not-yet' : 'never';
-  if (verification.state === 'failed') return 'failed';
+  if (verification.state !== 'ok') return verification.state;
   const { datastore, node = verification.node, hasTwin } = location;
   if (verification.datastore !== datastore || verification.node !== node) return 'elsewhere';
   if (doubtful.has(snapshot)) return 'doubtful';

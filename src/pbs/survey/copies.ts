@@ -96,7 +96,7 @@ export function createCopyFinder(
     const newest = snapshots.get(group)?.find(isUsable);
     if (newest === undefined) return undefined;
     if (encryptedOnly && newest.encryption !== 'encrypted') return 'unencrypted';
-    return verifiedOnly && newest.verification === undefined ? 'unverified' : undefined;
+    return verifiedOnly && newest.verification?.state !== 'ok' ? 'unverified' : undefined;
   }
 
   /** How long a backup can take to pass this job. If its source is a copy too, it has to get there first. */
@@ -126,6 +126,7 @@ export function createCopyFinder(
     const before = now - delayOf(job, group);
     const isTaken = ({ time, verification, encryption }: Snapshot): boolean =>
       time < before &&
+      !(verifiedOnly && verification?.state === 'failed-elsewhere') &&
       // A backup gets as long to be verified as a weekly job would need.
       (!verifiedOnly || (verification?.time ?? time + UNKNOWN_SCHEDULE) < before) &&
       (!encryptedOnly || encryption === 'encrypted');
@@ -136,7 +137,7 @@ export function createCopyFinder(
   /** Whether the source alone shows that a copy is behind: the job takes neither the backup that is due nor any later one. */
   function isStarved(job: SyncJob, original: ServerGroup, due: number | undefined): boolean {
     if (!job.verifiedOnly || !isScheduled(job) || due === undefined) return false;
-    return due > (newestOf(original, ({ verification }) => verification !== undefined) ?? 0);
+    return due > (newestOf(original, ({ verification }) => verification?.state === 'ok') ?? 0);
   }
 
   /** Whether the group at a job's target may be another guest's: a second job brings that name there too, or a client writes it. */

@@ -6,6 +6,7 @@ import { groupBy } from '../../collections/group-by.ts';
 import { defineToolFor, type Tool } from '../../tool/define-tool.ts';
 import { backupServersOf, onServer } from '../api/call.ts';
 import { pbs } from '../api/product.ts';
+import { countMarks } from '../checks/backups.ts';
 import { secondCopyOf } from '../survey/copies.ts';
 import type { GroupVerdict } from '../survey/group-verdict.ts';
 import { readLossGaps } from '../survey/lost-backups.ts';
@@ -155,6 +156,8 @@ function notesOn(verdicts: readonly GroupVerdict[], { survey, claimsOn }: RowCon
     ...sharedChunkNotes(verdicts),
     verdicts.some(({ usable, verified }) => usable !== undefined && verified.get(usable) === 'elsewhere') &&
       'elsewhere: the result came with a sync; nobody has verified this copy.',
+    countMarks(verdicts, 'failed-elsewhere') > 0 &&
+      'failed-elsewhere: the result came with a sync. This copy may be intact: verify it without skipping verified snapshots.',
   ].filter((note) => note !== false);
 }
 

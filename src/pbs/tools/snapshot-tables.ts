@@ -26,7 +26,7 @@ const identity = {
 };
 const size = bytes('before deduplication, so not the space that it takes');
 const verified = text(
-  'ok, failed, damaged (its manifest is), doubtful (it may need a chunk that was found bad or missing), outdated, elsewhere (the result came with a sync), unclear (it may have), not-yet (a job will get to it) or never',
+  'ok, failed, damaged (its manifest is), doubtful (it may need a chunk that was found bad or missing), outdated, elsewhere or failed-elsewhere (the result came with a sync), unclear (it may have), not-yet (a job will get to it) or never',
 );
 const encryption = text('encrypted, signed (not encrypted) or none');
 
@@ -156,10 +156,12 @@ function remarksOn(verdict: GroupVerdict, now: number): readonly string[] {
   const broken = snapshots?.filter((snapshot) => isUnfinished(snapshot) && snapshot !== writing?.snapshot) ?? [];
   const lacking = damaged.filter((snapshot) => damageOf(snapshot) === 'chunk');
   const unreadable = damaged.filter((snapshot) => damageOf(snapshot) === 'manifest');
+  const inherited = snapshots?.filter((snapshot) => verdict.verified.get(snapshot) === 'failed-elsewhere') ?? [];
   const kept = snapshots?.filter((snapshot) => snapshot.protected) ?? [];
   const checked = lastVerified(verdict);
   return [
     failed.length > 0 && `failed verification: ${days(failed)}`,
+    inherited.length > 0 && `only its original failed verification, so verify this copy: ${days(inherited)}`,
     lacking.length > 0 && `may need a chunk that garbage collection misses: ${days(lacking)}`,
     unreadable.length > 0 && `damaged manifest: ${days(unreadable)}`,
     newestWritten?.hasDamagedManifest === true && 'backups are refused until that snapshot is removed',

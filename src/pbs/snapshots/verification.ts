@@ -1,0 +1,44 @@
+/** A snapshot's verification result. A sync copies it with the manifest, so it can be that of another copy. */
+import { oncePerCall } from '../../api/ask-once.ts';
+import { textOf } from '../../api/lenient.ts';
+import { attemptReading } from '../../api/reading.ts';
+import type { ServerCall } from '../api/call.ts';
+import { parseUpid } from '../api/upid.ts';
+import { readSyncJobs } from '../jobs/read-jobs.ts';
+import { readTasks } from '../tasks/read-tasks.ts';
+
+export interface Verification {
+  /** `failed-elsewhere`: another copy failed. A sync checks each chunk that it fetches, so this one may well be intact. */
+  readonly state: 'ok' | 'failed' | 'failed-elsewhere';
+  /** When the verifying task started. */
+  readonly time: number | undefined;
+  /** The host and the datastore on which it ran. */
+  readonly node: string | undefined;
+  readonly datastore: string | undefined;
+}
+
+/** @param home where the snapshot lies. A failure counts as its own unless the task is known to have run elsewhere. */
+export function parseVerification(
+  state: unknown,
+  upid: string | undefined,
+  home: Partial<Pick<Verification, 'node' | 'datastore'>> = {},
+): Verification | undefined {
+  if (state !== 'ok' && state !== 'failed') return undefined;
+  const task = parseUpid(upid);
+  // Every kind of verification task has an id that starts with its datastore.
+  const [node, datastore] = [task?.node, textOf(task?.id.split(/[:/]/, 1)[0])];
+  const isElsewhere = task?.type.startsWith('verif') && (differ(datastore, home.datastore) || differ(node, home.node));
+  return { state: state === 'failed' && isElsewhere ? 'failed-elsewhere' : state, time: task?.start, node, datastore };
+}
+
+function differ(a: string | undefined, b: string | undefined): boolean {
+  return a !== undefined && b !== undefined && a !== b;
+}
+
+/** The server's host name, which only task ids show. Undefined if the token sees none. */
+export const readHostName = oncePerCall(async (call: ServerCall): Promise<string | undefined> => {
+  const { data: tasks = [] } = await attemptReading(() => readTasks(call, {}, 1));
+  if (tasks[0] !== undefined) return tasks[0].node;
+  const { data: jobs = [] } = await attemptReading(() => readSyncJobs(call));
+  return jobs.flatMap(({ last }) => parseUpid(last?.upid) ?? []).sort((a, b) => b.start - a.start)[0]?.node;
+});
