@@ -4,7 +4,7 @@ import type { Acceptance } from '../../config/settings.ts';
 import type { ClusterObjects, TaggedGuest } from '../../findings/accepting.ts';
 import { type FindingTarget, vmidsOf } from '../../findings/finding.ts';
 import { type Judgement, type JudgeOptions, runChecks } from '../../findings/judge.ts';
-import { sightOfServers } from '../../pbs/checks/sight.ts';
+import { visibilityOfServers } from '../../pbs/checks/visibility.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { creationTimeOf } from '../backups/read-creation-times.ts';
 import { healthChecks } from './checks/catalog.ts';
@@ -24,7 +24,7 @@ export interface HealthVerdict extends Omit<Judgement<Check>, 'failed'> {
   readonly unchecked: readonly Unchecked[];
   readonly around: ClusterObjects;
   /** What the backup servers listed, for the report to tell a finding that is resolved from one that vanished with its mount. */
-  readonly servers: ReturnType<typeof sightOfServers>;
+  readonly servers: ReturnType<typeof visibilityOfServers>;
   /** Number of checks that should have run. */
   readonly total: number;
 }
@@ -82,7 +82,7 @@ export function judgeHealth(
   const cutShort = new Set(unchecked.filter(({ skipped }) => skipped === 'budget').map(({ check }) => check.id));
   const isWhole = focus.node === undefined && focus.vmid === undefined;
   const certain = lapsed.filter(({ entry, lapse }) => isWhole && (lapse !== 'unmatched' || !cutShort.has(entry.id)));
-  const servers = sightOfServers(facts.serverDatastores.data ?? facts.serverSnapshots.data ?? []);
+  const servers = visibilityOfServers(facts.serverDatastores.data ?? facts.serverSnapshots.data ?? []);
   return { ...judgement, lapsed: certain, around, servers, unchecked, total: checks.length };
 }
 

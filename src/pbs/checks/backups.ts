@@ -143,10 +143,10 @@ function isCopy({ copies }: GroupVerdict): boolean {
 }
 
 function unfinishedFindings(verdict: GroupVerdict, by: Limits): readonly ServerFinding[] {
-  const breakage = isCopy(verdict) ? undefined : breakageOf(verdict, by);
-  if (breakage === undefined) return [];
+  const failure = isCopy(verdict) ? undefined : backupFailureOf(verdict, by);
+  if (failure === undefined) return [];
   const { group, longTask, failedTask } = verdict;
-  const { what, rest, severity, remark } = breakage;
+  const { what, rest, severity, remark } = failure;
   const why = failedTask === undefined || longTask !== undefined ? '' : ` (${reasonText(failedTask.status)})`;
   return [
     {
@@ -165,14 +165,14 @@ function unfinishedFindings(verdict: GroupVerdict, by: Limits): readonly ServerF
 }
 
 /** What happened to a group's last backup. The failed task's reason stands between `what` and `rest`. */
-interface Breakage {
+interface BackupFailure {
   readonly what: string;
   readonly rest: string;
   readonly severity: Severity;
   readonly remark?: string;
 }
 
-function breakageOf(verdict: GroupVerdict, by: Limits): Breakage | undefined {
+function backupFailureOf(verdict: GroupVerdict, by: Limits): BackupFailure | undefined {
   const { state, failedTask, longTask, writing, usable, snapshots } = verdict;
   if (longTask !== undefined) {
     // A first backup sends all data, which can take days.

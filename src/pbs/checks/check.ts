@@ -7,7 +7,7 @@ import { saysNoSpace } from '../../logs/error-line.ts';
 import type { ServerPlace } from '../jobs/copy-routes.ts';
 import type { ReportPart, ServerReport, UnreadServer } from '../survey/read-reports.ts';
 import type { ServerGroup } from '../survey/read-survey.ts';
-import { placeName } from './sight.ts';
+import { placeName } from './visibility.ts';
 
 export interface ServerCause extends Pick<Cause, 'check' | 'fault' | 'isOnlyRelated'> {
   readonly on: string;
@@ -27,7 +27,7 @@ export interface ServerFinding extends Omit<Finding, 'on' | 'causedBy'> {
 }
 
 /** What a cluster is waiting for from a backup server. */
-export interface Awaited {
+export interface ExpectedBackups {
   /** Its storages on that server. */
   readonly storages: readonly string[];
   /** The guests whose backups to those are overdue. */
@@ -38,7 +38,7 @@ export interface Awaited {
 export interface ServerFacts {
   readonly reports: readonly ServerReport[];
   readonly unread: readonly UnreadServer[];
-  awaited?(server: UnreadServer): Awaited;
+  awaited?(server: UnreadServer): ExpectedBackups;
   /** Why a group needs no more backups, if a cluster knows that. */
   retired(group: ServerGroup): 'gone' | 'template' | undefined;
   /** Points to a cluster's findings about the same trouble. */

@@ -93,7 +93,7 @@ function damageText(snapshot: Snapshot, { newestWritten }: GroupVerdict): string
   const isNewest = snapshot === newestWritten;
   const which = `${isNewest ? 'the newest backup' : 'an older backup'} (${isoTime(snapshot.time)?.slice(0, 10)})`;
   const damage = damageOf(snapshot);
-  if (damage === 'chunk' && snapshot.isHeir)
+  if (damage === 'chunk' && snapshot.isChunkOfRemoved)
     return `garbage collection found a chunk missing from a removed backup, which ${which} may need too`;
   if (damage === 'chunk') return `garbage collection found a chunk missing from ${which}`;
   if (damage !== 'manifest') return `${which} failed verification`;
@@ -102,7 +102,7 @@ function damageText(snapshot: Snapshot, { newestWritten }: GroupVerdict): string
 
 /** Whether the newest backup is damaged, or has taken over a chunk that is known to be missing. */
 function isNewestLost({ damaged, doubtful, newestWritten }: GroupVerdict): boolean {
-  const known = damaged.filter((snapshot) => !(lacksChunk(snapshot) && snapshot.isHeir));
+  const known = damaged.filter((snapshot) => !(lacksChunk(snapshot) && snapshot.isChunkOfRemoved));
   if (newestWritten === undefined) return false;
   return known.includes(newestWritten) || (doubtful.has(newestWritten) && known.some(lacksChunk));
 }

@@ -3,7 +3,7 @@ import type { CheckOn } from '../../findings/check.ts';
 import { type Finding, sameFault } from '../../findings/finding.ts';
 import { asClause } from '../../words/phrase.ts';
 import type { UnreadServer } from '../survey/read-reports.ts';
-import type { Awaited, ServerFacts } from './check.ts';
+import type { ExpectedBackups, ServerFacts } from './check.ts';
 
 /** The one check about servers that gave no report. */
 export const unreadServerCheck: CheckOn<Pick<ServerFacts, 'unread' | 'awaited'>> = {
@@ -20,7 +20,7 @@ export const unreadServerCheck: CheckOn<Pick<ServerFacts, 'unread' | 'awaited'>>
   judge: ({ unread, awaited }) => unread.map((server) => findingOn(server, awaited?.(server))),
 };
 
-function findingOn({ server, kind, reason }: UnreadServer, awaited: Awaited = { storages: [], overdue: [] }): Finding {
+function findingOn({ server, kind, reason }: UnreadServer, awaited: ExpectedBackups = { storages: [], overdue: [] }): Finding {
   const evidence = asClause(reason).toString();
   const finding = { on: { name: server, object: '', server }, evidence, figures: kind };
   if (kind === 'unauthenticated') return { ...finding, severity: 'critical' };

@@ -98,10 +98,10 @@ export function lacksNamespace({ datastore, namespaces }: Datastore, rights: Rig
 }
 
 /** What is missing from a place's groups because of the token's privileges. */
-export function sightGaps(rights: Rights, place: Place): Gaps {
-  const sight = visibleGroupsAt(rights, place);
-  if (sight === 'all') return mergeGaps();
-  const what = sight === 'own' ? 'backups of other owners' : 'backups';
+export function visibilityGaps(rights: Rights, place: Place): Gaps {
+  const visible = visibleGroupsAt(rights, place);
+  if (visible === 'all') return mergeGaps();
+  const what = visible === 'own' ? 'backups of other owners' : 'backups';
   return hiddenGaps([{ what, privilege: 'Datastore.Audit', path: aclPathOf(place) }]);
 }
 

@@ -23,7 +23,7 @@ export interface Snapshot extends GroupName {
   /** When the last garbage collection began, if that missed one of its chunks. */
   readonly missedChunkAt?: number | undefined;
   /** True if that chunk was a removed snapshot's, so that this one only may need it. */
-  readonly isHeir?: boolean | undefined;
+  readonly isChunkOfRemoved?: boolean | undefined;
   /** The size of the backed-up data before deduplication and compression. */
   readonly size: number | undefined;
   readonly protected: boolean;
@@ -114,16 +114,16 @@ export async function readSnapshotsOf<G extends Group>(
 
 function withMissingChunks(snapshots: readonly Snapshot[], chunks: readonly MissingChunk[] | undefined): readonly Snapshot[] {
   if (chunks === undefined) return snapshots;
-  const byBearer = groupBy(chunks, (chunk) => bearerOf(chunk, snapshots));
+  const bySnapshot = groupBy(chunks, (chunk) => snapshotNeeding(chunk, snapshots));
   return snapshots.map((snapshot) => {
-    const own = byBearer.get(snapshot);
+    const own = bySnapshot.get(snapshot);
     if (own === undefined) return snapshot;
-    return { ...snapshot, missedChunkAt: own.at(-1)?.foundAt, isHeir: own.every(({ time }) => time !== snapshot.time) };
+    return { ...snapshot, missedChunkAt: own.at(-1)?.foundAt, isChunkOfRemoved: own.every(({ time }) => time !== snapshot.time) };
   });
 }
 
 /** The snapshot that needs a missing chunk. Removing it mends nothing, so its nearest relative then takes its place. */
-function bearerOf({ time, foundAt }: MissingChunk, newestFirst: readonly Snapshot[]): Snapshot | undefined {
+function snapshotNeeding({ time, foundAt }: MissingChunk, newestFirst: readonly Snapshot[]): Snapshot | undefined {
   const finished = newestFirst.filter((snapshot) => snapshot.finished);
   const next = finished.findLast((snapshot) => snapshot.time >= time);
   if (next === undefined) return finished[0];

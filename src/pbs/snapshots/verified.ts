@@ -21,7 +21,7 @@ export interface Location {
   /** The server's host name, if that is known. */
   readonly node: string | undefined;
   /** True if it was synced from a datastore with the same name, on a host that may have the same name too. */
-  readonly hasTwin: boolean;
+  readonly hasSameNamedSource: boolean;
 }
 
 interface GroupFacts {
@@ -36,10 +36,10 @@ export function verifiedOf(snapshot: Snapshot, { location, verifyJobs: jobs, dou
   if (verification === undefined)
     return jobs.some((job) => isScheduled(job) && isStillToRun(job, time, now)) ? 'not-yet' : 'never';
   if (verification.state !== 'ok') return verification.state;
-  const { datastore, node = verification.node, hasTwin } = location;
+  const { datastore, node = verification.node, hasSameNamedSource } = location;
   if (verification.datastore !== datastore || verification.node !== node) return 'elsewhere';
   if (doubtful.has(snapshot)) return 'doubtful';
-  if (hasTwin) return 'unclear';
+  if (hasSameNamedSource) return 'unclear';
   return jobs.some((job) => now - (verification.time ?? now) > allowedAge(job)) ? 'outdated' : 'ok';
 }
 

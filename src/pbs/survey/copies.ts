@@ -146,8 +146,8 @@ export function createCopyFinder(
     if (owner !== there.owner && (there.lastFinished ?? 0) >= (dueOf(route.job, original) ?? 0)) return true;
     return routes.some((other) => {
       const source = other === route || selects(other.job, there) === false ? undefined : sourceOf(other, there);
-      const rival = source && groupAt(source, there);
-      return source !== undefined && rival !== original && (rival !== undefined || !isKnown(source));
+      const otherOriginal = source && groupAt(source, there);
+      return source !== undefined && otherOriginal !== original && (otherOriginal !== undefined || !isKnown(source));
     });
   }
 
@@ -213,7 +213,7 @@ export function endText(end: RouteEnd, from: string): string {
   return host === from ? placeText(end) : `${host}:${placeText(end)}`;
 }
 
-/** Whether a group's backups exist a second time. Without sight of every job that could copy them, the answer is never `none`. */
+/** Whether a group's backups exist a second time. Unless the token sees every job that could copy them, the answer is never `none`. */
 export function secondCopyOf({ synced, tapes, origin }: Copies, survey: Survey): 'yes' | 'behind' | 'unseen' | 'none' {
   const has = (state: SyncedCopy['state']): boolean => synced.some((copy) => copy.state === state);
   if (has('current') || origin?.group?.lastFinished !== undefined) return 'yes';

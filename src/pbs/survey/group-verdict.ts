@@ -142,7 +142,7 @@ function locationOf(
   return {
     datastore,
     node,
-    hasTwin: from?.datastore === datastore && from.server !== server && sourceNode === (node ?? sourceNode),
+    hasSameNamedSource: from?.datastore === datastore && from.server !== server && sourceNode === (node ?? sourceNode),
   };
 }
 

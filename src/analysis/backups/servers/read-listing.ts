@@ -5,7 +5,7 @@ import { attemptReading, mergeGaps, NO_GAPS, type Reading, truncationGaps, unrea
 import { groupBy } from '../../../collections/group-by.ts';
 import { backupServersOf, labelled, withDeadline } from '../../../pbs/api/call.ts';
 import { placeText } from '../../../pbs/datastores/place.ts';
-import { sightGaps, visibleGroupsAt } from '../../../pbs/datastores/read-datastores.ts';
+import { visibilityGaps, visibleGroupsAt } from '../../../pbs/datastores/read-datastores.ts';
 import { serversMatching } from '../../../pbs/host/read-identity.ts';
 import { type CopyRoute, type ServerPlace, type SyncSetup, sourceOf } from '../../../pbs/jobs/copy-routes.ts';
 import { groupName } from '../../../pbs/snapshots/read-groups.ts';
@@ -173,7 +173,7 @@ function namespacesOn(server: ListedServer, places: readonly ServerPlace[]): Rea
     ...place,
     groups: new Map(groups.get(placeText(place))?.map((group) => [groupName(group), group])),
   }));
-  const hidden = own.map((place) => sightGaps(rights, place));
+  const hidden = own.map((place) => visibilityGaps(rights, place));
   const missing = unreadGaps(unlisted.length > 0, `${inSentence(unlisted)} is missing or hidden`);
   return withGaps(listed, labelled(mergeGaps(...hidden, missing), server.server), server.gaps.datastores, server.gaps.groups);
 }

@@ -3,7 +3,7 @@
 import type { CheckId } from '../../../findings/check-ids.ts';
 import { type Cause, sameFault } from '../../../findings/finding.ts';
 import { serverChecks } from '../../../pbs/checks/catalog.ts';
-import { type Awaited, onEveryServer, type ServerFacts, type ServerFinding } from '../../../pbs/checks/check.ts';
+import { type ExpectedBackups, onEveryServer, type ServerFacts, type ServerFinding } from '../../../pbs/checks/check.ts';
 import { unreadServerCheck } from '../../../pbs/checks/unread-server.ts';
 import { placeText } from '../../../pbs/datastores/place.ts';
 import { type Identity, serversMatching } from '../../../pbs/host/read-identity.ts';
@@ -58,7 +58,7 @@ const unreadCheck = defineCheck({
   needs: ['unreadServers'],
   uses: [...TO_JUDGE, 'failedRuns'],
   judge(facts, by) {
-    const awaited = (server: Identity): Awaited => {
+    const awaited = (server: Identity): ExpectedBackups => {
       const storages = (facts.definitions ?? [])
         .filter(({ enabled, backupServer }) => enabled && backupServer && serversMatching(backupServer, [server]).length > 0)
         .map(({ storage }) => storage);

@@ -12,14 +12,14 @@ export function placeName(place: ServerPlace): string {
 }
 
 /** What the servers' lists of groups showed, by `placeName`. */
-export interface ServerSight {
+export interface ServerVisibility {
   /** The datastores that were listed without an error. */
   readonly listed: readonly string[];
   /** The namespaces that show a finished backup, in them or below them. */
   readonly holding: readonly string[];
 }
 
-export function sightOfServers(reports: readonly ServerReport[]): ServerSight {
+export function visibilityOfServers(reports: readonly ServerReport[]): ServerVisibility {
   const surveys = reports.map(({ survey }) => survey);
   return { listed: surveys.flatMap(listedOn), holding: surveys.flatMap(holdingOn) };
 }
