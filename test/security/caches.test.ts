@@ -20,6 +20,7 @@ const SAFE: Readonly<Record<string, string>> = {
   sharedBy: 'pauses of datastores, and requests that are under way; holds nothing that was read',
   largeOn: 'which datastores are large; it only picks the proof',
   clean: 'texts in which no pattern found a secret; it changes no answer',
+  queuesOfClusters: "whose turn it is to read a node's journal; holds nothing that was read",
   callers: 'by HTTP request',
   accounts: 'rate limits, by caller; holds no answers',
   callerSessions: 'by cluster, token and secret',
