@@ -26,6 +26,11 @@ test('imports only go down', () => {
   expect(wrong.map(({ file, target }) => `${file} -> ${target}`)).toEqual([]);
 });
 
+test("the backup server's API imports none of its readers, as the bundle's chunks would form a circle", () => {
+  const imports = [...sources].flatMap(([file, source]) => (file.startsWith('src/pbs/api/') ? importsIn(file, source) : []));
+  expect(imports.filter((target) => /^src\/pbs\/(?!api\/)/.test(target))).toEqual([]);
+});
+
 test.each([
   ['src/pve/storage/a.ts', "import { a } from '../../pbs/api/a.ts';", false],
   ['src/pbs/api/a.ts', "import type { A } from '../../cli/a.ts';", false],

@@ -1,23 +1,20 @@
 import { formatDuration } from '../../answer/units.ts';
+import { oncePerCall } from '../../api/ask-once.ts';
 import type { CallContext } from '../../api/call.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { deniedAsHidden, type Gaps, problemFrom, type Reading } from '../../api/reading.ts';
 import { TIMED_OUT, withTimeout } from '../../promises/with-timeout.ts';
 import { pbs } from './product.ts';
-import type { ServerCall, UnguardedCall } from './server-call.ts';
+import type { ServerCall } from './server-call.ts';
 import { withWorkerGuard } from './worker-guard.ts';
 
 export type { ServerCall };
 
-const guarded = new WeakMap<UnguardedCall, ServerCall>();
+const guarded = oncePerCall(withWorkerGuard);
 
 /** The backup servers that this caller can query; always the same objects. Every request to them passes the guard. */
 export function backupServersOf(context: CallContext): readonly ServerCall[] {
-  return context.callsOn(pbs).map((unguarded) => {
-    const call = guarded.get(unguarded) ?? withWorkerGuard(unguarded);
-    guarded.set(unguarded, call);
-    return call;
-  });
+  return context.callsOn(pbs).map((unguarded) => guarded(unguarded));
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Where sync jobs copy backups to, across all configured servers. */
+
+import { type Identity, serversMatching } from '../api/read-identity.ts';
 import { descend, levelsBelow, type Place } from '../datastores/place.ts';
-import { type Identity, serversMatching } from '../host/read-identity.ts';
 import type { SyncEnd, SyncJob } from './job.ts';
 import type { Remote } from './read-jobs.ts';
 

@@ -6,11 +6,11 @@ import { complete, type Gaps, mergeGaps, type Reading, truncationGaps, withGaps 
 import { groupBy } from '../../collections/group-by.ts';
 import { onlyWith, textFor, type Words } from '../../words/phrase.ts';
 import { onServer, type ServerCall } from '../api/call.ts';
+import type { Identity } from '../api/read-identity.ts';
 import { covers } from '../datastores/place.ts';
 import { type Datastore, withSilence } from '../datastores/read-datastores.ts';
 import { readSpace, type Space } from '../datastores/read-space.ts';
 import { type Host, readHost } from '../host/read-host.ts';
-import type { Identity } from '../host/read-identity.ts';
 import type { CollectionJob, Job } from '../jobs/job.ts';
 import { type JobState, jobState } from '../jobs/job-state.ts';
 import { collectionOf, isOnS3, readCollectionRows } from '../jobs/read-collections.ts';

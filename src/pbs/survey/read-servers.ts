@@ -6,11 +6,11 @@
 import { oncePerCall } from '../../api/ask-once.ts';
 import { attempt, attemptReading, type Gaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { onServer, type ServerCall } from '../api/call.ts';
+import { configuredIdentity, readIdentity } from '../api/read-identity.ts';
 import { type Rights, readRights } from '../api/rights.ts';
 import type { Place } from '../datastores/place.ts';
 import { placeText } from '../datastores/place.ts';
 import { type Datastore, lacksNamespace, placesOf, readDatastoreNames, readDatastores } from '../datastores/read-datastores.ts';
-import { configuredIdentity, readIdentity } from '../host/read-identity.ts';
 import { type CopyRoute, copyRoutes, type ServerPlace, type SyncSetup } from '../jobs/copy-routes.ts';
 import type { TapeJob } from '../jobs/job.ts';
 import { readRemotes, readSyncJobs, readTapeJobs } from '../jobs/read-jobs.ts';

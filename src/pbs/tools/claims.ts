@@ -1,7 +1,7 @@
 /** What the clusters say about a backup group. The server itself records neither clusters nor guests. */
 import type { CallContext } from '../../api/call.ts';
 import type { Reading } from '../../api/reading.ts';
-import type { Identity } from '../host/read-identity.ts';
+import type { Identity } from '../api/read-identity.ts';
 import type { ServerGroup } from '../survey/read-survey.ts';
 
 /** A cluster that backs up into a group's namespace, with a user that owns the group. */

@@ -3,8 +3,8 @@
 import type { CallContext } from '../../../api/call.ts';
 import { toApiError } from '../../../api/errors.ts';
 import { mergeGaps, type Reading, unreadGaps, withGaps } from '../../../api/reading.ts';
+import { type Identity, serversMatching } from '../../../pbs/api/read-identity.ts';
 import { placeText } from '../../../pbs/datastores/place.ts';
-import { type Identity, serversMatching } from '../../../pbs/host/read-identity.ts';
 import { groupName } from '../../../pbs/snapshots/read-groups.ts';
 import type { Claim, ClaimsOn, ReadClaims } from '../../../pbs/tools/claims.ts';
 import { TIMED_OUT, withTimeout } from '../../../promises/with-timeout.ts';

@@ -2,11 +2,11 @@
 
 import type { CheckId } from '../../../findings/check-ids.ts';
 import { type Cause, sameFault } from '../../../findings/finding.ts';
+import { type Identity, serversMatching } from '../../../pbs/api/read-identity.ts';
 import { serverChecks } from '../../../pbs/checks/catalog.ts';
 import { type ExpectedBackups, onEveryServer, type ServerFacts, type ServerFinding } from '../../../pbs/checks/check.ts';
 import { unreadServerCheck } from '../../../pbs/checks/unread-server.ts';
 import { placeText } from '../../../pbs/datastores/place.ts';
-import { type Identity, serversMatching } from '../../../pbs/host/read-identity.ts';
 import { groupName } from '../../../pbs/snapshots/read-groups.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import type { GuestCoverage } from '../../backups/coverage.ts';

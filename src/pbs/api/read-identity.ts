@@ -3,8 +3,8 @@
 import { oncePerCall } from '../../api/ask-once.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
-import { readRights } from '../api/rights.ts';
-import type { ServerCall } from '../api/server-call.ts';
+import { readRights } from './rights.ts';
+import type { ServerCall } from './server-call.ts';
 
 export interface Identity {
   /** Its name in the settings. */
