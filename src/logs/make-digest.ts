@@ -53,7 +53,11 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
     return time === undefined || time < period.from ? [] : [bootOf(time, session, sessions[at - 1], scope.guestOf)];
   });
   const ends = boots.flatMap(({ after, lastSeen }) => (after === 'clean' ? [] : (lastSeen ?? [])));
-  const news = [...unusual, ...doubtful.map(asInfo)].filter(({ group }) => group.category !== 'chronic' && saysSomething(group));
+  const shown = new Set(unusual.map(({ bucket }) => bucket.template));
+  const onlyDoubtful = doubtful.filter(({ bucket }) => !shown.has(bucket.template));
+  const news = [...unusual, ...onlyDoubtful.map(asInfo)].filter(
+    ({ group }) => group.category !== 'chronic' && saysSomething(group),
+  );
   const chronic = [...unusual.filter(({ group }) => group.category === 'chronic'), ...foldReports(atEveryBoot)];
   const ofPeriod = buckets.filter(inPeriod);
   const linesAbout = pickerOf({ news, chronic, revealed: revealedIn(ofPeriod, [...news, ...chronic], scope) }, ends);

@@ -60,3 +60,12 @@ test('an end that only requests preceded was quiet', () => {
   );
   expect(boots).toMatchObject([{ after: 'abrupt', wasQuiet: true, lastLines: [{ level: 'info' }] }]);
 });
+
+test('a fault that a restarted daemon repeats stands once', () => {
+  const restart: Row[] = [
+    [900, 'systemd[1]: Stopping pvestatd.service - PVE Status Daemon...'],
+    [890, 'systemd[1]: Started pvestatd.service - PVE Status Daemon.'],
+  ];
+  const { news } = digest([2_000, `pvestatd[7]: ${BAD_VALUE}`], ...restart, [889, `pvestatd[8]: ${BAD_VALUE}`]);
+  expect(news).toMatchObject([{ level: 'error', first: NOW - 2_000 }]);
+});
