@@ -251,7 +251,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
 
   it('tasks that began in the same second keep their order', () => {
     expect(answer(role, 'get_incident_timeline', { since: '24h', severity: 'info' })).toMatch(
-      /06:12Z.*qmstop 311.*\n.*qmstart 311/,
+      /06:12Z.*stop of 311.*\n.*start of 311/,
     );
     expect(answer(role, 'list_recent_tasks')).toMatch(/:0001C76D:.*\n.*:0001C750:/);
   });
