@@ -1,3 +1,4 @@
+import { healthChecks } from '../../src/analysis/health/checks/catalog.ts';
 import { defineCheck } from '../../src/analysis/health/checks/define-check.ts';
 import { judgeHealth } from '../../src/analysis/health/judge.ts';
 import type { Acceptance } from '../../src/config/settings.ts';
@@ -7,9 +8,11 @@ import type { Severity } from '../../src/findings/severity.ts';
 import type { Guest } from '../../src/pve/inventory/read-inventory.ts';
 import { factsOf, NOW } from './health-facts.ts';
 
-/** A check that reports the given findings. */
+/** A check that reports the given findings. They are shown and accepted like those of the real check with that id. */
 export function finds(id: string, area: Area, severity: Severity, ...findings: readonly Finding[]) {
-  return defineCheck({ id: `PVE-${id}`, area, severity, what: `Trouble ${id}`, why: '', needs: [], judge: () => findings });
+  const { gauge, shortTitle, isTransient } = healthChecks.find((check) => check.id === `PVE-${id}`) ?? {};
+  const real = { gauge, shortTitle, isTransient };
+  return defineCheck({ ...real, id: `PVE-${id}`, area, severity, what: `Trouble ${id}`, why: '', needs: [], judge: () => findings });
 }
 
 export function verdictOn(

@@ -37,8 +37,7 @@ const vm = (vmid: number, fault?: string, more = {}) => ({ on: onGuest({ vmid, n
 const disks = (...findings) => finds('B13', 'backups', 'critical', ...findings);
 const tasks = (...faults: string[]) => {
   const on = (fault: string) => ({ ...onNode('pve1'), formerNames: [`${fault.split(' ')[0]} on pve1`] });
-  const check = finds('T01', 'tasks', 'warning', ...faults.map((fault) => ({ on: on(fault), fault, evidence: 'e' })));
-  return { ...check, isTransient: true as const };
+  return finds('T01', 'tasks', 'warning', ...faults.map((fault) => ({ on: on(fault), fault, evidence: 'e' })));
 };
 
 const verdict = async () => verdictOn(checks, { guests, acceptances: [...configured, ...(await readEntries(file))] });

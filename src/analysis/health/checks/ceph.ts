@@ -306,16 +306,17 @@ interface CephCheckDefinition extends Omit<CheckInfo, 'area' | 'stake' | 'about'
   judge(ceph: CephFacts): readonly Finding[];
 }
 
-function cephCheck({ judge, ...info }: CephCheckDefinition): Check {
+function cephCheck({ command, judge, ...info }: CephCheckDefinition): Check {
   return defineCheck({
     ...info,
     area: 'ceph',
+    command,
     needs: ['ceph'],
     uses: ['nodes'],
     judge: ({ ceph, nodes }) => {
       if (ceph === 'absent') return [];
       const node = cephNodeOf(ceph, nodes);
-      return judge(ceph).map((finding) => ({ ...finding, ...onCephNode({ command: info.command, ...finding }, node) }));
+      return judge(ceph).map((finding) => ({ ...finding, ...onCephNode({ command, ...finding }, node) }));
     },
   });
 }
