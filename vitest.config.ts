@@ -13,7 +13,8 @@ export default defineConfig(({ mode }) => ({
   test: {
     // Node.js imports the files itself. Vite's runner is slower to load them, and to call from one to another.
     experimental: { viteModuleRunner: false, nodeLoader: false },
-    execArgv: ['--enable-source-maps', '--import', hooks],
+    // In short tests, V8 spends more time on inlining functions than that saves.
+    execArgv: ['--enable-source-maps', '--import', hooks, ...(mode === 'fast' ? ['--no-turbo-inlining'] : [])],
     // Test files share imported modules, and each cleans up after itself.
     isolate: false,
     globalSetup: 'test/support/temporary-folder.ts',

@@ -12,7 +12,16 @@ import { factsOf, NOW } from './health-facts.ts';
 export function finds(id: string, area: Area, severity: Severity, ...findings: readonly Finding[]) {
   const { gauge, shortTitle, isTransient } = healthChecks.find((check) => check.id === `PVE-${id}`) ?? {};
   const real = { gauge, shortTitle, isTransient };
-  return defineCheck({ ...real, id: `PVE-${id}`, area, severity, what: `Trouble ${id}`, why: '', needs: [], judge: () => findings });
+  return defineCheck({
+    ...real,
+    id: `PVE-${id}`,
+    area,
+    severity,
+    what: `Trouble ${id}`,
+    why: '',
+    needs: [],
+    judge: () => findings,
+  });
 }
 
 export function verdictOn(

@@ -523,7 +523,7 @@ test('a journal that hangs is given up long before the call runs out of time', a
   // On the real clock: a faked one would also time out the requests that are under way.
   undo.push(h.demo.faults.add({ kind: 'hang', match: /\/journal/ }));
   const text = await textOf(VM, withJournal);
-  expect(linesOf(text, 'Problem').join()).toContain('The journal of pve1');
+  expect(text).toContain('Problem (timeout): The journal of pve1');
   expect(sectionsOf(text)).toEqual(expect.arrayContaining(['guest', 'disks']));
 });
 
