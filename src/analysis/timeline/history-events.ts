@@ -1,13 +1,12 @@
 /** Turns what stands out in the history of a node or guest into events. */
 
 import { isWorthComparing } from '../../pve/metrics/companions.ts';
-import { BOOT_TAKES, closeUpOf, leadingTask, tasksAt } from '../../pve/metrics/explain.ts';
+import { BOOT_TAKES, closeUpOf, leadingTask, stops, tasksAt } from '../../pve/metrics/explain.ts';
 import { minuteOf, observationText, tasksThenText } from '../../pve/metrics/observation-text.ts';
 import { type Observation, observe } from '../../pve/metrics/observe.ts';
 import type { Histories } from '../../pve/metrics/read-longer-history.ts';
 import type { MetricsTarget } from '../../pve/metrics/read-metrics.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { does, stopsGuest } from '../../pve/tasks/task-types.ts';
 import { during, type Period } from '../../time/period.ts';
 import type { Grade, TimelineEvent } from './timeline.ts';
 
@@ -33,8 +32,7 @@ export function historyEvents({ target, points, longer }: History, span: Period,
     const isMovement = 'series' in observation;
     const met = tasksAt(observation, target, isMovement ? tasks : tasks.filter((one) => stops(one, target)));
     const task = leadingTask({ observation, target, tasks: met });
-    const wasOrdered =
-      task !== undefined && (!isMovement || (observation.kind === 'dip' && (stopsGuest(task) || does(task, 'pause'))));
+    const wasOrdered = task !== undefined && (!isMovement || (observation.kind === 'dip' && stops(task, target)));
     const wasBooting = !isMovement && boots.some(({ time }) => endsWith(observation, time));
     const beside = task === undefined ? '' : `; ${tasksThenText(observation, [task])}`;
     const from = startOf(observation, span);
@@ -81,10 +79,6 @@ export function peakToCompare(histories: readonly History[], span: Period, tasks
     .filter((one) => isWorthComparing(one) && one.observation.kind !== 'rhythm')
     .sort((a, b) => Number(b.observation.isSevere) - Number(a.observation.isSevere) || b.observation.to - a.observation.to);
   return peak && { node: peak.target.node, period: closeUpOf(peak.observation) };
-}
-
-function stops(task: Task, target: MetricsTarget): boolean {
-  return target.kind === 'guest' ? does(task, 'stop', 'shutdown', 'suspend', 'reboot', 'ha-stop') : does(task, 'stop-all');
 }
 
 /** The boot's own event says whether that was a fault. */

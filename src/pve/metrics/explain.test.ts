@@ -61,8 +61,9 @@ test('a gap gets a shutdown and a backup that ran into it, but no task that mere
     taskOf('vzdump', undefined, 5 + MINUTES, 5 + 0.9 * MINUTES, { state: 'failed' }),
     taskOf('stopall', undefined, 5 + 3 * MINUTES, 5 + 2 * MINUTES),
     taskOf('vzdump', '100', 6, 4),
+    taskOf('qmstop', '100', 5 + 0.5 * MINUTES, 5 + 0.4 * MINUTES),
   ];
-  expect(tasks.map((task) => explained(gaps, [task])[0]?.tasks?.length)).toEqual([0, 1, 1]);
+  expect(tasks.map((task) => explained(gaps, [task])[0]?.tasks?.length)).toEqual([0, 1, 1, 0]);
 });
 
 test('in a coarse history a short task is only near a step, and one that failed has nothing to do with it', () => {

@@ -80,7 +80,7 @@ export function tasksAt(observation: Observation, target: MetricsTarget, tasks: 
   const matches = tasks
     .filter((task) => canAffect(task, target, observation))
     .flatMap((task) => {
-      const met = moments.filter((moment) => ranAt(task, moment, observation));
+      const met = moments.filter((moment) => ranAt(task, moment, observation, target));
       return met.map((moment) => ({ task, moment, overlap: overlapOf(runOf(task), moment) }));
     });
   return [...groupBy(matches, ({ task }) => `${task.type} ${task.id}`).values()]
@@ -142,18 +142,23 @@ function canAffect(task: Task, target: MetricsTarget, observation: Observation):
   return task.id === undefined || taskVmid(task) === target.vmid;
 }
 
-function ranAt(task: Task, moment: Period, observation: Observation): boolean {
+function ranAt(task: Task, moment: Period, observation: Observation, target: MetricsTarget): boolean {
   const { interval } = observation;
   const run = runOf(task);
   if (covers(task, moment)) return true;
   if (isGap(observation)) {
     // Recording can have stopped in the last interval that has a measurement.
     const from = moment.from - interval - (does(task, 'stop-all') ? LAG : 0);
-    return stopsGuest(task) && overlapOf(run, { from, to: moment.to }) >= 0;
+    return stops(task, target) && overlapOf(run, { from, to: moment.to }) >= 0;
   }
   // A change late in a long interval hardly moves its average, and shows only in the next.
   const from = moment.from - (interval > MINUTE ? interval : 0);
   return run.to >= from && run.from >= moment.from - interval - LAG && run.from <= moment.from + interval;
+}
+
+/** Whether a task is an order after which a node or guest records nothing, or next to nothing. */
+export function stops(task: Task, target: MetricsTarget): boolean {
+  return target.kind === 'guest' ? stopsGuest(task) || does(task, 'pause') : does(task, 'stop-all');
 }
 
 function covers(task: Task, moment: Period): boolean {
