@@ -14,8 +14,6 @@ const CONTAINER_BEGINS = /^Started (?:pve-container@|PVE LXC Container: )\d/;
 const VOLUME = /^(?:dm-|loop|rbd)\d+$/;
 const MOUNTED = /^EXT4-fs \S+ mounted filesystem/;
 const UNMOUNTED = /^EXT4-fs \S+ unmounting filesystem/;
-/** The kernel names the thread that crashed, and QEMU's threads have all kinds of names. */
-const CRASH = /^(?:traps: )?.{1,15}\[\d+\]:? (?:segfault|general protection|trap)/;
 /** A guest's unit begins or ends within so many seconds of its process. */
 const NEAR_SECONDS = 5;
 
@@ -60,11 +58,6 @@ export function guestFinder(buckets: readonly Bucket[]): (bucket: Bucket) => num
     if (vmid !== undefined) guests.set(key, vmid);
   }
 
-  const vmEnds = changes.filter((bucket) => endsGuest(bucket) && bucket.template.text.includes('.scope'));
-  const vmEndsAt = groupBy(vmEnds, ({ first }) => Math.floor(first));
-  const crashed = new Map(
-    buckets.filter(isSingleCrash).map((bucket) => [bucket, onlyGuestNear(Math.floor(bucket.last), vmEndsAt, 0)]),
-  );
   const ofVolumes = guestsOfVolumes(buckets);
 
   return (bucket) => {
@@ -72,15 +65,8 @@ export function guestFinder(buckets: readonly Bucket[]): (bucket: Bucket) => num
     if (VICTIM.test(bucket.template.text)) return guests.get(keyOf(bucket.boot, bucket.process));
     if (bucket.task !== undefined) return bucket.task.vmid ?? bucket.template.vmid;
     if (bucket.template.vmid !== undefined) return bucket.template.vmid;
-    return bucket.process === undefined
-      ? (crashed.get(bucket) ?? ofVolumes.get(bucket))
-      : guests.get(keyOf(bucket.boot, bucket.process));
+    return bucket.process === undefined ? ofVolumes.get(bucket) : guests.get(keyOf(bucket.boot, bucket.process));
   };
-}
-
-/** A program that crashes over and over does so at some VM's end too. */
-function isSingleCrash({ template, first, last }: Bucket): boolean {
-  return template.family === 'kernel' && CRASH.test(template.text) && last - first < NEAR_SECONDS;
 }
 
 /** The kernel knows a container's volume only as a device, which is mounted while the container starts. */
@@ -116,13 +102,9 @@ function canBeGuestsProcess({ template, process }: Bucket): boolean {
   return template.family === 'guests' || (template.fault !== undefined && /\bkvm\b/i.test(template.text));
 }
 
-function onlyGuestNear(
-  second: number,
-  changesAt: ReadonlyMap<number, readonly Bucket[]>,
-  before = NEAR_SECONDS,
-): number | undefined {
+function onlyGuestNear(second: number, changesAt: ReadonlyMap<number, readonly Bucket[]>): number | undefined {
   const near = new Set<number | undefined>();
-  for (let at = second - before; at <= second + NEAR_SECONDS; at += 1) {
+  for (let at = second - NEAR_SECONDS; at <= second + NEAR_SECONDS; at += 1) {
     for (const { template } of changesAt.get(at) ?? []) near.add(template.vmid);
   }
   return near.size === 1 ? [...near][0] : undefined;

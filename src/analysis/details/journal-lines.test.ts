@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row } from '../../../test/support/digest.ts';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
 import { troubleIn } from '../../logs/digest-lines.ts';
+import { guestJournalIn } from '../../pve/related-lines/guest-journal.ts';
 import { linesAboutGuest } from '../../pve/related-lines/guest-lines.ts';
 import { isAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { DAY } from '../../time/durations.ts';
@@ -14,15 +15,13 @@ const about = (...rows: readonly Row[]) =>
   troubleIn(linesAboutGuest(digest(...rows), { vmid: 140 }).own).map(({ example }) => example);
 const stop = (ago: number, vmid = 140): Row => [ago, `systemd[1]: ${vmid}.scope: Deactivated successfully.`];
 
-describe('a guest that went down', () => {
-  const crash: Row = [900, 'kernel: iou-wrk[5120]: segfault at 8 ip 55aa sp 7ffc error 6'];
-
-  test("a thread's crash concerns the only VM that ends right after it", () => {
-    expect(about(crash, stop(899))).toEqual([expect.stringContaining('segfault')]);
-    expect(about(crash, stop(800))).toEqual([]);
-    expect(about(crash, stop(903))).toEqual([]);
-    expect(about(crash, stop(899), stop(899, 141))).toEqual([]);
-    expect(about([930, crash[1]], [915, crash[1]], crash, stop(899))).toEqual([]);
+test("a thread's crash just before a VM's end is shown with it, as a line of its node", () => {
+  const read = digest([900, 'kernel: iou-wrk[5120]: segfault at 8 ip 55aa sp 7ffc error 6'], stop(899));
+  const guest = { vmid: 140, type: 'qemu', status: 'stopped' } as const;
+  const past = { guest, since: 0, tasks: [], troubles: [], isUnasked: true, isDueAtBoot: false };
+  expect(guestJournalIn(read, linesAboutGuest(read, guest), past)).toMatchObject({
+    own: [],
+    nearby: [{ example: expect.stringContaining('segfault') }],
   });
 });
 
