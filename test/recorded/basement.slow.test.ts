@@ -55,6 +55,7 @@ function unrecorded(): string[] {
     ...withoutHistory.flatMap(historiesOf),
     // The live status and the clock of these VMs.
     ...['pve1/qemu/301', 'pve1/qemu/302', 'pve2/qemu/310'].flatMap((vm) => [`${vm}/status/current`, `${vm}/agent/get-time`]),
+    'pve2/qemu/311/status/current',
     // The histories of the absent disk and of the offline node.
     'pve1/storage/usbdisk/rrddata?cf=AVERAGE&timeframe=month',
     'pve3/rrddata?cf=AVERAGE&timeframe=week',

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { askLive, findingsIn, MISSED, SILENT, UPTIME } from '../../../test/support/live-cluster.ts';
 import { GIB } from '../../../test/support/small-cluster.ts';
 import { ApiError } from '../../api/errors.ts';
-import { rowsOf } from '../../api/lenient.ts';
+import { rawOf, rowsOf } from '../../api/lenient.ts';
 
 const ids = (answer: Record<string, unknown>) => findingsIn(answer).map(({ id }) => id);
 const gaps = (answer: Record<string, unknown>) => rowsOf(answer['incomplete_checks']).map(({ why }) => why);
@@ -28,12 +28,35 @@ describe("a guest's live status beats pvestatd's copy", () => {
     expect(answer['status']).not.toHaveProperty('cpu');
   });
 
-  test('no finding rests on a stale copy', async () => {
-    const vms = [{ copy: { status: 'paused' } }, { copy: { uptime: UPTIME - 180 } }];
-    const { answer } = await askLive({ vms, node: { disk: 99, maxdisk: 100 } }, 'check_health');
-    const fresh = await askLive({ vms: [{ live: { qmpstatus: 'paused' } }], node: { disk: 99, maxdisk: 100 } }, 'check_health');
-    expect(ids(fresh.answer).filter((id) => !ids(answer).includes(id))).toEqual(expect.arrayContaining(['PVE-G02', 'PVE-N02']));
-    expect(gaps(answer)).toContain('n1 reports no current data');
+  test('a stale copy gives way to what the node and its guests report', async () => {
+    const container = { type: 'lxc', disk: 1, maxdisk: 100 };
+    const vms = [{ copy: { status: 'paused' } }, { copy: { cpu: 1 } }, { copy: container, live: { ...container, disk: 99 } }];
+    const node = { disk: 1, maxdisk: 100, uptime: UPTIME - 180 };
+    const responses = { '/nodes/{node}/status': { uptime: UPTIME, rootfs: { used: 99, total: 100 } } };
+    const { answer } = await askLive({ vms, node, responses }, 'check_health');
+    const watched = ['PVE-G02', 'PVE-G03', 'PVE-G05', 'PVE-N02'];
+    expect(watched.filter((id) => ids(answer).includes(id))).toEqual(['PVE-G03', 'PVE-N02']);
+  });
+
+  test("the overview doesn't vouch for the running tasks of a node that isn't reporting", async () => {
+    const task = { upid: 'UPID:n1:1:1:1:vzdump::root@pam:', node: 'n1', type: 'vzdump' };
+    const busy = async (status: string) => {
+      const { answer } = await askLive(
+        { vms: [{}], node: { status }, responses: { '/cluster/tasks': [task] } },
+        'get_cluster_overview',
+      );
+      return rawOf(answer['guests'])['busy'];
+    };
+    expect([await busy('online'), await busy('unknown')]).toMatchInlineSnapshot(`
+      [
+        [
+          "vzdump n1",
+        ],
+        [
+          "vzdump n1, unless it has ended since",
+        ],
+      ]
+    `);
   });
 
   test.each([{}, { area: ['backups'] }])(

@@ -98,9 +98,9 @@ export const getGuestStatus = defineTool({
     }
     const changes = pending.data?.changes.map((change) => change.key) ?? [];
     const config = pending.data === undefined ? undefined : parseGuestConfig(pending.data.running, target.type);
-    const current = withLiveStatus(target, status.data);
+    const isStale = ageOfCopy(inventory, target, status.data) !== undefined;
+    const current = withLiveStatus(isStale ? { ...target, cpu: undefined } : target, status.data);
     const aged = withLiveGuests(inventory, new Map([[target.vmid, status.data]]));
-    const isStale = ageOfCopy(target, status.data) !== undefined;
     const isSilent = current.vitals?.isMonitorSilent === true;
     const state = [
       describeState(current),

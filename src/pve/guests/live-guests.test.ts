@@ -6,12 +6,12 @@ import { parseGuestStatus } from './read-guest-status.ts';
 const COPY = { type: 'qemu', vmid: 100, node: 'pve1', status: 'running', cpu: 0.5, mem: 240, memhost: 240, uptime: 1000 };
 const ANSWERED = { status: 'running', qmpstatus: 'running', 'running-qemu': '10.0.2', mem: 45, memhost: 240, uptime: 1010 };
 
-function laidOver(copy: object, live: object) {
+function laidOver(copy: object, live: object, readAt = 0) {
   const inventory = parseInventory([
     { type: 'node', node: 'pve1', status: 'online' },
     { ...COPY, ...copy },
   ]);
-  const { guests, nodes } = withLiveGuests(inventory, new Map([[100, parseGuestStatus(live, 'qemu')]]));
+  const { guests, nodes } = withLiveGuests(inventory, new Map([[100, parseGuestStatus(live, 'qemu', readAt)]]));
   return { ...guests[0], reportedAgo: nodes[0]?.reportedAgo };
 }
 
@@ -29,6 +29,10 @@ describe('the live status of a guest', () => {
     ['running', {}, 'running'],
   ])('turns %s with %j into %s', (status, live, expected) => {
     expect(laidOver({ status }, live).status).toBe(expected);
+  });
+
+  it("doesn't take the time between the two reads for the copy's age", () => {
+    expect(laidOver({}, { ...ANSWERED, uptime: 1035 }, 18)).toMatchObject({ reportedAgo: undefined, cpu: 0.5 });
   });
 
   it('shows by the uptime that the copy is stale', () => {

@@ -16,8 +16,8 @@ export function withLiveStatus(guest: Guest, live: GuestStatus): Guest {
     status,
     template: live.template || guest.template,
     lock: live.lock,
-    // Each API worker reports no CPU usage the first time it is asked, so a current copy is the better source.
-    cpu: ifRunning(ageOfCopy(guest, live) === undefined ? guest.cpu : undefined),
+    // Each API worker reports no CPU usage the first time it is asked, so the copy is the better source.
+    cpu: ifRunning(guest.cpu),
     maxCpu: guest.maxCpu ?? live.cpus,
     mem: ifRunning(live.mem),
     maxMem: live.maxMem ?? guest.maxMem,
@@ -41,9 +41,10 @@ export function withLiveGuests(inventory: Inventory, statuses: ReadonlyMap<numbe
   const guests = inventory.guests.map((guest) => {
     const live = statuses.get(guest.vmid);
     if (live === undefined) return guest;
-    const age = ageOfCopy(guest, live);
-    if (age !== undefined) ages.set(guest.node, age);
-    return withLiveStatus(guest, live);
+    const age = ageOfCopy(inventory, guest, live);
+    if (age === undefined) return withLiveStatus(guest, live);
+    ages.set(guest.node, age);
+    return { ...withLiveStatus(guest, live), cpu: undefined };
   });
   const nodes = inventory.nodes.map((node) => {
     const reportedAgo = ages.get(node.node);
@@ -59,8 +60,9 @@ function stateOf(guest: Guest, live: GuestStatus): string {
 }
 
 /** In seconds; undefined unless the copy is stale. */
-export function ageOfCopy(guest: Guest, live: GuestStatus): number | undefined {
+export function ageOfCopy({ readAt, clockAhead }: Inventory, guest: Guest, live: GuestStatus): number | undefined {
   if (guest.uptime === undefined || live.uptime === undefined) return undefined;
-  const age = live.uptime - guest.uptime;
+  const betweenReads = live.readAt - (readAt - clockAhead);
+  const age = live.uptime - guest.uptime - betweenReads;
   return isOverdue(age) ? age : undefined;
 }

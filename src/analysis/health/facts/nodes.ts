@@ -1,20 +1,20 @@
 /** Facts about the state of each node. */
 
 import { sum } from '../../../answer/units.ts';
-import { type Inventory, withAges } from '../../../pve/inventory/read-inventory.ts';
+import { type Inventory, type Node, withAges } from '../../../pve/inventory/read-inventory.ts';
 import { isBuiltIn, readCertificates, readUsesAcme } from '../../../pve/maintenance/read-certificates.ts';
 import { readMetrics } from '../../../pve/metrics/read-metrics.ts';
 import { readZfsCaches } from '../../../pve/nodes/node-memory.ts';
-import { readDns, readNodeClock, readNodeStatus } from '../../../pve/nodes/read-node-status.ts';
+import { type NodeStatus, readDns, readNodeClock, readNodeStatus } from '../../../pve/nodes/read-node-status.ts';
 import { readNodeVersions } from '../../../pve/nodes/read-node-versions.ts';
 import { readServices } from '../../../pve/nodes/read-services.ts';
 import type { Omission } from '../missing-data.ts';
 import {
   askNodes,
-  baseFact,
   clusterFact,
   denied,
   derivedFact,
+  type Fact,
   type FactEntry,
   type Facts,
   nodeFact,
@@ -23,6 +23,7 @@ import {
   type PerNode,
   type ReadContext,
   staleOmissions,
+  unknownIfEmpty,
 } from '../read/define-fact.ts';
 
 const history = nodeFact('node histories', (call, node) => readMetrics(call, { kind: 'node', node }, 'hour'), {
@@ -33,17 +34,7 @@ const certificates = nodeFact('certificates', readCertificates, { quotesNothing:
 
 export const nodeFacts = {
   /** Nodes that report CPU, memory and root file system usage. */
-  figures: baseFact(({ inventory }, scope) => {
-    const asked = inventory.nodes.filter((n) => nodesInScope(scope).includes(n.node));
-    const withoutMetrics = asked
-      .filter((n) => !n.hasMetrics)
-      .map(({ node, reports }): Omission => {
-        const needs = { privilege: 'Sys.Audit', path: `/nodes/${node}` };
-        return reports ? denied(needs, [node]) : { why: `${node} reports no data`, nodes: [node] };
-      });
-    const data = asked.filter((n) => n.hasMetrics && n.reportedAgo === undefined);
-    return { data, omissions: [...offlineOmissions(scope), ...withoutMetrics, ...staleOmissions(asked)] };
-  }),
+  figures: { quotesNothing: true, read: readFigures },
   services: nodeFact('system services', readServices, { quotesNothing: true }),
   certificates,
   /** Whether ACME is set up, for the nodes that have a certificate of their own. */
@@ -62,6 +53,30 @@ export const nodeFacts = {
   }),
   dns: nodeFact('name servers', readDns, { quotesNothing: true }),
 } as const satisfies Facts;
+
+async function readFigures(context: ReadContext): Promise<Fact<readonly Node[]>> {
+  const { inventory } = await context.currentBase();
+  const asked = inventory.nodes.filter((n) => nodesInScope(context).includes(n.node));
+  const withoutMetrics = asked
+    .filter((n) => !n.hasMetrics)
+    .map(({ node, reports }): Omission => {
+      const needs = { privilege: 'Sys.Audit', path: `/nodes/${node}` };
+      return reports ? denied(needs, [node]) : { why: `${node} reports no data`, nodes: [node] };
+    });
+  const measured = asked.filter((n) => n.hasMetrics);
+  const isStale = measured.some((n) => n.reportedAgo !== undefined);
+  const statuses = isStale ? (await context.once(nodeStatus.read)).data : undefined;
+  const data = measured.flatMap((n) => (n.reportedAgo === undefined ? n : (withOwnFigures(n, statuses?.get(n.node)) ?? [])));
+  const unread = staleOmissions(measured.filter(({ node }) => statuses?.has(node) !== true));
+  return unknownIfEmpty({ data, omissions: [...offlineOmissions(context), ...withoutMetrics, ...unread] });
+}
+
+/** Replaces stale figures with those that the node itself reports. A full root disk is one reason for pvestatd to stall. */
+function withOwnFigures(node: Node, status: NodeStatus | undefined): Node | undefined {
+  if (status === undefined) return undefined;
+  const { memory, root } = status;
+  return { ...node, cpu: undefined, mem: memory.used, maxMem: memory.total, disk: root.used, maxDisk: root.total };
+}
 
 /** The inventory with `reportedAgo` set on nodes whose data is stale, going by their live uptimes if a check reads those anyway. */
 export async function readAgedInventory({ call, base, wanted, once }: ReadContext): Promise<Inventory> {

@@ -303,9 +303,15 @@ export function guestsWithKnownState(scope: HealthScope): Fact<readonly Guest[]>
   const asked = readableGuests(inventory).filter((g) => isAbout(g, scope));
   const unknownOn = inventory.nodes.filter(({ node }) => asked.some((g) => g.node === node && !isKnown(g)));
   return {
-    data: asked.filter(isKnown),
+    data: asked.map((guest) => (stale.has(guest.node) ? withoutStaleFigures(guest) : guest)),
     omissions: [...offlineGuestOmissions(scope), ...staleOmissions(unknownOn), ...omissionsOf(guests)],
   };
+}
+
+/** A lock doesn't come from pvestatd, and a disk's usage outlasts a few minutes. A live status has no CPU usage. */
+function withoutStaleFigures(guest: Guest): Guest {
+  if (guest.vitals !== undefined) return { ...guest, cpu: undefined };
+  return { ...guest, status: 'unknown', cpu: undefined, mem: undefined };
 }
 
 /** Groups guests that couldn't be read for the same reason into one entry. */

@@ -111,7 +111,10 @@ export function nodeRows({ base: { guests }, inventory, facts }: Examination) {
       root: shareOf(n.disk, n.maxDisk),
       running: counts.get(n.node)?.running,
       ha: n.haState,
-      if_node_fails: model && n.status === 'online' ? describeLoss(lossOf(model, n.node), facts.running.data) : undefined,
+      if_node_fails:
+        model && n.status === 'online'
+          ? describeLoss(lossOf(model, n.node), lags(n) ? undefined : facts.running.data)
+          : undefined,
     }));
 }
 
@@ -121,8 +124,7 @@ export function guestSummary({ inventory: { guests, nodes }, facts: { running } 
   const onDisk = real.filter((g) => g.status === 'stopped' && g.lock === 'suspended');
   const off = real.filter((g) => g.status === 'stopped' && !onDisk.includes(g));
   const tasks = (running.data ?? []).filter((task) => !does(task, 'console'));
-  // Only pvestatd closes the entry of a task whose worker has died.
-  const lagging = new Set(nodes.filter((n) => !n.reports || n.reportedAgo !== undefined).map(({ node }) => node));
+  const lagging = new Set(nodes.filter(lags).map(({ node }) => node));
   const locked = real.filter((g) => g.lock !== undefined && !onDisk.includes(g));
   const idle = {
     locked: firstOf(locked.map((g) => `${labelOf(g)} (${g.lock})`)),
@@ -141,6 +143,11 @@ export function guestSummary({ inventory: { guests, nodes }, facts: { running } 
     ),
   };
   return Object.values(idle).every((names) => names === undefined) ? undefined : idle;
+}
+
+/** Such a node can list tasks that have ended, because pvestatd closes the entry of a worker that has died. */
+function lags({ reports, reportedAgo }: Node): boolean {
+  return !reports || reportedAgo !== undefined;
 }
 
 function firstOf(items: readonly string[]): readonly string[] | undefined {
