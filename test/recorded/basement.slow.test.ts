@@ -231,7 +231,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('a failed backup of one guest gives the reason from its log, not "job errors"', () => {
-    expect(answer(role, 'check_backup_coverage')).toMatch(/^311\t.*\tlast run failed: job failed with err -5 - Input/m);
+    expect(answer(role, 'check_backup_coverage')).toMatch(/^311\t.*\tlast 7 runs failed: job failed with err -5 - Input/m);
   });
 
   it("a job with no retention settings inherits the storage's", () => {

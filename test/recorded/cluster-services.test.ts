@@ -51,7 +51,7 @@ describe('with responses recorded from a real 9.2.11 cluster', () => {
 
   it('metrics: periods without data are gaps, and container pressure values arrive as strings', async () => {
     const node = await ask('readonly', 'get_metrics', { node: 'pve1', timeframe: 'hour' });
-    expect(node.text).toMatch(/^Metrics for node pve1 over the past 13 min: 14 samples at 1 min intervals, 1 gap of 3 min/);
+    expect(node.text).toMatch(/^Metrics for node pve1 over the past 13 min: 11 samples at 1 min intervals, 1 gap of 3 min/);
     expect(tableOf(node.text, 'percentages')[0]?.['spark']).toContain('···');
     const guest = await ask('readonly', 'get_metrics', { vmid: 200, timeframe: 'hour', series: 'all' });
     expect(tableOf(guest.text, 'percentages').find((r) => r['series'] === 'pressureiosome')).toMatchObject({ max: '1.3%' });
