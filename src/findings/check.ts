@@ -49,6 +49,8 @@ export interface CheckInfo extends Advice {
    */
   readonly about: 'cluster' | 'node' | 'guest';
   readonly thresholds: readonly ThresholdName[];
+  /** True if even its mildest findings can be why a guest is slow, or doesn't start, boot, respond or have a network. */
+  readonly bearsOnRunning?: boolean | undefined;
   /** True if no evidence of its findings quotes a log, a task's status or a server's error, so that the mail can have it. */
   readonly quotesNothing?: boolean | undefined;
   /** Set if its findings name a `fault`. An entry that accepts them without one is broad, even on a day when there are none. */

@@ -51,14 +51,15 @@ export function describeBackups(backups: GuestBackups, nowMs: number): string {
   const { best } = backups;
   if (newest?.isDoubtful && best !== undefined && !best.isDoubtful)
     return `the backups on ${newest.storage} are in doubt; ${bestCopyText(best, nowMs / 1000)}`;
-  const parts = [
-    describeNewest(backups, nowMs),
-    describeTrust(backups, nowMs / 1000),
-    ...(newest === undefined
-      ? [othersText(backups.others)]
-      : [lossText(backups.leftOut), otherNameText(backups.otherName), otherOwnerText([newest])]),
-  ];
+  const parts = [describeNewest(backups, nowMs), describeTrust(backups, nowMs / 1000), newest && lossText(backups.leftOut)];
   return parts.filter((part) => part !== undefined).join('; ');
+}
+
+/** What suggests that backups with its id are another guest's. */
+export function ownershipClauses({ storages, others, otherName }: GuestBackups): readonly string[] {
+  const newest = storages[0]?.newest;
+  const clauses = newest === undefined ? [othersText(others)] : [otherNameText(otherName), otherOwnerText([newest])];
+  return clauses.filter((clause) => clause !== undefined);
 }
 
 /** Whether the newest backup can be trusted and, if not, which to restore from. */

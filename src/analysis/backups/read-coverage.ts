@@ -32,6 +32,12 @@ export interface ClusterBackups {
   readonly byGuest: readonly { readonly storage: string; readonly nodes: readonly string[] }[];
 }
 
+interface OneGuest {
+  readonly guest: Guest;
+  /** Leaves out the other nodes' local storages. */
+  readonly isOwnNodeOnly: boolean;
+}
+
 /**
  * Reads the backups on every storage. Takes one request per storage (per node for local storages), or two if the token can only see
  * some backups. Backup servers are left to `readServerBackups` if the token lacks the backup privileges. Of a
@@ -39,10 +45,10 @@ export interface ClusterBackups {
  *
  * Source: see readStorageBackups.
  */
-export async function readClusterBackups(call: Call, inventory: Inventory): Promise<Reading<ClusterBackups>> {
-  const home = onlineNodes(inventory)[0] ?? '';
-  const locations = backupLocations(inventory, home, true);
-  const { data, ...unread } = await readLocations(call, locations.places, locations.unreachable);
+export async function readClusterBackups(call: Call, inventory: Inventory, only?: OneGuest): Promise<Reading<ClusterBackups>> {
+  const home = only?.guest.node ?? onlineNodes(inventory)[0] ?? '';
+  const locations = backupLocations(inventory, home, only?.isOwnNodeOnly !== true);
+  const { data, ...unread } = await readLocations(call, locations.places, locations.unreachable, only?.guest);
   const { listing, unreachable } = data;
   const backups: (readonly BackupCopy[])[] = listing === undefined ? [] : [listedCopies(listing)];
   const readings = (listing?.joined ?? []).map(

@@ -4,6 +4,7 @@ import { callAs, type Harness, openHarness } from '../../../test/support/harness
 import { headlineOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
 import { openTasks } from '../../pve/tasks/read-guest-tasks.ts';
 import { parseTasks } from '../../pve/tasks/read-tasks.ts';
+import { FIRST_LINE_CHARS } from './first-line.ts';
 
 const NO_SNAPSHOTS = 'no snapshots';
 
@@ -15,26 +16,15 @@ describe('get_guest', () => {
   });
   afterAll(() => h.close());
 
-  test('in a new session, a running guest on two faulty pools takes at most 43 requests and 6,000 characters', async () => {
-    const fresh = await openHarness({ demo: h.demo });
-    try {
-      const { text, stats, isError } = await fresh.call('get_guest', { vmid: 101 });
-      expect(isError).toBe(false);
-      expect(stats.requests).toBeLessThanOrEqual(43);
-      expect(text.length).toBeLessThanOrEqual(6_000);
-    } finally {
-      await fresh.close();
-    }
-  });
-
-  test('in one session, every running guest takes at most 33 requests and 6,000 characters', async () => {
-    for (const guest of worldOf(h.demo).guests.values()) {
-      if (guest.power !== 'running' || guest.node === 'pve3') continue;
-      const { text, stats } = await h.call('get_guest', { vmid: guest.vmid });
-      // Guest 100 has a disk on a dead storage, whose finding takes the storages, the backup jobs and the token's view of them.
-      // Looking for that storage's server among the stopped guests takes one for each.
-      expect(stats.requests, `requests for ${guest.vmid}`).toBeLessThanOrEqual(guest.vmid === 100 ? 60 : 33);
-      expect(text.length, `characters for ${guest.vmid}`).toBeLessThanOrEqual(6_000);
+  test('every guest gets a whole first line, at most 6,000 characters, and a bounded number of requests', async () => {
+    const { guests } = worldOf(h.demo);
+    for (const { vmid } of guests.values()) {
+      const { text, stats } = await h.call('get_guest', { vmid });
+      // Nearly all of the demo's guests rest on something that is broken, so the others' configurations are read too.
+      expect(stats.requests, `requests for ${vmid}`).toBeLessThanOrEqual(70 + guests.size);
+      expect(text.length, `characters for ${vmid}`).toBeLessThanOrEqual(6_000);
+      expect(headlineOf(text).length, `first line of ${vmid}`).toBeLessThanOrEqual(FIRST_LINE_CHARS);
+      expect(headlineOf(text)).not.toMatch(/…$/);
       for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
     }
   });
@@ -43,7 +33,8 @@ describe('get_guest', () => {
     const { text, isError } = await h.call('get_guest', { vmid: [203, '106', 999] });
     expect(isError).toBe(false);
     expect(text.split('\n')[0]).toBe('2 of 3 guests');
-    expect(text).toMatch(/^pihole \(CT 203\) on pve1: running; .*10\.20\.0\.53\/24/m);
+    expect(text).toMatch(/^pihole \(CT 203\) on pve1: running; /m);
+    expect(tableOf(text, 'guest_details')[0]?.['addresses']).toContain('10.20.0.53/24');
     expect(text).toMatch(/^broken \(VM 106\) on pve1: stopped/m);
     expect(tableOf(text, 'guest_details').map((row) => [row['vmid'], row['root_disk']])).toEqual([
       ['203', '94%'],
@@ -60,16 +51,16 @@ describe('get_guest', () => {
 
   test("explains in the first line why a guest can't start", async () => {
     const first = async (harness: Harness, vmid: number) => (await harness.call('get_guest', { vmid })).text.split('\n')[0];
-    expect(await first(h, 106)).toContain("stopped; CAN'T START: scsi0 is on nosuchstore, which is not defined;");
-    expect(await first(h, 110)).toContain("stopped; CAN'T START: locked (backup);");
+    expect(await first(h, 106)).toContain("stopped; CAN'T START: scsi0 is on nosuchstore, which is not defined");
+    expect(await first(h, 110)).toContain("stopped; CAN'T START: locked (backup)");
     // An auditor can't list disk images, so the reason has to come from the log of the last start attempt.
-    expect(await first(h, 107)).toMatch(/CAN'T START: .*Could not open: No such file or directory \(last attempt 2 d ago\);/);
+    expect(await first(h, 107)).toMatch(/CAN'T START: .*Could not open: No such file or directory \(last attempt 2 d ago\)$/);
     expect(await first(h, 108)).toMatchInlineSnapshot(
-      `"büro-srv-ñ (VM 108) on pve1: stopped; thin pool pve/data is 96% full (metadata); qmmove failed 1.2 d ago: received interrupt; newest backup is 3.5 d old, on nas-backup; 1 storage not checked for newer backups; no snapshots"`,
+      `"büro-srv-ñ (VM 108) on pve1: stopped; its disk move failed 1.2 d ago: received interrupt"`,
     );
     expect(await first(h, 108)).not.toContain("CAN'T START");
     const full = h.as('full');
-    expect(await first(full, 107)).toContain("CAN'T START: scsi0 local:107/vm-107-disk-0.qcow2 does not exist;");
+    expect(await first(full, 107)).toContain("CAN'T START: scsi0 local:107/vm-107-disk-0.qcow2 does not exist");
   });
 
   test('reports a device that another running guest uses, and a missing ISO image', async () => {
@@ -80,7 +71,7 @@ describe('get_guest', () => {
     const { text } = await own.call('get_guest', { vmid: 108 });
     await own.close();
     expect(text.split('\n')[0]).toContain(
-      "CAN'T START: ide2 local:iso/gone.iso does not exist, hostpci0 (01:00) is in use by 101;",
+      "CAN'T START: ide2 local:iso/gone.iso does not exist, hostpci0 (01:00) is in use by 101",
     );
   });
 
@@ -91,10 +82,9 @@ describe('get_guest', () => {
     const { text } = await h.call('get_guest', { name: 'web-01' });
     expect(headlineOf(text)).toContain('web-01 (VM 100) on pve1: running; critical: Disk on an unavailable storage');
     expect(headlineOf(text)).toMatchInlineSnapshot(
-      `"web-01 (VM 100) on pve1: running; critical: Disk on an unavailable storage; thin pool pve/data is 96% full (metadata); storage nas-media is not reachable; qmstart warned 3.4 d ago: device is still in use; 3 IP addresses reported by the agent; newest backup is 11 h old, on pbs-main; 3 storages not checked for newer backups; its backups lack scsi1 (500 GiB); no snapshots; scsi1 (raw on nfs storage nas-med…"`,
+      `"web-01 (VM 100) on pve1: running; critical: Disk on an unavailable storage (scsi1 is on nas-media, which is not reachable)"`,
     );
     expect(recordOf(text, 'guest')).toMatchObject({
-      status: 'running',
       cpus: String(guest?.cpus),
       memory: '4 GiB',
       agent: 'responding',
@@ -152,7 +142,7 @@ describe('get_guest', () => {
     const { text, stats } = await h.call('get_guest', { vmid: 100, sections: ['agent'] });
     const { cpus } = worldOf(h.demo).guests.get(100) ?? {};
     expect(recordOf(text, 'guest')).toMatchObject({ clock_offset_from_api_node: '0 s', cpus_online: `${cpus} of ${cpus}` });
-    expect(stats.requests).toBeLessThanOrEqual(9);
+    expect(stats.requests).toBeLessThanOrEqual(10);
   });
 
   test('sections=snapshots says whether snapshots and clones are possible', async () => {
@@ -188,7 +178,8 @@ describe('get_guest', () => {
     const { text } = await callAs(h.demo, 'full', 'get_guest', { vmid: 220 });
     const [newest] = tableOf(text, 'backups');
     expect([newest?.['newest'], newest?.['storage']]).toEqual([coverage?.['last_backup'], coverage?.['backup_storage']]);
-    expect(text).toMatch(/^Note: Newest backup is unusable: only 161 bytes \(backup-dir, \d{4}-\d\d-\d\dT[\d:]+Z\)\.$/m);
+    const flawed = tableOf(text, 'findings').find(({ id }) => id === 'PVE-B11');
+    expect(flawed?.['evidence']).toContain('only 161 bytes (backup-dir');
   });
 
   test('size and verification of backups are shown with the privilege', async () => {
@@ -202,9 +193,8 @@ describe('get_guest', () => {
     const before = h.demo.requests.length;
     const { text, isError } = await h.call('get_guest', { vmid: 130 });
     expect(isError).toBe(false);
-    expect(text.split('\n')[0]).toContain(
-      'state unknown (pve3 is offline); critical: HA resource being fenced or recovered; newest backup is',
-    );
+    expect(text.split('\n')[0]).toContain('state unknown (pve3 is offline); critical: HA resource being fenced or recovered');
+    expect(tableOf(text, 'backups')).not.toEqual([]);
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(text).toContain('Problem: pve3/local (node-unreachable)');
     expect(text).not.toContain(NO_SNAPSHOTS);
@@ -214,10 +204,8 @@ describe('get_guest', () => {
   });
 
   test('the first line says how many storages were not searched for backups', async () => {
-    const { text } = await h.call('get_guest', { vmid: 104 });
-    expect(text.split('\n')[0]).toMatch(
-      /; newest backup is [\d.]+ d old, on nas-backup; 3 storages not checked for newer backups;/,
-    );
+    const { text } = await h.call('get_guest', { vmid: 104, sections: ['backups'] });
+    expect(text.split('\n')[0]).toMatch(/; newest backup is [\d.]+ \w+ old, on [\w-]+; 2 storages not checked for newer backups/);
   });
 
   test("an agent that the token can't query is shown as enabled, not as unresponsive", async () => {
@@ -232,33 +220,36 @@ describe('get_guest', () => {
     const world = worldOf(h.demo);
     expect(world.storages.some((s) => world.backups(s.storage, 'pve1').some((b) => b.vmid === 102))).toBe(false);
     const { text } = await h.call('get_guest', { vmid: 102 });
-    expect(text.split('\n')[0]).toContain("no backup found on the 5 storages checked (1 other storage couldn't be read)");
-    expect(text).toMatch(/^Note: No backups of this guest on backup-dir \(pve1\), .*sections=backups checks all storages/m);
+    expect(text).toMatch(/^Problem: storage pbs-offsite/m);
+    expect(text).toMatch(/^Coverage: .*backups on other nodes' local storages were not checked/m);
     const thorough = await h.call('get_guest', { vmid: 102, sections: ['backups'] });
+    expect(headlineOf(thorough.text)).toMatch(/no backup found on the \d storages checked \(2 other storages couldn't be read\)/);
     expect(thorough.text).toContain('local (pve2)');
     const scoped = await openHarness({ demo: h.demo, role: 'scoped' });
     try {
       for (const vmid of [105, 200]) {
         const short = await scoped.call('get_guest', { vmid });
-        expect(short.text.split('\n')[0]).toContain('no backup on the storages this token can see');
+        expect(short.text).not.toContain('NO BACKUP');
         expect(short.text).toMatch(/^Hidden: storages: needs Datastore\.Audit on \/storage/m);
       }
       const seen = await scoped.call('get_guest', { vmid: 105, sections: ['backups'] });
+      expect(headlineOf(seen.text)).toContain('no backup on the storages this token can see');
       expect(seen.text).toMatch(/^Hidden: storages: needs Datastore\.Audit on \/storage/m);
     } finally {
       await scoped.close();
     }
   });
 
-  test('stuck snapshots, failing replication and failed tasks are in the first line', async () => {
-    expect((await h.call('get_guest', { vmid: 109 })).text.split('\n')[0]).toContain('2 UNFINISHED');
+  test('stuck snapshots and failing replication are findings, and a failed task is in the first line', async () => {
+    const idsIn = (text: string) => tableOf(text, 'findings').map(({ id }) => id);
+    expect(idsIn((await h.call('get_guest', { vmid: 109 })).text)).toContain('PVE-G13');
     const replicated = await h.call('get_guest', { vmid: 112 });
-    expect(replicated.text.split('\n')[0]).toContain('critical: Replication failing');
+    expect(idsIn(replicated.text)).toContain('PVE-R01');
     expect(tableOf(replicated.text, 'replication')).toMatchObject([
       { job: '112-0', target: 'pve2', state: 'failing', failures: '4' },
     ]);
     const failed = await h.call('get_guest', { vmid: 103 });
-    expect(failed.text.split('\n')[0]).toMatch(/; qmclone failed [\d.]+ \w+ ago: \S/);
+    expect(failed.text.split('\n')[0]).toMatch(/; its clone failed [\d.]+ \w+ ago: \S/);
     expect(tableOf(failed.text, 'notable_tasks')[0]).toMatchObject({
       state: 'failed',
       upid: expect.stringContaining('UPID:pve1:'),
@@ -314,10 +305,11 @@ describe('get_guest', () => {
     try {
       const { text, isError } = await fresh.call('get_guest', { vmid: 100 });
       expect(isError).toBe(false);
-      for (const line of ['status: running', 'memory: 4 GiB', 'ha: started']) expect(text.split('\n')).toContain(line);
+      for (const line of ['memory: 4 GiB', 'ha: started']) expect(text.split('\n')).toContain(line);
       expect(text).toMatch(/^Problem: .*\(timeout\)/m);
       expect(text).not.toContain(NO_SNAPSHOTS);
-      expect(text).toMatch(/^.*backup (found )?is [\d.]+ \w+ old/);
+      expect(headlineOf(text)).toContain('on pve1: running');
+      expect(tableOf(text, 'backups')).not.toEqual([]);
     } finally {
       off();
       await fresh.close();

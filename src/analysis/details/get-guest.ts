@@ -1,19 +1,21 @@
 import { z } from 'zod';
-import { mergeGaps, NOT_ASKED } from '../../api/reading.ts';
+import { mergeGaps, NOT_ASKED, withGaps } from '../../api/reading.ts';
+import { assumingFullView } from '../../pve/api/full-view.ts';
 import { resolveGuest } from '../../pve/inventory/resolve.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { guest } from '../../pve/tool/params.ts';
 import { migrationNotes, readMigration } from '../placement/migration-answer.ts';
-import { guestHeadline, lastChangeText, placeOfLastChange } from './guest-headline.ts';
+import { guestHeadline } from './guest-headline.ts';
 import { guestNext } from './guest-next.ts';
 import { guestNotes, LEFT_OUT_OF_SEVERAL } from './guest-notes.ts';
 import { guestOutput } from './guest-output.ts';
 import { briefSections, guestSections, More, WHOLE_LISTS } from './guest-sections.ts';
-import { DOSSIER_SECTIONS, readDossier } from './read-guest-details.ts';
-import { isAmiss, readGuestReview } from './read-guest-review.ts';
+import { shortenedForText } from './guest-text-sections.ts';
+import { GUEST_SECTIONS, readGuestDetails, readLiveGuest } from './read-guest-details.ts';
+import { readGuestReview } from './read-guest-review.ts';
 
 /** `migration` is not part of the default answer, because it queries other nodes. */
-const SECTIONS = [...DOSSIER_SECTIONS, 'migration'] as const;
+const SECTIONS = [...GUEST_SECTIONS, 'migration'] as const;
 
 export const getGuest = defineTool({
   name: 'get_guest',
@@ -27,41 +29,39 @@ export const getGuest = defineTool({
   severalGuests: true,
   output: guestOutput,
   async run(args, call, { isMultiGuest }) {
-    const { guest: target, inventory, notes } = await resolveGuest(call, args);
     const { sections } = args;
-    const parts = sections?.filter((section) => section !== 'migration');
-    const [dossier, moving] = await Promise.all([
-      readDossier(call, target, inventory, parts, isMultiGuest),
+    const resolved = await resolveGuest(call, args);
+    const live = await readLiveGuest(call, resolved.guest, resolved.inventory);
+    const { guest: target, inventory } = live.data;
+    const isBrief = isMultiGuest && sections === undefined;
+    const [details, moving] = await Promise.all([
+      readGuestDetails(sections === undefined ? assumingFullView(call) : call, { ...live.data, sections, isBrief }),
       sections?.includes('migration') === true ? readMigration(call, target, inventory) : NOT_ASKED,
     ]);
-    const isBrief = isMultiGuest && sections === undefined;
-    const reviewed = await readGuestReview(call, { guest: target, inventory, dossier: dossier.data, sections, isBrief });
+    const question = { guest: target, inventory, details: details.data, sections, isBrief };
+    const reviewed = await readGuestReview(call, withGaps(question, live, details));
     const { data: review } = reviewed;
     const { data: migration } = moving;
-    const headline = guestHeadline(review, { migration, nowMs: call.now(), thresholds: call.session.health.thresholds });
-    const gaps = mergeGaps(dossier, moving, reviewed);
+    const gaps = mergeGaps(reviewed, moving);
+    const line = guestHeadline(review, migration, gaps);
+    const notes = [...resolved.notes, ...line.notes];
     const more = new More(target.vmid);
     if (isBrief) {
       const brief = briefSections(review, more);
-      return { headline, sections: brief, gaps, notes: [...notes, LEFT_OUT_OF_SEVERAL, ...more.notes()] };
+      return { headline: line.headline, sections: brief, gaps, notes: [...notes, LEFT_OUT_OF_SEVERAL, ...more.notes()] };
     }
     const shown = guestSections(call, review, migration, more);
-    // For a sound guest, a note takes fewer lines than the table of its history.
-    const observed = isAmiss(review) ? [] : (shown.history ?? []).map(({ what }) => what);
-    const change = placeOfLastChange(review) === 'note' ? lastChangeText(review) : undefined;
-    const asides = change === undefined ? observed : [change, ...observed];
     return {
-      headline,
+      headline: line.headline,
       subject: { kind: 'guest', id: String(target.vmid), name: target.name, node: target.node, status: target.status },
       sections: shown,
-      inText: { last_change: undefined, ...(observed.length > 0 && { history: undefined }) },
+      inText: shortenedForText(shown, review, line.said),
       inExport: guestSections(call, review, migration, WHOLE_LISTS),
       gaps,
       notes: [
         ...notes,
-        ...(asides.length === 0 ? [] : [`In its history: ${asides.join('; ')}.`]),
         ...(migration === undefined ? [] : migrationNotes(migration)),
-        ...guestNotes(review, call.now()),
+        ...guestNotes(review, line.said, call.session.health.thresholds),
         ...more.notes(),
       ],
       next: guestNext(review),

@@ -8,8 +8,8 @@ import { hasZfs } from '../../pve/nodes/node-memory.ts';
 import type { NodeStatus } from '../../pve/nodes/read-node-status.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { node } from '../../pve/tool/params.ts';
+import { findingRows } from '../health/subject/show-findings.ts';
 import { describeReboot, readReboot, rebootNotes, rebootSections } from '../placement/reboot-answer.ts';
-import { findingRows } from './guest-rows.ts';
 import { nodeHeadline } from './node-headline.ts';
 import { describeMemoryUse, memoryUse } from './node-memory-use.ts';
 import { nextForNode } from './node-next.ts';
@@ -93,7 +93,7 @@ export const getNodeStatus = defineTool({
 function stateSections({ strains, findings, needs, running }: NodeState, name: string) {
   return {
     strain: nonEmpty(strains),
-    findings: nonEmpty(findingRows(findings)),
+    findings: findingRows(findings, { subject: { isNode: true, needs: { node: name, storages: 'all' } } }),
     depends_on: nonEmpty(needRows(needs, name)),
     running_tasks: nonEmpty(running),
   };

@@ -33,7 +33,7 @@ import { upid } from '../../pve/tool/params.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { type MissingTools, see, textFor, type Words } from '../../words/phrase.ts';
 import { readBeforeTask } from './read-before-task.ts';
-import { rivalText } from './read-rival.ts';
+import { lockHolderText } from './read-lock-holder.ts';
 import { readTaskConfig, startSettingsText } from './read-task-config.ts';
 import { readTaskJournal } from './read-task-journal.ts';
 import { faultsNow, readTaskNeeds } from './read-task-needs.ts';
@@ -183,7 +183,7 @@ export const getTask = defineTool({
         ...(isQuiet ? ['log=tail shows the end of the log.'] : []),
       ],
     });
-    const earlier = [before.data?.rival && rivalText(before.data.rival, task), before.data?.change];
+    const earlier = [before.data?.lockHolder && lockHolderText(before.data.lockHolder, task), before.data?.change];
     const result = resultOf(status, cause, underOk, inventory.guests);
     return {
       headline: headline(parts, whole?.data?.total ?? shown?.data?.total, result, earlier) + faultsNow(states, node),

@@ -2,46 +2,71 @@
 
 import { inSentence } from '../../answer/units.ts';
 import { groupBy } from '../../collections/group-by.ts';
+import type { HealthSettings } from '../../config/settings.ts';
 import { chronicText } from '../../logs/digest-lines.ts';
+import { describeHostMemory } from '../../pve/guests/guest-memory.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import { cpuNotes } from '../../pve/guests/guest-text.ts';
 import { hookStatusMeaning } from '../../pve/guests/hook-status.ts';
 import { cloudInitNotes, hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
 import { dhcp6Notes, missingAddressNotes, networkNotes } from '../../pve/guests/read-guest-network.ts';
+import { snapshotBlockers } from '../../pve/guests/snapshot-blockers.ts';
 import { JOBS_NAME_NO_GUEST } from '../../pve/tasks/read-tasks.ts';
 import { DAY } from '../../time/durations.ts';
-import { backupNotes } from '../backups/guest-backups-answer.ts';
+import { backupNotes, ownershipClauses } from '../backups/guest-backups-answer.ts';
+import { infoNotes, isNotable } from '../health/subject/show-findings.ts';
+import { asSentence } from './first-line.ts';
+import { guestEvents } from './guest-events.ts';
 import { shutdownNotes } from './guest-shutdown.ts';
 import type { GuestReview } from './read-guest-review.ts';
-import { describeLogged, isSerious } from './read-logged-trouble.ts';
 
-export const LEFT_OUT_OF_SEVERAL =
-  'Ask for one guest to see its settings, disks, interfaces, tasks and history, or name sections=. The journal is read only for guests in trouble.';
+export const LEFT_OUT_OF_SEVERAL = 'Ask for one guest, or name sections=, to see more.';
 
-export function guestNotes(review: GuestReview, nowMs: number): readonly string[] {
-  const { guest, dossier, sections, excerpt, open, logged, journal } = review;
-  const { config, network } = dossier;
+/** @param said what the first line says */
+export function guestNotes(
+  review: GuestReview,
+  said: string | undefined,
+  thresholds: HealthSettings['thresholds'],
+): readonly string[] {
+  const { guest, details, sections, excerpt, open, journal, examination } = review;
+  const { config, network } = details;
   const isNamed = (section: string): boolean => sections?.includes(section) ?? false;
   const lacksDrive = isNamed('cloudinit') && config !== undefined && !hasCloudInit(guest, config);
-  const chronic = chronicText(journal?.chronic ?? []);
-  const ofHook = excerpt && hookStatusMeaning(excerpt.text, config);
+  const hasBackupFinding = examination?.findings.some((found) => isNotable(found) && found.check.area === 'backups') === true;
+  const clauses = [
+    ...guestEvents(review),
+    excerpt && hookStatusMeaning(excerpt.text, config),
+    chronicText(journal?.chronic ?? []),
+    ...describeHostMemory(guest, thresholds),
+    ...(details.backups === undefined ? [] : ownershipClauses(details.backups)),
+    snapshotText(review),
+  ];
   return [
-    ...(ofHook === undefined ? [] : [`${ofHook}.`]),
+    ...clauses
+      .filter((clause) => clause !== undefined)
+      .filter((clause) => said?.includes(clause) !== true)
+      .map(asSentence),
     ...shutdownNotes(open, config),
-    ...(chronic === undefined ? [] : [`${chronic}.`]),
     ...(excerpt === undefined || open.length < 2 ? [] : [`log_excerpt is from ${excerpt.of.upid}`]),
     ...addressNotes(review),
     ...macNotes(network?.nics ?? [], config !== undefined && hasCloudInit(guest, config)),
-    ...logged.filter((trouble) => !isSerious(trouble)).map((trouble) => `Its ${describeLogged(trouble, nowMs)}.`),
-    ...backupNotes(dossier.backups, isNamed('backups')),
+    ...(hasBackupFinding ? [] : backupNotes(details.backups, isNamed('backups'))),
     ...(lacksDrive ? ['The guest has no cloud-init drive.'] : []),
     ...(network === undefined ? [] : cloudInitNotes(guest, config)),
     ...cpuNotes(guest, config),
     ...(isNamed('tasks') ? [JOBS_NAME_NO_GUEST] : []),
+    ...(examination === undefined ? [] : infoNotes(examination)),
   ];
 }
 
-function addressNotes({ guest, dossier: { network }, sections }: GuestReview): readonly string[] {
+/** The web interface doesn't offer a snapshot that would be refused, so no failed task need show the trouble. */
+function snapshotText({ guest, inventory, details: { config, snapshots, features } }: GuestReview): string | undefined {
+  if (config === undefined || snapshots === undefined || features?.snapshot === true || guest.template) return undefined;
+  const blockers = snapshotBlockers(config, inventory.storages);
+  return blockers.length === 0 ? undefined : `snapshots are not possible with ${inSentence(blockers, 'and', 3)}`;
+}
+
+function addressNotes({ guest, details: { network }, sections }: GuestReview): readonly string[] {
   if (network === undefined) return [];
   if (sections !== undefined) return [...networkNotes(network, guest), ...gatewayNotes(network.nics)];
   // On a network without IPv6, the wait for DHCPv6 can slow a start, and does no harm afterwards.

@@ -19,9 +19,9 @@ import {
   time,
 } from '../../answer/spec.ts';
 import { nicColumns } from '../../pve/guests/get-guest-config.ts';
-import { needsTable } from '../../pve/needs/need-rows.ts';
 import { backupColumns } from '../backups/guest-backups-answer.ts';
 import { safetyColumns } from '../backups/safety-answer.ts';
+import { dependencyColumns, findingsTable } from '../health/subject/show-findings.ts';
 import { migrationOutput } from '../placement/migration-answer.ts';
 
 const taskColumns = {
@@ -36,10 +36,7 @@ const taskColumns = {
 };
 
 export const guestOutput = {
-  findings: table(
-    { severity: text(), id: text(), what: text(), evidence: long(text()) },
-    'of the health checks that need no other guest; info only if it bears on starting or running',
-  ),
+  findings: findingsTable,
   journal: table(
     { time: time('of the first'), line: long(text()) },
     "the last day's lines that report trouble with it, and then its node's from the time of that trouble",
@@ -52,7 +49,7 @@ export const guestOutput = {
     { event: text(), time: time(), by: text('absent if no task shows it'), summary: text(), upid: text() },
     'who or what last started or stopped it',
   ),
-  depends_on: needsTable,
+  depends_on: table(dependencyColumns),
   guest: record({
     name: detail(text()),
     status: text('unknown while the node is offline'),
@@ -91,6 +88,9 @@ export const guestOutput = {
     pool: text(),
     tags: list(),
     pending_changes: list('only with several guests'),
+    memory_seen: bytes('only if it is far less than it was given'),
+    disk_traffic: bytes('since its start; only if it is less than a boot takes'),
+    addresses: list('only with several guests'),
   }),
   options: entries('other settings, as in its configuration'),
   disks: table({

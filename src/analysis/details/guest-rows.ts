@@ -1,9 +1,6 @@
 import { shareOf } from '../../answer/units.ts';
 import { boolOf } from '../../api/lenient.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
-import type { Judged } from '../../findings/check.ts';
-import { evidenceByObject } from '../../findings/evidence.ts';
-import { groupsOf } from '../../findings/groups.ts';
 import { type FirewallOptions, levelEnabled, policies } from '../../pve/firewall/read-rules.ts';
 import { defaultsOf } from '../../pve/guests/config-defaults.ts';
 import { isTelling, otherEntries } from '../../pve/guests/config-rows.ts';
@@ -21,22 +18,25 @@ import { isOpen } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { longestPause } from '../../time/schedule.ts';
-import { balloonOf } from './guest-strain.ts';
-import type { Dossier } from './read-guest-details.ts';
+import { balloonOf, littleDiskTraffic, memorySeen } from './guest-figures.ts';
+import type { GuestDetails } from './read-guest-details.ts';
 import type { Inherited } from './read-guest-inherited.ts';
 
+const MAX_ADDRESSES = 3;
+
 /** Builds a row of values for comparing guests, omitting any that are already in the guest's headline. */
-export function shortRow(target: Guest, dossier: Dossier) {
-  const { cpu, cpus, mem, memory, root_disk, agent, os, start_on_boot, pool, tags } = guestRow(target, dossier, undefined);
-  const pending_changes = dossier.pending && nonEmpty(dossier.pending.changes.map(({ key }) => key));
-  return { cpu, cpus, mem, memory, root_disk, agent, os, start_on_boot, pool, tags, pending_changes };
+export function shortRow(target: Guest, details: GuestDetails) {
+  const { cpu, cpus, mem, memory, root_disk, agent, os, start_on_boot, pool, tags } = guestRow(target, details, undefined);
+  const pending_changes = details.pending && nonEmpty(details.pending.changes.map(({ key }) => key));
+  const addresses = nonEmpty(details.network?.addresses.map(({ address }) => address).slice(0, MAX_ADDRESSES) ?? []);
+  return { cpu, cpus, mem, memory, root_disk, agent, os, start_on_boot, pool, tags, pending_changes, addresses };
 }
 
 /** Idle pages end up in swap anyway, so only swap that is nearly used up tells anything. */
 const FULL_SWAP = 0.9;
 
-export function guestRow(target: Guest, dossier: Dossier, inherited: Inherited | undefined) {
-  const { config, agent } = dossier;
+export function guestRow(target: Guest, details: GuestDetails, inherited: Inherited | undefined) {
+  const { config, agent } = details;
   const summary = config === undefined ? undefined : summarizeConfig(config);
   const values = config?.values;
   return {
@@ -45,11 +45,13 @@ export function guestRow(target: Guest, dossier: Dossier, inherited: Inherited |
     cpu_limit: summary?.cpuLimit,
     mem: shareOf(target.mem, target.maxMem),
     memory: target.maxMem ?? summary?.memory,
-    balloon: balloonOf(dossier),
+    balloon: balloonOf(details.live),
+    memory_seen: memorySeen(details.live),
+    disk_traffic: littleDiskTraffic(details),
     balloon_min: summary?.balloonMin,
     swap: summary?.swap,
-    swap_used: (shareOf(dossier.live?.swap, dossier.live?.maxSwap) ?? 0) >= FULL_SWAP ? dossier.live?.swap : undefined,
-    ...(dossier.live && highPressure(dossier.live)),
+    swap_used: (shareOf(details.live?.swap, details.live?.maxSwap) ?? 0) >= FULL_SWAP ? details.live?.swap : undefined,
+    ...(details.live && highPressure(details.live)),
     root_disk: shareOf(target.disk, target.maxDisk),
     agent: agent?.state,
     os: agent?.os?.name ?? values?.get('ostype'),
@@ -102,27 +104,16 @@ export function diskCells(disk: GuestDisk, storages: readonly StorageRow[], inhe
   };
 }
 
+export const NO_PORTS = 'none';
+
 export function nicCells(nic: GuestNic, inherited: Inherited | undefined) {
   const bridge = inherited?.network?.interfaces.find(({ name }) => name === nic.bridge);
-  if (bridge === undefined) return nicRow(nic);
   return {
     ...nicRow(nic),
-    bridge_ports: bridge.ports.length === 0 ? ['none'] : bridge.ports,
-    bridge_mtu: bridge.mtu,
-    bridge_vlan_aware: nic.vlan === undefined && nic.trunks === undefined ? undefined : bridge.vlanAware,
+    bridge_ports: bridge?.ports.length === 0 ? [NO_PORTS] : bridge?.ports,
+    bridge_mtu: bridge?.mtu,
+    bridge_vlan_aware: nic.vlan === undefined && nic.trunks === undefined ? undefined : bridge?.vlanAware,
   };
-}
-
-/** One row for each check and object, however many faults it has. */
-export function findingRows(findings: readonly Judged[]) {
-  return groupsOf(findings).flatMap(({ severity, check, members }) =>
-    evidenceByObject(members.map(({ finding }) => finding)).map(({ evidence }) => ({
-      severity,
-      id: check.id,
-      what: check.what,
-      evidence,
-    })),
-  );
 }
 
 export function fileSystemRow(system: FileSystem) {
@@ -140,12 +131,12 @@ export function snapshotCells(snapshot: Snapshot) {
   return { ...snapshot, vmstate: snapshot.vmState, unfinished: snapshot.state };
 }
 
-export function featuresRow({ features }: Dossier) {
+export function featuresRow({ features }: GuestDetails) {
   if (features === undefined) return undefined;
   return { can_snapshot: features.snapshot, can_clone_linked: features.linkedClone, can_clone_full: features.fullClone };
 }
 
-export function replicationRows({ replication }: Dossier, now: number, intervals: number) {
+export function replicationRows({ replication }: GuestDetails, now: number, intervals: number) {
   // Failing jobs come first, so that a long list doesn't lose them.
   return replication
     ?.toSorted((a, b) => b.state.failCount - a.state.failCount)
@@ -161,7 +152,7 @@ export function replicationRows({ replication }: Dossier, now: number, intervals
 }
 
 /** @param datacenter the datacenter's firewall options, if they were read */
-export function firewallRow({ firewall, config }: Dossier, datacenter: FirewallOptions | undefined) {
+export function firewallRow({ firewall, config }: GuestDetails, datacenter: FirewallOptions | undefined) {
   if (config !== undefined && !config.nics.some((nic) => nic.firewall)) {
     return { state: config.nics.length === 0 ? 'off (no network interface)' : 'off (not enabled on any interface)' };
   }

@@ -4,23 +4,20 @@ import { nonEmpty } from '../../collections/non-empty.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { groupText } from '../../logs/digest-lines.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { diskRow } from '../../pve/guests/get-guest-config.ts';
-import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import { fullness } from '../../pve/guests/read-agent.ts';
 import { hasSecureBootKeys } from '../../pve/guests/secure-boot.ts';
 import { historyLine, historyText } from '../../pve/metrics/observation-text.ts';
-import { needRows } from '../../pve/needs/need-rows.ts';
 import { LATEST_TASKS } from '../../pve/tasks/read-guest-tasks.ts';
 import { backupRows, backupSafety } from '../backups/guest-backups-answer.ts';
+import { findingSections } from '../health/subject/show-findings.ts';
 import type { Migration } from '../placement/migration.ts';
 import { migrationSections } from '../placement/migration-answer.ts';
-import { lastChangeText } from './guest-headline.ts';
+import { lastChangeSummary } from './guest-events.ts';
 import { actorText } from './guest-last-change.ts';
 import {
   diskCells,
   featuresRow,
   fileSystemRow,
-  findingRows,
   firewallRow,
   guestRow,
   newestFirst,
@@ -32,7 +29,8 @@ import {
   snapshotCells,
   taskRow,
 } from './guest-rows.ts';
-import { type GuestReview, isAmiss, wants } from './read-guest-review.ts';
+import { wants } from './read-guest-details.ts';
+import type { GuestReview } from './read-guest-review.ts';
 
 /** Row limit for each section. A note says how many rows were omitted and which tool, if any, shows them. */
 const MAX_ROWS = {
@@ -80,47 +78,44 @@ export class More {
 }
 
 export function briefSections(review: GuestReview, lists: Lists) {
-  const { guest, dossier, findings } = review;
+  const { guest, details, examination } = review;
   return {
-    findings: nonEmpty(findingRows(findings)),
+    findings: examination && findingSections(examination).inText.findings,
     journal: journalRows(review, lists, BRIEF_ROWS.journal),
-    guest: shortRow(guest, dossier),
+    guest: shortRow(guest, details),
     filesystems: fileSystemRows(review, lists, BRIEF_ROWS.filesystems),
   };
 }
 
 export function guestSections(call: Call, review: GuestReview, migration: Migration | undefined, lists: Lists) {
-  const { guest, inventory, dossier, sections, inherited, causes } = review;
-  const { config, network, agent, pending } = dossier;
+  const { guest, inventory, details, sections, inherited, causes } = review;
+  const { config, network, agent, pending } = details;
   const isDefault = sections === undefined;
   const options = lists.cut(config && isDefault ? optionEntries(config) : [], MAX_ROWS.options, 'options', 'get_guest_config');
   const storages = inventory.storages.filter(({ node }) => node === guest.node);
-  const needs = review.needs.filter(({ fault, isBusy }) => isAmiss(review) || fault !== undefined || isBusy === true);
-  const hasOwnRow = ({ storage }: GuestDisk): boolean => needs.some(({ kind, name }) => kind === 'storage' && name === storage);
   const disks = wants(review, 'disks')
     ? config?.disks.map((disk) => ({
-        ...(hasOwnRow(disk) ? diskRow(disk) : diskCells(disk, storages, inherited)),
+        ...diskCells(disk, storages, inherited),
         secure_boot: disk.kind === 'efi' && hasSecureBootKeys(config) ? true : undefined,
       }))
     : undefined;
   const nics = network?.nics.map((nic) => nicCells(nic, inherited));
-  const snapshots = newestFirst(dossier.snapshots?.snapshots)?.map(snapshotCells);
+  const snapshots = newestFirst(details.snapshots?.snapshots)?.map(snapshotCells);
   const intervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
-  const replication = replicationRows(dossier, inventory.readAt, intervals);
+  const replication = replicationRows(details, inventory.readAt, intervals);
   const changes = wants(review, 'pending') ? pending?.changes.map(pendingCells) : undefined;
-  const tasks = (isDefault ? review.open : dossier.tasks?.slice(0, LATEST_TASKS))?.map((task) =>
+  const tasks = (isDefault ? review.open : details.tasks?.slice(0, LATEST_TASKS))?.map((task) =>
     taskRow(task, causes, guest.node),
   );
   return {
-    findings: nonEmpty(findingRows(review.findings)),
+    ...(review.examination && findingSections(review.examination).sections),
     journal: journalRows(review, lists, MAX_ROWS.journal),
     history: nonEmpty(
       review.history.map((one) => ({ time: one.observation.from, what: historyLine(one, call.now()), event: historyText(one) })),
     ),
     last_change: lastChangeRow(review),
-    depends_on: nonEmpty(needRows(needs, guest.node)),
     // The agent's data is shown in this record, so asking for the agent brings it.
-    guest: wants(review, 'agent') ? guestRow(guest, dossier, inherited) : undefined,
+    guest: wants(review, 'agent') ? guestRow(guest, details, inherited) : undefined,
     options: options && Object.fromEntries(options),
     disks: lists.cut(disks, MAX_ROWS.disks, 'disks', 'get_guest_config'),
     filesystems: fileSystemRows(review, lists, MAX_ROWS.filesystems),
@@ -128,16 +123,16 @@ export function guestSections(call: Call, review: GuestReview, migration: Migrat
     addresses: lists.cut(network?.addresses, MAX_ROWS.addresses, 'addresses', 'get_guest_network'),
     users: lists.cut(agent?.users, MAX_ROWS.users, 'logged-in users'),
     snapshots: lists.cut(snapshots, MAX_ROWS.snapshots, 'snapshots', 'list_snapshots'),
-    capabilities: featuresRow(dossier),
-    backups: lists.cut(backupRows(dossier.backups, call.now()), MAX_ROWS.backups, 'storages'),
-    backup_safety: backupSafety(dossier.backups),
+    capabilities: featuresRow(details),
+    backups: lists.cut(backupRows(details.backups, call.now()), MAX_ROWS.backups, 'storages'),
+    backup_safety: backupSafety(details.backups),
     replication: lists.cut(replication, MAX_ROWS.replication, 'replication jobs', 'list_replication'),
-    firewall: wants(review, 'firewall') ? firewallRow(dossier, inherited?.firewall) : undefined,
+    firewall: wants(review, 'firewall') ? firewallRow(details, inherited?.firewall) : undefined,
     pending: lists.cut(changes, MAX_ROWS.pending, 'pending changes', 'get_guest_config'),
     notable_tasks: isDefault ? lists.cut(tasks, MAX_ROWS.tasks, 'tasks', 'list_recent_tasks') : undefined,
     tasks: isDefault ? undefined : tasks && nonEmpty(tasks),
     log_excerpt: review.excerpt?.text,
-    cloudinit: dossier.cloudInit,
+    cloudinit: details.cloudInit,
     ...(migration && migrationSections(migration, lists.cut(migration.targets, MAX_ROWS.targets, 'nodes'))),
   };
 }
@@ -155,8 +150,8 @@ function journalRows({ guest, journal }: GuestReview, lists: Lists, most: number
   ]);
 }
 
-function fileSystemRows({ dossier }: GuestReview, lists: Lists, most: number) {
-  const measured = dossier.agent?.fileSystems?.filter((system) => fullness(system) !== undefined);
+function fileSystemRows({ details }: GuestReview, lists: Lists, most: number) {
+  const measured = details.agent?.fileSystems?.filter((system) => fullness(system) !== undefined);
   return lists.cut(measured?.map(fileSystemRow), most, 'file systems');
 }
 
@@ -164,5 +159,5 @@ function lastChangeRow(review: GuestReview) {
   if (review.lastChange === undefined) return undefined;
   const { event, time, by, task } = review.lastChange;
   const ended = review.history.find(({ observation }) => observation.kind === 'end')?.observation.from;
-  return { event, time: time ?? ended, by: by && actorText(by), summary: lastChangeText(review), upid: task?.upid };
+  return { event, time: time ?? ended, by: by && actorText(by), summary: lastChangeSummary(review), upid: task?.upid };
 }

@@ -43,7 +43,7 @@ import { DAY, HOUR } from '../../time/durations.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { parseTimeParam } from '../../tool/time-param.ts';
 import { type MissingTools, phrase, textFor } from '../../words/phrase.ts';
-import { metLock, readRival, rivalText } from './read-rival.ts';
+import { lockHolderText, metLock, readLockHolder } from './read-lock-holder.ts';
 import { faultsNow, readListedTaskNeeds } from './read-task-needs.ts';
 
 /** How far back to look for consecutive failures, in seconds. */
@@ -136,7 +136,7 @@ export const listRecentTasks = defineTool({
     const { causes, excerpt } = evidence.data;
     const isStanding = quote !== undefined && FAILURES.includes(quote.state) && quote.recovery === undefined;
     const needs = isStanding && !isSurvey ? await readListedTaskNeeds(call, inventory, quote) : NOT_ASKED;
-    const rival = isStanding ? await readRivalClause(call, quote, reading.data.tasks) : NOT_ASKED;
+    const lockHolder = isStanding ? await readRivalClause(call, quote, reading.data.tasks) : NOT_ASKED;
     const ailing = inTrouble(needs.data ?? []);
     const hungSince = page.asked - thresholdOf(call.session.health.thresholds, 'task-hours') * HOUR;
     const hung = state === 'failed' || state === 'problem' ? alike.filter((task) => runsSince(task, hungSince)) : [];
@@ -162,7 +162,7 @@ export const listRecentTasks = defineTool({
     const recoveries = new Map(rows.map(({ last, recovery }) => [last, recovery]));
     const everyRun = tasks.map((task) => rowOf({ ...task, ...streakOf([task]), recovery: recoveries.get(task) }));
     return {
-      headline: `${total}${rest}${caveat}${byState}${reach}${stuck}${rival.data ?? ''}${faultsNow(ailing, args.node)}`,
+      headline: `${total}${rest}${caveat}${byState}${reach}${stuck}${lockHolder.data ?? ''}${faultsNow(ailing, args.node)}`,
       sections: {
         tasks: { rows: keyed.map(rowOf), key: sortKey },
         depends_on: nonEmpty(needRows(ailing, args.node)),
@@ -179,7 +179,7 @@ export const listRecentTasks = defineTool({
         known,
         evidence,
         needs,
-        rival,
+        lockHolder,
         truncationGaps(reading.data.more, `only the newest ${ALL_TASKS} tasks of each node were read`),
       ),
       notes: [
@@ -291,6 +291,6 @@ async function readRivalClause(call: Call, task: Task, listed: readonly Task[]):
   if (task.start === undefined || !metLock(task.status)) return NOT_ASKED;
   const failed = { ...task, start: task.start };
   const ofNode = listed.filter(({ node }) => node === task.node);
-  const { data: rival, ...gaps } = await readRival(call, failed, ofNode);
-  return withGaps(rival && `; when the failed ${nameOfTask(task)} began, ${rivalText(rival, failed)}`, gaps);
+  const { data: lockHolder, ...gaps } = await readLockHolder(call, failed, ofNode);
+  return withGaps(lockHolder && `; when the failed ${nameOfTask(task)} began, ${lockHolderText(lockHolder, failed)}`, gaps);
 }

@@ -7,7 +7,6 @@ import { labelOf } from '../../pve/inventory/guest-names.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
 import type { NodeStatus } from '../../pve/nodes/read-node-status.ts';
-import { isAtMemoryLimit } from './guest-strain.ts';
 import type { DiskUse } from './read-disk-use.ts';
 
 export interface Strain {
@@ -52,7 +51,7 @@ export function nodeStrains(
   const memory = shareOf((status.memory.used ?? 0) - cache, status.memory.total);
   // A container at its limit reads its own files again and again, which loads the node's disks while its memory is free.
   const strains: Strain[] = guests
-    .filter((guest) => isAtMemoryLimit(guest, thresholds))
+    .filter(({ type, mem, maxMem }) => type === 'lxc' && isOver(shareOf(mem, maxMem), 'guest-memory'))
     .map((guest) => ({ what: `container ${labelOf(guest)} is at its memory limit of ${formatBytes(guest.maxMem ?? 0)}` }));
   if (isOver(ioDelay, 'io-wait-warning')) strains.push({ what: `IO delay ${formatPercent(ioDelay)}`, guests: byDisk });
   if (isOver(shareOf(load, status.cpus), 'load-warning'))

@@ -1,11 +1,11 @@
 import { TaskList, type TaskSpec } from 'fake-proxmox/world/tasks-data.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
-import { headlineOf } from '../../../test/support/read-answer.ts';
+import { headlineOf, linesOf } from '../../../test/support/read-answer.ts';
 import type { Task, TaskState } from '../../pve/tasks/read-tasks.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { changeBefore } from './read-before-task.ts';
-import { rivalOf } from './read-rival.ts';
+import { lockHolderOf } from './read-lock-holder.ts';
 import { mentionsServer } from './read-task-needs.ts';
 
 const FAILED = { upid: 'failed', node: 'a', type: 'qmclone', id: '140', start: 10 * DAY };
@@ -46,7 +46,7 @@ test.each<[string, Partial<Task>, boolean]>([
   ['is the failed one', { upid: FAILED.upid, start: FAILED.start, end: FAILED.start + 5 }, false],
 ])('whether a task that %s was at work on the guest', (_, changes, isRival) => {
   const other = { ...task(1, 'ok', 'qmreboot'), ...changes };
-  expect(rivalOf(FAILED, [other])).toBe(isRival ? other : undefined);
+  expect(lockHolderOf(FAILED, [other])).toBe(isRival ? other : undefined);
 });
 
 describe("get_task's headline", () => {
@@ -209,24 +209,29 @@ describe("get_task's headline", () => {
     expect(headlineOf(text).includes('qmclone')).toBe(isNamed);
   });
 
+  async function eventsOfGuest(): Promise<string> {
+    const { text } = await h.call('get_guest', { vmid: 101 });
+    return [headlineOf(text), ...linesOf(text, 'Note')].join('\n');
+  }
+
   test("is joined by get_guest's in naming the job", async () => {
     failAfter([job(AT_IT)], stop(LOCKED));
-    expect(headlineOf((await h.call('get_guest', { vmid: 101 })).text)).toMatch(/qmstop failed.*backup job .* 2 min/);
+    expect(await eventsOfGuest()).toMatch(/its stop began, a backup job .* 2 min/);
   });
 
   test("is joined by get_guest's, which names a task that still runs once", async () => {
     failAfter([{ type: 'qmclone', id: '101' }], stop('VM is locked (clone)'));
-    expect(headlineOf((await h.call('get_guest', { vmid: 101 })).text).match(/qmclone/g)).toHaveLength(1);
+    expect((await eventsOfGuest()).match(/clone.* running/g)).toHaveLength(1);
   });
 
   test.each(['VM is locked (clone)', FILE_LOCKED])("is joined by get_guest's in naming the task behind %s", async (status) => {
     failAfter([{ type: 'qmclone', id: '101', seconds: 900 }], stop(status));
-    expect(headlineOf((await h.call('get_guest', { vmid: 101 })).text)).toMatch(/qmstop failed.*qmclone .* 2 min/);
+    expect(await eventsOfGuest()).toMatch(/its stop began, qmclone .* 2 min/);
   });
 });
 
 test("tasks without a guest aren't at work on the same one", () => {
-  expect(rivalOf({ ...FAILED, id: '' }, [{ ...task(1, 'running', 'aptupdate'), id: undefined }])).toBeUndefined();
+  expect(lockHolderOf({ ...FAILED, id: '' }, [{ ...task(1, 'running', 'aptupdate'), id: undefined }])).toBeUndefined();
 });
 
 test("a storage's server is known by its whole address, and not by a word", () => {

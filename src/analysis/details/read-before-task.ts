@@ -6,7 +6,7 @@ import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { FAILURES, hasSucceeded, readTasks, type Task, type TaskList } from '../../pve/tasks/read-tasks.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
-import { type FailedTask, readRival } from './read-rival.ts';
+import { type FailedTask, readLockHolder } from './read-lock-holder.ts';
 
 const TASKS_SEARCHED = 200;
 /** How long before its first failure a change counts: if the task is known to have worked until then, and if it isn't. */
@@ -21,7 +21,7 @@ const SERVICE_CHANGES: ReadonlyMap<string, string> = new Map([
 interface BeforeTask {
   /** Its node's tasks, up to itself. */
   readonly listed: TaskList | undefined;
-  readonly rival: Task | undefined;
+  readonly lockHolder: Task | undefined;
   /** A clause for the headline. */
   readonly change: string | undefined;
 }
@@ -34,11 +34,11 @@ export async function readBeforeTask(call: Call, inventory: Inventory, task: Fai
   const uptime = inventory.nodes.find((each) => each.node === node)?.uptime;
   const boot = uptime === undefined ? undefined : inventory.readAt - uptime;
   const tasks = listed.data?.tasks;
-  const rival = tasks === undefined ? NOT_ASKED : await readRival(call, task, tasks);
+  const lockHolder = tasks === undefined ? NOT_ASKED : await readLockHolder(call, task, tasks);
   return withGaps(
-    { listed: listed.data, rival: rival.data, change: tasks && changeBefore(task, tasks, boot) },
+    { listed: listed.data, lockHolder: lockHolder.data, change: tasks && changeBefore(task, tasks, boot) },
     deniedAsHidden(listed, 'earlier tasks'),
-    rival,
+    lockHolder,
   );
 }
 

@@ -1,24 +1,23 @@
-import { attempt, deniedAsHidden, mergeGaps, NO_GAPS, NOT_ASKED, type Reading } from '../../api/reading.ts';
+import { attempt, deniedAsHidden, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type FirewallOptions, readFirewallOptions } from '../../pve/firewall/read-rules.ts';
-import { canQueryAgent } from '../../pve/guests/read-agent.ts';
+import { withLiveGuests } from '../../pve/guests/live-guests.ts';
 import { hasCloudInit, readCloudInitNetwork } from '../../pve/guests/read-cloud-init.ts';
-import { agentEnabled, type GuestConfig, parseGuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { type GuestConfig, parseGuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { assembleNetwork, type GuestNetwork, readContainerAddresses } from '../../pve/guests/read-guest-network.ts';
 import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { type PendingConfig, readPending } from '../../pve/guests/read-pending.ts';
 import { type GuestFeatures, readGuestFeatures, readSnapshots, type SnapshotTree } from '../../pve/guests/read-snapshots.ts';
 import { type GuestReplication, readGuestReplication } from '../../pve/ha/read-guest-replication.ts';
-import { isActive } from '../../pve/inventory/guest-state.ts';
-import { type Guest, type Inventory, offlineGaps, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, isOnline, offlineGaps, reportGaps } from '../../pve/inventory/read-inventory.ts';
 import { readGuestTasks } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { type GuestBackups, readGuestBackups } from '../backups/read-guest-backups.ts';
 import { type AgentReport, queryAgent } from './read-guest-agent.ts';
 import { withTasksElsewhere } from './read-guest-tasks-elsewhere.ts';
 
-/** The sections of a dossier (the full report on one guest), in display order. */
-export const DOSSIER_SECTIONS = [
+/** In display order. */
+export const GUEST_SECTIONS = [
   'disks',
   'network',
   'agent',
@@ -30,10 +29,10 @@ export const DOSSIER_SECTIONS = [
   'tasks',
   'cloudinit',
 ] as const;
-export type DossierSection = (typeof DOSSIER_SECTIONS)[number];
+export type GuestSection = (typeof GUEST_SECTIONS)[number];
 
 /** All the data collected for a guest. A field is undefined if it wasn't requested or couldn't be read. */
-export interface Dossier {
+export interface GuestDetails {
   readonly config: GuestConfig | undefined;
   readonly pending: PendingConfig | undefined;
   readonly network: GuestNetwork | undefined;
@@ -48,17 +47,27 @@ export interface Dossier {
   readonly firewall: FirewallOptions | undefined;
   /** Newest first, with the recent ones on other nodes. */
   readonly tasks: readonly Task[] | undefined;
-  /** Of a running or halted guest, and only in the default answer. */
   readonly live: GuestStatus | undefined;
 }
 
-/** By default, the search for backups gets what the other sections leave of this many requests. */
-const DOSSIER_REQUESTS = 12;
-/** Maximum number of storages checked for backups when that section is explicitly requested. */
+export interface GuestQuestion {
+  /** Both as its live status shows them. */
+  readonly guest: Guest;
+  readonly inventory: Inventory;
+  readonly details: GuestDetails;
+  /** Undefined for the default answer. */
+  readonly sections: readonly string[] | undefined;
+  /** True for the default answer about one of several guests. */
+  readonly isBrief: boolean;
+}
+
+type LiveGuest = Pick<GuestQuestion, 'guest' | 'inventory'> & Pick<GuestDetails, 'live'>;
+
+/** Maximum number of storages that are searched for backups. */
 const MAX_STORAGES = 20;
 
 /** Sections that need the guest's configuration, for example to check whether the agent is enabled. */
-const NEED_CONFIG: readonly DossierSection[] = [
+const NEED_CONFIG: readonly GuestSection[] = [
   'disks',
   'network',
   'agent',
@@ -69,70 +78,71 @@ const NEED_CONFIG: readonly DossierSection[] = [
   'backups',
 ];
 
+export function wants({ sections }: Pick<GuestQuestion, 'sections'>, section: GuestSection): boolean {
+  return sections?.includes(section) ?? true;
+}
+
+/** The inventory is only pvestatd's copy, so the guest's live status decides its state in every part of the answer. */
+export async function readLiveGuest(call: Call, listed: Guest, copy: Inventory): Promise<Reading<LiveGuest>> {
+  const { node, vmid } = listed;
+  const live = isOnline(copy.nodes, node) ? await attempt({ node, vmid }, () => readGuestStatus(call, listed)) : NOT_ASKED;
+  const current = live.data === undefined ? copy : withLiveGuests(copy, new Map([[vmid, live.data]]));
+  const guest = current.guests.find((one) => one.vmid === vmid) ?? listed;
+  const stale = reportGaps(current, new Set([node]));
+  // With the live status, a stale copy is worth a line, but is no outage for this answer.
+  const problems = stale.problems.map((problem) => (live.data === undefined ? problem : { ...problem, broken: undefined }));
+  return withGaps({ guest, inventory: { ...copy, guests: current.guests }, live: live.data }, live, { ...stale, problems });
+}
+
 /**
- * Reads the full report on a guest, in parallel where possible. If one section fails, the others are still read.
+ * Reads a guest's details, in parallel where possible. If one section fails, the others are still read.
  *
- * By default only the likeliest storages are searched for backups, and the agent isn't queried for users, time zone or CPUs.
+ * By default, other nodes' local storages aren't searched for backups, and the agent isn't queried for users, time zone or CPUs.
  * Explicitly requested sections are read in full.
- *
- * @param asked the requested sections; undefined for all
- * @param isBrief true for one of several guests
  */
-export async function readDossier(
+export async function readGuestDetails(
   call: Call,
-  guest: Guest,
-  inventory: Inventory,
-  asked: readonly DossierSection[] | undefined,
-  isBrief: boolean,
-): Promise<Reading<Dossier>> {
-  const wants = (section: DossierSection): boolean => asked === undefined || asked.includes(section);
-  const named = (section: DossierSection): boolean => asked?.includes(section) ?? false;
-  const online = onlineNodes(inventory).includes(guest.node);
-  if (!online) return readOfflineDossier(call, guest, inventory, wants('backups'), named('backups'));
+  question: LiveGuest & Pick<GuestQuestion, 'sections' | 'isBrief'>,
+): Promise<Reading<GuestDetails>> {
+  const { guest, inventory, live, sections, isBrief } = question;
+  const isWanted = (section: GuestSection): boolean => wants(question, section);
+  const named = (section: GuestSection): boolean => sections?.includes(section) ?? false;
+  if (!isOnline(inventory.nodes, guest.node))
+    return readOfflineDetails(call, guest, inventory, isWanted('backups'), named('backups'));
 
   const where = { node: guest.node, vmid: guest.vmid };
-  // Start at 1 to count the inventory request.
-  let planned = 1;
-  const plan = <T>(wanted: boolean, requests: number, read: () => Promise<Reading<T>>): Promise<Reading<T | undefined>> => {
-    if (!wanted) return Promise.resolve({ data: undefined, ...NO_GAPS });
-    planned += requests;
-    return read();
-  };
+  const readIf = <T>(wanted: boolean, read: () => Promise<T>) => (wanted ? attempt(where, read) : NOT_ASKED);
   const isContainer = guest.type === 'lxc';
+  const isClustered = inventory.nodes.length > 1;
 
-  const snapshotsRead = plan(wants('snapshots'), 1, () => attempt(where, () => readSnapshots(call, guest)));
-  const featuresRead = plan(named('snapshots'), 3, () => readGuestFeatures(call, guest));
-  const replicationRead = plan(wants('replication'), 1, () => attempt(where, () => readGuestReplication(call, guest)));
-  const tasksRead = plan(wants('tasks'), 1, () => readAllTasks(call, guest, inventory, isBrief));
-  const liveRead = asked === undefined && isActive(guest) ? attempt(where, () => readGuestStatus(call, guest)) : NOT_ASKED;
-  // Two requests: one for the Proxmox VE version, then one for the interfaces.
-  const containerRead = plan(isContainer && wants('network'), 2, () => readContainerAddresses(call, guest));
-  const pending = await plan(asked === undefined || NEED_CONFIG.some(named), 1, () =>
-    attempt(where, () => readPending(call, guest)),
+  const snapshotsRead = readIf(isWanted('snapshots'), () => readSnapshots(call, guest));
+  const featuresRead = named('snapshots') ? readGuestFeatures(call, guest) : NOT_ASKED;
+  const replicationRead = readIf(named('replication') || (isWanted('replication') && isClustered), () =>
+    readGuestReplication(call, guest),
   );
+  const tasksRead = isWanted('tasks') ? readAllTasks(call, guest, inventory, isBrief) : NOT_ASKED;
+  const containerRead = isContainer && isWanted('network') ? readContainerAddresses(call, guest) : Promise.resolve(NOT_ASKED);
+  const pending = await readIf(sections === undefined || NEED_CONFIG.some(named), () => readPending(call, guest));
   const config = pending.data === undefined ? undefined : parseGuestConfig(pending.data.running, guest.type);
   // The pending configuration lacks a container's raw lxc.* lines.
-  const hasRawLines = isContainer && config !== undefined && asked === undefined && !isBrief;
-  const rawRead = hasRawLines ? attempt(where, () => readGuestConfig(call, guest, { current: true })) : NOT_ASKED;
+  const hasRawLines = isContainer && config !== undefined && sections === undefined && !isBrief;
+  const rawRead = readIf(hasRawLines, () => readGuestConfig(call, guest, { current: true }));
 
-  const asksAgent = canQueryAgent(guest, agentEnabled(config?.values.get('agent')));
   const filtered = isContainer && config === undefined ? true : (config?.nics.some((nic) => nic.firewall) ?? false);
-  const firewallRead = plan(wants('firewall') && filtered, 1, () =>
-    attempt(where, () => readFirewallOptions(call, { scope: 'guest', node: guest.node, vmid: guest.vmid, type: guest.type })),
+  const firewallRead = readIf(isWanted('firewall') && filtered, () =>
+    readFirewallOptions(call, { scope: 'guest', ...where, type: guest.type }),
   );
-  if (asksAgent) planned += (wants('network') ? 1 : 0) + (wants('agent') ? (named('agent') ? 7 : 2) : 0);
-  const cloudInitRead = plan(named('cloudinit') && config !== undefined && hasCloudInit(guest, config), 1, () =>
-    attempt(where, () => readCloudInitNetwork(call, guest)),
+  const cloudInitRead = readIf(named('cloudinit') && config !== undefined && hasCloudInit(guest, config), () =>
+    readCloudInitNetwork(call, guest),
   );
-  const limit = named('backups') ? MAX_STORAGES : DOSSIER_REQUESTS - planned;
-  const backupsRead = plan(wants('backups'), 0, () =>
-    readGuestBackups(call, guest, inventory, { limit, thorough: named('backups'), config }),
-  );
+  const backupsRead = isWanted('backups')
+    ? readGuestBackups(call, guest, inventory, { limit: MAX_STORAGES, thorough: named('backups'), config })
+    : NOT_ASKED;
   const fromGuest = isContainer
-    ? containerRead.then((live) => ({ agent: undefined, live: live.data, gaps: live }))
-    : queryAgent(call, guest, config, { network: wants('network'), agent: wants('agent'), everything: named('agent') });
+    ? containerRead.then((addresses) => ({ agent: undefined, live: addresses.data, gaps: addresses }))
+    : queryAgent(call, guest, config, { network: isWanted('network'), agent: isWanted('agent'), everything: named('agent') });
 
-  const [snapshots, possible, cloudInit, replication, tasks, firewall, backups, inside, live, raw] = await Promise.all([
+  const [snapshots, possible, cloudInit, replication, tasks, firewall, backups, inside, raw] = await Promise.all([
     snapshotsRead,
     featuresRead,
     cloudInitRead,
@@ -141,7 +151,6 @@ export async function readDossier(
     firewallRead,
     backupsRead,
     fromGuest,
-    liveRead,
     rawRead,
   ]);
   // That a guest can't be asked for its addresses matters only to someone who asked for them.
@@ -150,7 +159,7 @@ export async function readDossier(
     data: {
       config: config && { ...config, rawLines: raw.data?.rawLines ?? [] },
       pending: pending.data,
-      network: wants('network') ? assembleNetwork(config?.nics, inside.live) : undefined,
+      network: isWanted('network') ? assembleNetwork(config?.nics, inside.live) : undefined,
       agent: inside.agent,
       snapshots: snapshots.data,
       features: possible.data,
@@ -159,7 +168,7 @@ export async function readDossier(
       replication: replication.data,
       firewall: firewall.data,
       tasks: tasks.data,
-      live: live.data,
+      live,
     },
     ...mergeGaps(
       pending,
@@ -171,14 +180,13 @@ export async function readDossier(
       firewall,
       backups,
       deniedAsHidden(insideGaps, isContainer ? undefined : 'what the guest agent reports'),
-      live,
       raw,
     ),
   };
 }
 
 /** Whether a start failed on another node says little about the next one on this node. */
-export function tasksHere({ node }: Guest, { tasks = [] }: Pick<Dossier, 'tasks'>): readonly Task[] {
+export function tasksHere({ node }: Guest, { tasks = [] }: Pick<GuestDetails, 'tasks'>): readonly Task[] {
   return tasks.filter((task) => task.node === node);
 }
 
@@ -189,7 +197,7 @@ async function readAllTasks(call: Call, guest: Guest, inventory: Inventory, isBr
   return { data: all.data, ...mergeGaps(own, all) };
 }
 
-const NOTHING: Dossier = {
+const NOTHING: GuestDetails = {
   config: undefined,
   pending: undefined,
   network: undefined,
@@ -205,17 +213,17 @@ const NOTHING: Dossier = {
 };
 
 /** If the node is down, only backups on shared storages can be read; those are also the ones needed for a restore. */
-async function readOfflineDossier(
+async function readOfflineDetails(
   call: Call,
   guest: Guest,
   inventory: Inventory,
   backups: boolean,
   thorough: boolean,
-): Promise<Reading<Dossier>> {
+): Promise<Reading<GuestDetails>> {
   const offline = offlineGaps(inventory, new Set([guest.node]));
   if (!backups) return { data: NOTHING, ...offline };
   const read = await readGuestBackups(call, guest, inventory, {
-    limit: thorough ? MAX_STORAGES : DOSSIER_REQUESTS - 1,
+    limit: MAX_STORAGES,
     thorough,
   });
   return { data: { ...NOTHING, backups: read.data }, ...mergeGaps(offline, read) };

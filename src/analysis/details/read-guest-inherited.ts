@@ -12,7 +12,7 @@ import { type Dns, readDns } from '../../pve/nodes/read-node-status.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { recentTasks } from '../../pve/tasks/read-guest-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
-import type { Dossier, DossierSection } from './read-guest-details.ts';
+import type { GuestDetails, GuestSection } from './read-guest-details.ts';
 
 /** A field is undefined if it doesn't apply to the guest, or couldn't be read. */
 export interface Inherited {
@@ -28,15 +28,15 @@ export interface Inherited {
 export async function readInherited(
   call: Call,
   guest: Guest,
-  dossier: Dossier,
-  wants: (section: DossierSection) => boolean,
+  details: GuestDetails,
+  wants: (section: GuestSection) => boolean,
 ): Promise<Reading<Inherited>> {
   const { node } = guest;
-  const { config } = dossier;
+  const { config } = details;
   const hasDns = wants('agent') && config !== undefined && inheritedDnsKeys(config).length > 0;
   const hasBridge = wants('network') && config?.nics.some(({ bridge }) => bridge !== undefined) === true;
-  const isFiltered = dossier.firewall !== undefined && levelEnabled('guest', dossier.firewall);
-  const keys = wants('agent') ? datacenterKeys(guest, dossier, call.now() / 1000) : [];
+  const isFiltered = details.firewall !== undefined && levelEnabled('guest', details.firewall);
+  const keys = wants('agent') ? datacenterKeys(guest, details, call.now() / 1000) : [];
   const [dns, network, definitions, firewall, options] = await Promise.all([
     hasDns ? attempt({ node }, () => readDns(call, node)) : NOT_ASKED,
     hasBridge ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
@@ -56,7 +56,7 @@ export async function readInherited(
   );
 }
 
-function datacenterKeys({ haState }: Guest, { tasks = [] }: Dossier, now: number): readonly string[] {
+function datacenterKeys({ haState }: Guest, { tasks = [] }: GuestDetails, now: number): readonly string[] {
   const types = recentTasks(tasks, now).map(({ type }) => type);
   return [
     ...(types.some((type) => does({ type }, 'migrate', 'restore', 'clone', 'move-disk')) ? ['bwlimit'] : []),

@@ -1,7 +1,7 @@
 /** What went wrong for a guest that its own list of tasks doesn't show: in a backup of several guests, or under an OK. */
 
 import { formatDuration } from '../../answer/units.ts';
-import { attempt, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attempt, attemptReading, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { errorsThatStand } from '../../pve/backups/read-backup-log.ts';
@@ -10,9 +10,9 @@ import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-i
 import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
 import { hasSucceeded, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
 import { describeError, isHarmful, type SurvivedError, survivedErrors } from '../../pve/tasks/survived-errors.ts';
-import { does, movesData } from '../../pve/tasks/task-types.ts';
+import { actionName, does, movesData } from '../../pve/tasks/task-types.ts';
 import { UNKNOWN_SCHEDULE } from '../../time/schedule.ts';
-import type { Dossier } from './read-guest-details.ts';
+import type { GuestDetails } from './read-guest-details.ts';
 
 /** Maximum number of logs that are read to find the guest's last backup among its node's. */
 const MAX_RUNS = 3;
@@ -25,20 +25,20 @@ export interface LoggedTrouble {
   readonly why: string;
 }
 
-interface Logged {
-  readonly troubles: readonly LoggedTrouble[];
+export interface Logged {
+  readonly logged: readonly LoggedTrouble[];
   /** For how many seconds its last backup suspended or stopped it, if that was long. */
   readonly backupDowntime: number | undefined;
 }
 
-export const NOTHING_LOGGED: Logged = { troubles: [], backupDowntime: undefined };
+export const NOTHING_LOGGED: Logged = { logged: [], backupDowntime: undefined };
 
 /** Reads the logs of the guest's last backup on its node, and of its last other copy among its tasks, if they are recent. */
 export async function readLoggedTrouble(
   call: Call,
   guest: Guest,
   inventory: Inventory,
-  { tasks = [], backups }: Pick<Dossier, 'tasks' | 'backups'>,
+  { tasks = [], backups }: Pick<GuestDetails, 'tasks' | 'backups'>,
 ): Promise<Reading<Logged>> {
   if (guest.template || !isOnline(inventory.nodes, guest.node)) return withGaps(NOTHING_LOGGED);
   const now = call.now() / 1000;
@@ -50,7 +50,7 @@ export async function readLoggedTrouble(
     (task) => movesData(task) && !does(task, 'backup') && hasSucceeded(task) && ranSince(task, now - UNKNOWN_SCHEDULE),
   );
   const [runs, log] = await Promise.all([
-    attempt({ node: guest.node }, () => readLastRunOf(call, guest, MAX_RUNS, backups?.best?.time)),
+    attemptReading(() => readLastRunOf(call, inventory, guest, MAX_RUNS, backups?.best?.time), { node: guest.node }),
     attempt({ node: guest.node }, async () => copy && readTaskLogForSearch(call, copy.node, copy.upid)),
   ]);
   const [run] = runs.data?.byGuest.get(guest.vmid) ?? [];
@@ -70,7 +70,8 @@ export async function readLoggedTrouble(
   );
   const ofRun = runs.data?.logs.find(({ task }) => task.upid === run?.task.upid);
   const backupDowntime = ofRun?.guests.find(({ vmid }) => vmid === guest.vmid)?.downtime;
-  return withGaps({ troubles: found, backupDowntime }, runs, log, cut, unsearched);
+  // Its own list of tasks says whether other users' are hidden.
+  return withGaps({ logged: found, backupDowntime }, { ...runs, hidden: [] }, log, cut, unsearched);
 }
 
 /** Whether it belongs in a headline. */
@@ -80,5 +81,5 @@ export function isSerious({ error }: LoggedTrouble): boolean {
 
 export function describeLogged({ task, error, why }: LoggedTrouble, nowMs: number): string {
   const ago = task.start === undefined ? '' : ` ${formatDuration(Math.max(0, nowMs / 1000 - task.start))} ago`;
-  return error === undefined ? `its backup failed${ago}: ${why}` : `${task.type} logged an error${ago}: ${why}`;
+  return error === undefined ? `its backup failed${ago}: ${why}` : `its ${actionName(task)} logged an error${ago}: ${why}`;
 }

@@ -13,7 +13,7 @@ import type { Involved } from '../../pve/tasks/involved.ts';
 import { reachesBackTo, type Task, type TaskList, timeOfTask } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../time/durations.ts';
-import type { FailedTask } from './read-rival.ts';
+import type { FailedTask } from './read-lock-holder.ts';
 
 /**
  * Undefined if there are no such lines, or the task is older than a day, or the caller may not read the journal.

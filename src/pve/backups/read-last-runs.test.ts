@@ -51,7 +51,7 @@ test('for one guest, the reading ends at the log that has it', async () => {
     [5, undefined, saved(100)],
     [9, undefined, saved(100)],
   ];
-  const { logs } = await readLastRunOf(serving(runs), guest(100), 3);
+  const { logs } = (await readLastRunOf(serving(runs), inventory, guest(100), 3)).data;
   expect(logs.map(({ task }) => task.upid)).toEqual(['1', '5']);
 });
 
@@ -63,8 +63,8 @@ test('names the guests that the limit may have left out', async () => {
 });
 
 test("for one guest, the time of its newest backup leads to that run's log", async () => {
-  expect((await readLastRunOf(serving(behindHourly), guest(100), 3)).unsearched).toHaveLength(1);
-  const { byGuest, unsearched } = await readLastRunOf(serving(behindHourly), guest(100), 3, now - 9 * HOUR + 5);
+  expect((await readLastRunOf(serving(behindHourly), inventory, guest(100), 3)).data.unsearched).toHaveLength(1);
+  const { byGuest, unsearched } = (await readLastRunOf(serving(behindHourly), inventory, guest(100), 3, now - 9 * HOUR + 5)).data;
   expect([byGuest.get(100)?.[0]?.task.upid, unsearched]).toEqual(['9', []]);
 });
 

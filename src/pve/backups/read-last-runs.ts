@@ -7,7 +7,7 @@ import { DAY } from '../../time/durations.ts';
 import { UNKNOWN_SCHEDULE } from '../../time/schedule.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
-import { newestTaskFirst, parseTasks, ranSince, readTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
+import { newestTaskFirst, ranSince, readTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
 import { latestPerTimeOfDay } from '../tasks/streaks.ts';
 import { type BackupLog, mayHaveMade, mayHold, type RunsByGuest, readBackupLog, runsByGuest } from './read-backup-log.ts';
 
@@ -69,12 +69,17 @@ export async function readLastRuns(call: Call, inventory: Inventory, query: Last
  * @param maxLogs maximum number of logs to read, besides those of the runs that may have made its newest backup
  * @param newest the time of that backup, in seconds since the epoch
  */
-export async function readLastRunOf(call: Call, guest: Guest, maxLogs: number, newest?: number): Promise<LastRuns> {
+export async function readLastRunOf(
+  call: Call,
+  inventory: Inventory,
+  guest: Guest,
+  maxLogs: number,
+  newest?: number,
+): Promise<Reading<LastRuns>> {
   const { node, vmid } = guest;
   const now = call.now() / 1000;
-  const since = Math.floor(now / DAY) * DAY - UNKNOWN_SCHEDULE;
-  const { data } = await call.get('/nodes/{node}/tasks', { node }, { typefilter: 'vzdump', since, limit: PER_NODE });
-  const tasks = recentOf(parseTasks(data), now, [vmid]).toSorted(newestTaskFirst);
+  const listed = await readBackupTasks(call, inventory, node);
+  const tasks = recentOf(listed.data, now, [vmid]);
   const wanted = lastOfEachJob(tasks);
   const makers = newest === undefined ? [] : tasks.filter((task) => mayHaveMade(task, guest, newest));
   const chosen = new Set([...wanted.slice(0, maxLogs), ...makers.slice(0, maxLogs)]);
@@ -86,7 +91,7 @@ export async function readLastRunOf(call: Call, guest: Guest, maxLogs: number, n
   }
   const byGuest = runsByGuest(tasks, logs);
   const skipped = wanted.filter((task) => !chosen.has(task));
-  return { logs, byGuest, unsearched: isUnsearched(guest, byGuest, skipped) ? [guest] : [] };
+  return withGaps({ logs, byGuest, unsearched: isUnsearched(guest, byGuest, skipped) ? [guest] : [] }, listed);
 }
 
 /** A guest that was found in a log is taken as searched. Otherwise every node with an hourly job would have a gap. */

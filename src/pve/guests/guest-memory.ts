@@ -17,5 +17,5 @@ export function showsHostMemory({ type, mem, maxMem, memHost, isGuessed, vitals 
 export function describeHostMemory(guest: Guest, thresholds: HealthSettings['thresholds']): readonly string[] {
   const share = shareOf(guest.mem, guest.maxMem) ?? 0;
   if (!showsHostMemory(guest) || share * 100 < thresholdOf(thresholds, 'guest-memory')) return [];
-  return [`its memory usage of ${formatPercent(share)} is the host's view, with the VM's cache and QEMU's overhead`];
+  return [`its memory usage of ${formatPercent(share)} is the host's view, with cache and overhead`];
 }

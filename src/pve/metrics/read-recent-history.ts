@@ -49,7 +49,7 @@ export async function readGuestHistory(
   const { node, vmid, type } = guest;
   const target = { kind: 'guest', node, vmid, type } as const;
   const host = { kind: 'node', node } as const;
-  const seesHost = await call.rights.has('Sys.Audit', `/nodes/${node}`);
+  const seesHost = (await call.rights.atVisible(`/nodes/${node}`)).has('Sys.Audit');
   const [day, week, hostDay] = await Promise.all([
     readPoints(call, target, 'day'),
     readPoints(call, target, 'week'),

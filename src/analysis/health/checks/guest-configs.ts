@@ -96,6 +96,7 @@ export const guestConfigChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G14',
     area: 'guests',
+    bearsOnRunning: true,
     severity: 'info',
     what: 'Guest agent enabled but not responding',
     why: "its file systems aren't frozen for backups, and its IP addresses are unknown; if it used to respond, the VM may hang",
@@ -195,6 +196,7 @@ export const guestConfigChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G39',
     area: 'guests',
+    bearsOnRunning: true,
     severity: 'warning',
     hasSeveralFaults: true,
     what: "Guest's VLAN is not allowed on its bridge",
@@ -284,6 +286,7 @@ export const guestConfigChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G34',
     area: 'guests',
+    bearsOnRunning: true,
     severity: 'info',
     what: 'Running guest with every NIC disconnected',
     why: "it can't be reached over the network",

@@ -27,6 +27,7 @@ export const guestStartChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G22',
     area: 'guests',
+    bearsOnRunning: true,
     severity: 'warning',
     hasSeveralFaults: true,
     atBoot: 'blocks a guest',
@@ -55,6 +56,7 @@ export const guestStartChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G24',
     area: 'guests',
+    bearsOnRunning: true,
     severity: 'critical',
     hasSeveralFaults: true,
     isTransient: true,
@@ -99,6 +101,7 @@ export const guestStartChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G30',
     area: 'guests',
+    bearsOnRunning: true,
     severity: 'critical',
     hasSeveralFaults: true,
     atBoot: 'clashes',
@@ -132,6 +135,7 @@ export const guestStartChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G33',
     area: 'guests',
+    bearsOnRunning: true,
     severity: 'info',
     atBoot: 'may matter',
     what: 'No disk in the boot order',
@@ -186,6 +190,7 @@ export const guestStartChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G37',
     area: 'guests',
+    bearsOnRunning: true,
     severity: 'critical',
     hasSeveralFaults: true,
     isTransient: true,

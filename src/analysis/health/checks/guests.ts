@@ -64,6 +64,7 @@ export const guestChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-G02',
     area: 'guests',
+    bearsOnRunning: true,
     severity: 'critical',
     hasSeveralFaults: true,
     isTransient: true,
@@ -112,6 +113,7 @@ export const guestChecks: readonly Check[] = [
   limitCheck({
     id: 'PVE-G05',
     area: 'guests',
+    bearsOnRunning: true,
     severity: 'info',
     what: 'Guest at its CPU limit',
     why: phrase`it may need more cores${onlyWith('get_metrics', '; get_metrics shows whether the load persists')}`,

@@ -11,6 +11,7 @@ export const nodeMemoryChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-N01',
     area: 'nodes',
+    bearsOnRunning: true,
     severity: 'critical',
     isTransient: true,
     gauge: 'memory',

@@ -47,6 +47,7 @@ export const nodeChecks: readonly Check[] = [
   limitCheck({
     id: 'PVE-N03',
     area: 'nodes',
+    bearsOnRunning: true,
     severity: 'warning',
     isTransient: true,
     gauge: 'cpu',
@@ -68,6 +69,7 @@ export const nodeChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-N06',
     area: 'nodes',
+    bearsOnRunning: true,
     severity: 'warning',
     isTransient: true,
     what: 'Load higher than the CPUs can handle',
@@ -90,6 +92,7 @@ export const nodeChecks: readonly Check[] = [
   limitCheck({
     id: 'PVE-N07',
     area: 'nodes',
+    bearsOnRunning: true,
     severity: 'warning',
     isTransient: true,
     what: 'High IO delay on a node',

@@ -31,10 +31,10 @@ import {
   type Facts,
   nodesInScope,
   omissionsOf,
+  onlineOnly,
   type ReadContext,
 } from '../read/define-fact.ts';
 import { readOpensGroup, serverOmissions } from './backup-server.ts';
-import { tasks } from './tasks.ts';
 
 /** Maximum number of logs of failed runs read per node. */
 const MAX_LOGS = 3;
@@ -60,7 +60,7 @@ const backups = clusterFact('backups on storages', 4 + MAX_ASKED + 2 * MAX_LOOKU
 export const backupFacts = {
   jobs,
   /** Backup jobs whose last run failed. */
-  failedRuns: { what: 'failed runs of backup jobs', node: 2, from: [tasks, jobs], read: readRuns },
+  failedRuns: onlineOnly({ what: 'failed runs of backup jobs', node: 2, from: [jobs], read: readRuns }),
   /** The ids of the jobs whose storage is away, but whose last run worked. It costs nothing while no storage is away. */
   workingJobs: audited(
     'last runs of backup jobs',
@@ -120,7 +120,9 @@ interface FoundBackups extends ClusterBackups {
 /** Reads the backups on all storages. Some backup servers can only be queried one guest at a time, which is slow. */
 async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>> {
   const { call, base, node, vmid } = context;
-  const [{ data, ...gaps }, known] = await Promise.all([readClusterBackups(call, base.inventory), context.once(jobs.read)]);
+  const guest = base.inventory.guests.find((one) => one.vmid === vmid);
+  const only = guest && { guest, isOwnNodeOnly: context.subject?.isFirstLook === true };
+  const [{ data, ...gaps }, known] = await Promise.all([readClusterBackups(call, base.inventory, only), context.once(jobs.read)]);
   const guests = base.inventory.guests.filter((g) => !g.template && (node ?? g.node) === g.node && (vmid ?? g.vmid) === g.vmid);
   const wanted = data.byGuest.length === 0 ? [] : worthAsking(guests, data, known.data ?? [], call.now() / 1000);
   const asked = wanted.slice(0, MAX_ASKED).sort((a, b) => a.vmid - b.vmid);
@@ -184,9 +186,8 @@ async function readUnscheduledRuns(context: ReadContext): Promise<Reading<RunsBy
 /** Finds the backup jobs whose last run failed. */
 async function readRuns(context: ReadContext): Promise<Fact<readonly FailedRuns[]>> {
   const { call, base } = context;
-  const [day, { data, ...known }] = await Promise.all([context.once(tasks.read), context.once(jobs.read)]);
-  const omissions = [...day.omissions, ...known.omissions];
-  if (day.data === undefined || data === undefined) return { data: undefined, omissions };
+  const { data, omissions } = await context.once(jobs.read);
+  if (data === undefined) return { data: undefined, omissions };
   const runs = await Promise.all(
     nodesInScope(context).map((node) =>
       attemptReading(() => readFailedRuns(call, base.inventory, data, node, MAX_LOGS), { node }),

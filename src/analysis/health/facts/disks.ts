@@ -42,7 +42,7 @@ export const diskFacts = {
     async read(context: ReadContext) {
       const listed = await context.once(disks.read);
       const { data: byNode } = listed;
-      if (byNode === undefined || context.brief === true) return listed;
+      if (byNode === undefined || sparesDisks(context)) return listed;
       const { data, omissions } = await readNodes(context, [...byNode.keys()], (call, node) =>
         withSmart(call, node, byNode.get(node) ?? []),
       );
@@ -51,9 +51,13 @@ export const diskFacts = {
   },
 } as const satisfies Facts;
 
+function sparesDisks({ brief = false, subject }: ReadContext): boolean {
+  return brief || subject !== undefined;
+}
+
 async function readDiskHealth(context: ReadContext): Promise<Fact<PerNode<readonly CheckedDisk[]>>> {
   const nodes = nodesInScope(context);
-  if (context.brief !== true) return askNodes(context, nodes, (node) => readDisks(context.call, node, true));
+  if (!sparesDisks(context)) return askNodes(context, nodes, (node) => readDisks(context.call, node, true));
   const { data, omissions } = await readNodes(context, nodes, readAwakeDisks);
   const spared = [...(data ?? [])].flatMap(([node, list]) => (list.some(canSleep) ? [node] : []));
   if (spared.length === 0) return { data, omissions };

@@ -5,9 +5,10 @@ import { targetsOf } from '../../../pve/backups/read-jobs.ts';
 import { readReplication } from '../../../pve/ha/read-replication.ts';
 import { type Absence, MAX_ABSENCES, readAbsences } from '../../../pve/metrics/read-absences.ts';
 import { readSpaceOutlooks } from '../../../pve/metrics/read-space-outlooks.ts';
+import { byFileSystem } from '../../../pve/storage/file-systems.ts';
 import { readGuestVolumes } from '../../../pve/storage/read-guest-volumes.ts';
 import { hasDeadStorage, readLiveState, type SilentStorage, withLikelySuspects } from '../../../pve/storage/read-space.ts';
-import { mergeStorages, readStorageDefinitions, storagesOf } from '../../../pve/storage/read-storage.ts';
+import { mergeStorages, readStorageDefinitions, type Storage, storagesOf } from '../../../pve/storage/read-storage.ts';
 import { isDetachable } from '../../../pve/storage/storage-health.ts';
 import { clusterFact, completeOnly, type Facts, onlineOnly, RECENT_S, type ReadContext } from '../read/define-fact.ts';
 import { backupFacts } from './backups.ts';
@@ -42,8 +43,13 @@ export const storageFacts = {
   fillings: clusterFact(
     'storage forecasts',
     4,
-    async ({ call, base, node, once }) => {
-      const all = mergeStorages(base.inventory, (await once(definitions.read)).data ?? []);
+    async ({ call, base, node, subject, once }) => {
+      const { storages = 'all' } = subject ?? {};
+      const merged = mergeStorages(base.inventory, (await once(definitions.read)).data ?? []);
+      const isNeeded = ({ storage }: Storage): boolean => storages === 'all' || storages.includes(storage);
+      // Storages on one file system share their forecast.
+      const related = new Set(byFileSystem(merged).flatMap((group) => (group.some(isNeeded) ? group : [])));
+      const all = merged.filter((one) => isNeeded(one) || related.has(one));
       const { data, ...gaps } = await readSpaceOutlooks(call, node === undefined ? all : storagesOf(node, all), base.inventory);
       return withGaps(data, gaps, base.storages);
     },

@@ -3,7 +3,7 @@
 import { complete, type Reading, withGaps } from '../../../api/reading.ts';
 import { unique } from '../../../collections/unique.ts';
 import { readSavedElsewhere } from '../../../pve/backups/read-elsewhere.ts';
-import { type LastRuns, readLastRuns } from '../../../pve/backups/read-last-runs.ts';
+import { type LastRuns, readLastRunOf, readLastRuns } from '../../../pve/backups/read-last-runs.ts';
 import { undeliveredIn } from '../../../pve/backups/undelivered.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { readMetricServers } from '../../../pve/maintenance/read-cluster-config.ts';
@@ -59,7 +59,11 @@ const lastRuns = onlineOnly(
   audited(
     'logs of the latest backups',
     0,
-    (context) => readLastRuns(context.call, context.base.inventory, { nodes: nodesInScope(context), logs: MAX_RUNS }),
+    ({ call, base, node, vmid }) => {
+      const guest = base.inventory.guests.find((one) => one.vmid === vmid);
+      if (guest !== undefined) return readLastRunOf(call, base.inventory, guest, MAX_RUNS);
+      return readLastRuns(call, base.inventory, { nodes: nodesInScope({ base, node }), logs: MAX_RUNS });
+    },
     { node: 1 + MAX_RUNS },
   ),
 );

@@ -58,6 +58,8 @@ export interface HealthScope {
   readonly deep: boolean;
   /** True for the overview. It begins most chats, so it spares disks and servers, and says what it left. */
   readonly brief?: boolean | undefined;
+  /** Set for an answer about one thing. It wakes no disk, and its first look lists only what its own node can reach. */
+  readonly subject?: { readonly storages: readonly string[] | 'all'; readonly isFirstLook: boolean } | undefined;
   /** Without a budget, guests are read in vmid order until time runs out. */
   readonly budget?: Budget | undefined;
   /** The guest that the call is limited to, if any. In that case, `node` is the node that hosts it. */

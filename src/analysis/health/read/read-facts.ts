@@ -51,19 +51,31 @@ interface FactReading {
   readonly remembered: readonly ReusedData[];
 }
 
-/** Reads the given facts. The first ones get the first requests, in case time runs out. One failed read doesn't abort the others. */
-export async function readHealthFacts(call: Call, needed: ReadonlySet<FactName>, scope: HealthScope): Promise<FactReading> {
+/**
+ * Reads the needed facts. The first ones get the first requests, in case time runs out. One failed read doesn't abort the others.
+ *
+ * @param given facts that aren't read, also not for the facts that depend on them
+ */
+export async function readHealthFacts(
+  call: Call,
+  needed: ReadonlySet<FactName>,
+  scope: HealthScope,
+  given: Partial<HealthFacts> = {},
+): Promise<FactReading> {
   const started = call.now();
   const absent = await absencesAmong(call, needed);
   const whyUnread = (name: FactName) => absent.get(name) ?? whySkipped(call, scope, name);
-  const wanted = [...needed].filter((name) => whyUnread(name) === undefined);
-  const { once, memories } = createReader(call, wanted.map(entryOf), scope);
+  const wanted = [...needed].filter((name) => given[name] === undefined && whyUnread(name) === undefined);
+  const { once, memories } = createReader(call, wanted.map(entryOf), scope, given);
   const readAll = (names: readonly FactName[]) =>
     Promise.all(names.map(async (name) => [name, await once(entryOf(name).read)] as const));
   const last = wanted.filter((name) => entryOf(name).isLast);
   const first = await readAll(wanted.filter((name) => !last.includes(name)));
   const read = new Map([...first, ...(await readAll(last))]);
-  const facts = FACT_NAMES.map((name) => [name, read.get(name) ?? { data: undefined, omissions: whyUnread(name) ?? [] }]);
+  const facts = FACT_NAMES.map((name) => [
+    name,
+    given[name] ?? read.get(name) ?? { data: undefined, omissions: whyUnread(name) ?? [] },
+  ]);
   return {
     base: await once(readCurrentBase),
     // The cast is safe: every fact name has an entry, and any data in it comes from that fact's reader.
@@ -112,12 +124,13 @@ function whySkipped({ session }: Call, { budget }: HealthScope, name: FactName):
 }
 
 /** Runs each read once, with a call that remembers responses for as long as its fact allows. */
-function createReader(call: Call, wanted: readonly FactEntry<unknown>[], scope: HealthScope) {
+function createReader(call: Call, wanted: readonly FactEntry<unknown>[], scope: HealthScope, given: Partial<HealthFacts>) {
   const { paced, suspectsAmong } = createPacing(call, scope.deep, scope.base.inventory.storages);
   const entries = new Map<unknown, FactEntry<unknown>>(wanted.flatMap(withSources).map((entry) => [entry.read, entry]));
   const memories = new Map<FactEntry<unknown>, RememberingCall>();
   const reads = new Map<unknown, Promise<unknown>>();
   const shared = { ...scope, wanted, once, callFor, suspectsAmong, currentBase: () => once(readCurrentBase) };
+  for (const name of FACT_NAMES) if (given[name] !== undefined) reads.set(entryOf(name).read, Promise.resolve(given[name]));
 
   function callFor(entry: FactEntry<unknown> | undefined): Call {
     // By then the queues are empty, and a dead mount may have used up the patience.

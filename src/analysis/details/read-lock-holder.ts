@@ -27,10 +27,10 @@ export function metLock(status = ''): boolean {
  *
  * @param tasks its node's, newest first
  */
-export async function readRival(call: Call, failed: FailedTask, tasks: readonly Task[]): Promise<Reading<Task | undefined>> {
+export async function readLockHolder(call: Call, failed: FailedTask, tasks: readonly Task[]): Promise<Reading<Task | undefined>> {
   const backup = tasks.findLast((task) => does(task, 'backup') && wasRunningAt(task, failed));
   if (BACKUP_LOCK.test(failed.status ?? '')) return withGaps(backup);
-  const own = rivalOf(failed, tasks);
+  const own = lockHolderOf(failed, tasks);
   if (own !== undefined) return withGaps(own);
   if (backup === undefined || backup.id !== undefined || !LOCKED_BY_BACKUP.test(failed.status ?? '')) return NOT_ASKED;
   const log = await attempt({ node: failed.node }, () => readBackupLog(call, backup));
@@ -40,7 +40,7 @@ export async function readRival(call: Call, failed: FailedTask, tasks: readonly 
 }
 
 /** The oldest among the tasks of the same guest. */
-export function rivalOf(failed: FailedTask, tasks: readonly Task[]): Task | undefined {
+export function lockHolderOf(failed: FailedTask, tasks: readonly Task[]): Task | undefined {
   const vmid = taskVmid(failed);
   if (vmid === undefined) return undefined;
   // A request to HA only waits for the task that HA starts.
@@ -55,7 +55,7 @@ function wasRunningAt({ upid, state, start, end }: Task, failed: FailedTask): bo
   return state === 'running' || (end !== undefined && end > failed.start);
 }
 
-export function rivalText({ type, id, user = 'someone', start = 0, state }: Task, failed: FailedTask): string {
+export function lockHolderText({ type, id, user = 'someone', start = 0, state }: Task, failed: FailedTask): string {
   const span = `for ${formatDuration(failed.start - start)}${state === 'running' ? ', and still is' : ''}`;
   if (BACKUP_LOCK.test(failed.status ?? ''))
     return `a backup ${id === undefined ? 'job' : `of guest ${id}`} by ${user} had been running ${span}`;

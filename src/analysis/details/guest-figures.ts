@@ -1,0 +1,52 @@
+/** A guest's live figures that stand out. They are quoted, and whether they are a fault is left to the reader. */
+
+import { formatBytes, formatDuration, formatPercent } from '../../answer/units.ts';
+import { highPressure } from '../../pve/guests/get-guest-status.ts';
+import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
+import { MINUTE } from '../../time/durations.ts';
+import { isClockOff } from './read-guest-agent.ts';
+import type { GuestDetails } from './read-guest-details.ts';
+
+/** A kernel keeps some memory for itself: a large share of a small VM's, or a small share of a large one's. */
+const KERNEL_KEEPS = { bytes: 2 ** 30, share: 0.25 };
+/** A firmware and a boot loader read and write less than this, and any system that boots does more. */
+const BOOT_BYTES = 8 * 2 ** 20;
+const BOOT_TAKES = 2 * MINUTE;
+
+/** The inventory measures a VM's memory against its maximum, so one that the balloon starves seems to have plenty. */
+export function balloonOf(live: GuestStatus | undefined): number | undefined {
+  return live?.balloon !== undefined && live.balloon < (live.maxMem ?? 0) ? live.balloon : undefined;
+}
+
+/** The memory that a VM sees, if that is far less than it was given. */
+export function memorySeen(live: GuestStatus | undefined): number | undefined {
+  const { memSeen, balloon: given = 0, maxMem = given } = live ?? {};
+  // What it keeps doesn't shrink with the balloon.
+  const kept = Math.max(KERNEL_KEEPS.bytes, maxMem * KERNEL_KEEPS.share);
+  return memSeen !== undefined && given - memSeen > kept ? memSeen : undefined;
+}
+
+/** What a VM has read and written since its start or its last migration, if that is less than a boot takes. */
+export function littleDiskTraffic({ live, agent }: Pick<GuestDetails, 'live' | 'agent'>): number | undefined {
+  const { diskRead, diskWrite, uptime = 0 } = live ?? {};
+  if (agent === undefined || agent.state === 'responding' || diskRead === undefined || diskWrite === undefined) return undefined;
+  return uptime >= BOOT_TAKES && diskRead + diskWrite < BOOT_BYTES ? diskRead + diskWrite : undefined;
+}
+
+/** For the first line. The guest's record has each of them too. */
+export function notableFigures({ live, agent }: Pick<GuestDetails, 'live' | 'agent'>): readonly string[] {
+  const balloon = balloonOf(live);
+  const seen = memorySeen(live);
+  const waits = live && highPressure(live);
+  const ahead = agent?.clockAhead ?? 0;
+  const waitsFor = (what: string, share: number | undefined) =>
+    share && `it waits for ${what} ${formatPercent(share)} of the time`;
+  return [
+    isClockOff(ahead) && `its clock is ${formatDuration(Math.abs(ahead))} ${ahead > 0 ? 'ahead of' : 'behind'} the cluster's`,
+    seen && `it sees only ${formatBytes(seen)} of its ${formatBytes(live?.balloon ?? 0)} of memory`,
+    balloon && `ballooning leaves it ${formatBytes(balloon)} of its ${formatBytes(live?.maxMem ?? 0)}`,
+    waitsFor('memory', waits?.pressure_memory),
+    waitsFor('IO', waits?.pressure_io),
+    waitsFor('CPU', waits?.pressure_cpu),
+  ].filter((figure) => typeof figure === 'string');
+}

@@ -1,0 +1,216 @@
+/** get_guest shows the health checks' findings about a guest and what it rests on, and is cheap while nothing is wrong. */
+
+import { describe, expect, test } from 'vitest';
+import { z } from 'zod';
+import { headlineOf, linesOf, sectionsOf } from '../../../test/support/read-answer.ts';
+import { GIB, responsesOf, type SmallCluster } from '../../../test/support/small-cluster.ts';
+import { stubCall } from '../../../test/support/stub-call.ts';
+import { toolNamed } from '../../../test/support/tool-named.ts';
+import { runTool } from '../../tool/run-tool.ts';
+import { MAX_OTHER_GUESTS } from '../health/subject/other-guests.ts';
+import { FIRST_LINE_CHARS } from './first-line.ts';
+
+const NOW = Math.floor(Date.now() / 1000);
+const PRIVILEGES = Object.fromEntries(['Sys', 'VM', 'Datastore', 'SDN', 'Mapping', 'Pool'].map((kind) => [`${kind}.Audit`, 1]));
+const STATUS = { cpu: 0.1, uptime: 900_000, loadavg: ['1', '1', '1'], cpuinfo: { cpus: 8 } };
+const DUMP = { volid: 'dumps:backup/vzdump-qemu-100-2026_01_01-00_00_00.vma', type: 'qemu', vmid: 100, ctime: NOW - 3_600 };
+const USUAL = {
+  '/access/roles': [{ roleid: 'Reader', privs: Object.keys(PRIVILEGES).join() }],
+  '/access/acl': [{ path: '/', type: 'user', ugid: 'tester@pve', roleid: 'Reader', propagate: 1 }],
+  '/cluster/backup': [{ id: 'nightly', all: 1, storage: 'dumps', schedule: '02:00' }],
+  '/cluster/firewall/options': {},
+  '/nodes/n1/status': STATUS,
+  '/nodes/n1/disks/lvm': { children: [] },
+  '/nodes/n1/disks/zfs': [{ name: 'tank', health: 'ONLINE' }],
+  '/nodes/n1/disks/zfs/tank': {},
+  '/nodes/n1/dns': { dns1: '192.0.2.1', dns2: '192.0.2.2' },
+  '/nodes/n1/network': [
+    { iface: 'vmbr0', type: 'bridge', active: 1, autostart: 1, bridge_ports: 'eno1' },
+    { iface: 'eno1', type: 'eth', active: 1, exists: 1 },
+  ],
+  '/nodes/n1/qemu/100/status/current': {},
+  '/nodes/n1/qemu/100/firewall/options': {},
+  '/nodes/n1/storage/dumps/prunebackups': [DUMP],
+};
+const DUMPS = { storage: 'dumps', type: 'nfs', shared: 1, content: 'backup' };
+const onTank = { config: { scsi0: 'tank:vm-100-disk-0,size=8G' } };
+const pools = (...health: string[]) => ({
+  '/nodes/n1/disks/zfs': ['tank', 'other'].map((name, at) => ({ name, health: health[at] ?? 'ONLINE' })),
+});
+
+function neighbours(count: number) {
+  const net0 = (at: number) => `virtio=BC:24:11:01:${String(at % 100).padStart(2, '0')}:0${Math.floor(at / 100)},bridge=vmbr0`;
+  return Object.fromEntries(Array.from({ length: count }, (_, at) => [101 + at, { memory: 0.1, config: { net0: net0(at) } }]));
+}
+
+function failedTask(type: string, status: string, ...log: string[]) {
+  const upid = `UPID:n1:00000001:00000002:${(NOW - 600).toString(16).toUpperCase()}:${type}:100:ann@pve:`;
+  return {
+    '/nodes/n1/tasks': [{ upid, node: 'n1', type, id: '100', user: 'ann@pve', starttime: NOW - 600, endtime: NOW - 590, status }],
+    [`/nodes/n1/tasks/${upid}/log`]: [...log, `TASK ERROR: ${status}`].map((t, at) => ({ n: at + 1, t })),
+  };
+}
+
+const Findings = z.array(z.object({ id: z.string(), severity: z.string() })).default([]);
+
+async function ask(cluster: SmallCluster, changes: object = {}, args: object = {}) {
+  const responses: Record<string, unknown> = { ...responsesOf({ storages: [DUMPS], ...cluster }, NOW), ...USUAL, ...changes };
+  const sent = new Set<string>();
+  const { session } = stubCall((path, params, query) => {
+    const filled = path.replace(/\{(\w+)\}/g, (_, name) => String(params[name]));
+    sent.add(filled);
+    if (path.endsWith('/time')) return { time: Math.floor(Date.now() / 1000) };
+    if (path === '/access/permissions') return { [String(query['path'] ?? '/')]: PRIVILEGES };
+    return query['typefilter'] === undefined ? (responses[filled] ?? []) : [];
+  });
+  const answer = (form: 'text' | 'structured') =>
+    runTool(toolNamed('get_guest'), { vmid: 100, ...args }, session, { form, maxChars: 100_000 });
+  const { text } = await answer('text');
+  const { structured = {} } = await answer('structured');
+  const alarms = Findings.parse(structured['findings']).filter(({ severity }) => severity !== 'info');
+  return { text, structured, alarms: alarms.map(({ id }) => id), paths: [...sent] };
+}
+
+const isCostly = (path: string): boolean => /\/services$|\/(?:qemu|lxc)\/(?!100\/)\d+\//.test(path);
+
+describe('a healthy guest', () => {
+  test("costs the same on a cluster of any size, and neither the node's services nor another guest is read", async () => {
+    const few = await ask({ guests: { 100: onTank, ...neighbours(2) } });
+    const many = await ask({ guests: { 100: onTank, ...neighbours(200) } });
+    expect(few.alarms).toEqual([]);
+    expect(many.paths.toSorted()).toEqual(few.paths.toSorted());
+    expect(few.paths.filter(isCostly)).toEqual([]);
+  });
+
+  test('has no section about what it rests on, and one step to the checks that were left out', async () => {
+    const { text } = await ask({ guests: { 100: onTank } });
+    expect(sectionsOf(text)[0]).toBe('guest');
+    expect(linesOf(text, 'Next').map((line) => line.match(/\b(?:get|check)_\w+/g))).toEqual([
+      ['check_health', 'get_node_status'],
+    ]);
+  });
+
+  test("shows a warning about its storage, but doesn't lead with it or ask for the services", async () => {
+    const filling = { '/nodes/n1/disks/zfs': [{ name: 'tank', health: 'ONLINE', size: 100 * GIB, alloc: 85 * GIB }] };
+    const { text, alarms, paths } = await ask({ guests: { 100: onTank, ...neighbours(2) } }, filling);
+    expect(alarms).toEqual(['PVE-D04']);
+    expect(headlineOf(text)).not.toContain('tank');
+    expect(paths.filter(isCostly)).toEqual([]);
+  });
+
+  test("costs no look at the devices of a pool that it isn't on", async () => {
+    const { paths } = await ask({ guests: { 100: onTank } }, pools());
+    expect(paths.filter((path) => path.includes('/disks/zfs/'))).toEqual(['/nodes/n1/disks/zfs/tank']);
+  });
+});
+
+describe('what it rests on', () => {
+  test.each([
+    ['its own pool', pools('DEGRADED'), ['PVE-D03']],
+    ['another pool', pools('ONLINE', 'DEGRADED'), []],
+    ['a node under lasting load', { '/nodes/n1/status': { ...STATUS, loadavg: ['40', '40', '40'] } }, ['PVE-N06']],
+    ['a node that is busy for a moment', { '/nodes/n1/status': { ...STATUS, cpu: 0.97, loadavg: ['40', '3', '1'] } }, []],
+  ])('a fault of %s', async (_, changes, ids) => {
+    const { text, alarms } = await ask({ guests: { 100: onTank } }, changes);
+    expect(alarms).toEqual(ids);
+    expect(/; (?:critical|warning): n1/.test(headlineOf(text))).toBe(ids.length > 0);
+  });
+
+  test.each([
+    ['vmbr0', ['PVE-W06']],
+    ['vmbr1', []],
+  ])('a dead port of %s', async (broken, ids) => {
+    const network = ['vmbr0', 'vmbr1'].flatMap((iface, at) => [
+      { iface, type: 'bridge', active: 1, autostart: 1, bridge_ports: `eno${at}` },
+      ...(iface === broken ? [] : [{ iface: `eno${at}`, type: 'eth', active: 1, exists: 1 }]),
+    ]);
+    expect((await ask({ guests: { 100: onTank } }, { '/nodes/n1/network': network })).alarms).toEqual(ids);
+  });
+});
+
+describe('once something is wrong', () => {
+  const failed = failedTask('qmsnapshot', 'got timeout');
+
+  test('the services are checked, and the guest is compared with the others', async () => {
+    const services = { '/nodes/n1/services': [{ service: 'pvescheduler', state: 'failed', 'active-state': 'failed' }] };
+    const twins = { guests: { 100: onTank, 101: {} } };
+    expect((await ask(twins, services)).alarms).toEqual([]);
+    expect((await ask(twins, { ...services, ...failed })).alarms.toSorted()).toEqual(['PVE-G20', 'PVE-N08']);
+  });
+
+  test('only some guests of a large cluster are read, and the answer says so', async () => {
+    const { paths, structured } = await ask({ guests: { 100: onTank, ...neighbours(200) } }, failed);
+    expect(paths.filter((path) => path.endsWith('/config'))).toHaveLength(MAX_OTHER_GUESTS);
+    expect(structured['coverage']).toBe('partial');
+  });
+
+  test('no storage is listed, and no hard disk is woken', async () => {
+    const disks = { '/nodes/n1/disks/list': [{ devpath: '/dev/sda', type: 'hdd' }] };
+    const { paths } = await ask({ guests: { 100: onTank } }, { ...pools('DEGRADED'), ...disks });
+    expect(paths).toContain('/nodes/n1/disks/list');
+    expect(paths.filter((path) => /\/disks\/smart|\/storage$/.test(path))).toEqual(['/storage']);
+  });
+
+  test.each([
+    ['only its status', []],
+    ['more', ['trying to start']],
+  ])('the error of a start whose log has %s stands once below the first line', async (_, log) => {
+    const guests = { 100: { status: 'stopped', config: { ...onTank.config, onboot: 1 } } };
+    const { text, alarms } = await ask({ guests }, failedTask('qmstart', 'bus pcie.9 is unknown', ...log));
+    const [first, ...rest] = text.split('\n').map((line) => line.includes('pcie.9'));
+    expect([alarms, first, rest.filter(Boolean).length]).toEqual([['PVE-G37'], true, 1]);
+  });
+});
+
+describe('the first line', () => {
+  test('has a failed task, and not the missing backup beside it', async () => {
+    const noBackup = { '/nodes/n1/storage/dumps/prunebackups': [], '/cluster/backup': [] };
+    const { text } = await ask({ guests: { 100: onTank } }, { ...noBackup, ...failedTask('qmshutdown', 'got timeout') });
+    expect(headlineOf(text)).toMatch(/got timeout$/);
+  });
+
+  test('stays within its limit, whatever the name and the error', async () => {
+    const name = { '/nodes/n1/qemu/100/status/current': { status: 'running', name: 'long-name.'.repeat(25) } };
+    const { text } = await ask({ guests: { 100: onTank } }, { ...name, ...failedTask('qmmove', 'a long error, '.repeat(40)) });
+    expect(headlineOf(text).length).toBeLessThanOrEqual(FIRST_LINE_CHARS);
+    expect(headlineOf(text)).toMatch(/a long error,$/);
+  });
+
+  test.each(['running', 'stopped'])('of a guest that is %s names its lock once', async (status) => {
+    const { text } = await ask({ guests: { 100: { status, lock: 'clone' } } });
+    expect(headlineOf(text).match(/\(clone\)/g)).toHaveLength(1);
+  });
+
+  test("has the live state, not pvestatd's copy, and so do the findings", async () => {
+    const paused = { '/nodes/n1/qemu/100/status/current': { status: 'running', qmpstatus: 'io-error' } };
+    const { structured, alarms } = await ask({ guests: { 100: onTank } }, paused);
+    expect([structured['guest'], alarms]).toMatchObject([{ status: 'io-error' }, ['PVE-G02']]);
+  });
+});
+
+test("a guest that its node makes wait leads to the node's history, which names the busy guests", async () => {
+  const history = (usual: object, lately: object) =>
+    Array.from({ length: 1_440 }, (_, at) => ({ time: NOW - (1_440 - at) * 60, ...usual, ...(at > 1_320 && lately) }));
+  const changes = {
+    '/nodes/n1/rrddata': history({ cpu: 0.1, iowait: 0.001 }, { iowait: 0.5 }),
+    '/nodes/n1/qemu/100/rrddata': history({ cpu: 0.1, pressureiosome: 0 }, { pressureiosome: 80 }),
+  };
+  expect(String((await ask({ guests: { 100: onTank } }, changes)).structured['next'])).toContain('get_metrics node=n1');
+});
+
+test('a guest that has two gateways gets a note', async () => {
+  const isNoted = async (net1: string) => {
+    const config = { net0: 'name=eth0,bridge=vmbr0,ip=192.0.2.5/24,gw=192.0.2.1', net1: `name=eth1,bridge=vmbr0,${net1}` };
+    return /^Note: .*net0 and net1/m.test((await ask({ guests: { 100: { type: 'lxc', config } } })).text);
+  };
+  const others = ['gw=198.51.100.1', 'gw6=2001:db8::1', 'gw=198.51.100.1,link_down=1'];
+  expect(await Promise.all(others.map(isNoted))).toEqual([true, false, false]);
+});
+
+test("a guest that can't be asked for its addresses says so only to someone who asks for them", async () => {
+  const mentions = async (sections?: string[]) => {
+    const { structured } = await ask({ guests: { 100: { status: 'stopped' } } }, {}, { sections });
+    return JSON.stringify(structured['coverage_why'] ?? '').includes('addresses');
+  };
+  expect([await mentions(), await mentions(['network'])]).toEqual([false, true]);
+});

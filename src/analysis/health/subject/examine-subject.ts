@@ -1,0 +1,147 @@
+/** Runs the health checks on one guest, node, task or storage, and on what it rests on. No answer about one thing has another judge. */
+
+import { attempt, NO_GAPS, type Reading, withGaps } from '../../../api/reading.ts';
+import { checkContext, type Judged } from '../../../findings/check.ts';
+import { groupsOf } from '../../../findings/groups.ts';
+import type { Call } from '../../../pve/api/call.ts';
+import { assumingFullView } from '../../../pve/api/full-view.ts';
+import { guestCoverage, type Inventory, storageCoverage } from '../../../pve/inventory/read-inventory.ts';
+import type { Dependency } from '../../../pve/needs/dependencies.ts';
+import { type Dependencies, readDependencies } from '../../../pve/needs/read-dependencies.ts';
+import { sparingWorkers } from '../../../pve/needs/spare-workers.ts';
+import type { Check } from '../checks/define-check.ts';
+import { FACT_NAMES, type FactName, type HealthFacts } from '../facts/catalog.ts';
+import { causeChecksOf, factsOf, judgeHealth } from '../judge.ts';
+import type { Unchecked } from '../missing-data.ts';
+import { NO_BUDGET } from '../read/budget.ts';
+import type { Fact, HealthBase } from '../read/define-fact.ts';
+import { readHealthFacts } from '../read/read-facts.ts';
+import { readAcceptedEntries } from '../read-accepted.ts';
+import { compareAdvice } from '../select-checks.ts';
+import { readOtherGuests, withOtherGuests } from './other-guests.ts';
+import { checksFor, concerns, isFault, isPressing, type Subject } from './subject.ts';
+import { type When, whenToRead } from './when-to-read.ts';
+
+export interface SubjectExamination {
+  readonly subject: Subject;
+  readonly dependencies: readonly Dependency[];
+  /** Those that haven't been accepted, worst first. */
+  readonly findings: readonly Judged[];
+  /** Whether something is wrong, so that the costly checks ran too. */
+  readonly isWrong: boolean;
+  /** The checks that ran. */
+  readonly run: readonly Check[];
+  /** What the checks tried to read, and couldn't. `uncheckedGaps` words it. */
+  readonly unchecked: readonly Unchecked[];
+}
+
+/** Some checks find nothing without these, which cost no request of their own. */
+const FREE: readonly FactName[] = ['nodes', 'guests', 'storageMap', 'cpuUse'];
+export const NOT_READ: Fact<never> = { data: undefined, omissions: [{ why: 'not needed for this answer', skipped: 'asked' }] };
+
+/**
+ * A first look runs the checks with the facts that they can't do without, and a second adds the costly ones if something is wrong.
+ * The checks that have found something then get all their facts, so that they grade it as in check_health.
+ */
+export async function examineSubject(
+  wholeCall: Call,
+  inventory: Inventory,
+  subject: Subject,
+): Promise<Reading<SubjectExamination>> {
+  const call = sparingWorkers(wholeCall, inventory);
+  const [dependencies, { entries: acceptances }, sees] = await Promise.all([
+    readDependencies(assumingFullView(wholeCall), inventory, subject.needs),
+    readAcceptedEntries(call, inventory),
+    attempt({}, () => call.rights.has('Sys.Audit', '/')),
+  ]);
+  const { list } = dependencies.data;
+  const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: sees.data ?? true };
+  const known = { ...poolFacts(subject, dependencies.data), ...subject.known };
+  const when = whenToRead(subject, dependencies.data);
+  const by = checkContext(call.now(), call.session.health.thresholds);
+
+  function judge(checks: readonly Check[], facts: HealthFacts) {
+    const focus = { node: undefined, vmid: undefined };
+    const verdict = judgeHealth(checks, facts, { by, focus, guests: inventory.guests, acceptances });
+    return { ...verdict, findings: verdict.findings.filter((found) => concerns(found, subject, list)) };
+  }
+
+  async function look(times: readonly When[]) {
+    const skipped = FACT_NAMES.filter((name) => !(name in known) && !times.includes(when[name] ?? 'at once'));
+    const checks = checksFor(subject).filter((check) => essentialFacts(check).every((name) => !skipped.includes(name)));
+    const needed = [...FREE, ...checks.flatMap(({ needs, also }) => [...needs, ...also])];
+    const given = { ...Object.fromEntries(skipped.map((name) => [name, NOT_READ])), ...known };
+    const facts = await readFacts(assumingFullView(call), needed, { base, subject, given, isFirstLook: true });
+    return judge(checks, facts);
+  }
+
+  const first = await look(['at once']);
+  const isWrong = subject.showsTrouble === true || first.findings.some((found) => isPressing(found, subject));
+  const screened = isWrong ? await look(['at once', 'if wrong']) : first;
+
+  const hasFound = (check: Check): boolean => screened.findings.some((found) => found.check === check);
+  const checks = screened.run.filter((check) => hasFound(check) || check.needs.includes('peers'));
+  const needed = factsOf([...checks, ...causeChecksOf(checks, acceptances)]);
+  const [facts, others] = await Promise.all([
+    readBase(call, base, needed).then((seen) => readFacts(call, ['nodes', ...needed], { base: seen, subject, given: known })),
+    needsOtherGuests(checks, screened.findings) ? readOtherGuests(call, inventory, subject) : undefined,
+  ]);
+  const verdict = judge(checks, others === undefined ? facts : withOtherGuests(facts, others));
+
+  const unchecked = [
+    ...screened.unchecked.filter(({ check }) => !checks.some(({ id }) => id === check.id)),
+    ...verdict.unchecked,
+  ];
+  const findings = groupsOf(verdict.findings).flatMap(({ members }) => members);
+  return withGaps({ subject, dependencies: list, findings, isWrong, run: screened.run, unchecked }, dependencies);
+}
+
+/** The grade of a fault in a storage, a pool or a bridge depends on the guests that use it. */
+function needsOtherGuests(checks: readonly Check[], findings: readonly Judged[]): boolean {
+  const faulty = checks.filter((check) => findings.some((found) => found.check === check && isFault(found)));
+  const shared = factsOf(faulty.filter(({ about, area }) => about !== 'guest' || area === 'nodes'));
+  return factsOf(checks).has('peers') || shared.has('details') || shared.has('storageMap');
+}
+
+/** How a check that compares with a guest's neighbours grades its finding can't be told without them. */
+function essentialFacts({ needs, uses }: Check): readonly FactName[] {
+  return [...needs, ...uses.filter((name) => name === 'neighbours')];
+}
+
+/** Only the pools that the subject rests on were read in detail. */
+function poolFacts({ needs: { node } }: Subject, { parts }: Dependencies): Partial<HealthFacts> {
+  const ofNode = <T>(data: T | undefined) => (data === undefined ? NOT_READ : { data: new Map([[node, data]]), omissions: [] });
+  return {
+    zfsPools: ofNode(parts.zfs),
+    thinPools: ofNode(parts.thin),
+    volumeGroups: ofNode(parts.groups),
+  };
+}
+
+async function readBase(call: Call, base: HealthBase, needed: ReadonlySet<FactName>): Promise<HealthBase> {
+  if (!needed.has('allGuests')) return base;
+  const [guests, storages] = await Promise.all([guestCoverage(call), storageCoverage(call)]);
+  return { ...base, guests, storages };
+}
+
+interface Look {
+  readonly base: HealthBase;
+  readonly subject: Subject;
+  readonly given: Partial<HealthFacts>;
+  readonly isFirstLook?: boolean;
+}
+
+async function readFacts(call: Call, names: readonly FactName[], { base, subject, given, isFirstLook = false }: Look) {
+  const { guest, needs } = subject;
+  const scope = {
+    base,
+    node: needs.node,
+    vmid: guest?.vmid,
+    deep: false,
+    budget: guest === undefined ? NO_BUDGET : undefined,
+    advice: compareAdvice([], undefined),
+    subject: { storages: needs.storages, isFirstLook },
+  };
+  // `withOtherGuests` fills in the peers.
+  return (await readHealthFacts(call, new Set(names), scope, { ...given, peers: { data: [], omissions: [] } })).facts;
+}

@@ -1,0 +1,46 @@
+/** Once something is wrong, the other guests' configurations show who else it hurts, and who has the same address or disk. */
+
+import { type Reading, truncationGaps, withGaps } from '../../../api/reading.ts';
+import type { Call } from '../../../pve/api/call.ts';
+import { type ConfigScan, readableGuests, scanGuestConfigs } from '../../../pve/guests/config-scan.ts';
+import type { Guest, Inventory } from '../../../pve/inventory/read-inventory.ts';
+import { unreadGuestGaps } from '../../../pve/tool/guest-by-guest.ts';
+import type { HealthFacts } from '../facts/catalog.ts';
+import { FULLY_CHECKED, omissionsOf } from '../read/define-fact.ts';
+import type { Subject } from './subject.ts';
+
+/** Of a cluster that is too large to be read in full, this many guests are. */
+export const MAX_OTHER_GUESTS = 30;
+
+type Configs = ConfigScan['configs'];
+
+/** Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/config. */
+export async function readOtherGuests(call: Call, inventory: Inventory, subject: Subject): Promise<Reading<Configs>> {
+  const others = readableGuests(inventory).filter(({ vmid, template }) => !template && vmid !== subject.guest?.vmid);
+  const likeliest = others.toSorted((a, b) => nearness(b, subject) - nearness(a, subject)).slice(0, MAX_OTHER_GUESTS);
+  const asked = others.length <= FULLY_CHECKED ? others : likeliest.sort((a, b) => a.vmid - b.vmid);
+  const { configs, gaps, stoppedAfter } = await scanGuestConfigs(call, asked, { current: true });
+  const why = `the configurations of only ${asked.length} of ${others.length} other guests were read`;
+  return withGaps(configs, gaps, unreadGuestGaps(stoppedAfter, asked), truncationGaps(asked.length < others.length, why));
+}
+
+/** A restored or copied guest keeps its name. A guest that is down can be the server of a storage that is away. */
+function nearness({ name, node, status }: Guest, { guest, needs }: Subject): number {
+  if (guest !== undefined && name === guest.name) return 3;
+  if (guest === undefined && status !== 'running') return 2;
+  return Number(node === needs.node);
+}
+
+/** Returns the facts as a health check of all these guests would have them. */
+export function withOtherGuests(facts: HealthFacts, others: Reading<Configs>): HealthFacts {
+  const { details, storageMap } = facts;
+  const inOrder = <T extends { readonly guest: Guest }>(all: readonly T[]) => all.toSorted((a, b) => a.guest.vmid - b.guest.vmid);
+  const all = inOrder([...(details.data?.values() ?? []), ...others.data]);
+  const map = storageMap.data && { ...storageMap.data, configs: inOrder([...storageMap.data.configs, ...others.data]) };
+  return {
+    ...facts,
+    details: { ...details, data: new Map(all.map((detail) => [detail.guest.vmid, detail])) },
+    storageMap: { ...storageMap, data: map },
+    peers: { data: [], omissions: omissionsOf(others) },
+  };
+}

@@ -1,0 +1,174 @@
+/** What something rests on, with the figures that the API gives for each part. Whether a part is in trouble, the health checks say. */
+
+import { formatBytes, inSentence, shareOf, shortList, wholePercent } from '../../answer/units.ts';
+import { isWithin, parseIpRange } from '../inventory/ip-ranges.ts';
+import type { Inventory } from '../inventory/read-inventory.ts';
+import { isWayOut, stackOf } from '../nodes/network-faults.ts';
+import type { ThinPool, VolumeGroup } from '../nodes/read-lvm.ts';
+import type { NodeInterface, NodeNetwork } from '../nodes/read-node-network.ts';
+import type { ZfsPool } from '../nodes/read-zfs.ts';
+import { mergeStorages, type Storage, type StorageDefinition, storagesOf } from '../storage/read-storage.ts';
+import { type DiskPool, devicesOf, poolUnder, type StorageMap } from '../storage-map/storage-map.ts';
+import type { Needs } from './needs.ts';
+
+export interface Dependency {
+  readonly kind: 'node' | 'storage' | 'ZFS pool' | 'volume group' | 'thin pool' | 'disk' | 'Ceph' | 'interface';
+  readonly name: string;
+  /** Undefined for what is the same on every node. */
+  readonly node: string | undefined;
+  /** For example, `available, 42% used`. */
+  readonly figures?: string | undefined;
+  /** Where it is and how it is set up, for example `nfs at nas:/vm, options=soft`. */
+  readonly settings?: string | undefined;
+  /** A scrub or a resilver is no fault, but it is why a pool is slow. */
+  readonly isBusy?: boolean;
+  /** The disks of a pool, as the pool names them, or the interfaces under a bridge. */
+  readonly devices?: readonly string[];
+}
+
+/** What is known about one node. Whatever is absent wasn't read. */
+export interface NodeParts {
+  readonly inventory: Inventory;
+  readonly definitions: readonly StorageDefinition[];
+  readonly zfs?: readonly ZfsPool[] | undefined;
+  readonly groups?: readonly VolumeGroup[] | undefined;
+  readonly thin?: readonly ThinPool[] | undefined;
+  readonly network?: NodeNetwork | undefined;
+}
+
+/** Each thing comes before what it rests on. */
+export function dependenciesOf(needs: Needs, parts: NodeParts): readonly Dependency[] {
+  const storages = neededStorages(needs, parts);
+  const definitions = parts.definitions.filter(({ storage }) => storages.some((one) => one.storage === storage));
+  const onNode = [
+    ...storages.map((storage) => storageOf(storage, definitions)),
+    ...thinPoolsUnder(definitions, needs, parts),
+    ...poolsUnder(definitions, needs, parts),
+    ...interfacesFor(needs, serversToReach(needs, parts), parts.network),
+    ...(needs.withoutNode === true ? [] : [nodeOf(needs.node, parts.inventory)]),
+  ];
+  const ceph = { kind: 'Ceph', name: 'cluster', node: undefined } as const;
+  return [...onNode.map((one) => ({ ...one, node: needs.node })), ...(definitions.some(isOnOwnCeph) ? [ceph] : [])];
+}
+
+type OnNode = Omit<Dependency, 'node'>;
+
+/** The needed storages that the node has, as that node sees them. */
+export function neededStorages({ node, storages }: Needs, { inventory, definitions }: NodeParts): readonly Storage[] {
+  const rows = inventory.storages.filter((row) => row.node === node);
+  const here = storagesOf(node, mergeStorages({ ...inventory, storages: rows }, definitions));
+  if (storages === 'all') return here.filter(({ state }) => state !== 'disabled');
+  const bases = definitions.filter(({ storage }) => storages.includes(storage)).map(({ base }) => base);
+  return here.filter(({ storage }) => storages.includes(storage) || bases.includes(storage));
+}
+
+/** The servers whose route is shown: those of the storages that are away, and of those that it was asked for. */
+export function serversToReach(needs: Needs, parts: NodeParts): readonly string[] {
+  const away = neededStorages(needs, parts).filter(({ state }) => state === 'inactive');
+  const names = [...away.map(({ storage }) => storage), ...(needs.withWayTo ?? [])];
+  return [...new Set(parts.definitions.flatMap(({ storage, server }) => (names.includes(storage) ? (server ?? []) : [])))];
+}
+
+function isOnOwnCeph({ plugin, externalMonitors }: StorageDefinition): boolean {
+  return (plugin === 'rbd' || plugin === 'cephfs') && externalMonitors === undefined;
+}
+
+function joined(...parts: readonly (string | undefined | false)[]): string | undefined {
+  return parts.filter(Boolean).join(', ') || undefined;
+}
+
+function usedText(used: number | undefined, total: number | undefined, what = ''): string | undefined {
+  const share = shareOf(used, total);
+  return share === undefined ? undefined : `${what}${wholePercent(share)} used`;
+}
+
+function nodeOf(name: string, { nodes }: Inventory): OnNode {
+  const node = nodes.find((one) => one.node === name);
+  return { kind: 'node', name, figures: joined(node?.status, usedText(node?.mem, node?.maxMem, 'memory ')) };
+}
+
+function storageOf(storage: Storage, definitions: readonly StorageDefinition[]): OnNode {
+  const { storage: name, state, plugin, place, used, total } = storage;
+  const options = definitions.find((one) => one.storage === name)?.options ?? [];
+  const isAway = state === 'inactive';
+  return {
+    kind: 'storage',
+    name,
+    figures: joined(state, usedText(used, total)),
+    settings: isAway ? joined(place && `${plugin} at ${place}`, options.join(' ')) : undefined,
+  };
+}
+
+const NOT_LISTED = 'not listed by the node';
+
+function thinPoolsUnder(definitions: readonly StorageDefinition[], needs: Needs, { thin }: NodeParts): readonly OnNode[] {
+  const named = definitions.flatMap(({ vgname, thinpool }) => (thinpool === undefined ? [] : `${vgname}/${thinpool}`));
+  const others = needs.storages === 'all' ? (thin ?? []).map(({ name }) => name) : [];
+  return [...new Set([...named, ...others])].map((name) => {
+    const pool = thin?.find((one) => one.name === name);
+    if (pool === undefined) return { kind: 'thin pool', name, figures: thin && NOT_LISTED };
+    const figures = joined(usedText(pool.used, pool.size, 'data '), usedText(pool.metadataUsed, pool.metadataSize, 'metadata '));
+    return { kind: 'thin pool', name, figures };
+  });
+}
+
+function poolsUnder(definitions: readonly StorageDefinition[], { node, storages }: Needs, parts: NodeParts): readonly OnNode[] {
+  const { zfs, groups } = parts;
+  const map: StorageMap = {
+    ...parts,
+    configs: [],
+    zfsPools: zfs && new Map([[node, zfs]]),
+    volumeGroups: groups && new Map([[node, groups]]),
+  };
+  const all = [
+    ...(groups ?? []).map(({ name }): DiskPool => ({ kind: 'volume group', name })),
+    ...(zfs ?? []).map(({ name }): DiskPool => ({ kind: 'ZFS pool', name })),
+  ];
+  const pools = [...definitions.flatMap((one) => poolUnder(map, node, one) ?? []), ...(storages === 'all' ? all : [])];
+  return [...new Map(pools.map((pool) => [`${pool.kind} ${pool.name}`, pool])).values()].map((pool) => ({
+    ...pool,
+    ...(pool.kind === 'ZFS pool' ? zfsFigures(pool.name, zfs) : groupFigures(pool.name, groups)),
+    devices: devicesOf(map, node, pool),
+  }));
+}
+
+function zfsFigures(name: string, pools: NodeParts['zfs']): Pick<Dependency, 'figures' | 'isBusy'> {
+  const pool = pools?.find((one) => one.name === name);
+  if (pool === undefined) return { figures: pools && NOT_LISTED };
+  const scan = /^(?:scrub|resilver) in progress/.exec(pool.detail?.scan ?? '')?.[0];
+  return { figures: joined(pool.health, scan, usedText(pool.used, pool.size)), isBusy: scan !== undefined };
+}
+
+function groupFigures(name: string, groups: NodeParts['groups']): Pick<Dependency, 'figures'> {
+  const group = groups?.find((one) => one.name === name);
+  if (group === undefined) return { figures: groups && NOT_LISTED };
+  return {
+    figures: joined(`on ${shortList(group.devices)}`, group.free !== undefined && `${formatBytes(group.free)} unallocated`),
+  };
+}
+
+/** A bridge that isn't listed is left out: it may be a VNet, or be hidden. */
+function interfacesFor({ bridges = [] }: Needs, servers: readonly string[], network: NodeNetwork | undefined): readonly OnNode[] {
+  const all = network?.interfaces ?? [];
+  return all.flatMap((iface): readonly OnNode[] => {
+    const reached = servers.filter((server) => routeTo(server, all) === iface);
+    if (!bridges.includes(iface.name) && reached.length === 0) return [];
+    const near = reached.filter((server) => isWithin(server, iface.addresses));
+    const far = reached.filter((server) => !near.includes(server));
+    const settings = joined(
+      iface.mtu !== undefined && `MTU ${iface.mtu}`,
+      near.length > 0 && `in the subnet of ${inSentence(near)}`,
+      far.length > 0 && `default route to ${inSentence(far)}`,
+    );
+    const figures = iface.ports.length === 0 ? 'no ports' : `on ${shortList(iface.ports)}`;
+    return [
+      { kind: 'interface', name: iface.name, figures, settings, devices: stackOf(iface.name, all).map(({ name }) => name) },
+    ];
+  });
+}
+
+/** Names aren't resolved, and only the default route is known besides the node's own subnets. */
+function routeTo(server: string, interfaces: readonly NodeInterface[]): NodeInterface | undefined {
+  const direct = interfaces.find(({ addresses }) => isWithin(server, addresses));
+  return direct ?? (parseIpRange(server)?.family === 4 ? interfaces.find(isWayOut) : undefined);
+}
