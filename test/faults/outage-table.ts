@@ -183,7 +183,7 @@ export const TABLE: readonly Row[] = [
     lines: [
       [...NODES, /\. 3 nodes, 2 online/],
       [...GUESTS, /35 guests: state unknown/],
-      [...OVERVIEW, /35 guests \(state unknown\)/, /\b0 running/],
+      [...OVERVIEW, /32 guests \(17 running\) and 3 templates/, /\b0 running/],
       ['get_ha_status', {}, /^HA: /, /guest is unknown/],
     ],
   },

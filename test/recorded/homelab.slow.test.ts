@@ -4,7 +4,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { linesOf, tableOf } from '../support/read-answer.ts';
+import { linesOf } from '../support/read-answer.ts';
 import { HOMELAB_QUESTIONS } from './homelab-questions.ts';
 import { type Asked, compareWithRaw } from './raw-truth.ts';
 import { RECORDED_AT, RECORDED_ROLES, type RecordedRole } from './recording-set.ts';
@@ -55,10 +55,6 @@ it("HA doesn't fence any node unless it is armed", () => {
   // Guest 105 was already waiting for pve3 to be fenced; nothing else may speak of fencing.
   const clauses = [...said('get_cluster_overview'), ...said('search_inventory')].flatMap((text) => text.split(/; |[\t\n]/));
   expect(clauses.filter((clause) => clause.includes('fence'))).toEqual(['HA resource being fenced or recovered']);
-});
-
-it("the overview shows three findings, however much couldn't be read", () => {
-  expect(tableOf(answer('full', 'get_cluster_overview', {}), 'findings')).toHaveLength(3);
 });
 
 function answer(role: RecordedRole, name: string, given: Asked['args']): string {

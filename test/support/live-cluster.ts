@@ -25,6 +25,7 @@ export interface LiveCluster {
   /** How far n1's clock is ahead, in seconds. */
   readonly clockAhead?: number;
   readonly node?: Row;
+  readonly form?: 'text' | 'structured';
   /** By path, as the allow-list has it. */
   readonly responses?: Row;
 }
@@ -52,7 +53,11 @@ const ACCESS: Row = {
   '/access/acl': [{ path: '/', type: 'user', ugid: 'tester@pve', roleid: 'Reader', propagate: 1 }],
 };
 
-export async function askLive({ vms, clockAhead = 0, node, responses = {} }: LiveCluster, tool: string, args: Row = {}) {
+export async function askLive(
+  { vms, clockAhead = 0, node, responses = {}, form = 'structured' }: LiveCluster,
+  tool: string,
+  args: Row = {},
+) {
   const common = { status: 'running', cpu: 0.02, mem: 0.2 * GIB, memhost: 1.2 * GIB, maxmem: GIB, uptime: UPTIME };
   const nodeRow = { type: 'node', status: 'online', maxcpu: 8, maxmem: 512 * GIB, mem: GIB };
   const resources = [
@@ -76,8 +81,9 @@ export async function askLive({ vms, clockAhead = 0, node, responses = {} }: Liv
     if (path.endsWith('/config')) return config;
     return path.includes('/agent/') ? AGENT[vm.agent ?? 'silent'] : [];
   });
-  const { structured } = await runTool(toolNamed(tool), args, session, { form: 'structured', maxChars: 100_000 });
-  return { answer: structured ?? {}, asked };
+  const { structured, text, errorKind } = await runTool(toolNamed(tool), args, session, { form, maxChars: 100_000 });
+  if (errorKind !== undefined) throw new Error(text);
+  return { answer: structured ?? {}, text, asked };
 }
 
 /** The overview names a finding's check only by its title. */

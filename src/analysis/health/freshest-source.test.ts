@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { askLive, findingsIn, MISSED, SILENT, UPTIME } from '../../../test/support/live-cluster.ts';
+import { tableOf } from '../../../test/support/read-answer.ts';
 import { GIB } from '../../../test/support/small-cluster.ts';
 import { ApiError } from '../../api/errors.ts';
 import { rawOf, rowsOf } from '../../api/lenient.ts';
@@ -89,6 +90,41 @@ describe('gaps are called what they are', () => {
     const { answer, asked } = await askLive({ vms }, 'check_health', { area: ['guests'] });
     const read = asked.filter((request) => request.startsWith('get-fsinfo')).length;
     expect(gaps(answer)).toContain(`file systems of running VMs were read for ${read} of 300 guests`);
+  });
+
+  test('a node that is unreachable is one problem, whatever was asked about its guests', async () => {
+    const down = new ApiError('node-unreachable', 'Node n1 is refusing connections.');
+    const paths = ['qemu/{vmid}/status/current', 'qemu/{vmid}/pending'];
+    const responses = Object.fromEntries(paths.map((path) => [`/nodes/{node}/${path}`, down]));
+    const vms = [{}, { copy: { status: 'stopped' } }];
+    const { answer } = await askLive({ vms, responses }, 'check_health', { check: ['G15', 'G40'] });
+    expect(answer['problems']).toMatchObject([{ where: [{ node: 'n1' }] }]);
+  });
+
+  test("the overview shows three findings, however much couldn't be read", async () => {
+    const parts = [
+      'status',
+      'services',
+      'dns',
+      'network',
+      'rrddata',
+      'time',
+      'subscription',
+      'storage',
+      'tasks',
+      'disks/list',
+      'disks/zfs',
+      'apt/versions',
+    ];
+    const responses = Object.fromEntries(
+      parts.map((part) => [`/nodes/{node}/${part}`, new ApiError('upstream', `${part} `.repeat(60))]),
+    );
+    const vms = [{ live: { qmpstatus: 'io-error' } }, { copy: { cpu: 0 }, live: SILENT }];
+    const cluster = { vms, node: { disk: 99, maxdisk: 100 }, responses };
+    const { answer } = await askLive(cluster, 'get_cluster_overview');
+    const { text } = await askLive({ ...cluster, form: 'text' }, 'get_cluster_overview');
+    expect(ids(answer).length).toBeGreaterThan(3);
+    expect(tableOf(text, 'findings')).toHaveLength(3);
   });
 
   test("a storage that fails isn't reported as its node", async () => {

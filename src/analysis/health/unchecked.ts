@@ -59,7 +59,7 @@ type Label = (hidden: readonly Unchecked[]) => string;
 export function gapsOf(unchecked: readonly Unchecked[], label: Label, told: readonly Hidden[] = []): Gaps {
   const problems = unchecked.flatMap(({ needs, kind, skipped, nodes, why, problem }): Problem[] => {
     if (needs !== undefined || kind === undefined || skipped !== undefined) return [];
-    if (problem?.where.node !== undefined) return [problem];
+    if (problem?.where.node !== undefined && kind !== 'node-unreachable') return [problem];
     return (nodes?.map((node) => ({ node })) ?? [{}]).map((where) => ({ where, kind, message: why }));
   });
   const hidden = hiddenOf(unchecked, label, told);

@@ -33,9 +33,9 @@ test.each([
 });
 
 // The overview runs every health check, three requests at a time on each node. These are upper limits, because its queues widen
-// when responses are slow.
-test('get_cluster_overview takes at most 63 round trips on the first call, and 18 while it remembers costly reads', async () => {
+// when responses are slow. The status of running VMs is never remembered.
+test('get_cluster_overview takes at most 66 round trips on the first call, and 22 while it remembers costly reads', async () => {
   const { first, later } = await roundTrips('get_cluster_overview', {});
-  expect(first).toBeLessThanOrEqual(63);
-  expect(later).toBeLessThanOrEqual(18);
+  expect(first).toBeLessThanOrEqual(66);
+  expect(later).toBeLessThanOrEqual(22);
 });

@@ -5,6 +5,7 @@ import { fanOut } from '../../../api/fan-out.ts';
 import { gapFrom, isNotApplicable, type Problem } from '../../../api/reading.ts';
 import { requirementText } from '../../../api/requirement.ts';
 import { groupBy } from '../../../collections/group-by.ts';
+import { unique } from '../../../collections/unique.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { readableGuests } from '../../../pve/guests/config-scan.ts';
 import { withLiveStatus } from '../../../pve/guests/live-guests.ts';
@@ -323,6 +324,9 @@ function problemOmissions(problems: readonly Problem[]): readonly Omission[] {
     const [problem] = same.sort((a, b) => (a.where.vmid ?? 0) - (b.where.vmid ?? 0));
     const { needs, kind, message, broken } = problem;
     if (needs !== undefined) return { why: `${who}needs ${requirementText(needs)}`, needs };
+    const nodes = unique(same.flatMap(({ where }) => where.node ?? []));
+    // Each kind of data concerns other guests, and would get a line of its own.
+    if (kind === 'node-unreachable' && nodes.length === 1) return { why: asClause(message), nodes, kind, broken };
     const why = `${who}${asClause(message)}`;
     return isNotApplicable(problem) ? { why, skipped: 'unable' } : { why, kind, broken };
   });
