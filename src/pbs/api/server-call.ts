@@ -13,6 +13,10 @@ export interface ServerCall extends UnguardedCall {
 /** What has failed to respond in a call so far. A request that the call had no time left for shows nothing. */
 export interface Silence {
   isSilent(datastore: string): boolean;
+  /** Whether it is known to have so few snapshots that even cold disks list them within seconds. */
+  isSmall(datastore: string): boolean;
+  /** Gives datastores that have yet to respond the time that disks need to spin up, but `maxMs` at most. */
+  awaitSpinUp(maxMs: number): Promise<unknown>;
   /** Whether the server responded at first, and then not even to a ping. */
   hasStopped(): Promise<boolean>;
 }

@@ -10,6 +10,7 @@ import { perServer, type Silence, type UnguardedCall } from './server-call.ts';
  * datastore that has responded has no such limit, because cold disks can take longer than a call to list it.
  */
 const FAIR_WAIT_MS = { unopened: 3_000, small: 8_000, server: 5_000 };
+const SPIN_UP_MS = 15_000;
 /** When a request has waited this long, the server is asked whether it still responds at all. */
 const PING_AFTER_MS = 2_000;
 /** How long a silent datastore is left alone. The pause doubles each time, because every lost request keeps one of some hundred threads. */
@@ -23,6 +24,7 @@ interface Wait {
   /** A datastore, or `SERVER` for a ping. */
   readonly part: string;
   readonly since: number;
+  readonly response: Promise<ApiResponse>;
 }
 
 const sharedBy = perServer(() => ({
@@ -55,7 +57,7 @@ export function createWatch(call: UnguardedCall): Watch {
   async function over(part: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse> {
     const timer = setTimeout(sendPing, PING_AFTER_MS).unref();
     try {
-      const answer = await (part === undefined ? response : waitFor({ part, since: call.now() }, response));
+      const answer = await (part === undefined ? response : waitFor({ part, since: call.now(), response }));
       answeredAt.set(SERVER, call.now());
       return answer;
     } catch (thrown) {
@@ -66,10 +68,10 @@ export function createWatch(call: UnguardedCall): Watch {
     }
   }
 
-  async function waitFor(wait: Wait, response: Promise<ApiResponse>): Promise<ApiResponse> {
+  async function waitFor(wait: Wait): Promise<ApiResponse> {
     for (const set of [waits, ownWaits]) set.add(wait);
     try {
-      const answer = await response;
+      const answer = await wait.response;
       answeredAt.set(wait.part, call.now());
       return answer;
     } catch (thrown) {
@@ -108,7 +110,7 @@ export function createWatch(call: UnguardedCall): Watch {
   function sendPing(): void {
     if (ping !== undefined || !answeredAt.has(SERVER) || silent.has(SERVER)) return;
     // `waitFor` notes the outcome.
-    ping = Promise.allSettled([waitFor({ part: SERVER, since: call.now() }, call.get('/ping', {}))]).then(() => {
+    ping = Promise.allSettled([waitFor({ part: SERVER, since: call.now(), response: call.get('/ping', {}) })]).then(() => {
       ping = undefined;
     });
   }
@@ -120,6 +122,12 @@ export function createWatch(call: UnguardedCall): Watch {
   return {
     over,
     isSilent,
+    isSmall: (store) => small.has(store),
+    awaitSpinUp(maxMs) {
+      const first = [...ownWaits].filter(({ part }) => !answeredAt.has(part));
+      const left = ({ since }: Wait): number => Math.min(maxMs, since + SPIN_UP_MS - call.now());
+      return Promise.allSettled(first.map((wait) => withTimeout(left(wait), wait.response)));
+    },
     async hasStopped() {
       if (ping !== undefined && !isSilent(SERVER)) await withTimeout(Math.min(call.remaining(), FAIR_WAIT_MS.server), ping);
       return isSilent(SERVER);

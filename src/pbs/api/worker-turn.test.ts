@@ -10,9 +10,11 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { serverTask } from 'fake-proxmox/pbs/tasks.ts';
 import type { ServerRole } from 'fake-proxmox/pbs/types.ts';
 import { assert, describe, expect, test } from 'vitest';
+import { findingsIn } from '../../../test/recorded/pbs/answers.ts';
 import { ask, GROUPS, NAMESPACES, readerOn, SECONDS, serverWithNas, silenceIn } from '../../../test/support/server-with-nas.ts';
 import type { Session } from '../../api/session.ts';
 import { TransportError } from '../../api/transport-error.ts';
@@ -69,6 +71,13 @@ describe('when one file of a large datastore hangs', () => {
       expect(silenceIn(answer)).toEqual(['PBS-D01 nas1']);
       expect(JSON.stringify(answer.problems)).toContain(JSON.stringify(`delete ${files()[0]}`).slice(1, -1));
     }
+  });
+
+  test("a garbage collection that couldn't be read is not taken for one that never ran", async () => {
+    const { nas, newSession, loseRequest } = largeServer();
+    nas[1].gc.schedule = undefined;
+    await loseRequest();
+    expect([...findingsIn(await ask(newSession())).keys()]).not.toContain('PBS-D04 nas2');
   });
 
   test('three processes at once take one worker', async () => {
@@ -237,6 +246,21 @@ describe('on a healthy server', () => {
     expect(seen).toEqual([expect.objectContaining({ isBlocked: false }), false, false]);
     hooks.before = () => undefined;
     await expect(list(newSession())).resolves.toBeDefined();
+  });
+
+  test('disks that spin up before the call ends raise no alarm', async () => {
+    const { clock, hooks, newSession } = largeServer();
+    const call = readerOn(newSession());
+    const started = new Promise((resolve) => {
+      hooks.before = (target) => target.includes('/nas1/snapshots') && Promise.all([resolve(undefined), sleep(20)]);
+    });
+    const listing = call.get(NAMESPACES, { store: 'nas1' });
+    await started;
+    clock.now += 10_000;
+    const before = call.silence.isSilent('nas1');
+    await call.silence.awaitSpinUp(call.remaining());
+    expect([before, call.silence.isSilent('nas1')]).toEqual([true, false]);
+    await listing;
   });
 
   test('a reader that no task explains shuts nothing out', async () => {

@@ -64,12 +64,13 @@ export async function readDatastores(call: ServerCall, only?: readonly string[])
 }
 
 /**
- * Brings a datastore's state up to date at the end of a call: any of the requests after the first may have gone unanswered.
+ * Brings a datastore's state up to date at the end of a call: its first request may have been answered since, and any other
+ * may have gone unanswered.
  *
  * @param hasServerStopped if so, a silence is no evidence against the datastore
  */
 export function withSilence<D extends Datastore>(store: D, call: ServerCall, hasServerStopped: boolean): D {
-  if (!store.isSilent && !call.silence.isSilent(store.datastore)) return store;
+  if (!call.silence.isSilent(store.datastore)) return { ...store, isSilent: false };
   return { ...store, state: 'unknown', isSilent: !hasServerStopped };
 }
 

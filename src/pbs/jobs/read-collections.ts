@@ -1,6 +1,7 @@
+import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { listOf, numberOf, type Raw, textOf, timeOf } from '../../api/lenient.ts';
-import { attempt, optional, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, isNotApplicable, type Reading, withGaps } from '../../api/reading.ts';
 import type { ServerCall } from '../api/call.ts';
 import { parseUpid } from '../api/upid.ts';
 import { type Datastore, isReadable } from '../datastores/read-datastores.ts';
@@ -11,29 +12,34 @@ import type { CollectionJob, LastRun } from './job.ts';
 /** What the server says about the datastores' garbage collection, by datastore. */
 export interface CollectionRows {
   /** Its state. Missing for a datastore that can't be opened, and before 3.2. */
-  readonly status: ReadonlyMap<string, Raw>;
+  readonly status: ReadonlyMap<string, Raw | undefined>;
+  /** Those whose state was asked for in vain. */
+  readonly unread: readonly string[];
   readonly config: ReadonlyMap<string, Raw>;
 }
 
 export async function readCollectionRows(call: ServerCall, datastores: readonly Datastore[]): Promise<Reading<CollectionRows>> {
+  const open = datastores.filter(isReadable).map(({ datastore }) => datastore);
   const [status, config] = await Promise.all([
-    readStatus(call, datastores),
+    readStatus(call, open),
     attempt({}, async () => listOf((await call.get('/config/datastore', {})).data, 'the datastores')),
   ]);
-  const byName = (rows: readonly Raw[] = [], key: string) => new Map(rows.map((row) => [textOf(row[key]) ?? '', row]));
-  return withGaps({ status: byName(status.data, 'store'), config: byName(config.data, 'name') }, status, config);
+  const unread = open.filter((datastore) => !status.data.has(datastore));
+  const byName = new Map(config.data?.map((row) => [textOf(row['name']) ?? '', row]));
+  return withGaps({ status: status.data, unread, config: byName }, status, config);
 }
 
-async function readStatus(call: ServerCall, datastores: readonly Datastore[]): Promise<Reading<readonly Raw[] | undefined>> {
-  const read = (store: string) =>
-    optional(async () => listOf((await call.get('/admin/gc', {}, { store })).data, 'garbage collection'));
-  const open = datastores.filter(isReadable).map(({ datastore }) => datastore);
+async function readStatus(call: ServerCall, open: readonly string[]): Promise<Reading<ReadonlyMap<string, Raw | undefined>>> {
+  const read = async (store: string): Promise<Raw | undefined> => {
+    try {
+      return listOf((await call.get('/admin/gc', {}, { store })).data, 'garbage collection')[0];
+    } catch (thrown) {
+      if (isNotApplicable(toApiError(thrown))) return undefined;
+      throw thrown;
+    }
+  };
   const { results, gaps } = await fanOut(call, open, (datastore) => ({ datastore }), read);
-  return withGaps(
-    results.flatMap(({ data }) => data.data ?? []),
-    gaps,
-    ...results.map(({ data }) => data),
-  );
+  return withGaps(new Map(results.map(({ item, data }) => [item, data])), gaps);
 }
 
 /** Whether a datastore keeps its backups in an S3 bucket. Its space is then that of the local cache. */
@@ -56,6 +62,8 @@ export function collectionOf(
   if (status === undefined && config === undefined) return undefined;
   const figures = status ?? space?.collected ?? {};
   const goodRun = textOf(figures['upid']);
+  // It would look as if it had never run.
+  if (goodRun === undefined && rows.unread.includes(datastore)) return undefined;
   const goodStart = parseUpid(goodRun)?.start;
   const task = troubles.find(
     ({ type, id, start }) => type === 'garbage_collection' && id === datastore && start >= (goodStart ?? 0),

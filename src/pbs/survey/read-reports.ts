@@ -91,6 +91,7 @@ export async function readReportsOn(survey: Survey, opened: readonly ServerGroup
   const parts = await Promise.all(servers.map((server) => readParts(server, selection, now)));
   const { data, ...snapshotGaps } = await readVerdicts(survey, survey.groups, opened);
   const verdicts = groupBy(data.verdicts, ({ group }) => group.server);
+  await Promise.all(servers.map(({ call }) => call.silence.awaitSpinUp(call.remaining())));
   const stopped = await readStopped(servers);
   return {
     survey,
