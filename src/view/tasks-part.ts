@@ -1,4 +1,3 @@
-import { actionName } from '../pve/tasks/task-types.ts';
 import { emptyMessage, number, type Reply, type Row, rows, text, time } from './answers.ts';
 import { age, capital, count } from './format.ts';
 import { part, partOf, type ViewContext } from './parts.ts';
@@ -7,8 +6,22 @@ import { type Child, type Element, h } from './tree.ts';
 const DAYS = 14;
 const MAX_ROWS = 3;
 
+const NAMES: Readonly<Record<string, string>> = {
+  aptupdate: 'Package lists',
+  config: 'Configuration',
+  delsnapshot: 'Snapshot removal',
+  migrate: 'Migration',
+  move: 'Disk move',
+  qmigrate: 'Migration',
+  vncproxy: 'Console',
+  vzdump: 'Backup',
+};
+
+/** Returns a readable task name. VM and container prefixes are dropped, so `qmstart` and `vzstart` both become "Start". */
 export function taskName(row: Row): string {
-  return capital(actionName({ type: text(row, 'type') ?? '' }));
+  const type = text(row, 'type') ?? '';
+  const plain = type.replace(/^(?:qm|vz|pct)/, '');
+  return NAMES[type] ?? NAMES[plain] ?? capital(plain);
 }
 
 /** Lists failed tasks and why they failed. A task that keeps failing is listed once. */
