@@ -75,7 +75,7 @@ export interface GuestBackupQuery {
 }
 
 /** Maximum age of a recent backup, in seconds. If the guest has one, hidden storages aren't reported unless `thorough` is set. */
-export const RECENT_SECONDS = 2 * DAY;
+const RECENT_SECONDS = 2 * DAY;
 
 /**
  * Reads a guest's backups from the reachable backup storages, up to the limit. If the guest's node is down, shared storages are

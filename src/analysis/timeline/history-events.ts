@@ -1,6 +1,6 @@
 /** Turns what stands out in the history of a node or guest into events. */
 
-import { isWorthComparing } from '../../pve/metrics/companions.ts';
+import { isWorthComparing } from '../../pve/metrics/busy-guests.ts';
 import { BOOT_TAKES, closeUpOf, leadingTask, stops, tasksAt } from '../../pve/metrics/explain.ts';
 import { minuteOf, observationText, tasksThenText } from '../../pve/metrics/observation-text.ts';
 import { type Observation, observe } from '../../pve/metrics/observe.ts';
@@ -29,11 +29,11 @@ export function historyEvents({ target, points, longer }: History, span: Period,
   const boots = around.nodeBoots.filter(({ node }) => node === target.node);
   const logged = around.logged.filter(({ node, grade }) => node === target.node && grade !== 'info');
   return observe(points, target.kind, span, { longer }).map((observation) => {
-    const isMovement = 'series' in observation;
-    const met = tasksAt(observation, target, isMovement ? tasks : tasks.filter((one) => stops(one, target)));
+    const isChange = 'series' in observation;
+    const met = tasksAt(observation, target, isChange ? tasks : tasks.filter((one) => stops(one, target)));
     const task = leadingTask({ observation, target, tasks: met });
-    const wasOrdered = task !== undefined && (!isMovement || (observation.kind === 'dip' && stops(task, target)));
-    const wasBooting = !isMovement && boots.some(({ time }) => endsWith(observation, time));
+    const wasOrdered = task !== undefined && (!isChange || (observation.kind === 'dip' && stops(task, target)));
+    const wasBooting = !isChange && boots.some(({ time }) => endsWith(observation, time));
     const beside = task === undefined ? '' : `; ${tasksThenText(observation, [task])}`;
     const from = startOf(observation, span);
     // A history dates things only to one of its intervals, which mustn't put an effect ahead of its cause.
@@ -46,7 +46,7 @@ export function historyEvents({ target, points, longer }: History, span: Period,
       grade: wasOrdered || wasBooting ? 'info' : gradeOf(observation, target),
       node: target.node,
       vmid,
-      what: `${isMovement ? '' : 'metrics of '}${subject}: ${observationText(observation)}${earlier}${beside}`,
+      what: `${isChange ? '' : 'metrics of '}${subject}: ${observationText(observation)}${earlier}${beside}`,
       isRoutine: observation.kind === 'rhythm',
     };
   });

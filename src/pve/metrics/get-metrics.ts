@@ -9,7 +9,7 @@ import { see, type Words } from '../../words/phrase.ts';
 import { type Inventory, readInventory } from '../inventory/read-inventory.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import { guest, node, since, storage, until } from '../tool/params.ts';
-import { isWorthComparing } from './companions.ts';
+import { isWorthComparing } from './busy-guests.ts';
 import { isAccountedFor } from './explain.ts';
 import { fillPoints, forecast } from './forecast.ts';
 import { type Gap, gapsOf } from './gaps.ts';

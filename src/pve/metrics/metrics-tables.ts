@@ -21,7 +21,7 @@ import { nonEmpty } from '../../collections/non-empty.ts';
 import { lengthOf } from '../../time/period.ts';
 import type { Gap } from './gaps.ts';
 import { type Grid, type SeriesDigest, startOf, thinned } from './metrics-digest.ts';
-import { circumstancesText, companionsText, minuteOf, taskThenText } from './observation-text.ts';
+import { busyGuestsText, circumstancesText, minuteOf, taskThenText } from './observation-text.ts';
 import type { Circumstances } from './read-circumstances.ts';
 import { intervalsOf, type Point, type SeriesSpec, type Unit } from './read-metrics.ts';
 
@@ -129,7 +129,7 @@ export function observationRows(all: readonly Circumstances[]) {
       series: 'series' in observation ? observation.series.name : undefined,
       what: circumstancesText(one),
       tasks_then: tasks?.length === 0 ? ['none'] : tasks?.map((task) => taskThenText(observation, task)),
-      guests_then: guests && companionsText(guests.risen, guests.compared),
+      guests_then: guests && busyGuestsText(guests.risen, guests.compared),
     };
   });
   return nonEmpty(rows);

@@ -7,7 +7,7 @@ import { does, stopsGuest } from '../tasks/task-types.ts';
 import { isCpuRise } from './cpu-rise.ts';
 import { type Explained, type Found, rhythmOf } from './explain.ts';
 import { isMeasured } from './gaps.ts';
-import { type Movement, type Observation, observe } from './observe.ts';
+import { type Change, type Observation, observe } from './observe.ts';
 import { intervalsOf, type MetricsTarget, type Point } from './read-metrics.ts';
 import { type Ceiling, hasPausedBefore } from './shape/plateaus.ts';
 import { median } from './shape/samples.ts';
@@ -64,7 +64,7 @@ function isNotable(observation: Observation, target: Subject): boolean {
   if (!('series' in observation)) return observation.isSevere;
   if (observation.kind === 'climb') return isHeadingForTrouble(observation, target);
   return [observation, ...observation.along].some(
-    (movement) => isNoticeable(movement, target) || (target.kind === 'node' && isCpuRise(movement)),
+    (change) => isNoticeable(change, target) || (target.kind === 'node' && isCpuRise(change)),
   );
 }
 
@@ -81,12 +81,12 @@ function mayBePaging(observation: Observation, day: readonly Point[]): boolean {
 
 function isUsualPause(observation: Observation, week: readonly Point[]): boolean {
   if (observation.kind !== 'plateau') return false;
-  const isPause = (one: Movement): boolean =>
+  const isPause = (one: Change): boolean =>
     one.kind === 'plateau' && one.ceiling === undefined && hasPausedBefore(one, samplesOf(week, 'guest', one.series.name));
   return isPause(observation) && observation.along.every((one) => isPause(one) || !isNoticeableAlone(one));
 }
 
-function isNoticeableAlone({ kind, isSevere }: Movement): boolean {
+function isNoticeableAlone({ kind, isSevere }: Change): boolean {
   return kind === 'plateau' || isSevere;
 }
 
@@ -105,18 +105,18 @@ function isDailyWork({ observation, target, recurs }: Found): boolean {
   return !hadToWait && lengthOf(observation) <= 2 * median(recurs.times.map(lengthOf));
 }
 
-function isNoticeable(movement: Movement, target: Subject): boolean {
-  const { name, stalls, noticeable = Number.POSITIVE_INFINITY } = movement.series;
-  if (movement.kind === 'plateau') return true;
+function isNoticeable(change: Change, target: Subject): boolean {
+  const { name, stalls, noticeable = Number.POSITIVE_INFINITY } = change.series;
+  if (change.kind === 'plateau') return true;
   // It is over, and only a further request could tell it from a weekend.
-  if (movement.kind === 'dip') return false;
+  if (change.kind === 'dip') return false;
   // A guest fills its memory with cache, so reaching the top says nothing.
-  if (!movement.isSevere || name === 'mem') return false;
+  if (!change.isSevere || name === 'mem') return false;
   const isOwnWork = target.kind === 'guest' && stalls !== true;
-  if (movement.kind === 'rhythm') return !isOwnWork;
-  if (movement.kind !== 'peak') return true;
-  if (movement.held < noticeable * HELD) return false;
-  return isOwnWork ? lengthOf(movement) >= MIN_GUEST_PEAK : lengthOf(movement) >= MIN_PEAK || movement.alike > 0;
+  if (change.kind === 'rhythm') return !isOwnWork;
+  if (change.kind !== 'peak') return true;
+  if (change.held < noticeable * HELD) return false;
+  return isOwnWork ? lengthOf(change) >= MIN_GUEST_PEAK : lengthOf(change) >= MIN_PEAK || change.alike > 0;
 }
 
 function stillHolds(observation: Observation, all: readonly Observation[], day: readonly Point[]): boolean {

@@ -17,9 +17,9 @@ import { lengthOf } from '../../time/period.ts';
 import { labelInSentence } from '../inventory/guest-names.ts';
 import type { Task } from '../tasks/read-tasks.ts';
 import { actionName, movesData } from '../tasks/task-types.ts';
-import type { Companion, Compared } from './companions.ts';
+import type { BusyGuest, Compared } from './busy-guests.ts';
 import { type Explained, leadingTask, overlapsForSure } from './explain.ts';
-import { isGap, type Movement, type Observation } from './observe.ts';
+import { type Change, isGap, type Observation } from './observe.ts';
 import type { Circumstances } from './read-circumstances.ts';
 import type { Dip } from './shape/dips.ts';
 import type { Peak } from './shape/peaks.ts';
@@ -70,42 +70,42 @@ export function observationText(observation: Observation): string {
   return `${nameOf(observation)} ${shapeText(observation)}${along.length === 0 ? '' : `, with ${inSentence(along)}`}`;
 }
 
-function nameOf(movement: Movement): string {
-  const { series, isLessCache } = movement;
-  if (movement.kind === 'plateau' && movement.ceiling !== undefined) return inSentence(movement.ceiling.of.map(seriesWords));
+function nameOf(change: Change): string {
+  const { series, isLessCache } = change;
+  if (change.kind === 'plateau' && change.ceiling !== undefined) return inSentence(change.ceiling.of.map(seriesWords));
   return `${seriesWords(series.name)}${isLessCache ? ' without the ZFS cache' : ''}`;
 }
 
-function shapeText(movement: Extract<Observation, Movement>): string {
-  const level = (value: number): string => levelText(movement.series.name, value);
-  switch (movement.kind) {
+function shapeText(change: Extract<Observation, Change>): string {
+  const level = (value: number): string => levelText(change.series.name, value);
+  switch (change.kind) {
     case 'peak': {
-      const more = movement.alike === 0 ? '' : `; ${counted(movement.alike, 'more peak')} like it`;
-      if (hasSpikeOnTop(movement))
-        return `was at about ${level(movement.held)} ${lengthText(movement)} (usually ${level(movement.usual)}; at most ${level(movement.top)}${more})`;
+      const more = change.alike === 0 ? '' : `; ${counted(change.alike, 'more peak')} like it`;
+      if (hasSpikeOnTop(change))
+        return `was at about ${level(change.held)} ${lengthText(change)} (usually ${level(change.usual)}; at most ${level(change.top)}${more})`;
       // What is still filling up has no peak yet.
-      const verb = movement.isOngoing && movement.series.fills ? 'has been at up to' : 'peaked at';
-      return `${verb} ${level(movement.top)} ${lengthText(movement)} (usually ${level(movement.usual)}${more})`;
+      const verb = change.isOngoing && change.series.fills ? 'has been at up to' : 'peaked at';
+      return `${verb} ${level(change.top)} ${lengthText(change)} (usually ${level(change.usual)}${more})`;
     }
     case 'plateau': {
-      const usually = movement.usual === undefined ? '' : ` (usually ${level(movement.usual)})`;
-      const verb = movement.ceiling === undefined ? 'dropped to' : 'stayed at';
-      return `${verb} ${heldText(movement)} for ${movement.isFirst ? 'at least ' : ''}${formatDuration(lengthOf(movement))} so far${usually}`;
+      const usually = change.usual === undefined ? '' : ` (usually ${level(change.usual)})`;
+      const verb = change.ceiling === undefined ? 'dropped to' : 'stayed at';
+      return `${verb} ${heldText(change)} for ${change.isFirst ? 'at least ' : ''}${formatDuration(lengthOf(change))} so far${usually}`;
     }
     case 'dip': {
       // Its first and last minutes are lost in the averages beside it.
-      const length = `${movement.interval > MINUTE ? 'at least ' : ''}${formatDuration(lengthOf(movement))}`;
-      return `dropped to ${lowText(movement)} for ${length} (usually ${level(movement.usual)})`;
+      const length = `${change.interval > MINUTE ? 'at least ' : ''}${formatDuration(lengthOf(change))}`;
+      return `dropped to ${lowText(change)} for ${length} (usually ${level(change.usual)})`;
     }
     case 'step': {
-      const change = `${movement.after > movement.before ? 'rose' : 'fell'} from ${level(movement.before)} to ${level(movement.after)}`;
-      if (movement.isRamp !== true) return change;
-      return `${change} in ${formatDuration(lengthOf(movement))}${movement.isOngoing ? ' so far' : `, until ${minuteOf(movement.to)}`}`;
+      const step = `${change.after > change.before ? 'rose' : 'fell'} from ${level(change.before)} to ${level(change.after)}`;
+      if (change.isRamp !== true) return step;
+      return `${step} in ${formatDuration(lengthOf(change))}${change.isOngoing ? ' so far' : `, until ${minuteOf(change.to)}`}`;
     }
     case 'rhythm':
-      return `peaks at about ${level(movement.top)} ${rhythmText(movement)} (otherwise ${level(movement.usual)})`;
+      return `peaks at about ${level(change.top)} ${rhythmText(change)} (otherwise ${level(change.usual)})`;
     case 'climb': {
-      const { low, top, highest, resets, isOngoing } = movement;
+      const { low, top, highest, resets, isOngoing } = change;
       const last = resets.at(-1);
       const fell =
         last === undefined
@@ -117,11 +117,11 @@ function shapeText(movement: Extract<Observation, Movement>): string {
   }
 }
 
-function lowText({ series, held }: Movement & (Plateau | Dip)): string {
+function lowText({ series, held }: Change & (Plateau | Dip)): string {
   return held === 0 ? 'zero' : levelText(series.name, held);
 }
 
-function heldText(plateau: Movement & Plateau): string {
+function heldText(plateau: Change & Plateau): string {
   const { series, held, ceiling } = plateau;
   if (ceiling === undefined) return lowText(plateau);
   const level = levelText(series.name, held);
@@ -138,16 +138,16 @@ function lengthText(peak: Extract<Observation, { kind: 'peak' }>): string {
   return lengthOf(peak) <= 2 * peak.interval ? `for up to ${length}` : `for ${length}`;
 }
 
-function alongText(movement: Movement): string {
-  const level = (value: number): string => levelText(movement.series.name, value);
-  if (movement.kind === 'step') return `${nameOf(movement)} from ${level(movement.before)} to ${level(movement.after)}`;
-  if (movement.kind === 'dip') return `${nameOf(movement)} down to ${lowText(movement)}`;
-  if (movement.kind === 'plateau') return `${nameOf(movement)} ${movement.ceiling ? 'at' : 'down to'} ${heldText(movement)}`;
-  return `${nameOf(movement)} at ${level(movement.kind === 'peak' && hasSpikeOnTop(movement) ? movement.held : movement.top)}`;
+function alongText(change: Change): string {
+  const level = (value: number): string => levelText(change.series.name, value);
+  if (change.kind === 'step') return `${nameOf(change)} from ${level(change.before)} to ${level(change.after)}`;
+  if (change.kind === 'dip') return `${nameOf(change)} down to ${lowText(change)}`;
+  if (change.kind === 'plateau') return `${nameOf(change)} ${change.ceiling ? 'at' : 'down to'} ${heldText(change)}`;
+  return `${nameOf(change)} at ${level(change.kind === 'peak' && hasSpikeOnTop(change) ? change.held : change.top)}`;
 }
 
 /** In what fills up, the top is what counts, however short it was. */
-function hasSpikeOnTop({ hasSpike, series }: Movement & Peak): boolean {
+function hasSpikeOnTop({ hasSpike, series }: Change & Peak): boolean {
   return hasSpike && series.fills !== true;
 }
 
@@ -177,7 +177,7 @@ function taskText(task: Task): string {
 }
 
 /** Such as `104 (db): disk writes 180 MiB/s, usually 1 MiB/s`. */
-export function companionsText(risen: readonly Companion[], compared: number): string {
+export function busyGuestsText(risen: readonly BusyGuest[], compared: number): string {
   if (risen.length === 0) return `none of the ${counted(compared, 'guest')} compared`;
   const texts = risen.map(({ guest, series, level, usual }) => {
     const amount = (value: number): string => {
@@ -254,7 +254,7 @@ function writersText(guests: Compared): string {
 }
 
 function risenText({ risen, compared }: Compared): string {
-  return risen.length === 0 ? companionsText(risen, compared) : inSentence(risen.map(({ guest }) => labelInSentence(guest)));
+  return risen.length === 0 ? busyGuestsText(risen, compared) : inSentence(risen.map(({ guest }) => labelInSentence(guest)));
 }
 
 /** One line of recent history, with its time. A rhythm has its times in its words. */

@@ -10,7 +10,7 @@ import { type Shape, shapesOf } from './shape/shapes.ts';
 import { samplesOf, WATCHED, type Watched, zfsCacheAt } from './watched.ts';
 
 /** A shape in one series. */
-export type Movement = (Shape | Plateau) & {
+export type Change = (Shape | Plateau) & {
   readonly series: Watched;
   /** Whether it reached a level that people notice. */
   readonly isSevere: boolean;
@@ -29,7 +29,7 @@ interface Seen {
 
 export type Observation =
   | (Gap & Seen & { readonly isSevere: boolean })
-  | (Movement & Seen & { /** The other series that did the same at the same time. */ readonly along: readonly Movement[] });
+  | (Change & Seen & { /** The other series that did the same at the same time. */ readonly along: readonly Change[] });
 
 /** Shorter gaps are normal, and the newest minutes are often still empty. */
 const MIN_GAP = { gap: 3 * MINUTE, end: 4 * MINUTE };
@@ -85,10 +85,10 @@ export function observe(
       isLessCache: hasCache && series.name === 'memused',
     }));
   });
-  const overlapsPlateau = (shape: Movement): boolean =>
+  const overlapsPlateau = (shape: Change): boolean =>
     plateaus.some((plateau) => plateau.series === shape.series && beginTogether(plateau, shape));
-  const movements = [...plateaus, ...shapes.filter((shape) => !overlapsPlateau(shape))];
-  return [...gaps, ...together(movements).map((movement) => ({ ...movement, ...seen(movement) }))]
+  const changes = [...plateaus, ...shapes.filter((shape) => !overlapsPlateau(shape))];
+  return [...gaps, ...together(changes).map((change) => ({ ...change, ...seen(change) }))]
     .filter((one) => period === undefined || during(one.kind === 'rhythm' ? one.times : [one], period).length > 0)
     .sort((a, b) => Number(b.isSevere) - Number(a.isSevere) || b.to - a.to);
 }
@@ -107,7 +107,7 @@ function plateauIn(
   kind: MetricsTarget['kind'],
   series: Watched,
   ceilings: readonly Ceiling[],
-): Movement | undefined {
+): Change | undefined {
   const [capped] = ceilings
     .filter(({ of }) => of[0] === series.name)
     .flatMap((ceiling) => plateauAt(samplesOf(summed(points, ceiling.of), kind, series.name), ceiling) ?? []);
@@ -127,7 +127,7 @@ function summed(points: readonly Point[], names: Ceiling['of']): readonly Point[
   });
 }
 
-function beginTogether(a: Movement, b: Movement): boolean {
+function beginTogether(a: Change, b: Change): boolean {
   return [a, b].every(({ kind }) => kind !== 'rhythm' && kind !== 'climb') && Math.abs(a.from - b.from) <= ONSET;
 }
 
@@ -144,17 +144,17 @@ function isNoticed(shape: Shape, { noticeable = Number.POSITIVE_INFINITY, ceases
 }
 
 /** One event shows in several series. The first of the severe ones leads, and the others go along. */
-function together(movements: readonly Movement[]): readonly (Movement & { readonly along: readonly Movement[] })[] {
-  const events: (Movement & { readonly along: Movement[] })[] = [];
-  for (const movement of movements.toSorted((a, b) => Number(b.isSevere) - Number(a.isSevere))) {
-    const event = events.find((lead) => coincide(lead, movement) && !lead.along.some(({ series }) => series === movement.series));
-    if (event === undefined) events.push({ ...movement, along: [] });
-    else event.along.push(movement);
+function together(changes: readonly Change[]): readonly (Change & { readonly along: readonly Change[] })[] {
+  const events: (Change & { readonly along: Change[] })[] = [];
+  for (const change of changes.toSorted((a, b) => Number(b.isSevere) - Number(a.isSevere))) {
+    const event = events.find((lead) => coincide(lead, change) && !lead.along.some(({ series }) => series === change.series));
+    if (event === undefined) events.push({ ...change, along: [] });
+    else event.along.push(change);
   }
   return events;
 }
 
-function coincide(a: Movement, b: Movement): boolean {
+function coincide(a: Change, b: Change): boolean {
   if (a.series === b.series) return false;
   if (a.kind === 'plateau' || b.kind === 'plateau') return beginTogether(a, b);
   if (a.kind !== b.kind || a.kind === 'climb') return false;

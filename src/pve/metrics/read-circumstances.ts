@@ -5,7 +5,7 @@ import { during, lengthOf, widened } from '../../time/period.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
 import { readNodeStatus } from '../nodes/read-node-status.ts';
-import { type Compared, companionsOf, isLoad, isWorthComparing, loadedAt } from './companions.ts';
+import { busyGuestsOf, type Compared, isLoad, isWorthComparing, loadedAt } from './busy-guests.ts';
 import { beganAt, comesDaily, type Explained, hostAt, rhythmOf, withTasks } from './explain.ts';
 import { nodeAt, readMigrations } from './guest-location.ts';
 import { isGap, type Observation, observe } from './observe.ts';
@@ -85,7 +85,7 @@ async function withGuests(
 ): Promise<Reading<readonly Circumstances[]>> {
   const { target } = history;
   if (target.kind === 'guest') return withGaps(all);
-  if (target.kind === 'node') return withCompanions(call, inventory, history, week, all);
+  if (target.kind === 'node') return withBusyGuests(call, inventory, history, week, all);
   const observations = all.map(({ observation }) => observation);
   const writers = await readWriters(call, inventory, target, history, observations);
   return withGaps(
@@ -95,7 +95,7 @@ async function withGuests(
 }
 
 /** Reads each guest's history once, chosen for the leading peak, and compares it with every peak that it can show. */
-async function withCompanions(
+async function withBusyGuests(
   call: Call,
   inventory: Inventory,
   history: History,
@@ -117,7 +117,7 @@ async function withCompanions(
   const compared = all.map((one) => {
     const histories = read.data.filter(({ guest }) => wasThere(guest, one));
     if (!isLoad(one.observation) || histories.length === 0 || !canCompare(one)) return one;
-    return { ...one, guests: { risen: companionsOf(one.observation, histories), compared: histories.length } };
+    return { ...one, guests: { risen: busyGuestsOf(one.observation, histories), compared: histories.length } };
   });
   return withGaps(compared, moves, read);
 }

@@ -3,7 +3,7 @@ import { fanOut } from '../../api/fan-out.ts';
 import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { type Guest, guestCoverage, type Inventory } from '../inventory/read-inventory.ts';
-import type { GuestHistory } from './companions.ts';
+import type { GuestHistory } from './busy-guests.ts';
 import { type Consolidation, readMetrics, type Timeframe } from './read-metrics.ts';
 
 /** The budget of one call: a day of 9.x has 1,440 points, or half a megabyte, for each guest. */

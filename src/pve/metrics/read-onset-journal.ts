@@ -10,7 +10,7 @@ import type { Call } from '../api/call.ts';
 import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
 import { type NodeDigest, readShortDigest } from '../logs/read-digest.ts';
 import { linesAboutGuest } from '../related-lines/guest-lines.ts';
-import { isLoad } from './companions.ts';
+import { isLoad } from './busy-guests.ts';
 import { BOOT_TAKES, isAccountedFor } from './explain.ts';
 import { nodeAt, readMigrations } from './guest-location.ts';
 import { minuteOf } from './observation-text.ts';

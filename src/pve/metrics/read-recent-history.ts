@@ -7,7 +7,7 @@ import type { Call } from '../api/call.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
 import { readTasks } from '../tasks/read-tasks.ts';
 import { stopsGuest } from '../tasks/task-types.ts';
-import { isLoad } from './companions.ts';
+import { isLoad } from './busy-guests.ts';
 import { type Explained, type Found, hostAt, tasksAt, withTasks } from './explain.ts';
 import { isMeasured } from './gaps.ts';
 import { nodeAt } from './guest-location.ts';

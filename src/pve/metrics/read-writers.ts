@@ -7,7 +7,7 @@ import type { Call } from '../api/call.ts';
 import type { DiskKind } from '../guests/guest-disks.ts';
 import { readGuestConfig } from '../guests/read-guest-config.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
-import { type Compared, MAX_COMPANIONS } from './companions.ts';
+import { type Compared, MAX_BUSY_GUESTS } from './busy-guests.ts';
 import type { Observation } from './observe.ts';
 import { type HistoryChoice, readHistoriesOf } from './read-guest-histories.ts';
 import type { MetricsTarget, Point, Timeframe } from './read-metrics.ts';
@@ -47,7 +47,7 @@ export async function readWriters(
   const suspects = new Set(found.flatMap(({ writers }) => writers.map(({ guest }) => guest)));
   const users = await readUsersOf(call, target.storage, [...suspects]);
   const compared = found.flatMap(({ observation, writers }): [Observation, Compared][] => {
-    const risen = writers.filter(({ guest }) => users.data.get(guest) === true).slice(0, MAX_COMPANIONS);
+    const risen = writers.filter(({ guest }) => users.data.get(guest) === true).slice(0, MAX_BUSY_GUESTS);
     const isOpen = risen.length === 0 && writers.some(({ guest }) => !users.data.has(guest));
     return isOpen ? [] : [[observation, { risen, compared: histories.data.length }]];
   });

@@ -1,7 +1,7 @@
 /** Which guests wrote enough to account for a rise of a storage's used space. */
 
 import { during, lengthOf, type Period, periodOf, widened } from '../../time/period.ts';
-import { type Companion, type GuestHistory, gainOf } from './companions.ts';
+import { type BusyGuest, type GuestHistory, gainOf } from './busy-guests.ts';
 import type { Observation } from './observe.ts';
 import { intervalsOf, type Point } from './read-metrics.ts';
 import { meanOf, median } from './shape/samples.ts';
@@ -25,7 +25,7 @@ export function growthOf(observation: Observation, points: readonly Point[]): Gr
 }
 
 /** The guests that wrote more than they usually do, the most first. A guest's history sums all of its disks. */
-export function writersOf(growth: Growth, histories: readonly GuestHistory[]): readonly Companion[] {
+export function writersOf(growth: Growth, histories: readonly GuestHistory[]): readonly BusyGuest[] {
   const writers = histories.flatMap(({ guest, points }) => {
     const samples = intervalsOf(points).map(({ from, to, point }) => {
       const average = point.values.get('diskwrite') ?? 0;
@@ -34,7 +34,7 @@ export function writersOf(growth: Growth, histories: readonly GuestHistory[]): r
     const then = during(samples, growth);
     const others = samples.filter((sample) => !then.includes(sample)).map(({ average }) => average);
     const level = meanOf(then);
-    const writer: Companion = { guest, series: 'diskwrite', level, usual: others.length === 0 ? level : median(others) };
+    const writer: BusyGuest = { guest, series: 'diskwrite', level, usual: others.length === 0 ? level : median(others) };
     // If the growth fills the history, so does the writing behind it.
     const rate = others.length < then.length / 4 ? level : gainOf(writer);
     const bytes = rate * lengthOf(periodOf(then));

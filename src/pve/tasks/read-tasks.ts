@@ -56,7 +56,7 @@ export function hasSucceeded({ state }: Pick<Task, 'state'>): boolean {
 }
 
 /** Maps a task's status to a state. `unexpected status` only means that the task's log ends without a result. */
-export function taskState(type: string, status: string | undefined, ended: boolean): TaskState {
+function taskState(type: string, status: string | undefined, ended: boolean): TaskState {
   if (!ended && (status === undefined || status === '')) return 'running';
   if (/^running$/i.test(status ?? '')) return 'running';
   if (status === 'OK') return 'ok';
@@ -111,7 +111,7 @@ export function parseTasks(data: unknown): readonly Task[] {
 }
 
 /** Redacts a task status and collapses it to one line, since it can contain error output from any program. */
-export function statusText(raw: string): string {
+function statusText(raw: string): string {
   return raw === 'OK' ? raw : shortenError(scrubFreeText(cleanText(repairMojibake(raw))).text, MAX_STATUS_CHARS);
 }
 

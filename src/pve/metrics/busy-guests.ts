@@ -4,11 +4,11 @@ import { HOUR } from '../../time/durations.ts';
 import { during, type Period, periodOf, widened } from '../../time/period.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { type Explained, isAccountedFor, momentsOf } from './explain.ts';
-import type { Movement, Observation } from './observe.ts';
+import type { Change, Observation } from './observe.ts';
 import { intervalsOf, type Point } from './read-metrics.ts';
 import { median, quantile, spreadOf } from './shape/samples.ts';
 
-export interface Companion {
+export interface BusyGuest {
   readonly guest: Guest;
   readonly series: GuestSeries;
   /** CPU in cores, memory in bytes, and the others in bytes per second. */
@@ -18,7 +18,7 @@ export interface Companion {
 
 /** The guests that rose with a node or a storage, and how many were compared. */
 export interface Compared {
-  readonly risen: readonly Companion[];
+  readonly risen: readonly BusyGuest[];
   readonly compared: number;
 }
 
@@ -52,14 +52,14 @@ const DRIVERS: Readonly<Record<string, readonly GuestSeries[]>> = {
 const SPREADS = 3;
 /** A guest that rose by less than this share of the largest rise is a bystander. */
 const MIN_SHARE = 0.2;
-export const MAX_COMPANIONS = 4;
+export const MAX_BUSY_GUESTS = 4;
 /** A guest's usual level is taken from this far around the peak, since it may be new, or have had other work before. */
 const NEAR = 12 * HOUR;
 /** In a climb, this share of it at the end is compared with as much at the start. */
 const EDGE = 1 / 8;
 
 /** Whether guests can be behind an observation of their node. */
-export function isLoad(observation: Observation): observation is Extract<Observation, Movement> {
+export function isLoad(observation: Observation): observation is Extract<Observation, Change> {
   if (!('series' in observation) || observation.kind === 'dip') return false;
   return (
     DRIVERS[observation.series.name] !== undefined && (observation.kind !== 'step' || observation.after > observation.before)
@@ -72,10 +72,10 @@ export function isWorthComparing(one: Explained): boolean {
 }
 
 /** Each guest once, with the series that best matches the node's, the largest rise first. */
-export function companionsOf(
-  observation: Extract<Observation, Movement>,
+export function busyGuestsOf(
+  observation: Extract<Observation, Change>,
   histories: readonly GuestHistory[],
-): readonly Companion[] {
+): readonly BusyGuest[] {
   const times = timesOf(observation);
   const drivers = new Set([observation, ...observation.along].flatMap(({ series }) => DRIVERS[series.name] ?? []));
   const found = [...drivers].flatMap((series) => {
@@ -86,14 +86,14 @@ export function companionsOf(
     const largest = Math.max(...risen.map(gainOf));
     return risen.filter((one) => gainOf(one) >= largest * MIN_SHARE);
   });
-  return found.filter((one) => found.find(({ guest }) => guest === one.guest) === one).slice(0, MAX_COMPANIONS);
+  return found.filter((one) => found.find(({ guest }) => guest === one.guest) === one).slice(0, MAX_BUSY_GUESTS);
 }
 
 /** How a rise compares with a marked one. A faint one takes less of a guest. */
-function sizeOf(movement: Movement): number {
-  if (movement.kind === 'climb' || movement.kind === 'plateau' || movement.kind === 'dip') return 1;
-  const rise = movement.kind === 'step' ? movement.after - movement.before : movement.top - movement.usual;
-  return rise / movement.series.least;
+function sizeOf(change: Change): number {
+  if (change.kind === 'climb' || change.kind === 'plateau' || change.kind === 'dip') return 1;
+  const rise = change.kind === 'step' ? change.after - change.before : change.top - change.usual;
+  return rise / change.series.least;
 }
 
 /** When the node's level was high, and the period from which a guest's usual level is taken. */
@@ -102,7 +102,7 @@ interface Times {
   readonly near: Period;
 }
 
-function timesOf(observation: Extract<Observation, Movement>): Times {
+function timesOf(observation: Extract<Observation, Change>): Times {
   if (observation.kind === 'climb') {
     const { from, to } = observation.highest;
     const edge = (to - from) * EDGE;
@@ -117,7 +117,7 @@ export function loadedAt(observation: Observation): number {
   return ('series' in observation ? timesOf(observation).moments.at(-1)?.from : undefined) ?? observation.from;
 }
 
-export function gainOf({ level, usual }: Companion): number {
+export function gainOf({ level, usual }: BusyGuest): number {
   return level - usual;
 }
 
@@ -126,7 +126,7 @@ function riseOf(
   series: GuestSeries,
   { moments, near }: Times,
   least: number,
-): Companion | undefined {
+): BusyGuest | undefined {
   const samples = intervalsOf(points).map(({ from, to, point }) => ({ from, to, level: levelOf(point, series) }));
   const met = moments.map((moment) => during(samples, moment)).filter((run) => run.length > 0);
   const inside = new Set(met.flat());
