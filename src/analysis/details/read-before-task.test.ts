@@ -178,7 +178,7 @@ describe("get_task's headline", () => {
     const from = h.demo.requests.length;
     const { text } = await h.call('get_task', { upid: failAfter(backups, failure) });
     expect(headlineOf(text).includes('had been running')).toBe(isNamed);
-    expect(h.demo.requests.slice(from).filter(({ path }) => path.endsWith('/tasks'))).toHaveLength(1);
+    expect(h.demo.requests.slice(from).filter(({ path }) => path.endsWith('/pve1/tasks'))).toHaveLength(1);
   });
 
   test.each([
