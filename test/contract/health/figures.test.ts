@@ -19,7 +19,9 @@ function quotesIn(value: unknown, isQuoting = false): readonly string[] {
   if (value instanceof Map) return [...value.values()].flatMap((item) => quotesIn(item, true));
   if (Array.isArray(value)) return value.flatMap((item) => quotesIn(item, isQuoting));
   if (typeof value !== 'object' || value === null) return [];
-  return Object.entries(value).flatMap(([key, item]) => quotesIn(item, QUOTING_FIELDS.test(key)));
+  // A backup server's survey carries its call, which isn't data and refers to itself.
+  const fields = Object.entries(value).filter(([key]) => key !== 'call');
+  return fields.flatMap(([key, item]) => quotesIn(item, QUOTING_FIELDS.test(key)));
 }
 
 const alarms = healthChecks.flatMap((check) => {
