@@ -3,9 +3,9 @@ import { LIVE_PAGE, visible } from '../../test/support/drawn.ts';
 import { CHATTER, dataOf, plantCanaries, REASON, reportOf } from '../../test/support/reports.ts';
 import type { CurrentFinding } from '../findings/health-run.ts';
 import { answerOf, rows } from './answers.ts';
-import { changesPart } from './changes-part.ts';
 import { verdict } from './overview.ts';
 import type { ReportData } from './report.ts';
+import { changesPart } from './report.ts';
 import { parseSavedFindings } from './saved-findings.ts';
 import { escapeHtml, toText, unescapeHtml } from './tree.ts';
 

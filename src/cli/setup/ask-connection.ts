@@ -1,12 +1,12 @@
 import { formatTime } from '../../answer/units.ts';
 import { parseBaseUrls } from '../../config/base-urls.ts';
+import { BACKUP_SERVER, PROXMOX_VE } from '../../config/products.ts';
 import { readFileFromDisk, readNamedFile } from '../../config/read-file.ts';
 import type { TlsSettings } from '../../config/settings.ts';
 import { parseCaPem } from '../../config/tls-values.ts';
 import { absolute } from '../configure-client.ts';
 import { inspectTls, type Leaf, type TlsState } from '../inspect-tls.ts';
 import { type Dialog, SKIP, Skipped } from './dialog.ts';
-import { isBackupServer, withScheme } from './recognise.ts';
 import type { Subject } from './subjects.ts';
 
 /** How the certificate is verified. The keys are variables' names without the product's prefix. */
@@ -214,4 +214,24 @@ function readCa(path: string): { readonly pem?: string; readonly fault?: string 
   if (file.fault !== undefined) return { fault: file.fault.what };
   const pem = parseCaPem(file.value.text);
   return pem.fault === undefined ? { pem: pem.value } : { fault: pem.fault.what };
+}
+
+/** People type an address as they would in a browser. */
+export function withScheme(typed: string): string {
+  const entries = typed.split(',').map((entry) => entry.trim());
+  return entries.map((entry) => (entry === '' || entry.includes('://') ? entry : `https://${entry}`)).join(',');
+}
+
+/** @param inspect shakes hands with a URL */
+export async function isBackupServer(typed: string, inspect: (url: string) => Promise<TlsState>): Promise<boolean> {
+  const [asCluster] = parseBaseUrls(typed, PROXMOX_VE).value ?? [];
+  const [asServer] = parseBaseUrls(typed, BACKUP_SERVER).value ?? [];
+  if (asCluster === undefined || asServer === undefined) return false;
+  const { state, leaf } = await inspect(asCluster);
+  // A certificate that the installer made names its product.
+  if (leaf?.subject.includes('O=Proxmox Backup Server')) return true;
+  if (leaf?.subject.includes('O=Proxmox Virtual Environment')) return false;
+  if (asCluster === asServer) return new URL(asServer).port === String(BACKUP_SERVER.port);
+  // Without a port, it is whichever product answers on its own.
+  return state === 'failed' && (await inspect(asServer)).state !== 'failed';
 }

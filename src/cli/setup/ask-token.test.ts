@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { askToken } from './ask-token.ts';
+import { askToken } from './connect.ts';
 import { CLUSTER, SERVER } from './subjects.ts';
 import { tellIfNotAsChosen } from './system-log.ts';
 

@@ -1,14 +1,17 @@
 import { dirname } from 'node:path';
 import { ConfigErrors } from '../../config/config-error.ts';
 import { loadSettings } from '../../config/load-settings.ts';
+import { parseTokenId, parseTokenSecret } from '../../config/token.ts';
 import type { Environment } from '../../config/variables.ts';
+import { logGrantLines } from '../../pve/access/token-grants.ts';
+import { Secret } from '../../redact/secret.ts';
 import { EXIT } from '../exit-codes.ts';
 import { askConnection, type ConnectionAnswers, type Proposal } from './ask-connection.ts';
-import { askSecret, askToken, type TokenAnswers } from './ask-token.ts';
 import { type Dialog, SKIP, Skipped } from './dialog.ts';
 import { hasUrls, keptIn, type SettingsFile } from './settings-file.ts';
 import type { Subject } from './subjects.ts';
-import { tellIfNotAsChosen } from './system-log.ts';
+import { askAboutSystemLog, tellIfNotAsChosen } from './system-log.ts';
+import { SYSTEM_LOG_WEB_STEPS } from './token-steps.ts';
 import { type Checked, verify } from './verify.ts';
 
 interface ConnectOptions {
@@ -89,4 +92,30 @@ function askNext(ui: Dialog, { host, isOptional, orElse }: Subject, { exit, isRe
 function variablesOf({ product }: Subject, { variables }: ConnectionAnswers, token: TokenAnswers): Environment {
   const values = { ...variables, TOKEN_ID: token.id, TOKEN_SECRET: token.secret.reveal() };
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [`${product.prefix}_${name}`, value]));
+}
+
+export interface TokenAnswers {
+  readonly id: string;
+  readonly secret: Secret;
+  readonly wantsSystemLog: boolean;
+}
+
+/** Asks for the token, and shows how to create one. */
+export async function askToken(ui: Dialog, subject: Subject, initial = subject.suggestedToken): Promise<TokenAnswers> {
+  const id = await ui.text({
+    message: 'API token ID (an existing one, or one that you create now)',
+    initial,
+    fault: (text) => parseTokenId(text, subject.product).fault?.what,
+  });
+  if (id.startsWith('root@pam!')) ui.warn('A root token can do far more than read. A token for a separate user is safer.');
+  const wantsSystemLog = subject.offersSystemLog && (await askAboutSystemLog(ui));
+  ui.show(subject.commandsTitle, [...subject.commands(id), ...(wantsSystemLog ? logGrantLines(id) : [])]);
+  ui.show('or in the web interface:', [...subject.webSteps(id), ...(wantsSystemLog ? SYSTEM_LOG_WEB_STEPS : [])]);
+  return { id, secret: await askSecret(ui), wantsSystemLog };
+}
+
+/** Prompts for the secret without echoing it. */
+async function askSecret(ui: Dialog): Promise<Secret> {
+  const fault = (text: string): string | undefined => parseTokenSecret(text).fault?.what;
+  return new Secret(await ui.secret("The token's secret (nothing appears while you paste it)", fault));
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isBackupServer, withScheme } from './recognise.ts';
+import { isBackupServer, withScheme } from './ask-connection.ts';
 
 const [PBS, PVE, ACME] = ['CN=a, O=Proxmox Backup Server', 'CN=a, O=Proxmox Virtual Environment', 'CN=a'];
 

@@ -12,11 +12,10 @@ import { columnsOf } from '../demo-text.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { openSettings } from '../open-settings.ts';
 import { linePrinter } from '../print-line.ts';
-import { widthOf } from '../terminal.ts';
+import { hangingColumns, widthOf, wrapWords } from '../terminal.ts';
 import { exportTable } from './export-table.ts';
 import { progressLine } from './progress.ts';
-import { toolHelp } from './tool-help.ts';
-import { type CallWords, parseCallArgs, UsageError } from './tool-words.ts';
+import { type CallWords, parametersOf, parseCallArgs, UsageError } from './tool-words.ts';
 
 const printLine = linePrinter('call');
 
@@ -173,4 +172,28 @@ function whyUnavailable({ toolset }: Tool, { clusters, backupServers, small }: S
   if (toolset === BACKUP_SERVER_TOOLSET && backupServers.size === 0) return 'needs a backup server; set PBS_URL and its token';
   if (toolset !== BACKUP_SERVER_TOOLSET && clusters.size === 0) return 'needs a cluster; set PROXMOX_URL and its token';
   return `belongs to the toolset ${toolset}, which is off; add --toolsets default,${toolset}`;
+}
+
+/** Formats a tool's description and parameters for a terminal. */
+function toolHelp(tool: Tool, width: number): string {
+  const rows = parametersOf(tool).map(({ flag, type, values, required, description }) => {
+    const shape = values.length > 0 ? values.join('|') : type === 'list' ? 'A,B' : 'VALUE';
+    return [
+      `  ${type === 'boolean' ? flag : `${flag} ${values.length > 4 ? 'VALUE' : shape}`}`,
+      [description, values.length > 4 ? values.join(', ') : '', required ? '(required)' : '']
+        .filter((part) => part !== '')
+        .join(' '),
+    ];
+  });
+  const lines = [
+    `Usage: mcp-proxmox call ${tool.name} [--param value ... | --json '{...}']`,
+    '',
+    ...wrapWords(tool.description, width),
+    '',
+    'Parameters:',
+    ...hangingColumns(rows, width).flat(),
+    '',
+    'mcp-proxmox call --help shows the other flags.',
+  ];
+  return `${lines.join('\n')}\n`;
 }
