@@ -1,21 +1,22 @@
 /** An answer about one thing has the findings of check_health, with the same grades and figures. */
 
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { z } from 'zod';
 import { readGuestDetails, readLiveGuest } from '../../src/analysis/details/read-guest-details.ts';
 import { readGuestReview } from '../../src/analysis/details/read-guest-review.ts';
 import { healthChecks } from '../../src/analysis/health/checks/catalog.ts';
 import { examine } from '../../src/analysis/health/examine.ts';
 import { readHealthBase } from '../../src/analysis/health/read/read-facts.ts';
-import type { SubjectExamination } from '../../src/analysis/health/subject/examine-subject.ts';
+import { examineSubject, type SubjectExamination } from '../../src/analysis/health/subject/examine-subject.ts';
 import { findingRows } from '../../src/analysis/health/subject/show-findings.ts';
 import { concerns } from '../../src/analysis/health/subject/subject.ts';
 import { createCallContext } from '../../src/api/call.ts';
 import { withGaps } from '../../src/api/reading.ts';
 import type { Judged } from '../../src/findings/check.ts';
 import { type Call, clusterCallIn } from '../../src/pve/api/call.ts';
-import { readInventory } from '../../src/pve/inventory/read-inventory.ts';
+import { onlineNodes, readInventory } from '../../src/pve/inventory/read-inventory.ts';
 import { openOffice } from '../recorded/office.ts';
-import { openHarness } from '../support/harness.ts';
+import { type Harness, openHarness } from '../support/harness.ts';
 
 const CLUSTERS = {
   'the demo': () => openHarness({ frozenClock: true, backupServer: {} }),
@@ -46,27 +47,77 @@ async function examineGuest(call: Call, vmid: number): Promise<SubjectExaminatio
   return (await readGuestReview(call, withGaps({ ...question, details: details.data }))).data.examination;
 }
 
+const Rows = z.array(z.object({ severity: z.string(), id: z.string(), evidence: z.string() })).default([]);
+const Tasks = z.array(z.object({ upid: z.string() }));
+
+/** The rows of an answer that the whole health check doesn't have, with that grade and that evidence. */
+function unknownTo(all: readonly Judged[], shown: unknown) {
+  const known = findingRows(all, { subject: { needs: { node: '', storages: [] } } }) ?? [];
+  const isKnown = (row: z.infer<typeof Rows>[number]): boolean =>
+    known.some(({ id, severity, evidence }) => id === row.id && severity === row.severity && evidence === row.evidence) ||
+    all.some(
+      ({ check, severity, finding }) => check.id === row.id && severity === row.severity && finding.evidence === row.evidence,
+    );
+  return Rows.parse(shown).filter((row) => !isKnown(row));
+}
+
+async function openChecked(open: () => Promise<Pick<Harness, 'session' | 'runtime' | 'call' | 'close'>>) {
+  const cluster = await open();
+  onTestFinished(() => cluster.close());
+  const newCall = () =>
+    clusterCallIn(createCallContext([cluster.session, ...cluster.runtime.backupServers()], { budgetMs: 120_000 }));
+  const call = newCall();
+  const request = { checks: healthChecks, deep: true, isAboutAll: true };
+  const { verdict, inventory } = await examine(call, await readHealthBase(call), request);
+  const ask = async (tool: string, args: Record<string, unknown>) =>
+    (await cluster.call(tool, args, { form: 'structured', maxChars: 100_000 })).structured ?? {};
+  return { all: verdict.findings, inventory, newCall, ask };
+}
+
 describe.each(Object.entries(CLUSTERS))('on %s', (_, open) => {
   test('get_guest agrees with check_health about every guest', async () => {
-    const cluster = await open();
-    onTestFinished(() => cluster.close());
-    const newCall = () =>
-      clusterCallIn(createCallContext([cluster.session, ...cluster.runtime.backupServers()], { budgetMs: 120_000 }));
-    const call = newCall();
-    const { verdict, inventory } = await examine(call, await readHealthBase(call), {
-      checks: healthChecks,
-      deep: true,
-      isAboutAll: true,
-    });
+    const { all, inventory, newCall, ask } = await openChecked(open);
     let compared = 0;
     for (const { vmid } of inventory.guests.filter(({ template }) => !template)) {
       const examination = await examineGuest(newCall(), vmid);
       const found = examination.findings.map(keyOf);
-      expect.soft(found.toSorted(), `guest ${vmid}`).toEqual(expectedOf(examination, verdict.findings).toSorted());
-      const { structured } = await cluster.call('get_guest', { vmid }, { form: 'structured', maxChars: 100_000 });
-      expect.soft(structured?.['findings'], `the answer about ${vmid}`).toEqual(findingRows(examination.findings, examination));
+      expect.soft(found.toSorted(), `guest ${vmid}`).toEqual(expectedOf(examination, all).toSorted());
+      const answer = await ask('get_guest', { vmid });
+      expect.soft(answer['findings'], `the answer about ${vmid}`).toEqual(findingRows(examination.findings, examination));
       compared += found.length;
     }
     expect(compared).toBeGreaterThan(50);
+  });
+
+  test('get_node_status, list_storage and get_task agree with check_health', async () => {
+    const { all, inventory, newCall, ask } = await openChecked(open);
+    for (const node of onlineNodes(inventory)) {
+      const { data: examination } = await examineSubject(newCall(), inventory, {
+        isNode: true,
+        needs: { node, storages: 'all' },
+      });
+      expect.soft(examination.findings.map(keyOf).toSorted(), node).toEqual(expectedOf(examination, all).toSorted());
+      const { findings } = await ask('get_node_status', { node });
+      expect.soft(Rows.parse(findings).length, node).toBeGreaterThan(0);
+      expect.soft(unknownTo(all, findings), node).toEqual([]);
+    }
+
+    const { findings } = await ask('list_storage', {});
+    expect.soft(unknownTo(all, findings)).toEqual([]);
+    const ofStorages = all.filter(({ check, severity }) => /^PVE-S0[1239]$/.test(check.id) && severity !== 'info');
+    const missed = ofStorages.filter(
+      ({ finding }) => !Rows.parse(findings).some(({ evidence }) => evidence === finding.evidence),
+    );
+    expect.soft([ofStorages.length > 0, missed.map(keyOf)]).toEqual([true, []]);
+
+    const failed = Tasks.parse((await ask('list_recent_tasks', { state: 'failed' }))['tasks']);
+    let compared = 0;
+    for (const { upid } of failed) {
+      const answer = await ask('get_task', { upid });
+      expect.soft(unknownTo(all, answer['findings']), upid).toEqual([]);
+      expect.soft(String(answer['summary']).length, upid).toBeLessThanOrEqual(240);
+      compared += Rows.parse(answer['findings']).length;
+    }
+    expect(compared).toBeGreaterThan(0);
   });
 });

@@ -6,7 +6,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { healthChecks } from '../../src/analysis/health/checks/catalog.ts';
 import { FULLY_CHECKED, requestsPerGuest } from '../../src/analysis/health/read/budget.ts';
-import { MAX_SERVER_CANDIDATES } from '../../src/pve/needs/read-needs.ts';
+import { MAX_OTHER_GUESTS } from '../../src/analysis/health/subject/other-guests.ts';
 import { typical } from '../support/combinations.ts';
 import { worldOf } from '../support/demo-world.ts';
 import { coveredTools, type Examples, examplesFor, examplesOf } from '../support/examples.ts';
@@ -21,8 +21,12 @@ const SLACK = 6;
 const MOST = 60;
 /** Maximum number of requests of a full health check: its budget for guests, plus what it reads about nodes, storages and backups. */
 const MOST_FOR_HEALTH = FULLY_CHECKED * requestsPerGuest(healthChecks) + 280;
-/** The demo has a storage whose server is lost. These tools look for its address in a limited number of guests' configurations. */
-const SEEK_A_SERVER: ReadonlySet<string> = new Set(['get_node_status', 'get_guest', 'list_storage']);
+/** The demo has storages in trouble. To grade that, these tools read a limited number of guests' configurations. */
+const GRADE_BY_GUESTS: ReadonlySet<string> = new Set(['get_node_status', 'get_guest', 'get_ha_status', 'list_storage']);
+/** They look further when something is wrong. What a healthy answer costs is tested beside each tool. */
+const MOST_IN_TROUBLE = 75;
+/** Besides those, the configurations of the guests that the answer is about. */
+const MOST_CONFIGS = MAX_OTHER_GUESTS + 8;
 /**
  * True if a call needs per-guest requests. Backup servers list backups per guest; `deep`, `depends_on` and `list_hardware` need
  * guest configurations; and snapshots and file systems can only be read per guest. Each of these tools has a time limit and a guest
@@ -60,18 +64,16 @@ afterAll(async () => {
 
 interface Cost {
   readonly requests: number;
-  /** How many of the requests looked for a storage's server among the guests that are down. */
-  readonly search: number;
+  /** How many of the requests read a configuration in order to grade a fault. */
+  readonly configs: number;
 }
 
 async function costOf(harness: Harness, name: string, args: Readonly<Record<string, unknown>>): Promise<Cost> {
   harness.session.clearCache();
   const from = harness.demo.requests.length;
   const { requests } = (await harness.call(name, args)).stats;
-  if (!SEEK_A_SERVER.has(name)) return { requests, search: 0 };
-  const read = harness.demo.requests.slice(from).map(({ path }) => Number(/\/(\d+)\/config$/.exec(path)?.[1]));
-  const down = [...worldOf(harness.demo).guests.values()].filter(({ status }) => status !== 'running');
-  return { requests, search: read.filter((vmid) => down.some((guest) => guest.vmid === vmid)).length };
+  if (!GRADE_BY_GUESTS.has(name)) return { requests, configs: 0 };
+  return { requests, configs: harness.demo.requests.slice(from).filter(({ path }) => /\/\d+\/config$/.test(path)).length };
 }
 
 describe('T26 requests', () => {
@@ -79,20 +81,20 @@ describe('T26 requests', () => {
     const grown: string[] = [];
     for (const args of typical(examplesOf(tool, examples))) {
       if (isAboutEachGuest(name, args)) continue;
-      const [from, to, most] = runsEveryCheck(name, args) ? [large, larger, MOST_FOR_HEALTH] : [small, large, MOST];
+      const usual = GRADE_BY_GUESTS.has(name) ? MOST_IN_TROUBLE : MOST;
+      const [from, to, most] = runsEveryCheck(name, args) ? [large, larger, MOST_FOR_HEALTH] : [small, large, usual];
       const [few, many] = [await costOf(from, name, args), await costOf(to, name, args)];
       // The guests of one node of the large cluster don't use up the whole budget yet.
-      const limit = runsEveryCheck(name, args) && 'node' in args ? most : few.requests - few.search + SLACK;
-      if (many.requests - many.search > limit || few.requests > most)
-        grown.push(`${JSON.stringify(args)}: ${few.requests} requests, then ${many.requests}`);
-      expect(many.search).toBeLessThanOrEqual(MAX_SERVER_CANDIDATES);
+      const limit = runsEveryCheck(name, args) && 'node' in args ? most : few.requests - few.configs + SLACK;
+      if (many.requests - many.configs > limit || few.requests - few.configs > most)
+        grown.push(`${JSON.stringify(args)}: ${few.requests - few.configs} requests, then ${many.requests - many.configs}`);
+      expect(many.configs).toBeLessThanOrEqual(MOST_CONFIGS);
     }
-    expect(grown).toEqual([]);
+    expect(grown.join('\n')).toBe('');
   });
 
-  it("says so if the search for a storage's server stops at its limit", async () => {
-    expect((await costOf(large, 'list_storage', {})).search).toBe(MAX_SERVER_CANDIDATES);
-    expect((await large.call('list_storage')).text).toContain(`only ${MAX_SERVER_CANDIDATES} guests were searched`);
-    expect((await small.call('list_storage')).text).not.toContain('guests were searched');
+  it("says so if the reading of guests' configurations stops at its limit", async () => {
+    expect((await costOf(large, 'list_storage', {})).configs).toBe(MAX_OTHER_GUESTS);
+    expect((await large.call('list_storage')).text).toContain(`only ${MAX_OTHER_GUESTS} of`);
   });
 });

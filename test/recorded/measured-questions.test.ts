@@ -130,7 +130,8 @@ describe('questions about the recorded cluster', () => {
   test('the tail of a long log includes its last line', async () => {
     const long = tableOf((await ask('readonly', 'list_recent_tasks', { type: 'aptupdate' })).text)[0]?.['upid'];
     const { text } = await ask('readonly', 'get_task', { upid: long, lines: 20, log: 'tail' });
-    const total = Number(/; (\d+) log lines/.exec(text)?.[1]);
+    const head = await ask('readonly', 'get_task', { upid: long, lines: 20, log: 'head' });
+    const total = Number(/The log has (\d+) lines/.exec(head.text)?.[1]);
     expect(total).toBeGreaterThan(50);
     expect(text).toContain(`\n${total}: `);
   });

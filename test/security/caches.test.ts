@@ -10,7 +10,6 @@ import { listRepoFiles } from '../support/tree.ts';
 const SAFE: Readonly<Record<string, string>> = {
   uptimeSamples: "by session, and holds only what that session's token has read",
   derived: 'by a parsed response, and holds only what follows from it',
-  hangs: "by session; when a node's list of pools last hung",
   hungNodes: "by session; when a node's list of pools last hung",
   verdicts: "by one call's facts",
   vlansByBridge: 'by a parsed response, and holds only what follows from it',

@@ -1,17 +1,17 @@
-/** Beside a node, a task, a storage, HA or a replication job in trouble stands the state of what it needs. */
+/** Beside a node, a task, a storage, HA or a replication job in trouble stand the health check's findings about what it needs. */
 
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { z } from 'zod';
-import { sectionsOf } from '../../../test/support/read-answer.ts';
+import { headlineOf, sectionsOf, tableOf } from '../../../test/support/read-answer.ts';
 import { GIB, responsesOf, type SmallCluster } from '../../../test/support/small-cluster.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { toolNamed } from '../../../test/support/tool-named.ts';
 import type { OutputForm } from '../../config/settings.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
-import { readSharedNeeds } from '../../pve/needs/read-shared-needs.ts';
 import { mergeStorages } from '../../pve/storage/read-storage.ts';
 import { runTool } from '../../tool/run-tool.ts';
-import { readStorageNeeds } from './read-storage-needs.ts';
+import { examineOperations } from '../health/subject/examine-operations.ts';
+import { examineStorages } from '../health/subject/examine-storages.ts';
 import { readTaskConfig } from './read-task-config.ts';
 
 const NOW = Math.floor(Date.now() / 1000);
@@ -25,6 +25,9 @@ const USUAL = {
   '/nodes/n1/network': NETWORK,
   '/nodes/n2/network': NETWORK,
   '/nodes/n1/disks/lvm': { children: [] },
+  '/nodes/n1/disks/zfs': [{ name: 'tank', health: 'ONLINE' }],
+  '/nodes/n1/dns': { dns1: '192.0.2.1' },
+  '/nodes/n2/dns': { dns1: '192.0.2.1' },
   '/nodes/n1/time': { time: NOW },
 };
 
@@ -38,7 +41,8 @@ function nodesWith(figures: object) {
 const onTank = { config: { scsi0: 'tank:vm-100-disk-0,size=8G' } };
 
 const Rows = z.array(z.object({ what: z.string() })).default([]);
-const Shown = z.object({ depends_on: Rows, related_objects: Rows, next: z.array(z.string()).default([]) });
+const Findings = z.array(z.object({ id: z.string(), severity: z.string(), evidence: z.string() })).default([]);
+const Shown = z.object({ findings: Findings, depends_on: Rows, related_objects: Rows, next: z.array(z.string()).default([]) });
 
 function open(cluster: SmallCluster, changes: object) {
   const responses: Record<string, unknown> = { ...responsesOf(cluster, NOW), ...USUAL, ...changes };
@@ -59,9 +63,18 @@ function ask(cluster: SmallCluster, changes: object, tool: string, args = {}, fo
 async function askIn({ session, sent }: ReturnType<typeof open>, tool: string, args = {}, form: OutputForm = 'structured') {
   const { structured = {}, text, isError } = await runTool(toolNamed(tool), args, session, { form, maxChars: 100_000 });
   expect(isError).toBeFalsy();
-  const { depends_on, related_objects, next } = Shown.parse(structured);
+  const { findings, depends_on, related_objects, next } = Shown.parse(structured);
   const needs = [...depends_on, ...related_objects].map(({ what }) => what);
-  return { structured, text, needs, next: next.map((step) => step.split(' ')[0]), sent: [...new Set(sent)].sort() };
+  const faults = findings.filter(({ severity }) => severity !== 'info').map(({ id }) => id);
+  return {
+    structured,
+    text,
+    needs,
+    findings,
+    faults,
+    next: next.map((step) => step.split(' ')[0]),
+    sent: [...new Set(sent)].sort(),
+  };
 }
 
 function failedTask(type: string, status: string, ...log: string[]) {
@@ -78,6 +91,8 @@ function failedTask(type: string, status: string, ...log: string[]) {
 afterEach(() => vi.useRealTimers());
 
 describe('a node', () => {
+  const SPARED = expect.objectContaining({ message: expect.stringContaining('pools and disks'), where: [{ node: 'n1' }] });
+
   test("a healthy one's answer is at most three lines longer than its headline, figures and services", async () => {
     const PLAIN_LINES = 17;
     const { text } = await ask({ guests: { 100: {} } }, {}, 'get_node_status', { node: 'n1' }, 'text');
@@ -85,10 +100,10 @@ describe('a node', () => {
     expect(text.split('\n').length).toBeLessThanOrEqual(PLAIN_LINES + 3);
   });
 
-  test('without the journal, an answer that finds nothing says so, and names the next call', async () => {
+  test('without the journal, an answer that finds nothing says so, and offers no timeline', async () => {
     const { structured, next } = await ask({}, {}, 'get_node_status', { node: 'n1' });
     expect(structured['hidden']).toMatchObject([{ privilege: 'Sys.Syslog' }]);
-    expect(next).toEqual(['get_incident_timeline']);
+    expect(next).toEqual(['check_health']);
   });
 
   test('shows a broken pool and a storage that is away, and neither lists a storage nor wakes a disk', async () => {
@@ -97,16 +112,36 @@ describe('a node', () => {
       { devpath: '/dev/nvme0n1', type: 'nvme' },
     ];
     const changes = { ...degraded('n1'), '/nodes/n1/disks/list': disks, '/nodes/n1/disks/smart': { health: 'FAILED!' } };
-    const { needs, sent } = await ask({ nodes: { n1: { unreachable: ['nas'] } } }, changes, 'get_node_status', { node: 'n1' });
-    expect(needs).toEqual(['storage nas', 'ZFS pool tank', 'disk /dev/nvme0n1']);
-    expect(sent.filter((path) => path.startsWith('/nodes/n1/storage'))).toEqual([]);
+    const { faults, sent } = await ask({ nodes: { n1: { unreachable: ['nas'] } } }, changes, 'get_node_status', { node: 'n1' });
+    expect(faults).toEqual(['PVE-D01', 'PVE-D03', 'PVE-S01']);
+    expect(sent.filter((path) => path.endsWith('/smart'))).toHaveLength(1);
+    expect(sent.filter((path) => /^\/nodes\/n1\/storage(?!.*rrddata)/.test(path))).toEqual([]);
+  });
+
+  test("that is busy for a moment gets no verdict, and one with a lasting load gets the health check's", async () => {
+    const busy = await ask({}, nodesWith({ cpu: 0.97, maxcpu: 32 }), 'get_node_status', { node: 'n1' });
+    expect([busy.faults, busy.structured['strain']]).toEqual([[], [expect.anything()]]);
+    const loaded = await ask({}, { '/nodes/n1/status': { ...STATUS, loadavg: ['160', '160', '160'] } }, 'get_node_status', {
+      node: 'n1',
+    });
+    expect([loaded.faults, loaded.structured['strain']]).toEqual([['PVE-N06'], [expect.anything()]]);
+  });
+
+  test("that is healthy costs the same with any number of guests, and no guest's configuration", async () => {
+    const sentWith = async (count: number) => {
+      const guests = Object.fromEntries(Array.from({ length: count }, (_, at) => [100 + at, {}]));
+      return (await ask({ guests }, {}, 'get_node_status', { node: 'n1' })).sent;
+    };
+    const few = await sentWith(1);
+    expect(await sentWith(40)).toEqual(few);
+    expect(few.filter((path) => /\/(?:qemu|lxc)\//.test(path))).toEqual([]);
   });
 
   test('runs no smartctl if that is switched off', async () => {
     const cluster = open({}, { ...degraded('n1'), '/nodes/n1/disks/list': [{ devpath: '/dev/nvme0n1', type: 'nvme' }] });
     const session = { ...cluster.session, health: { ...cluster.session.health, skip: ['smart' as const] } };
     const { sent } = await askIn({ ...cluster, session }, 'get_node_status', { node: 'n1' });
-    expect(sent.filter((path) => /\/disks\/(?:list|smart)/.test(path))).toEqual(['/nodes/n1/disks/list']);
+    expect(sent.filter((path) => /\/disks\/(?:list|smart)/.test(path))).toEqual([]);
   });
 
   test('that waits for its disks names the guest that keeps them busy', async () => {
@@ -126,14 +161,19 @@ describe('a node', () => {
       '/nodes/n1/disks/zfs/tank': { scan: 'scrub in progress since Sun Dec 13 00:24:01 2026' },
     };
     const { structured, next } = await ask({}, changes, 'get_node_status', { node: 'n1' });
-    expect(structured['summary']).toContain('ZFS pool tank');
+    expect(structured['depends_on']).toContainEqual({ what: 'ZFS pool tank', current_state: expect.stringContaining('scrub') });
     expect(next).toEqual(['get_metrics']);
   });
 
   test("isn't short of memory if the health check takes that for a ZFS cache of unknown size", async () => {
-    const changes = { '/nodes/n1/status': { ...STATUS, memory: { used: 250 * GIB, total: 256 * GIB } } };
+    const status = { ...STATUS, memory: { used: 250 * GIB, total: 256 * GIB } };
+    const changes = (memory: number) => {
+      const rows = Resources.parse(responsesOf({ guests: { 100: { memory } } }, NOW)['/cluster/resources']);
+      const full = rows.map((row) => (row.type === 'node' ? { ...row, mem: 250 * GIB, maxmem: 256 * GIB } : row));
+      return { '/cluster/resources': full, '/nodes/n1/status': status };
+    };
     const strainWith = async (memory: number) =>
-      (await ask({ guests: { 100: { memory } } }, changes, 'get_node_status', { node: 'n1' })).structured['strain'];
+      (await ask({ guests: { 100: { memory } } }, changes(memory), 'get_node_status', { node: 'n1' })).structured['strain'];
     expect(await strainWith(8)).toBeUndefined();
     expect(await strainWith(240)).toHaveLength(1);
   });
@@ -144,7 +184,7 @@ describe('a node', () => {
   ])("whose pvestatd %s isn't asked for its pools, and the answer says so", async (_, figures) => {
     const { structured, sent } = await ask({}, nodesWith(figures), 'get_node_status', { node: 'n1' });
     expect(sent.filter((path) => path.includes('/disks/'))).toEqual([]);
-    expect(JSON.stringify(structured)).toContain('pools and disks of n1');
+    expect(structured['problems']).toContainEqual(SPARED);
   });
 
   test('answers though its list of pools hangs, and is asked for no list until that one has come', async () => {
@@ -156,11 +196,11 @@ describe('a node', () => {
     const first = askAgain();
     await vi.waitUntil(() => lists().length > 0);
     await vi.advanceTimersByTimeAsync(7_000);
-    expect((await first).structured['problems']).toMatchObject([{ kind: 'timeout' }]);
+    expect((await first).structured['problems']).toMatchObject([{ kind: 'timeout' }, SPARED]);
     const second = askAgain();
     await vi.advanceTimersByTimeAsync(7_000);
     expect(lists()).toEqual(['/nodes/n1/disks/zfs']);
-    expect(JSON.stringify((await second).structured)).toContain('pools and disks of n1');
+    expect((await second).structured['problems']).toEqual([SPARED]);
     release([]);
     await vi.advanceTimersByTimeAsync(1);
     await askAgain();
@@ -224,7 +264,21 @@ describe('a failed task', () => {
 
   test('that has been running for long shows what is in trouble under it', async () => {
     const changes = { ...responses, ...degraded('n1'), [`/nodes/n1/tasks/${upid}/status`]: { upid, status: 'running' } };
-    expect((await ask({ guests: { 100: onTank } }, changes, 'get_task', { upid })).needs).toEqual(['ZFS pool tank']);
+    expect((await ask({ guests: { 100: onTank } }, changes, 'get_task', { upid })).faults).toEqual(['PVE-D03']);
+  });
+
+  test('leads with its own error, whatever else is wrong, and has that error once before its log', async () => {
+    const { text } = await ask({ guests: { 100: onTank } }, { ...responses, ...degraded('n1') }, 'get_task', { upid }, 'text');
+    const [beforeLog = ''] = text.split('## log');
+    expect(headlineOf(text)).toMatch(/QEMU exited with code 1$/);
+    expect(beforeLog.match(/QEMU exited with code 1/g)).toHaveLength(1);
+    expect(tableOf(text, 'findings').map((row) => row['id'])).toEqual(['PVE-D03']);
+  });
+
+  test('with an error of any length has a first line of at most 240 characters, which ends as the error does', async () => {
+    const long = failedTask('qmstart', `${'a step went wrong: '.repeat(30)}no such device`);
+    const summary = String((await ask({}, long.responses, 'get_task', { upid: long.upid })).structured['summary']);
+    expect([summary.length <= 240, summary.endsWith('no such device')]).toEqual([true, true]);
   });
 
   test('leads to the timeline only if its log leaves the cause open', async () => {
@@ -245,8 +299,8 @@ test('the needs of several guests are all read, in whatever order they come', as
   const { call } = open({ guests: { 100: {}, 101: onTank } }, {});
   const inventory = await readInventory(call);
   const works = inventory.guests.toReversed().map((guest) => ({ node: 'n1', guest }));
-  const { data } = await readSharedNeeds(call, inventory, works);
-  expect(data.filter(({ kind }) => kind === 'storage').map(({ name }) => name)).toEqual(['nas', 'tank']);
+  const { data } = await examineOperations(call, inventory, works);
+  expect(data.dependencies.filter(({ kind }) => kind === 'storage').map(({ name }) => name)).toEqual(['nas', 'tank']);
 });
 
 describe('a storage that is away', () => {
@@ -255,7 +309,7 @@ describe('a storage that is away', () => {
   const nodes = { n1: { unreachable: ['share'] } };
 
   test("shows that its pool isn't imported", async () => {
-    const { needs } = await ask({ nodes: { n1: { unreachable: ['tank'] } } }, {}, 'list_storage');
+    const { needs } = await ask({ nodes: { n1: { unreachable: ['tank'] } } }, { '/nodes/n1/disks/zfs': [] }, 'list_storage');
     expect(needs).toEqual(['storage tank', 'ZFS pool tank']);
   });
 
@@ -264,17 +318,21 @@ describe('a storage that is away', () => {
     const inventory = await readInventory(call);
     const away = mergeStorages(inventory, []).filter(({ storage }) => storage === 'tank');
     const silent = [{ node: 'n1', how: 'hangs', suspects: away }] as const;
-    await readStorageNeeds(call, inventory, { away, full: [], silent, node: undefined });
-    expect(sent).toEqual(['/cluster/resources']);
+    const { data } = await examineStorages(call, inventory, { storages: away, silent, node: undefined });
+    expect(sent.filter((path) => path.startsWith('/nodes/'))).toEqual([]);
+    expect(data.findings.map(({ check }) => check.id)).toContain('PVE-S20');
   });
 
   test('shows the stopped guest that serves it, but blames no stopped copy of a running server', async () => {
     const serverIn = async (guests: SmallCluster['guests']) =>
-      (await ask({ nodes, storages: [share], ...(guests && { guests }) }, {}, 'list_storage')).structured['depends_on'];
+      (await ask({ nodes, storages: [share], ...(guests && { guests }) }, {}, 'list_storage')).findings.map(({ evidence }) => [
+        /served by guest (\d+)/.exec(evidence)?.[1],
+        evidence.includes('stopped'),
+      ]);
     const off = { status: 'stopped', config };
-    expect(await serverIn({ 100: off })).toMatchObject([{}, { current_state: 'guest 100 g100 on n1, stopped' }]);
-    expect(await serverIn({ 100: {}, 101: off })).toMatchObject([{}, { current_state: 'guest 101 g101 on n1, stopped' }]);
-    expect(await serverIn({ 100: off, 101: { config } })).toMatchObject([{}, { current_state: 'guest 101 g101 on n1, running' }]);
+    expect(await serverIn({ 100: off })).toEqual([['100', true]]);
+    expect(await serverIn({ 100: {}, 101: off })).toEqual([['101', true]]);
+    expect(await serverIn({ 100: off, 101: { config } })).toEqual([['101', false]]);
   });
 });
 
@@ -298,6 +356,14 @@ test('HA in trouble shows the services that are down', async () => {
 test('a failing replication job shows the pool on its target', async () => {
   const guests = { 100: { ...onTank, replicas: { n2: { fail_count: 2, error: 'no room' } } } };
   expect((await ask({ guests }, degraded('n2'), 'list_replication')).needs).toEqual(['ZFS pool tank on n2']);
+});
+
+test("a failing replication job shows that its target isn't among the nodes of a storage", async () => {
+  const storages = [{ storage: 'fast', type: 'zfspool', pool: 'tank', nodes: 'n1' }];
+  const guests = {
+    100: { config: { scsi0: 'fast:vm-100-disk-0,size=8G' }, replicas: { n2: { fail_count: 2, error: 'failed' } } },
+  };
+  expect((await ask({ storages, guests }, {}, 'list_replication')).needs).toEqual(['storage fast on n2']);
 });
 
 test("a failing replication job doesn't blame a storage that it doesn't copy", async () => {

@@ -21,12 +21,12 @@ export interface FirstLine {
  * @param candidates what matters most comes first
  * @param gaps the answer's, because its outages go before the line
  */
-export function firstLine(opening: string, candidates: readonly Clauses[], gaps: Gaps): FirstLine {
+export function firstLine(opening: string, candidates: readonly Clauses[], gaps: Gaps, separator = '; '): FirstLine {
   const outages = brokenIn(gaps.problems).map(({ what }) => `${what}; `);
   const room = FIRST_LINE_CHARS - outages.join('').length;
   const clauses = candidates.find(({ length }) => length > 0) ?? [];
   const [said] = clauses;
-  const headline = clauses.map((clause) => `${opening}; ${clause}`).find(({ length }) => length <= room);
+  const headline = clauses.map((clause) => `${opening}${separator}${clause}`).find(({ length }) => length <= room);
   if (headline !== undefined || said === undefined) return { headline: headline ?? opening, said, notes: [] };
   return { headline: opening, said, notes: [asSentence(said)] };
 }

@@ -15,15 +15,15 @@ describe('get_node_status', () => {
   });
   afterAll(() => h.close());
 
-  test('the default sections of a healthy node take 14 requests, plus privilege lookups, and none twice', async () => {
+  test('the default sections of a healthy node take 18 requests, plus privilege lookups, and none twice', async () => {
     const healthy = await openHarness({ demo: await createLocalCluster({ frozenClock: true }, createScene({})) });
     await healthy.call('get_node_status', { node: 'pve1' });
     await healthy.close();
     const { requests } = healthy.demo;
     const asked = requests.filter(({ path }) => !path.startsWith('/access/')).map(({ path, query }) => [path, query]);
-    expect(asked).toHaveLength(14);
+    expect(asked).toHaveLength(18);
     expect(new Set(asked.map((one) => JSON.stringify(one))).size).toBe(asked.length);
-    expect(requests.length).toBeLessThanOrEqual(19);
+    expect(requests.length).toBeLessThanOrEqual(23);
   });
 
   test('the default sections show its figures', async () => {
@@ -31,14 +31,13 @@ describe('get_node_status', () => {
     const node = worldOf(h.demo).nodes.find((n) => n.node === 'pve1');
     const status = recordOf(text, 'status');
     expect(status).toMatchObject({
-      status: 'online',
       cpus: String(node?.maxcpu),
       cpu_model: node?.cpuModel,
       memory: formatBytes(node?.maxmem ?? 0),
       load: node?.loadavg.map(String).join(', '),
       boot: 'efi',
     });
-    expect(text.split('\n')[0]).toMatch(/^Node pve1 is online, up 41 d, CPU .* of 32 CPUs, memory .* of 128 GiB/);
+    expect(text.split('\n')[0]).toMatch(/^Node pve1 is online, up 41 d; /);
   });
 
   test('sections=backup_defaults shows the backup defaults, with nested settings on one line', async () => {
@@ -53,11 +52,12 @@ describe('get_node_status', () => {
       ['pve-ha-lrm', 'failed'],
       ['chrony', 'dead'],
     ]);
-    expect(text.split('\n')[0]).toContain('1 service failed');
+    expect(tableOf(text, 'findings').map((row) => row['id'])).toEqual(expect.arrayContaining(['PVE-N08', 'PVE-N10', 'PVE-N11']));
     const skew = worldOf(h.demo).areas.maintenance.node('pve2').clockSkew;
     const skewNote = /clock is (\d+) s (ahead|behind)/;
-    expect(skewNote.exec(headlineOf(text))?.[2]).toBe('ahead');
-    const told = Number(skewNote.exec(text)?.[1]);
+    const clock = (await h.call('get_node_status', { node: 'pve2', sections: ['time'] })).text;
+    expect(skewNote.exec(headlineOf(clock))?.[2]).toBe('ahead');
+    const told = Number(skewNote.exec(clock)?.[1]);
     expect(Math.abs(told - skew)).toBeLessThanOrEqual(1);
     expect((await h.call('get_node_status', { node: 'pve1' })).text).not.toMatch(skewNote);
     expect((await h.call('get_node_status', { node: 'pve2', sections: ['time', 'reboot'] })).text).toMatch(skewNote);
@@ -177,7 +177,7 @@ describe('get_node_status', () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: '/nodes/pve1/services' });
     const { text } = await h.call('get_node_status', { node: 'pve1' });
     off();
-    expect(recordOf(text, 'status')['status']).toBe('online');
+    expect(recordOf(text, 'status')['boot']).toBe('efi');
     expect(text).toContain('Problem: pve1 (upstream)');
     expect(text).not.toContain('## services_not_running');
   });
@@ -209,7 +209,7 @@ test("the CPU load comes from the cluster, not from the node's own status", asyn
     path === '/cluster/resources' ? rows : path.endsWith('/status') ? { cpu: 0, wait: 0, cpuinfo: { cpus: 2 } } : [],
   );
   const { headline, sections } = await getNodeStatus.prepare({ node: 'n1', sections: ['status'] }).run(call, FIRST_PAGE);
-  expect(headline).toContain('CPU 74% of 2 CPUs');
+  expect(headline).toContain('1.5 of 2 CPUs');
   expect(sections['status']).toMatchObject({ cpu: 0.74 });
 });
 

@@ -1,25 +1,28 @@
 import { z } from 'zod';
+import type { SectionsOf } from '../../answer/spec.ts';
 import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import { guestCoverage, type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
-import { needRows } from '../../pve/needs/need-rows.ts';
+import type { Dependency } from '../../pve/needs/dependencies.ts';
 import { hasZfs } from '../../pve/nodes/node-memory.ts';
 import type { NodeStatus } from '../../pve/nodes/read-node-status.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { node } from '../../pve/tool/params.ts';
-import { findingRows } from '../health/subject/show-findings.ts';
+import { findingSections, infoNotes, uncheckedGaps } from '../health/subject/show-findings.ts';
 import { describeReboot, readReboot, rebootNotes, rebootSections } from '../placement/reboot-answer.ts';
-import { nodeHeadline } from './node-headline.ts';
+import { nodeHeadline, usageText } from './node-headline.ts';
 import { describeMemoryUse, memoryUse } from './node-memory-use.ts';
 import { nextForNode } from './node-next.ts';
 import { nodeOutput } from './node-output.ts';
 import { clockText, statusRecord } from './node-records.ts';
 import { readOfflineAnswer } from './offline-node.ts';
 import { readBootFindings } from './read-boot-findings.ts';
-import { lastBootText, pastNotes, pastSections, readNodePast } from './read-node-past.ts';
+import { lastBootText, pastNotes, pastSections } from './read-node-past.ts';
 import { readNodeSections, SECTIONS, wantedSections } from './read-node-sections.ts';
 import { type NodeState, readNodeState } from './read-node-state.ts';
+
+type NodeRecord = NonNullable<SectionsOf<typeof nodeOutput>['status']>;
 
 export const getNodeStatus = defineTool({
   name: 'get_node_status',
@@ -51,38 +54,48 @@ export const getNodeStatus = defineTool({
         ? readReboot(call, inventory, args.node, readBootFindings(call, args.node))
         : NOT_ASKED,
     ]);
-    const { status, services, clock } = own;
+    const { status, services, clockFault: clock } = own;
     // A node that doesn't even report its status is asked for nothing more.
-    const [state, past] = await Promise.all([
-      status === undefined ? NOT_ASKED : readNodeState(call, inventory, known, status),
-      status === undefined ? NOT_ASKED : readNodePast(call, inventory, args.node),
-    ]);
-    const gaps = mergeGaps(seen, own.gaps, state, past, reboot);
-    const facts = { node: known, inventory, wantsStatus, status, services, clock, state: state.data, past: past.data, gaps };
+    const current = status === undefined ? NOT_ASKED : await readNodeState(call, inventory, known, status, own.clock);
+    const { data: state } = current;
+    const told = mergeGaps(seen, own.gaps, current, reboot);
+    const gaps = mergeGaps(told, uncheckedGaps(state?.examination.unchecked ?? [], told));
+    const facts = { node: known, inventory, wantsStatus, status, services, clock, state, gaps };
+    const line =
+      reboot.data === undefined
+        ? nodeHeadline(facts, call.now())
+        : { headline: describeReboot(reboot.data), said: undefined, notes: [] };
+    const found = state && stateSections(state, call.now());
+    const record = {
+      ...statusRecord(status, known, inventory, seen),
+      last_boot: state && lastBootText(state.past),
+      io_delay: state?.ioDelay,
+      // Without the node's reports, its guests would seem to use nothing.
+      mem_used_by: known.reports ? memoryText(args.node, status, state, inventory, seen) : undefined,
+    };
+    const { time, services_not_running: stopped = [] } = own.sections;
     return {
-      headline: reboot.data === undefined ? nodeHeadline(facts, call.now()) : describeReboot(reboot.data),
+      headline: line.headline,
       sections: {
         ...(reboot.data && rebootSections(reboot.data)),
-        ...(state.data && stateSections(state.data, args.node)),
-        ...(past.data && pastSections(past.data, call.now())),
+        ...found?.sections,
         ...own.sections,
-        status: wantsStatus
-          ? {
-              ...statusRecord(status, known, inventory, seen),
-              last_boot: past.data && lastBootText(past.data),
-              io_delay: state.data?.ioDelay,
-              // Without the node's reports, its guests would seem to use nothing.
-              mem_used_by: known.reports ? memoryText(args.node, status, state.data, inventory, seen) : undefined,
-            }
-          : undefined,
+        status: wantsStatus ? record : undefined,
       },
-      inText: { services_not_running: nonEmpty(own.sections.services_not_running ?? []) },
+      inText: {
+        ...found?.inText,
+        ...(status && reboot.data === undefined && { status: briefStatus(record, line.said === usageText(facts)) }),
+        services_not_running: nonEmpty(stopped),
+        time: time && { ...time, clock_offset_from_api_node: time.clock_offset_from_api_node || undefined },
+      },
       gaps,
       notes: [
-        ...(past.data === undefined ? [] : pastNotes(past.data, status?.uptime)),
+        ...line.notes,
+        ...(state === undefined ? [] : pastNotes(state.past, status?.uptime)),
         ...(reboot.data === undefined ? [] : rebootNotes(reboot.data)),
         // The headline is about the reboot then.
         ...(reboot.data === undefined || clock === undefined ? [] : [`${args.node}: ${clockText(clock)}.`]),
+        ...(state?.examination.isWrong === true ? infoNotes(state.examination) : []),
         ...own.notes,
       ],
       next: nextForNode(facts),
@@ -90,12 +103,28 @@ export const getNodeStatus = defineTool({
   },
 });
 
-function stateSections({ strains, findings, needs, running }: NodeState, name: string) {
+/** From this share on, it matters what a node's used memory consists of. */
+const MUCH_MEMORY = 0.5;
+
+/** Leaves out what the first line says, and what says nothing. */
+function briefStatus(record: NodeRecord, isUsageSaid: boolean): NodeRecord {
+  const { status, uptime, ksm, ...rest } = record;
+  const brief = { ...rest, ksm: ksm || undefined };
+  if (!isUsageSaid) return brief;
+  const usedBy = (record.mem ?? 0) < MUCH_MEMORY ? undefined : record.mem_used_by;
+  return { ...brief, cpu: undefined, mem: undefined, mem_used_by: usedBy };
+}
+
+function stateSections({ examination, past, loads, running, waitsForDisks }: NodeState, nowMs: number) {
+  // The status says how the node itself is.
+  const dependencies = examination.dependencies.filter(({ kind }) => kind !== 'node');
+  const isTelling = ({ kind, settings, isBusy, isMissing }: Dependency): boolean =>
+    settings !== undefined || isBusy === true || isMissing === true || (waitsForDisks && kind !== 'storage');
+  const { sections } = findingSections({ ...examination, dependencies });
+  const { inText } = findingSections({ ...examination, dependencies: dependencies.filter(isTelling) });
   return {
-    strain: nonEmpty(strains),
-    findings: findingRows(findings, { subject: { isNode: true, needs: { node: name, storages: 'all' } } }),
-    depends_on: nonEmpty(needRows(needs, name)),
-    running_tasks: nonEmpty(running),
+    sections: { ...sections, ...pastSections(past, nowMs), strain: nonEmpty(loads), running_tasks: nonEmpty(running) },
+    inText,
   };
 }
 
@@ -110,6 +139,6 @@ function memoryText(
   if (used === undefined) return undefined;
   const seesAllGuests = seen.coverage === 'complete';
   return describeMemoryUse(
-    memoryUse({ node: name, used, cache: state?.cache?.size, hasZfs: hasZfs(name, storages), guests, seesAllGuests }),
+    memoryUse({ node: name, used, cache: state?.cache, hasZfs: hasZfs(name, storages), guests, seesAllGuests }),
   );
 }

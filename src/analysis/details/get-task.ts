@@ -9,34 +9,35 @@ import { type LogLine, linesWith, MAX_EXCERPT_LINES, numbered, shorterTails, wit
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
 import { hookStatusMeaning } from '../../pve/guests/hook-status.ts';
-import { labelled } from '../../pve/inventory/guest-names.ts';
-import { type Guest, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
-import { inTrouble, needRows, needsTable, nextForNeeds } from '../../pve/needs/need-rows.ts';
+import type { Dependency } from '../../pve/needs/dependencies.ts';
 import { taskExcerpt } from '../../pve/tasks/failure-reason.ts';
 import { guestRows, involvedIn, vmidsOfTask } from '../../pve/tasks/involved.ts';
 import { isTroubled, isUnexplained } from '../../pve/tasks/read-causes.ts';
 import { readTaskLogForSearch, readTaskLogHead, readTaskLogTail, type TaskLog } from '../../pve/tasks/read-task-log.ts';
-import {
-  FAILURES,
-  hasSucceeded,
-  parseUpid,
-  readTaskStatus,
-  type TaskState,
-  type TaskStatus,
-} from '../../pve/tasks/read-tasks.ts';
-import { describeError, isHarmful, type SurvivedError, survivedErrors } from '../../pve/tasks/survived-errors.ts';
+import { FAILURES, hasSucceeded, parseUpid, readTaskStatus, type TaskStatus } from '../../pve/tasks/read-tasks.ts';
+import { survivedErrors } from '../../pve/tasks/survived-errors.ts';
 import { backupOutcomes, causeIn, explainFailure, type FailureReading, leavesCauseOpen } from '../../pve/tasks/task-failure.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { upid } from '../../pve/tool/params.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { type MissingTools, see, textFor, type Words } from '../../words/phrase.ts';
+import {
+  dependencyColumns,
+  type Examined,
+  findingSections,
+  findingStep,
+  findingsTable,
+  urgentFault,
+} from '../health/subject/show-findings.ts';
+import { examineTask } from './examine-task.ts';
 import { readBeforeTask } from './read-before-task.ts';
 import { lockHolderText } from './read-lock-holder.ts';
 import { readTaskConfig, startSettingsText } from './read-task-config.ts';
 import { readTaskJournal } from './read-task-journal.ts';
-import { faultsNow, readTaskNeeds } from './read-task-needs.ts';
+import { taskHeadline } from './task-headline.ts';
 
 const DEFAULT_LINES = 30;
 /** Longer lines are shortened in the middle, depending on whether the log was asked for. */
@@ -80,7 +81,8 @@ export const getTask = defineTool({
       { vmid: int(), name: text(), result: text(), why: text(), errors: list('what the errors that it survived mean') },
       'outcome of each guest in a backup task',
     ),
-    related_objects: needsTable,
+    findings: findingsTable,
+    related_objects: table(dependencyColumns),
     start_settings: prose("its guest's present settings that a start can fail on"),
     journal: prose('trouble with its guest or node while it ran, and in the boot since which every start has failed'),
     log_excerpt: prose('errors, warnings and the end'),
@@ -132,10 +134,8 @@ export const getTask = defineTool({
     const involved = involvedIn(node, vmidsOfTask(parts, outcomes), logText, inventory);
     const start = status.start ?? parts.start;
     const isSlow = status.state === 'running' && !does(parts, 'console') && call.now() / 1000 - start > SLOW_S;
-    const needs =
-      (troubled || isSlow) && args.grep === undefined
-        ? await readTaskNeeds(call, inventory, parts, involved, logText)
-        : NOT_ASKED;
+    const examined =
+      (troubled || isSlow) && args.grep === undefined ? await examineTask(call, inventory, parts, involved, logText) : NOT_ASKED;
     const seeksCause = failed && args.grep === undefined;
     const config = seeksCause ? await readTaskConfig(call, inventory, involved) : NOT_ASKED;
     const task = { ...parts, upid: args.upid, node, start, status: status.exitStatus };
@@ -144,10 +144,9 @@ export const getTask = defineTool({
       ? await readTaskJournal(call, inventory, task, involved, config.data, before.data?.listed)
       : NOT_ASKED;
     const ofHook = hookStatusMeaning(logText, config.data);
-    const states = needs.data ?? [];
-    const related = failed ? [...guestRows(involved), ...needRows(states, node)] : needRows(inTrouble(states), node);
+    const found = examined.data && examinedSections(examined.data, failed ? guestRows(involved) : []);
     const failure = failed ? explainFailure(searched, ending, involved) : undefined;
-    const steps = nextForNeeds(states);
+    const fault = examined.data && urgentFault(examined.data);
     const isOpen = failure !== undefined && leavesCauseOpen(failure, outcomes);
     // What a migration's target logged is not in the task's log.
     const unseenTarget = failed && journal.data === undefined ? involved.target : undefined;
@@ -169,29 +168,41 @@ export const getTask = defineTool({
           errors: nonEmpty([...new Set(survived.filter(({ vmid }) => vmid === outcome.vmid).map(({ means }) => means))]),
         })),
       ),
-      related_objects: nonEmpty(related),
+      ...found?.sections,
       start_settings: does(parts, 'start') && call.guestSettings ? startSettingsText(config.data, involved) : undefined,
       journal: journal.data,
       log_excerpt: excerpt && numbered(excerpt),
     };
+    const { lockHolder, change } = before.data ?? {};
+    const gaps = mergeGaps(...[whole, shown, examined, config, journal, before].filter((r) => r !== undefined));
+    const line = taskHeadline({ ...parts, status, cause, errors: underOk, guests: inventory.guests }, gaps);
+    const unlessSaid = (error: string | undefined) => (error !== undefined && line.headline.includes(error) ? undefined : error);
+    const inText = {
+      task: { ...sections.task, exit_status: unlessSaid(status.exitStatus) },
+      why: sections.why && unlessEmpty({ ...sections.why, reason: unlessSaid(sections.why.reason) }),
+      guests: sections.guests?.map((row) => ({ ...row, why: unlessSaid(row.why) })),
+      ...found?.inText,
+      // A search gets all the room for its lines.
+      ...(matching && { why: undefined, guests: undefined }),
+    };
     const page = (log: readonly LogLine[]) => ({
       sections: { ...sections, log: log.length === 0 ? undefined : numbered(log) },
+      inText,
       notes: [
-        ...notesFor(matching?.length, log.length, whole, shown),
+        ...line.notes,
+        ...(lockHolder === undefined ? [] : [`When it began, ${lockHolderText(lockHolder, task)}.`]),
+        ...(change === undefined ? [] : [`Earlier: ${change}.`]),
+        ...notesFor(matching?.length, log, whole, shown),
         ...(matching === undefined && log.length < lines.length ? [`Only the last ${log.length} lines fit.`] : []),
         ...(isThinned ? ['Lines that differ only in their numbers are left out; log=tail shows them.'] : []),
         ...(isQuiet ? ['log=tail shows the end of the log.'] : []),
       ],
     });
-    const earlier = [before.data?.lockHolder && lockHolderText(before.data.lockHolder, task), before.data?.change];
-    const result = resultOf(status, cause, underOk, inventory.guests);
     return {
-      headline: headline(parts, whole?.data?.total ?? shown?.data?.total, result, earlier) + faultsNow(states, node),
+      headline: line.headline,
       ...page(lines),
-      // A search gets all the room for its lines.
-      inText: matching && { why: undefined, guests: undefined, related_objects: undefined },
-      gaps: mergeGaps(...[whole, shown, needs, config, journal, before].filter((r) => r !== undefined)),
-      next: steps.length === 0 ? timelines.map((name) => timelineAround(name, start, call.now())) : steps,
+      gaps,
+      next: [...findingStep(fault, 'get_task'), ...timelines.map((name) => timelineAround(name, start, call.now()))],
       *shorter() {
         if (args.log !== 'head') for (const tail of shorterTails(lines)) yield page(tail);
       },
@@ -199,7 +210,20 @@ export const getTask = defineTool({
   },
 });
 
-/** If nothing is wrong now, the cause is in what else happened on the node at the time. */
+/** The text has only what the log names, and what the findings don't say. */
+function examinedSections(examined: Examined, ofGuests: ReturnType<typeof guestRows>) {
+  const isTelling = ({ settings, isBusy, isMissing }: Dependency): boolean =>
+    settings !== undefined || isBusy === true || isMissing === true;
+  const { sections } = findingSections(examined);
+  const { inText } = findingSections({ ...examined, dependencies: examined.dependencies.filter(isTelling) });
+  const withGuests = ({ findings, depends_on: rows }: typeof sections) => ({
+    findings,
+    related_objects: nonEmpty([...ofGuests, ...(rows ?? [])]),
+  });
+  return { sections: withGuests(sections), inText: withGuests(inText) };
+}
+
+/** A cause that the log leaves open can be in what else happened on the node at the time. */
 function timelineAround(node: string, start: number, nowMs: number): Words {
   const end = start + DAY / 2;
   const until = end < nowMs / 1000 ? ` until=${isoTime(end)}` : '';
@@ -217,12 +241,15 @@ function whyOf(
   missing: MissingTools | undefined,
 ) {
   const causes = ofHook === undefined ? explanations : [...explanations, ofHook];
-  const why = {
+  return unlessEmpty({
     reason: reason === exitStatus ? undefined : reason,
     log_stops_at: stopsAt,
     possible_causes: nonEmpty(causes.map((words) => textFor(missing, words))),
-  };
-  return Object.values(why).some((value) => value !== undefined) ? why : undefined;
+  });
+}
+
+function unlessEmpty<T extends object>(values: T): T | undefined {
+  return Object.values(values).some((value) => value !== undefined) ? values : undefined;
 }
 
 /** A node returns the same error for a task that never existed and a task whose log has been deleted. */
@@ -262,59 +289,18 @@ async function part(
   );
 }
 
-const ENDINGS: Readonly<Record<TaskState, string>> = {
-  running: 'is running',
-  ok: 'succeeded',
-  warning: 'ended with warnings',
-  failed: 'failed',
-  unknown: 'ended with an unknown result',
-  closed: 'ended when its console was closed',
-};
-
-function headline(
-  parts: { type: string; id: string; node: string },
-  total: number | undefined,
-  result: string,
-  before: readonly (string | undefined)[],
-): string {
-  const what = `Task ${parts.type}${parts.id === '' ? '' : ` ${parts.id}`} on ${parts.node}`;
-  const size = total === undefined ? undefined : counted(total, 'log line');
-  return [`${what} ${result}`, size, ...before].filter((clause) => clause !== undefined).join('; ');
-}
-
-/** @param errors those of a task that succeeded, most severe first */
-function resultOf(
-  status: TaskStatus,
-  cause: string | undefined,
-  errors: readonly SurvivedError[],
-  guests: readonly Guest[],
-): string {
-  const [worst] = errors;
-  // A harmless error matters less than the warning that the status counts.
-  if (worst !== undefined && (cause === undefined || isHarmful(worst))) {
-    const ending = status.state === 'ok' ? 'ended OK' : endingOf(status);
-    const whose = worst.vmid === undefined ? '' : `${labelled(worst.vmid, guests)}: `;
-    return `${ending}, but logged ${counted(errors.length, 'error')}: ${whose}${describeError(worst)}`;
-  }
-  if (cause === undefined) return endingOf(status);
-  return `${status.state === 'warning' ? endingOf(status) : ENDINGS[status.state]}: ${cause}`;
-}
-
-function endingOf({ state, exitStatus = '' }: TaskStatus): string {
-  const warnings = /^WARNINGS: (\d+)$/.exec(exitStatus)?.[1];
-  if (state === 'warning' && warnings !== undefined) return `ended with ${counted(Number(warnings), 'warning')}`;
-  if (exitStatus === '' || exitStatus === 'OK') return ENDINGS[state];
-  return `${ENDINGS[state]} (${exitStatus.replace(/^\d+$/, 'exit status $&')})`;
-}
-
 function notesFor(
   matches: number | undefined,
-  fitting: number,
+  lines: readonly LogLine[],
   whole: Reading<TaskLog | undefined> | undefined,
   shown: Reading<TaskLog | undefined> | undefined,
 ): string[] {
   const notes: string[] = [];
   const log = whole?.data ?? shown?.data;
+  const { length: fitting } = lines;
+  // The number of its last line says it otherwise.
+  if (shown?.data !== undefined && (lines.at(-1)?.n ?? 0) < shown.data.total)
+    notes.push(`The log has ${counted(shown.data.total, 'line')}.`);
   if (log?.gone === true) notes.push('The log file no longer exists on the node (old logs are deleted).');
   if (matches !== undefined) {
     notes.push(

@@ -13,12 +13,10 @@ import {
   visiblePrefix,
   withGaps,
 } from '../../api/reading.ts';
-import { nonEmpty } from '../../collections/non-empty.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
-import { inTrouble, needColumns, needRows, nextForNeeds } from '../../pve/needs/need-rows.ts';
 import { isTroubled, isUnexplained, readCauses, readEvidence } from '../../pve/tasks/read-causes.ts';
 import { ALL_TASKS } from '../../pve/tasks/read-kept-since.ts';
 import {
@@ -43,8 +41,9 @@ import { DAY, HOUR } from '../../time/durations.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { parseTimeParam } from '../../tool/time-param.ts';
 import { type MissingTools, phrase, textFor } from '../../words/phrase.ts';
+import { dependencyColumns, faultRows, findingStep, urgentFault } from '../health/subject/show-findings.ts';
+import { examineListedTask } from './examine-task.ts';
 import { lockHolderText, metLock, readLockHolder } from './read-lock-holder.ts';
-import { faultsNow, readListedTaskNeeds } from './read-task-needs.ts';
 
 /** How far back to look for consecutive failures, in seconds. */
 const ROW_SPAN = 30 * DAY;
@@ -96,7 +95,7 @@ export const listRecentTasks = defineTool({
       succeeded_later: time('the next run of a failed task, if it succeeded'),
       upid: text(),
     }),
-    depends_on: table(needColumns, 'what the newest failed task needed, if it is in trouble now'),
+    depends_on: table(dependencyColumns, 'what the newest failed task needed, if it is in trouble now'),
     log_excerpt: prose('of the newest task that failed or warned'),
   },
   async run(args, call, page) {
@@ -135,9 +134,8 @@ export const listRecentTasks = defineTool({
     const evidence = await readEvidence(call, inventory.guests, { explain: open, max: MAX_CAUSES, quote });
     const { causes, excerpt } = evidence.data;
     const isStanding = quote !== undefined && FAILURES.includes(quote.state) && quote.recovery === undefined;
-    const needs = isStanding && !isSurvey ? await readListedTaskNeeds(call, inventory, quote) : NOT_ASKED;
-    const lockHolder = isStanding ? await readRivalClause(call, quote, reading.data.tasks) : NOT_ASKED;
-    const ailing = inTrouble(needs.data ?? []);
+    const examined = isStanding && !isSurvey ? await examineListedTask(call, inventory, quote) : NOT_ASKED;
+    const lockHolder = isStanding ? await readLockHolderClause(call, quote, reading.data.tasks) : NOT_ASKED;
     const hungSince = page.asked - thresholdOf(call.session.health.thresholds, 'task-hours') * HOUR;
     const hung = state === 'failed' || state === 'problem' ? alike.filter((task) => runsSince(task, hungSince)) : [];
     const unread = open.filter(isUnexplained).slice(MAX_CAUSES).length;
@@ -162,10 +160,10 @@ export const listRecentTasks = defineTool({
     const recoveries = new Map(rows.map(({ last, recovery }) => [last, recovery]));
     const everyRun = tasks.map((task) => rowOf({ ...task, ...streakOf([task]), recovery: recoveries.get(task) }));
     return {
-      headline: `${total}${rest}${caveat}${byState}${reach}${stuck}${lockHolder.data ?? ''}${faultsNow(ailing, args.node)}`,
+      headline: `${total}${rest}${caveat}${byState}${reach}${stuck}${lockHolder.data ?? ''}`,
       sections: {
         tasks: { rows: keyed.map(rowOf), key: sortKey },
-        depends_on: nonEmpty(needRows(ailing, args.node)),
+        depends_on: examined.data && faultRows(examined.data, args.node),
         log_excerpt: excerpt,
       },
       // Who started a task doesn't tell why it failed, and its upid has the user.
@@ -178,7 +176,7 @@ export const listRecentTasks = defineTool({
         reading,
         known,
         evidence,
-        needs,
+        examined,
         lockHolder,
         truncationGaps(reading.data.more, `only the newest ${ALL_TASKS} tasks of each node were read`),
       ),
@@ -197,7 +195,7 @@ export const listRecentTasks = defineTool({
           ? []
           : [`The cause of failure was not looked up for ${counted(unread, 'task')}; use get_task to see it.`]),
       ],
-      next: nextForNeeds(ailing),
+      next: findingStep(examined.data && urgentFault(examined.data), 'list_recent_tasks'),
     };
   },
 });
@@ -287,7 +285,7 @@ function summary(tasks: readonly Task[]): string {
 }
 
 /** Names the task that held the lock which a failed one met. */
-async function readRivalClause(call: Call, task: Task, listed: readonly Task[]): Promise<Reading<string | undefined>> {
+async function readLockHolderClause(call: Call, task: Task, listed: readonly Task[]): Promise<Reading<string | undefined>> {
   if (task.start === undefined || !metLock(task.status)) return NOT_ASKED;
   const failed = { ...task, start: task.start };
   const ofNode = listed.filter(({ node }) => node === task.node);

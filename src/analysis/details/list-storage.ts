@@ -1,20 +1,40 @@
 import { z } from 'zod';
-import { bytes, extra, list, percent, prose, table, text } from '../../answer/spec.ts';
-import { counted, formatBytes, inSentence, shareOf, shortList } from '../../answer/units.ts';
-import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { bytes, extra, list, percent, prose, type SortKey, table, text } from '../../answer/spec.ts';
+import { counted, formatBytes, inSentence, shareOf } from '../../answer/units.ts';
+import { type Gaps, mergeGaps, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
-import { type ThresholdName, thresholdOf } from '../../config/health-thresholds.ts';
+import type { Call } from '../../pve/api/call.ts';
 import { readInventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
-import { describeFaults, needColumns, needRows, nextForNeeds } from '../../pve/needs/need-rows.ts';
+import type { Dependency } from '../../pve/needs/dependencies.ts';
+import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
 import { readVerifiedState, withLiveState } from '../../pve/storage/read-space.ts';
-import { mergeStorages, readStorageDefinitions, type Storage, storageLabel, storagesOf } from '../../pve/storage/read-storage.ts';
+import {
+  mergeStorages,
+  notableOptions,
+  readStorageDefinitions,
+  type Storage,
+  storageLabel,
+  storagesOf,
+} from '../../pve/storage/read-storage.ts';
 import { CONTENT_KINDS } from '../../pve/storage/read-storage-content.ts';
-import { fullnessOf, nodesWithoutMount, sharedInNameOnly, zfsPoolOf } from '../../pve/storage/storage-health.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { node } from '../../pve/tool/params.ts';
-import { readStorageLines, readStorageNeeds } from './read-storage-needs.ts';
+import { see, type Words } from '../../words/phrase.ts';
+import { examineStorages } from '../health/subject/examine-storages.ts';
+import {
+  dependencyColumns,
+  type Examined,
+  findingClauses,
+  findingSections,
+  findingStep,
+  findingsTable,
+  infoNotes,
+  worstFinding,
+} from '../health/subject/show-findings.ts';
+import { isAbout } from '../health/subject/subject.ts';
+import { asSentence, firstLine } from './first-line.ts';
 
 export const listStorage = defineTool({
   name: 'list_storage',
@@ -49,10 +69,11 @@ export const listStorage = defineTool({
       retention: extra(text('backup retention')),
       unreachable_from: list("online nodes that can't reach it"),
     }),
-    depends_on: table(needColumns, 'what the storages that are away or nearly full lie on'),
+    findings: findingsTable,
+    depends_on: table(dependencyColumns, 'what the storages with a finding lie on'),
     journal: prose('lines of the last day about the storages that are away'),
   },
-  async run(args, call) {
+  async run(args, call, page) {
     const [inventory, definitions] = await Promise.all([readInventory(call), readStorageDefinitions(call)]);
     const { node } = args;
     if (node !== undefined) requireNode(inventory, node);
@@ -73,50 +94,40 @@ export const listStorage = defineTool({
     const everyNode = inventory.nodes.length;
     const sharing = byFileSystem(found).flatMap((group) => (group.length < 2 ? [] : group.map(storageLabel).join(', ')));
     const onRoot = found.filter((s) => isOnRoot(s, inventory.nodes));
-    const pools = all.flatMap((s) => zfsPoolOf(s) ?? []);
-    const unmounted = found.filter((s) => nodesWithoutMount(s, pools, inventory.nodes).length > 0);
-    const threshold = (name: ThresholdName): number => thresholdOf(call.session.health.thresholds, name);
-    const full = found.filter((s) => fullnessOf(s, free.get(s), threshold) !== undefined);
     const away = found.filter((s) => s.state === 'inactive' || s.unreachableFrom.length > 0);
-    const needs = await readStorageNeeds(call, inventory, { away, full, silent, node });
-    const journal = await readStorageLines(call, away, needs.data);
-    const below = needs.data.filter(({ kind }) => kind !== 'storage');
-    // The row of a storage that is away says where it is, and how it is mounted.
-    const shownNeeds = needs.data.filter((need) => below.includes(need) || away.some((s) => s.storage === need.name));
-    const home = everyNode === 1 ? inventory.nodes[0]?.node : node;
+    const { data: examined, ...unexamined } = await examineStorages(call, inventory, { storages: found, silent, node });
+    const lost = examined.dependencies.filter(({ kind, name }) => kind === 'storage' && away.some((s) => s.storage === name));
+    const journal = await readStorageLines(call, away, lost, examined);
+    const gaps = mergeGaps(definitions, live, reportGaps(inventory, asked), unexamined, journal);
+    const worst = worstFinding(examined);
+    const space = room(found, free);
+    const opening = `${amount(found, all, definitions)}${args.state === undefined ? counts(found) : ` (state: ${args.state})`}`;
+    const line = firstLine(opening, [findingClauses(worst, examined), space], gaps);
+    const shown = examinedSections(examined, lost);
+    const rows = found.map((s) => ({
+      ...s,
+      type: s.plugin,
+      nodes: s.shared && s.nodes.length === everyNode ? ['shared'] : s.nodes,
+      used: shareOf(s.used, s.total),
+      free: free.get(s),
+      location: s.namespace === undefined ? s.place : `${s.place ?? ''} namespace ${s.namespace}`.trim(),
+      options: nonEmpty(definitions.data.find(({ storage }) => storage === s.storage)?.options ?? []),
+      unreachable_from: nonEmpty(s.unreachableFrom),
+    }));
+    const briefRows = rows.map((row) => ({
+      ...row,
+      options: nonEmpty(notableOptions(row.options)),
+    }));
     return {
-      headline: [
-        `${amount(found, all, definitions)}${args.state === undefined ? counts(found) : ` (state: ${args.state})`}`,
-        ...silent.flatMap(({ node, how, suspects }) => (how === 'hangs' ? named(`probably hanging on ${node}`, suspects) : [])),
-        ...room(found, free),
-        ...named('nearly full', full),
-        ...named('probably not mounted', unmounted),
-        ...named(
-          'marked as shared, but not the same on all nodes',
-          found.filter((s) => !unmounted.includes(s) && sharedInNameOnly(s, inventory.nodes) !== undefined),
-        ),
-        ...describeFaults(below, home),
-      ].join('; '),
-      sections: {
-        storages: {
-          rows: found.map((s) => ({
-            ...s,
-            type: s.plugin,
-            nodes: s.shared && s.nodes.length === everyNode ? ['shared'] : s.nodes,
-            used: shareOf(s.used, s.total),
-            free: free.get(s),
-            location: s.namespace === undefined ? s.place : `${s.place ?? ''} namespace ${s.namespace}`.trim(),
-            options: nonEmpty(definitions.data.find(({ storage }) => storage === s.storage)?.options ?? []),
-            unreachable_from: nonEmpty(s.unreachableFrom),
-          })),
-          key: (row) => [ORDER.indexOf(row.state ?? ''), -(row.used ?? 0), row.storage ?? '', (row.nodes ?? []).join()],
-        },
-        depends_on: nonEmpty(needRows(shownNeeds, home)),
-        journal: journal.data,
-      },
-      gaps: mergeGaps(definitions, live, reportGaps(inventory, asked), needs, journal),
-      next: nextForNeeds(needs.data),
+      headline: line.headline,
+      sections: { storages: { rows, key: sortKey }, ...shown.sections, journal: journal.data },
+      inText: { ...(page.fields === undefined && { storages: { rows: briefRows, key: sortKey } }), ...shown.inText },
+      gaps,
+      next: [...outageStep(lost), ...findingStep(worst, 'list_storage')],
       notes: [
+        ...line.notes,
+        ...(worst === undefined ? [] : space.map(asSentence)),
+        ...infoNotes(examined),
         ...(sharing.length === 0
           ? []
           : [`These storages share a file system, so their free space is counted once: ${sharing.join('; ')}.`]),
@@ -133,6 +144,48 @@ export const listStorage = defineTool({
 
 /** Sort order of storage states. Within a state, the fullest storage comes first. */
 const ORDER: readonly string[] = ['inactive', 'available', 'unknown', 'disabled'];
+
+interface Sortable {
+  readonly state?: string | null | undefined;
+  readonly used?: number | null | undefined;
+  readonly storage?: string | null | undefined;
+  readonly nodes?: readonly string[] | null | undefined;
+}
+
+function sortKey(row: Sortable): SortKey {
+  return [ORDER.indexOf(row.state ?? ''), -(row.used ?? 0), row.storage ?? '', (row.nodes ?? []).join()];
+}
+
+/** The table has a storage's figures. One that is away gets a row that says where it is, and how it is mounted. */
+function examinedSections(examined: Examined, lost: readonly Dependency[]) {
+  const dependencies = examined.dependencies.flatMap((one) => {
+    if (one.kind === 'storage') return lost.includes(one) ? [{ ...one, figures: undefined }] : [];
+    return one.kind === 'interface' && lost.length === 0 ? [] : [one];
+  });
+  return findingSections({ ...examined, dependencies });
+}
+
+/** A task that has failed on a storage often says why it is away. */
+function outageStep([first]: readonly Dependency[]): readonly Words[] {
+  return first === undefined ? [] : [see('get_incident_timeline', `node=${first.node} since=24h shows what else failed there.`)];
+}
+
+/** What the nodes have logged about the storages that they can't reach, and about the pools, disks and links under those. */
+async function readStorageLines(
+  call: Call,
+  away: readonly Storage[],
+  lost: readonly Dependency[],
+  { dependencies, findings }: Examined,
+): Promise<Reading<string | undefined>> {
+  const below = dependencies.filter(
+    (one) => one.kind !== 'storage' && (one.isMissing === true || findings.some((found) => isAbout(found, one))),
+  );
+  const servers = away.flatMap(({ shared, place }) => (shared ? (place?.split(':')[0] ?? []) : []));
+  const names = [...[...lost, ...below].map(({ name }) => name), ...servers];
+  const nodes = lost.flatMap(({ node }) => node ?? []);
+  const lines = await readLinesAbout(call, nodes, { names, hardware: away.every(({ shared }) => shared) ? 'network' : 'disk' });
+  return withGaps(pickedText(lines.data, call.now()), lines);
+}
 
 /** Local storages with the same name on several nodes are one storage in the configuration, so they count once. */
 function names(storages: readonly Storage[]): number {
@@ -154,10 +207,6 @@ function room(storages: readonly Storage[], free: ReadonlyMap<Storage, number>):
   const least = storages.some((s) => s.state === 'available' && !free.has(s)) ? 'at least ' : '';
   const backups = forBackups === left ? '' : `, ${formatBytes(forBackups)} of it usable for backups`;
   return [`${least}${formatBytes(left)} free in total${backups}`];
-}
-
-function named(trouble: string, storages: readonly Storage[]): readonly string[] {
-  return storages.length === 0 ? [] : [`${trouble}: ${shortList(storages.map(storageLabel), 3)}`];
 }
 
 /** Builds a suffix such as `: 2 inactive, 1 disabled` or `, all available`; empty if there are no storages. */

@@ -1,17 +1,14 @@
 /** What get_node_status shows. */
 
-import { bool, bytes, duration, entries, int, list, long, percent, prose, record, table, text, time } from '../../answer/spec.ts';
-import { needColumns } from '../../pve/needs/need-rows.ts';
+import { bool, bytes, duration, entries, int, list, percent, prose, record, table, text, time } from '../../answer/spec.ts';
+import { dependencyColumns, findingsTable } from '../health/subject/show-findings.ts';
 import { rebootOutput } from '../placement/reboot-answer.ts';
 
 export const nodeOutput = {
-  strain: table({ what: text(), guests: list('those that take most of it') }, 'what presses on the node'),
-  findings: table(
-    { severity: text(), id: text(), what: text(), evidence: long(text()) },
-    'criticals and warnings of some health checks; check_health node= runs all',
-  ),
-  depends_on: table(needColumns, 'its storages, pools, disks and interfaces that are in trouble or busy'),
-  running_tasks: table({ type: text(), id: text(), start: time(), upid: text() }, 'only if the node is under strain'),
+  strain: table({ what: text(), guests: list('those that take most of it') }, 'what loads the node'),
+  findings: findingsTable,
+  depends_on: table(dependencyColumns, 'its storages and pools'),
+  running_tasks: table({ type: text(), id: text(), start: time(), upid: text() }, 'only if something loads the node'),
   history: prose('what stands out in its last day and week'),
   journal: prose('what stands out in its last day'),
   status: record({

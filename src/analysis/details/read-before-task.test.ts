@@ -4,9 +4,9 @@ import { type Harness, openHarness } from '../../../test/support/harness.ts';
 import { headlineOf, linesOf } from '../../../test/support/read-answer.ts';
 import type { Task, TaskState } from '../../pve/tasks/read-tasks.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
+import { mentionsServer } from './examine-task.ts';
 import { changeBefore } from './read-before-task.ts';
 import { lockHolderOf } from './read-lock-holder.ts';
-import { mentionsServer } from './read-task-needs.ts';
 
 const FAILED = { upid: 'failed', node: 'a', type: 'qmclone', id: '140', start: 10 * DAY };
 
@@ -49,7 +49,7 @@ test.each<[string, Partial<Task>, boolean]>([
   expect(lockHolderOf(FAILED, [other])).toBe(isRival ? other : undefined);
 });
 
-describe("get_task's headline", () => {
+describe("get_task's notes", () => {
   let h: Harness;
   beforeAll(async () => {
     h = await openHarness({ role: 'logs', coarseHistory: true });
@@ -140,8 +140,9 @@ describe("get_task's headline", () => {
     for (const [type, ago, result] of begun) list.add({ type, id: '101', starttime: now - ago, ...ENDINGS[result] });
     h.demo.world.tasks.set('pve1', list.sorted());
     const upid = list.tasks.find(({ status }) => status === ENDINGS.fails.status)?.upid;
-    const [result, ...clauses] = headlineOf((await h.call('get_task', { upid })).text).split('; ');
-    expect(result).toContain('got timeout');
+    const { text: answer } = await h.call('get_task', { upid });
+    const clauses = answer.split('\n').flatMap((line) => /^Note: When it began, (.*)\.$/.exec(line)?.[1] ?? []);
+    expect(headlineOf(answer)).toMatch(/got timeout$/);
     expect(clauses.filter((text) => text.includes('this guest'))).toEqual(clause ? [expect.stringMatching(clause)] : []);
   });
 
@@ -177,8 +178,9 @@ describe("get_task's headline", () => {
   ])('whether it names %s', async (_, backups, failure, isNamed) => {
     const from = h.demo.requests.length;
     const { text } = await h.call('get_task', { upid: failAfter(backups, failure) });
-    expect(headlineOf(text).includes('had been running')).toBe(isNamed);
-    expect(h.demo.requests.slice(from).filter(({ path }) => path.endsWith('/pve1/tasks'))).toHaveLength(1);
+    expect(/^Note: .*had been running/m.test(text)).toBe(isNamed);
+    const lists = h.demo.requests.slice(from).filter(({ path, query }) => path.endsWith('/pve1/tasks') && 'until' in query);
+    expect(lists).toHaveLength(1);
   });
 
   test.each([

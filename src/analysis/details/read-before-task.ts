@@ -22,7 +22,7 @@ interface BeforeTask {
   /** Its node's tasks, up to itself. */
   readonly listed: TaskList | undefined;
   readonly lockHolder: Task | undefined;
-  /** A clause for the headline. */
+  /** A clause for a note. */
   readonly change: string | undefined;
 }
 
@@ -43,7 +43,7 @@ export async function readBeforeTask(call: Call, inventory: Inventory, task: Fai
 }
 
 /**
- * A clause for the headline, about the last change before the first failure in a row.
+ * A clause for a note, about the last change before the first failure in a row.
  *
  * @param tasks its node's, newest first
  */

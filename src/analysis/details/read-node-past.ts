@@ -13,14 +13,15 @@ import type { Explained } from '../../pve/metrics/explain.ts';
 import { historyLine } from '../../pve/metrics/observation-text.ts';
 import { readNodeHistory } from '../../pve/metrics/read-recent-history.ts';
 import { DAY } from '../../time/durations.ts';
+import { type Clauses, only } from './first-line.ts';
 
 export interface NodePast {
   readonly history: readonly Explained[];
   /** Undefined if the journal wasn't read. */
-  readonly journal: JournalGlance | undefined;
+  readonly journal: LastDayJournal | undefined;
 }
 
-interface JournalGlance {
+interface LastDayJournal {
   /** The lines that report trouble, most telling first. */
   readonly lines: readonly LineGroup[];
   /** The boots of the last day, oldest first. */
@@ -52,7 +53,7 @@ export function lastBootText({ journal }: NodePast): string | undefined {
   return boot && bootText(boot);
 }
 
-function onlyBoot({ lines, boots }: JournalGlance): Boot | undefined {
+function onlyBoot({ lines, boots }: LastDayJournal): Boot | undefined {
   const [boot, another] = boots;
   return lines.length === 0 && another === undefined && boot?.after === 'clean' ? boot : undefined;
 }
@@ -65,15 +66,13 @@ export function hasCpuRisen({ history }: NodePast): boolean {
   return history.some(({ observation }) => 'series' in observation && [observation, ...observation.along].some(isCpuRise));
 }
 
-/** For the headline: an abrupt end, and the most telling error. */
-export function pastClauses({ journal }: NodePast, nowMs: number): readonly string[] {
+/** For the first line: an abrupt end, and the most telling error. */
+export function pastClauses({ journal }: NodePast, nowMs: number): readonly Clauses[] {
   const crash = journal?.boots.findLast(({ after }) => after === 'abrupt');
   const error = journal?.lines.find(({ level }) => level === 'error');
   return [
-    ...(crash === undefined ? [] : [`booted ${formatAge(crash.time, nowMs)} after an abrupt end`]),
-    ...(error === undefined
-      ? []
-      : [`logged ${formatAge(error.first, nowMs)}: ${shortenError(groupText(error), HEADLINE_CHARS)}`]),
+    only(crash && `booted ${formatAge(crash.time, nowMs)} after an abrupt end`),
+    only(error && `logged ${formatAge(error.first, nowMs)}: ${shortenError(groupText(error), HEADLINE_CHARS)}`),
   ];
 }
 

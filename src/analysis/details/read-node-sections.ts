@@ -75,7 +75,8 @@ export async function readNodeSections(call: Call, node: string, wanted: readonl
   return {
     status: status.data,
     services: services.data,
-    clock: clock.data && clockFault(clock.data, (name) => thresholdOf(call.session.health.thresholds, name)),
+    clock: clock.data,
+    clockFault: clock.data && clockFault(clock.data, (name) => thresholdOf(call.session.health.thresholds, name)),
     sections: {
       services_not_running: services.data && serviceRows(services.data),
       time: clock.data && clockRecord(clock.data),

@@ -29,8 +29,8 @@ describe('get_ha_status', () => {
         comment: resource.comment ?? '',
       });
     }
-    // Twelve of them are for the services and the storages, because HA is in trouble.
-    expect(requests).toBeLessThanOrEqual(rows.length + 44);
+    // HA is in trouble, so the health checks run on what its guests rest on. They grade a lost storage by the guests that use it.
+    expect(requests).toBeLessThanOrEqual(rows.length + 64);
   });
 
   test('faulty resources come first, each with the reason', () => {

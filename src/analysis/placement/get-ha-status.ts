@@ -16,17 +16,17 @@ import {
 import { ruleStatus } from '../../pve/ha/rule-status.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { type Inventory, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
-import { describeFaults, needColumns, needRows, nextForNeeds } from '../../pve/needs/need-rows.ts';
 import { HA_SERVICES } from '../../pve/nodes/read-services.ts';
 import { pickedText } from '../../pve/related-lines/read-lines-about.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { see } from '../../words/phrase.ts';
+import { dependencyColumns, faultRows, findingClauses, findingStep, urgentFault } from '../health/subject/show-findings.ts';
 import { isRestless, movesText, readRecentMoves } from './ha-moves.ts';
 import { type HaOutlook, haOutlookOf } from './ha-outlook.ts';
 import { readHaReview, type Unmoved, unmovedOf } from './ha-review.ts';
 import { failsBack, preferredNodes } from './ha-rules.ts';
 import type { Model } from './model.ts';
-import { readHaLines, readHaNeeds, reasonClause } from './read-ha-needs.ts';
+import { readHaLines, readHaTrouble, reasonClause } from './read-ha-trouble.ts';
 
 /** Requested HA states in which it is normal for the guest not to be running. */
 const REQUESTED_DOWN: ReadonlySet<string> = new Set(['stopped', 'disabled', 'ignored']);
@@ -64,7 +64,7 @@ export const getHaStatus = defineTool({
       failback: bool(),
       comment: text(),
     }),
-    depends_on: table(needColumns, 'what HA or a guest with a problem needs, if it is in trouble'),
+    depends_on: table(dependencyColumns, 'what HA or a guest with a problem needs, if it is in trouble'),
     journal: prose("HA's and corosync's lines of the last day on two nodes, if HA is in trouble"),
     managers: table({
       role: text(),
@@ -107,14 +107,16 @@ export const getHaStatus = defineTool({
       resources.some((r) => r.vmid === vmid && r.problem !== undefined),
     );
     const suspects = [...managers, ...resources].flatMap(({ node, problem }) => (problem === undefined ? [] : (node ?? [])));
-    const [needs, journal] =
+    const [trouble, journal] =
       inventory.data !== undefined && status !== undefined && isInTrouble(status, resources, managers)
-        ? await Promise.all([readHaNeeds(call, inventory.data, ailing), readHaLines(call, inventory.data, suspects)])
+        ? await Promise.all([readHaTrouble(call, inventory.data, ailing), readHaLines(call, inventory.data, suspects)])
         : [NOT_ASKED, NOT_ASKED];
-    const states = needs.data ?? [];
+    const { services = [], examined } = trouble.data ?? {};
+    const fault = examined && urgentFault(examined);
     const unmoved = review === undefined ? [] : unmovedOf(review.data);
     const clauses = [
-      ...describeFaults(states, undefined),
+      ...services.map(({ service, state }) => `service ${service} ${state}`),
+      ...(examined === undefined || services.length > 0 ? [] : findingClauses(fault, examined).slice(-1)),
       ...reasonClause(journal.data ?? [], call.now()),
       ...maintenanceClause(review?.data.model.ha?.resting, resources),
       ...unmovedClauses(unmoved),
@@ -123,7 +125,10 @@ export const getHaStatus = defineTool({
     ];
     const offline =
       inventory.data === undefined ? NO_GAPS : offlineGaps(inventory.data, new Set(resources.map((r) => r.node ?? '')));
-    const steps = nextForNeeds(states);
+    const steps = [
+      ...services.slice(0, 1).map(({ node }) => see('get_incident_timeline', `node=${node} shows when and why.`)),
+      ...findingStep(fault, 'get_ha_status'),
+    ];
     const toGuest = ailing
       .slice(0, 1)
       .map(({ vmid }) => see('get_guest', `vmid=${vmid} shows its last tasks, and why they failed.`));
@@ -149,7 +154,10 @@ export const getHaStatus = defineTool({
                 // Resources with problems first, then by vmid: vm:9 before vm:100.
                 key: (row: ResourceRow) => [row.rank, Number(row.sid.split(':')[1]) || 0, row.sid],
               },
-        depends_on: nonEmpty(needRows(states, undefined)),
+        depends_on: nonEmpty([
+          ...services.map(({ service, state }) => ({ what: `service ${service}`, current_state: state })),
+          ...((examined && faultRows(examined)) ?? []),
+        ]),
         journal: pickedText(journal.data ?? [], call.now()),
         managers: nonEmpty(managers),
         rules: rules === undefined || rules.length === 0 ? undefined : [...rules].sort(errorsFirst).map(ruleRow),
@@ -161,13 +169,13 @@ export const getHaStatus = defineTool({
                 failback: !g.noFailback,
               })),
       },
-      gaps: mergeGaps(ha, inventory, review ?? NO_GAPS, moves, needs, journal, offline),
+      gaps: mergeGaps(ha, inventory, review ?? NO_GAPS, moves, trouble, journal, offline),
       notes: [
         ...(unseen.length === 0 ? [] : [`The token can't see these guests, so their names are missing: ${sids(unseen)}.`]),
         ...(returning.length === 0
           ? []
           : [`With failback on, HA moves ${sids(returning)} back to a preferred node whenever one is available.`]),
-        ...(states.some(({ name }) => HA_SERVICES.has(name)) ? [WATCHDOG_NOTE] : []),
+        ...(services.some(({ service }) => HA_SERVICES.has(service)) ? [WATCHDOG_NOTE] : []),
       ],
       next: [...(steps.length > 0 ? steps : toGuest), ...toObstacles],
     };

@@ -12,7 +12,7 @@ import { parseIpRange } from '../../pve/inventory/ip-ranges.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 import { needsOfGuest } from '../../pve/needs/needs.ts';
-import { readNeeds } from '../../pve/needs/read-needs.ts';
+import { readDependencies } from '../../pve/needs/read-dependencies.ts';
 import type { LoggedGuest } from '../../pve/related-lines/guest-lines.ts';
 import { readLoggedGuest } from '../../pve/related-lines/read-guest-lines.ts';
 
@@ -70,9 +70,9 @@ async function readOnNode(
   const [inside, live, needs] = await Promise.all([
     runsThere && namesAddress ? readGuestNetwork(call, guest) : NOT_ASKED,
     runsThere && namesProcess ? attempt({ node: guest.node, vmid: guest.vmid }, () => readGuestStatus(call, guest)) : NOT_ASKED,
-    readNeeds(call, inventory, { ...needsOfGuest(there, config), withoutNode: true }),
+    readDependencies(call, inventory, needsOfGuest(there, config)),
   ]);
-  const known = { guest: there, inventory, config, live: live.data, network: inside.data, needs: needs.data };
+  const known = { guest: there, inventory, config, live: live.data, network: inside.data, needs: needs.data.list };
   const logged = await readLoggedGuest(call, digest, known);
   // A guest without an agent reports no addresses, which is no gap in a timeline.
   return withGaps(logged.data, inside.isByDesign === true ? NO_GAPS : inside, live, needs, logged);

@@ -46,11 +46,6 @@ export async function readClusterStatus(call: Call): Promise<ClusterStatus> {
   return known.clustered ? { ...known, quorate: false } : { ...known, clustered: true, quorate: false, lacksCorosync: true };
 }
 
-/** For callers that don't ask about quorum. Source: GET /cluster/status (Sys.Audit on /). */
-export async function readMembers(call: Call): Promise<readonly Member[]> {
-  return parseClusterStatus((await call.get('/cluster/status', {})).data).members;
-}
-
 /** The entry node, if it sees none of several other members. Its own fault is then likelier than one of all the others. */
 export function isolatedNode({ quorate, members, lacksCorosync }: ClusterStatus): string | undefined {
   const online = members.filter((member) => member.online);

@@ -7,12 +7,13 @@ import { isWayOut, stackOf } from '../nodes/network-faults.ts';
 import type { ThinPool, VolumeGroup } from '../nodes/read-lvm.ts';
 import type { NodeInterface, NodeNetwork } from '../nodes/read-node-network.ts';
 import type { ZfsPool } from '../nodes/read-zfs.ts';
-import { mergeStorages, type Storage, type StorageDefinition, storagesOf } from '../storage/read-storage.ts';
+import { isOnRoot } from '../storage/file-systems.ts';
+import { mergeStorages, notableOptions, type Storage, type StorageDefinition, storagesOf } from '../storage/read-storage.ts';
 import { type DiskPool, devicesOf, poolUnder, type StorageMap } from '../storage-map/storage-map.ts';
 import type { Needs } from './needs.ts';
 
 export interface Dependency {
-  readonly kind: 'node' | 'storage' | 'ZFS pool' | 'volume group' | 'thin pool' | 'disk' | 'Ceph' | 'interface';
+  readonly kind: 'node' | 'storage' | 'ZFS pool' | 'volume group' | 'thin pool' | 'Ceph' | 'interface';
   readonly name: string;
   /** Undefined for what is the same on every node. */
   readonly node: string | undefined;
@@ -22,6 +23,10 @@ export interface Dependency {
   readonly settings?: string | undefined;
   /** A scrub or a resilver is no fault, but it is why a pool is slow. */
   readonly isBusy?: boolean;
+  /** True for a storage that its node can't use, and for a pool that a storage names but the node doesn't list. */
+  readonly isMissing?: boolean;
+  /** True for a storage on its node's root file system. */
+  readonly isOnRoot?: boolean;
   /** The disks of a pool, as the pool names them, or the interfaces under a bridge. */
   readonly devices?: readonly string[];
 }
@@ -41,7 +46,8 @@ export function dependenciesOf(needs: Needs, parts: NodeParts): readonly Depende
   const storages = neededStorages(needs, parts);
   const definitions = parts.definitions.filter(({ storage }) => storages.some((one) => one.storage === storage));
   const onNode = [
-    ...storages.map((storage) => storageOf(storage, definitions)),
+    ...storages.map((storage) => storageOf(storage, needs, parts)),
+    ...storagesElsewhere(needs, parts),
     ...thinPoolsUnder(definitions, needs, parts),
     ...poolsUnder(definitions, needs, parts),
     ...interfacesFor(needs, serversToReach(needs, parts), parts.network),
@@ -87,26 +93,40 @@ function nodeOf(name: string, { nodes }: Inventory): OnNode {
   return { kind: 'node', name, figures: joined(node?.status, usedText(node?.mem, node?.maxMem, 'memory ')) };
 }
 
-function storageOf(storage: Storage, definitions: readonly StorageDefinition[]): OnNode {
+function storageOf(storage: Storage, { withWayTo = [] }: Needs, { inventory, definitions }: NodeParts): OnNode {
   const { storage: name, state, plugin, place, used, total } = storage;
-  const options = definitions.find((one) => one.storage === name)?.options ?? [];
-  const isAway = state === 'inactive';
+  const { options = [], server } = definitions.find((one) => one.storage === name) ?? {};
+  const location = place && `${plugin} at ${place}`;
+  const whileUp = withWayTo.includes(name) ? joined(server && location, notableOptions(options).join(' ')) : undefined;
   return {
     kind: 'storage',
     name,
     figures: joined(state, usedText(used, total)),
-    settings: isAway ? joined(place && `${plugin} at ${place}`, options.join(' ')) : undefined,
+    settings: state === 'inactive' ? joined(location, options.join(' ')) : whileUp,
+    isMissing: state === 'inactive' || state === 'disabled',
+    isOnRoot: isOnRoot(storage, inventory.nodes),
   };
 }
 
-const NOT_LISTED = 'not listed by the node';
+/** The target of a migration or a replication job can lack a storage of the guest. */
+function storagesElsewhere({ node, storages }: Needs, { definitions }: NodeParts): readonly OnNode[] {
+  const needed = storages === 'all' ? [] : definitions.filter(({ storage }) => storages.includes(storage));
+  return needed
+    .filter(({ nodes }) => nodes.length > 0 && !nodes.includes(node))
+    .map(({ storage }) => ({ kind: 'storage', name: storage, figures: 'restricted to other nodes', isMissing: true }));
+}
+
+const NOT_LISTED = { figures: 'not listed by the node', isMissing: true } as const;
 
 function thinPoolsUnder(definitions: readonly StorageDefinition[], needs: Needs, { thin }: NodeParts): readonly OnNode[] {
   const named = definitions.flatMap(({ vgname, thinpool }) => (thinpool === undefined ? [] : `${vgname}/${thinpool}`));
   const others = needs.storages === 'all' ? (thin ?? []).map(({ name }) => name) : [];
   return [...new Set([...named, ...others])].map((name) => {
     const pool = thin?.find((one) => one.name === name);
-    if (pool === undefined) return { kind: 'thin pool', name, figures: thin && NOT_LISTED };
+    if (pool === undefined) return { kind: 'thin pool', name, ...(thin && NOT_LISTED) };
+    // An active pool always has some metadata.
+    if (!pool.used && !pool.metadataUsed)
+      return { kind: 'thin pool', name, figures: 'reports no usage, as an inactive pool does' };
     const figures = joined(usedText(pool.used, pool.size, 'data '), usedText(pool.metadataUsed, pool.metadataSize, 'metadata '));
     return { kind: 'thin pool', name, figures };
   });
@@ -132,16 +152,16 @@ function poolsUnder(definitions: readonly StorageDefinition[], { node, storages 
   }));
 }
 
-function zfsFigures(name: string, pools: NodeParts['zfs']): Pick<Dependency, 'figures' | 'isBusy'> {
+function zfsFigures(name: string, pools: NodeParts['zfs']): Pick<Dependency, 'figures' | 'isBusy' | 'isMissing'> {
   const pool = pools?.find((one) => one.name === name);
-  if (pool === undefined) return { figures: pools && NOT_LISTED };
+  if (pool === undefined) return { ...(pools && NOT_LISTED) };
   const scan = /^(?:scrub|resilver) in progress/.exec(pool.detail?.scan ?? '')?.[0];
   return { figures: joined(pool.health, scan, usedText(pool.used, pool.size)), isBusy: scan !== undefined };
 }
 
-function groupFigures(name: string, groups: NodeParts['groups']): Pick<Dependency, 'figures'> {
+function groupFigures(name: string, groups: NodeParts['groups']): Pick<Dependency, 'figures' | 'isMissing'> {
   const group = groups?.find((one) => one.name === name);
-  if (group === undefined) return { figures: groups && NOT_LISTED };
+  if (group === undefined) return { ...(groups && NOT_LISTED) };
   return {
     figures: joined(`on ${shortList(group.devices)}`, group.free !== undefined && `${formatBytes(group.free)} unallocated`),
   };

@@ -40,8 +40,8 @@ async function unlessLikelyToHang<T>(call: Call, inventory: Inventory, node: str
   const hungAt = hungNodes.get(call.session) ?? new Map<string, number>();
   hungNodes.set(call.session, hungAt);
   // pvestatd runs the same programs every ten seconds, and reports nothing while one of them hangs.
-  if (brokenIn(reportGaps(inventory, new Set([node])).problems).length > 0)
-    throw notAsked('whatever holds up its pvestatd could block its API too');
+  const [unreported] = brokenIn(reportGaps(inventory, new Set([node])).problems);
+  if (unreported !== undefined) throw notAsked(`${unreported.what}, and whatever holds up its pvestatd could block its API too`);
   if (call.now() - (hungAt.get(node) ?? Number.NEGATIVE_INFINITY) < SPARED_MS)
     throw notAsked('a request for them has hung, and more could block its API');
 

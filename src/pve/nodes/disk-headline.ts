@@ -78,7 +78,7 @@ function about(subject: string, found: readonly string[]): readonly string[] {
   return found.length === 0 ? [] : [`${subject} ${found.join(' and ')}`];
 }
 
-export function diskTroubles(disk: Disk, isOver: IsOver): readonly string[] {
+function diskTroubles(disk: Disk, isOver: IsOver): readonly string[] {
   const verdict = judgeDisk(disk);
   if (verdict.failing) return ['failing'];
   return [
@@ -93,7 +93,7 @@ function wear(lifeLeft: number | undefined, isOver: IsOver): readonly string[] {
   return isOver(worn, 'wear-warning') ? [`${formatPercent(worn)} worn`] : [];
 }
 
-export function thinTroubles(pool: ThinPool, isOver: IsOver): readonly string[] {
+function thinTroubles(pool: ThinPool, isOver: IsOver): readonly string[] {
   const data = shareOf(pool.used, pool.size);
   const metadata = shareOf(pool.metadataUsed, pool.metadataSize);
   return [
@@ -102,7 +102,7 @@ export function thinTroubles(pool: ThinPool, isOver: IsOver): readonly string[] 
   ];
 }
 
-export function poolTroubles(pool: ZfsPool, disks: readonly Disk[], isOver: IsOver): readonly string[] {
+function poolTroubles(pool: ZfsPool, disks: readonly Disk[], isOver: IsOver): readonly string[] {
   const { badState, dataErrors, faults, unprotected } = judgePool(pool);
   const names = (devices: typeof faults): string => devices.map((device) => deviceName(device, disks)).join(' and ');
   const used = shareOf(pool.used, pool.size);

@@ -46,11 +46,6 @@ export function isLikelyCache(node: string, { used, total, cache }: NodeMemory, 
   return cache === undefined && guests.length > 0 && (used - claimedOn(node, guests)) / total >= LIKELY_CACHE;
 }
 
-/** The same for any node. */
-export function mayBeCache(node: string, memory: NodeMemory, { storages, guests }: Inventory): boolean {
-  return hasZfs(node, storages) && isLikelyCache(node, memory, guests);
-}
-
 export function hasZfs(node: string, storages: Inventory['storages']): boolean {
   return storages.some((row) => row.node === node && row.plugin === 'zfspool');
 }

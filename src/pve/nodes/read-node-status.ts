@@ -6,7 +6,7 @@ import type { Call } from '../api/call.ts';
 import { clockDifference } from '../inventory/clock-difference.ts';
 
 /** Used and total memory or disk space, in bytes. */
-export interface Usage {
+interface Usage {
   readonly used: number | undefined;
   readonly total: number | undefined;
 }

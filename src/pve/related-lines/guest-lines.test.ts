@@ -3,7 +3,7 @@ import { digestOfRows, ordinaryDays, type Row, repeated } from '../../../test/su
 import { troubleIn } from '../../logs/digest-lines.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { parseGuestConfig } from '../guests/read-guest-config.ts';
-import type { NeedState } from '../needs/needs.ts';
+import type { Dependency } from '../needs/dependencies.ts';
 import { parseDisks } from '../nodes/read-disks.ts';
 import { parseMappings } from '../nodes/read-mappings.ts';
 import { type LoggedGuest, linesAboutGuest } from './guest-lines.ts';
@@ -106,7 +106,7 @@ test('a line stays apart from the same said of many other devices', () => {
   expect(own(vm({ hostpci0: '05:00' }), ...lines)).toMatchObject([{ count: 1, names: ['0000:05:00.0'] }]);
 });
 
-test.each<readonly [Pick<NeedState, 'kind' | 'name' | 'devices'>, string, string, string]>([
+test.each<readonly [Pick<Dependency, 'kind' | 'name' | 'devices'>, string, string, string]>([
   [{ kind: 'ZFS pool', name: 'tank' }, 'kernel: zio pool=# vdev=/dev/x error=5', 'tank', 'tank2'],
   [{ kind: 'volume group', name: 'pve', devices: ['/dev/nvme1n1p3'] }, 'kernel: nvme #: timeout', 'nvme1', 'nvme10'],
   [{ kind: 'thin pool', name: 'pve/data' }, 'dmeventd[4]: WARNING: Thin pool #-tpool is 96% full', 'pve-data', 'big-data'],

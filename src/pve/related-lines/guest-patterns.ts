@@ -3,7 +3,7 @@
 import { propertiesOf } from '../../api/lenient.ts';
 import { type ClaimedDevice, claimedDevices, hostPaths } from '../guests/claimed-devices.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
-import type { NeedState } from '../needs/needs.ts';
+import type { Dependency } from '../needs/dependencies.ts';
 import { type Disk, diskNamed } from '../nodes/read-disks.ts';
 import type { MappingEntry } from '../nodes/read-mappings.ts';
 import { escapedForPattern } from '../tasks/involved.ts';
@@ -11,7 +11,7 @@ import { escapedForPattern } from '../tasks/involved.ts';
 /** The source of a pattern. */
 export type Pattern = string;
 
-export type Need = Pick<NeedState, 'kind' | 'name' | 'devices'>;
+export type Need = Pick<Dependency, 'kind' | 'name' | 'devices'>;
 
 /** What tells how a node calls the things that a configuration names otherwise. */
 export interface HostNames {
@@ -164,8 +164,6 @@ export function needPatterns({ kind, name, devices = [] }: Need, host: HostNames
       return ofDisks;
     case 'thin pool':
       return [exactly(name), exactly(`${name.replaceAll('-', '--').replace('/', '-')}-tpool`)];
-    case 'disk':
-      return diskPatterns(name, host);
     case 'Ceph':
       return ['^(?:libceph|rbd): '];
     default:

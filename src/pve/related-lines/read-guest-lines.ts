@@ -1,6 +1,6 @@
 /** The lines of a node's journal that concern one guest. */
 
-import { attemptReading, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, attemptReading, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest } from '../../logs/digest.ts';
 import { troubleIn } from '../../logs/digest-lines.ts';
 import type { Call } from '../api/call.ts';
@@ -9,8 +9,9 @@ import type { GuestConfig } from '../guests/read-guest-config.ts';
 import type { GuestNetwork } from '../guests/read-guest-network.ts';
 import type { GuestStatus } from '../guests/read-guest-status.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
-import { readDiskNames } from '../needs/read-pools.ts';
+import { sparingWorkers } from '../needs/spare-workers.ts';
 import { stackOf } from '../nodes/network-faults.ts';
+import { readDisks } from '../nodes/read-disks.ts';
 import { readMappings } from '../nodes/read-mappings.ts';
 import { readNodeNetwork } from '../nodes/read-node-network.ts';
 import { readStorageDefinitions } from '../storage/read-storage.ts';
@@ -56,7 +57,9 @@ export async function readLoggedGuest(call: Call, digest: Digest, known: GuestFa
   const namesDisk = troubleIn(digest.news).some(({ names }) => names.some((name) => DISK_NAME.test(name)));
   const [mappings, disks, links] = await Promise.all([
     isMapped && complaints.some(({ program }) => program === 'kernel') ? attemptReading(() => readMappings(call)) : NOT_ASKED,
-    hasDiskById && namesDisk ? readDiskNames(call, inventory, guest.node) : NOT_ASKED,
+    hasDiskById && namesDisk
+      ? attempt({ node: guest.node }, () => readDisks(sparingWorkers(call, inventory), guest.node, false))
+      : NOT_ASKED,
     readLinks(call, known),
   ]);
   const since = call.now() / 1000 - (live?.uptime ?? 0) - START_TOLERANCE;
@@ -73,7 +76,7 @@ export async function readLoggedGuest(call: Call, digest: Digest, known: GuestFa
       disks: disks.data,
     },
     deniedAsHidden(mappings, 'resource mappings'),
-    disks,
+    deniedAsHidden(disks, 'pools and disks'),
     links,
   );
 }

@@ -141,6 +141,13 @@ function optionsOf(row: Raw): readonly string[] {
   return isThick ? [...given, 'sparse=0'] : given;
 }
 
+/** Defaults, and the version of NFS, which matters only if the share can't be mounted. */
+const USUAL_OPTION = /^(?:options=vers=[\d.]+|(?:fuse|krbd|nocow|saferemove)=0|blocksize=16k|port=8007)$/;
+
+export function notableOptions(options: readonly string[] = []): readonly string[] {
+  return options.filter((option) => !USUAL_OPTION.test(option));
+}
+
 /** Finds the storage that contains a host directory, preferring the longest matching path. */
 export function storageAt(directory: string, definitions: readonly StorageDefinition[]): StorageDefinition | undefined {
   return definitions

@@ -143,11 +143,12 @@ describe('list_recent_tasks and get_task', () => {
     const long = all().find((t) => (t.log()?.length ?? 0) > 1_000);
     const lines = long?.log() ?? [];
     const { text, stats } = await h.call('get_task', { upid: long?.upid, lines: 5, log: 'tail' });
-    expect(text).toContain(`; ${lines.length} log lines`);
     expect(text).toContain(`\n${lines.length}: `);
     expect(text).toContain(`${lines.length - 4}: `);
     expect(stats.requests).toBeLessThanOrEqual(4);
-    expect((await h.call('get_task', { upid: long?.upid, lines: 2, log: 'head' })).text).toMatch(/\n1: .*\n2: /);
+    const head = await h.call('get_task', { upid: long?.upid, lines: 2, log: 'head' });
+    expect(head.text).toMatch(/\n1: .*\n2: /);
+    expect(head.text).toContain(`The log has ${lines.length} lines`);
   });
 
   test('a failed backup shows its guests, the relevant log lines and the state of affected objects', async () => {

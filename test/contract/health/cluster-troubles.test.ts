@@ -91,12 +91,14 @@ test('the check and the Ceph status name the same pool with a single copy', asyn
   expect(await ask('get_ceph_status', {})).toMatchObject({ pools: [{ pool: 'vm', problem: expect.stringContaining('size 1') }] });
 });
 
-test("a node's headline names its ZFS cache and a stopped scheduler", async () => {
+test("a node's answer names its ZFS cache and a stopped scheduler", async () => {
   changeNode('pve1', { maxmem: 128 * GIB, mem: 125 * GIB, arcsize: 104 * GIB });
   const scheduler = world.areas.maintenance.node('pve1').services.find((s) => s['name'] === 'pvescheduler');
   Object.assign(scheduler ?? {}, { state: 'dead', 'active-state': 'inactive' });
   const { text } = await h.call('get_node_status', { node: 'pve1' });
-  expect(text.split('\n')[0]).toMatch(/100 GiB .*ZFS cache.*pvescheduler/);
+  expect(text).toMatch(/^mem_used_by: .*ZFS cache \(ARC\) 104 GiB/m);
+  expect(text).toMatch(/^\w+\tPVE-N09\t.*pvescheduler/m);
+  expect(text).not.toContain('PVE-N01');
 });
 
 test('Ceph is critical while placement groups are inactive, though it only warns', () => {

@@ -93,7 +93,9 @@ export async function examineSubject(
     ...verdict.unchecked,
   ];
   const findings = groupsOf(verdict.findings).flatMap(({ members }) => members);
-  return withGaps({ subject, dependencies: list, findings, isWrong, run: screened.run, unchecked }, dependencies);
+  // The checks that compare a guest with the others report these gaps themselves.
+  const ofOthers = subject.guest === undefined ? (others ?? NO_GAPS) : NO_GAPS;
+  return withGaps({ subject, dependencies: list, findings, isWrong, run: screened.run, unchecked }, dependencies, ofOthers);
 }
 
 /** The grade of a fault in a storage, a pool or a bridge depends on the guests that use it. */

@@ -16,7 +16,7 @@ import type { Unchecked } from '../missing-data.ts';
 import { hiddenData, missingData } from '../show/data-names.ts';
 import { gapsOf, isReportedElsewhere } from '../unchecked.ts';
 import type { SubjectExamination } from './examine-subject.ts';
-import { isAbout, isOwn } from './subject.ts';
+import { isAbout, isFault, isOwn } from './subject.ts';
 
 export const findingsTable = table(
   { severity: text(), id: text(), what: text(), evidence: long(text()), on: text('absent for the subject itself') },
@@ -32,17 +32,40 @@ export function isNotable({ severity, check }: Judged): boolean {
   return severity !== 'info' || check.bearsOnRunning === true;
 }
 
+export function worstFinding({ findings }: Pick<Examined, 'findings'>): Judged | undefined {
+  return findings.find(({ severity }) => severity !== 'info');
+}
+
+/** The worst fault that is critical or that guests feel now. Other findings can be months old, and explain little. */
+export function urgentFault({ findings }: Pick<Examined, 'findings'>): Judged | undefined {
+  return findings.find((found) => isFault(found) && (found.severity === 'critical' || found.check.bearsOnRunning === true));
+}
+
+/** For an answer without a table of findings: only what has a fault or is missing. */
+export function faultRows({ dependencies, findings }: Examined, home?: string) {
+  const rows = dependencies.flatMap((dependency) => {
+    const faults = findings.filter((found) => isFault(found) && isAbout(found, dependency));
+    if (faults.length === 0 && dependency.isMissing !== true) return [];
+    // The evidence of several wouldn't fit into a cell.
+    const evidenceOf = ({ finding }: Judged): string => (faults.length > 1 ? '' : ` (${finding.evidence})`);
+    const texts = faults.map((found) => `${found.severity}: ${found.check.what}${evidenceOf(found)}`);
+    return [dependencyRow(dependency, home, texts.join('; ') || dependency.figures)];
+  });
+  return nonEmpty(rows);
+}
+
 /** Programs get everything. The text has each fact once, and what the subject rests on only while something is wrong. */
 export function findingSections(examined: Examined) {
   const { dependencies, findings, isWrong } = examined;
+  const home = examined.subject.needs.node;
   const findingsOn = (dependency: Dependency) => findings.filter((found) => isNotable(found) && isAbout(found, dependency));
   const inData = dependencies.map((dependency) => {
     const found = findingsOn(dependency).map(({ check, finding }) => `${check.what} (${finding.evidence})`);
-    return dependencyRow(dependency, examined, found.length === 0 ? dependency.figures : found.join('; '));
+    return dependencyRow(dependency, home, found.length === 0 ? dependency.figures : found.join('; '));
   });
   const inText = dependencies
     .filter(({ isBusy }) => isWrong || isBusy === true)
-    .map((one) => dependencyRow(one, examined, findingsOn(one).length === 0 || one.isBusy ? one.figures : undefined))
+    .map((one) => dependencyRow(one, home, findingsOn(one).length === 0 || one.isBusy ? one.figures : undefined))
     .filter(({ current_state }) => current_state !== undefined);
   return {
     sections: { findings: findingRows(findings, examined), depends_on: nonEmpty(inData) },
@@ -50,8 +73,9 @@ export function findingSections(examined: Examined) {
   };
 }
 
-function dependencyRow({ kind, name, node, settings }: Dependency, { subject }: Examined, state: string | undefined) {
-  const isElsewhere = kind !== 'node' && node !== undefined && node !== subject.needs.node;
+/** @param home the node that the answer is about; anything on another node is shown with that node's name */
+function dependencyRow({ kind, name, node, settings }: Dependency, home: string | undefined, state: string | undefined) {
+  const isElsewhere = kind !== 'node' && node !== undefined && node !== home;
   return {
     what: `${kind} ${name}${isElsewhere ? ` on ${node}` : ''}`,
     current_state: [state, settings].filter(Boolean).join(', ') || undefined,
@@ -108,19 +132,25 @@ export function uncheckedGaps(unchecked: readonly Unchecked[], told: Gaps): Gaps
   const lacking = new Set(
     [...told.hidden, ...told.problems.flatMap(({ needs }) => needs ?? [])].map(({ privilege }) => privilege),
   );
-  const isTold = ({ places = [], broken, needs }: Unchecked): boolean =>
+  const isTold = ({ places = [], broken, needs, kind, nodes = [] }: Unchecked): boolean =>
     (needs !== undefined && lacking.has(needs.privilege)) ||
     told.problems.some(
       (problem) =>
         (broken !== undefined && problem.broken !== undefined) ||
+        (kind === 'timeout' && problem.kind === kind && nodes.length === 1 && nodes[0] === problem.where.node) ||
         places.some(({ storage }) => storage !== undefined && storage === problem.where.storage),
     );
   const untold = unchecked.filter(
     (one) => [undefined, 'spared'].includes(one.skipped) && one.isByDesign !== true && !isTold(one),
   );
-  const unexplained = missingData(untold.filter((one) => !isReportedElsewhere(one)));
+  const unexplained = untold.filter((one) => !isReportedElsewhere(one));
+  const unread = missingData(unexplained);
+  const reasons = unique(unexplained.map(({ why }) => String(why)));
   return mergeGaps(
     gapsOf(untold, hiddenData, told.hidden),
-    truncationGaps(unexplained.length > 0, `not checked: ${inSentence(unexplained)}`),
+    truncationGaps(
+      unexplained.length > 0,
+      unread.length > 0 ? `not checked: ${inSentence(unread)}` : `not all checks ran: ${inSentence(reasons)}`,
+    ),
   );
 }

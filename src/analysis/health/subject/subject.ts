@@ -66,7 +66,7 @@ export function concerns(found: Found, { guest, isNode = false, needs }: Subject
 }
 
 /** Whether a finding is about one of the things that the subject rests on. */
-export function isAbout(found: Found, { kind, name, node = '', devices = [] }: Dependency): boolean {
+export function isAbout(found: Found, { kind, name, node = '', devices = [], isOnRoot }: Dependency): boolean {
   const { on, fault } = found.finding;
   const { area } = found.check;
   if (kind === 'Ceph') return area === 'ceph';
@@ -78,7 +78,8 @@ export function isAbout(found: Found, { kind, name, node = '', devices = [] }: D
       // A node's network matters only through the interfaces that the subject uses.
       return on.name === name && found.severity !== 'info' && area !== 'network';
     case 'storage':
-      return on.storage === name;
+      // The root file system's check stands for the storages on it.
+      return on.storage === name || (isOnRoot === true && found.check.id === 'PVE-N02');
     case 'interface':
       return area === 'network' && devices.some((device) => device === object || device === fault);
     default:

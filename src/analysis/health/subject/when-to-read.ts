@@ -19,12 +19,15 @@ export function whenToRead(
   const onlyIf = (applies: boolean, when: When = 'at once'): When => (applies ? when : 'never');
   const withNode = needs.withoutNode !== true;
   const ofNode = isNode ? 'at once' : onlyIf(withNode, 'if wrong');
+  const ofSafeguards = isNode ? 'if wrong' : 'at once';
   const isClustered = nodes.length > 1;
   const usesHa = isClustered && (isNode || isManaged(guest?.haState));
   const hasCeph = list.some(({ kind }) => kind === 'Ceph');
-  const hasDisks = isNode || list.some(({ kind }) => kind === 'ZFS pool' || kind === 'volume group');
+  // A finding about a disk names its node and its guests, but no storage.
+  const isOnPool = guest !== undefined && list.some(({ kind }) => kind === 'ZFS pool' || kind === 'volume group');
+  const hasDisks = isNode || isOnPool;
   const isListed = (bridge: string): boolean => parts.network?.interfaces.some(({ name }) => name === bridge) ?? true;
-  const bridges = needs.bridges === 'all' ? [] : (needs.bridges ?? []);
+  const { bridges = [] } = needs;
   return {
     // The list of services holds one of the node's three workers for seconds.
     services: ofNode,
@@ -54,7 +57,11 @@ export function whenToRead(
     silentStorages: 'never',
     volumes: 'never',
     // It only grades what the rules of a guest's firewall show.
-    clusterFirewall: onlyIf(isNode),
+    clusterFirewall: onlyIf(isNode, 'if wrong'),
+    nodeFirewalls: ofSafeguards,
+    securityGroups: ofSafeguards,
+    subscriptions: ofSafeguards,
+    repositories: ofSafeguards,
     fullScan: 'never',
     vnetFirewalls: 'never',
     guestFirewalls: onlyIf(guest !== undefined),

@@ -3,18 +3,18 @@ import { duration, int, prose, table, text, time } from '../../answer/spec.ts';
 import { formatDuration, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
-import { nonEmpty } from '../../collections/non-empty.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
+import { neverSynced, type Replication, readReplication } from '../../pve/ha/read-replication.ts';
+import { failsVaguely, readReplicationLogs } from '../../pve/ha/read-replication-logs.ts';
+import { REPLICATION_STATUSES, replicationStatus, runningFor } from '../../pve/ha/replication-status.ts';
+import { guestCoverage, type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { requireNode } from '../../pve/inventory/resolve.ts';
+import { defineTool } from '../../pve/tool/define-tool.ts';
+import { node } from '../../pve/tool/params.ts';
 import { see, type Words } from '../../words/phrase.ts';
-import { guestCoverage, type Inventory, readInventory } from '../inventory/read-inventory.ts';
-import { requireNode } from '../inventory/resolve.ts';
-import { describeFaults, inTrouble, needColumns, needRows, nextForNeeds } from '../needs/need-rows.ts';
-import { readSharedNeeds, type Work } from '../needs/read-shared-needs.ts';
-import { defineTool } from '../tool/define-tool.ts';
-import { node } from '../tool/params.ts';
-import { neverSynced, type Replication, readReplication } from './read-replication.ts';
-import { failsVaguely, readReplicationLogs } from './read-replication-logs.ts';
-import { REPLICATION_STATUSES, replicationStatus, runningFor } from './replication-status.ts';
+import { examineOperations, type Operation } from '../health/subject/examine-operations.ts';
+import { dependencyColumns, faultRows, findingClauses, findingStep, urgentFault } from '../health/subject/show-findings.ts';
+import { firstLine, only } from './first-line.ts';
 
 export const listReplication = defineTool({
   name: 'list_replication',
@@ -51,7 +51,7 @@ export const listReplication = defineTool({
       schedule: text(),
       comment: text(),
     }),
-    depends_on: table(needColumns, 'what the failing and late jobs need, if it is in trouble'),
+    depends_on: table(dependencyColumns, 'what the failing and late jobs need, if it is in trouble'),
     log: prose('log of the last run'),
   },
   async run(args, call) {
@@ -69,26 +69,26 @@ export const listReplication = defineTool({
     }));
     const never = wanted.filter(({ job, state }) => !job.disabled && neverSynced(state)).map(({ job }) => job.id);
     const log = args.job === undefined ? undefined : logs.data.get(args.job);
-    const needs = await readSharedNeeds(
-      call,
-      inventory,
-      rows.flatMap((row) => worksOf(row, inventory)),
-    );
-    const ailing = inTrouble(needs.data);
+    const operations = rows.flatMap((row) => operationsOf(row, inventory));
+    const examined = await examineOperations(call, inventory, operations);
+    const fault = urgentFault(examined.data);
+    const gaps = mergeGaps(reading, coverage, logs, examined);
     const counts = headline(rows, visiblePrefix(coverage), args.node, reading.problems.length > 0);
+    const line = firstLine(counts, [only(overrunClause(rows)), findingClauses(fault, examined.data)], gaps);
     return {
-      headline: [counts, ...overrunClause(rows), ...describeFaults(ailing, undefined)].join('; '),
+      headline: line.headline,
       sections: {
         jobs: {
           rows,
           key: (row: JobRow) => [REPLICATION_STATUSES.indexOf(row.state), -(row.lag ?? 0), row.job],
         },
-        depends_on: nonEmpty(needRows(ailing, undefined)),
+        depends_on: faultRows(examined.data),
         log: log === undefined || log.lines.length === 0 ? undefined : log.lines.join('\n'),
       },
-      gaps: mergeGaps(reading, coverage, logs, needs),
-      next: ailing.length > 0 ? nextForNeeds(ailing) : nextForJobs(rows, args.job !== undefined),
+      gaps,
+      next: fault === undefined ? nextForJobs(rows, args.job !== undefined) : findingStep(fault, 'list_replication'),
       notes: [
+        ...line.notes,
         ...(log?.lines.length === 0 ? ['The source node has no log for this job.'] : []),
         ...(never.length === 0 ? [] : [`No replica has been created yet for ${never.join(', ')}.`]),
         ...(rows.some((r) => r.state === 'late')
@@ -131,10 +131,10 @@ function longestOverrun(rows: readonly JobState[]): JobState | undefined {
   return overrunning.toSorted((a, b) => (b.running_for ?? 0) - (a.running_for ?? 0))[0];
 }
 
-function overrunClause(rows: readonly JobState[]): readonly string[] {
+function overrunClause(rows: readonly JobState[]): string | undefined {
   const row = longestOverrun(rows);
-  if (row?.running_for === undefined) return [];
-  return [`job ${row.job} has been running for ${formatDuration(row.running_for)}, and ${row.source} runs one job at a time`];
+  if (row?.running_for === undefined) return undefined;
+  return `job ${row.job} has been running for ${formatDuration(row.running_for)}, and ${row.source} runs one job at a time`;
 }
 
 /** For the jobs that nothing they need explains. A late job has no log of the runs that it missed. */
@@ -153,7 +153,7 @@ export function nextForJobs(rows: readonly JobState[], showsLog: boolean): reado
 }
 
 /** A job that is behind needs its guest's ZFS storages at both ends. */
-function worksOf({ state, vmid, target }: JobRow, { guests }: Inventory): readonly Work[] {
+function operationsOf({ state, vmid, target }: JobRow, { guests }: Inventory): readonly Operation[] {
   const guest = guests.find((one) => one.vmid === vmid);
   if (guest === undefined || !['failing', 'late', 'never ran'].includes(state)) return [];
   return [target, guest.node].flatMap((name) => (name === undefined ? [] : [{ node: name, guest, isZfsOnly: true }]));

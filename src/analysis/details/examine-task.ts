@@ -1,11 +1,8 @@
-/** The present state of what a task needed, whether or not its log names it. */
+/** What the health checks find now about what a task needed, whether or not its log names it. */
 
 import { attempt, attemptReading, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
-import { describeFaults } from '../../pve/needs/need-rows.ts';
-import type { NeedState } from '../../pve/needs/needs.ts';
-import { readSharedNeeds, type Work } from '../../pve/needs/read-shared-needs.ts';
 import { exactly } from '../../pve/related-lines/guest-patterns.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { escapedForPattern, type Involved, involvedIn, vmidsOfTask } from '../../pve/tasks/involved.ts';
@@ -13,45 +10,41 @@ import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { backupOutcomes } from '../../pve/tasks/task-failure.ts';
 import { does } from '../../pve/tasks/task-types.ts';
+import { examineOperations, type Operation } from '../health/subject/examine-operations.ts';
+import type { Examined } from '../health/subject/show-findings.ts';
 
 /** Tasks that bring a guest's network up. */
 const USES_NETWORK = ['start', 'reboot', 'migrate', 'resume', 'ha-start', 'ha-migrate'] as const;
 
-export async function readTaskNeeds(
+export async function examineTask(
   call: Call,
   inventory: Inventory,
   { node, type }: Pick<Task, 'node' | 'type'>,
   { guests, storages, candidates, target }: Involved,
   log: string,
-): Promise<Reading<readonly NeedState[]>> {
+): Promise<Reading<Examined>> {
   const nodes = target === undefined ? [node] : [node, target];
   const { data: definitions = [], ...defined } = await attemptReading(() => readStorageDefinitions(call));
   const placed = definitions.filter(
     (one) => candidates.some(({ storage }) => storage === one.storage) && (mentionsPlace(log, one) || mentionsServer(log, one)),
   );
   const named = [...storages, ...placed].map(({ storage }) => storage);
-  const works: Work[] = [
-    { node, storages: named, withWayTo: named },
+  const operations: Operation[] = [
+    { node, storages: named },
     ...guests.flatMap((guest) => nodes.map((name) => ({ node: name, guest, usesNetwork: does({ type }, ...USES_NETWORK) }))),
   ];
-  const needs = await readSharedNeeds(call, inventory, works);
-  return withGaps(needs.data, defined, needs);
+  const examined = await examineOperations(call, inventory, operations, { home: node });
+  return withGaps(examined.data, defined, examined);
 }
 
 /** The same for a task whose log isn't at hand. */
-export async function readListedTaskNeeds(call: Call, inventory: Inventory, task: Task): Promise<Reading<readonly NeedState[]>> {
+export async function examineListedTask(call: Call, inventory: Inventory, task: Task): Promise<Reading<Examined>> {
   const log = await attempt({ node: task.node }, () => readTaskLogForSearch(call, task.node, task.upid));
   const lines = log.data?.lines ?? [];
   const text = [task.status, ...lines.map((line) => line.text)].join('\n');
   const involved = involvedIn(task.node, vmidsOfTask(task, backupOutcomes(lines)), text, inventory);
-  const needs = await readTaskNeeds(call, inventory, task, involved, text);
-  return withGaps(needs.data, log, needs);
-}
-
-/** The end of a headline. What is wrong now needn't be why a task failed earlier, so it says "now". */
-export function faultsNow(states: readonly NeedState[], node: string | undefined): string {
-  const faults = describeFaults(states, node);
-  return faults.length === 0 ? '' : `; now, ${faults.join('; ')}`;
+  const examined = await examineTask(call, inventory, task, involved, text);
+  return withGaps(examined.data, log, examined);
 }
 
 /** A short host name can be any word, so only an address or a full name counts. */

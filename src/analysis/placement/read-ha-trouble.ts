@@ -8,12 +8,10 @@ import { groupText, isHaReport } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
-import { inTrouble } from '../../pve/needs/need-rows.ts';
-import type { NeedState } from '../../pve/needs/needs.ts';
-import { readSharedNeeds } from '../../pve/needs/read-shared-needs.ts';
 import { downCoreServices, HA_SERVICES, readServices, serviceVerdict } from '../../pve/nodes/read-services.ts';
 import { type PickedLine, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
-import { see } from '../../words/phrase.ts';
+import { examineOperations } from '../health/subject/examine-operations.ts';
+import type { Examined } from '../health/subject/show-findings.ts';
 
 const REASON_CHARS = 160;
 
@@ -40,39 +38,39 @@ export function reasonClause(lines: readonly PickedLine[], nowMs: number): reado
   return [`${node} logged ${formatAge(group.first, nowMs)}: ${shortenError(groupText(group), REASON_CHARS)}`];
 }
 
-/** Returns only what is in trouble. */
-export async function readHaNeeds(
-  call: Call,
-  inventory: Inventory,
-  guests: readonly Guest[],
-): Promise<Reading<readonly NeedState[]>> {
-  const [services, ofGuests] = await Promise.all([
+/** A service under HA that isn't running. */
+interface DownService {
+  readonly service: string;
+  readonly node: string;
+  /** For example, `failed on pve1 and pve2`. */
+  readonly state: string;
+}
+
+interface HaTrouble {
+  readonly services: readonly DownService[];
+  /** What the guests with a problem rest on. */
+  readonly examined: Examined;
+}
+
+export async function readHaTrouble(call: Call, inventory: Inventory, guests: readonly Guest[]): Promise<Reading<HaTrouble>> {
+  const operations = guests.map((guest) => ({ node: guest.node, guest, usesNetwork: true }));
+  const [listed, examined] = await Promise.all([
     eachNode(call, onlineNodes(inventory), readServices),
-    readSharedNeeds(
-      call,
-      inventory,
-      guests.map((guest) => ({ node: guest.node, guest, usesNetwork: true })),
-    ),
+    examineOperations(call, inventory, operations),
   ]);
   const use = { isClustered: inventory.nodes.length > 1, usesHa: true };
-  const down = services.results.flatMap(({ item: node, data }) =>
+  const down = listed.results.flatMap(({ item: node, data }) =>
     downCoreServices(data, use)
       .filter(({ service }) => UNDER_HA.has(service))
       .map((one) => ({ node, service: one.service, verdict: serviceVerdict(one) })),
   );
-  const ofServices = [...groupBy(down, ({ service, verdict }) => `${service} ${verdict}`).values()].map((same): NeedState => {
+  const services = [...groupBy(down, ({ service, verdict }) => `${service} ${verdict}`).values()].map((same) => {
     const [{ service, verdict, node }] = same;
-    const where = inSentence(same.map((one) => one.node));
-    return {
-      kind: 'service',
-      name: service,
-      node: undefined,
-      state: `${verdict} on ${where}`,
-      fault: `${verdict === 'failed' ? 'has failed' : 'is stopped'} on ${where}`,
-      next: see('get_incident_timeline', `node=${node} shows when and why.`),
-    };
+    return { service, node, state: `${verdict} on ${inSentence(same.map((one) => one.node))}` };
   });
-  // A node's own row would repeat its services, and the quorum.
-  const others = inTrouble(ofGuests.data).filter(({ kind, name }) => kind !== 'node' || down.every(({ node }) => node !== name));
-  return withGaps([...ofServices, ...others], deniedAsHidden(services.gaps, 'services'), ofGuests);
+  // A node's own row would repeat its services.
+  const dependencies = examined.data.dependencies.filter(
+    ({ kind, name }) => kind !== 'node' || down.every(({ node }) => node !== name),
+  );
+  return withGaps({ services, examined: { ...examined.data, dependencies } }, deniedAsHidden(listed.gaps, 'services'), examined);
 }

@@ -1,0 +1,96 @@
+/** What loads a node right now, and the guests behind it. Whether that is too much, the health checks say. */
+
+import { counted, formatBytes, formatPercent, formatRate, shareOf, sum } from '../../answer/units.ts';
+import type { Judged } from '../../findings/check.ts';
+import type { CheckId } from '../../findings/check-ids.ts';
+import { labelOf } from '../../pve/inventory/guest-names.ts';
+import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
+import type { DiskUse } from './read-disk-use.ts';
+
+export interface Load {
+  readonly what: string;
+  /** The guests that take most of it, the busiest first. */
+  readonly guests?: readonly string[] | undefined;
+}
+
+const MAX_GUESTS = 3;
+/** A guest that takes less isn't named. */
+const BUSY = { cores: 0.25, bytes: 2 ** 28, bytesPerSecond: 2 ** 17, traffic: 10 * 2 ** 20 };
+/** The shares of its CPUs from which a node is busy, and from which a rise in its history still holds. */
+const BUSY_NODE = 0.5;
+const BUSIER_NODE = 0.2;
+
+/** The checks whose findings raise the question of who uses a resource. */
+const CHECKS_OF = {
+  cpu: ['PVE-N03', 'PVE-N06'],
+  disks: ['PVE-N07'],
+  memory: ['PVE-N01', 'PVE-N05'],
+} as const satisfies Record<string, readonly CheckId[]>;
+
+export function isShortOf(resource: keyof typeof CHECKS_OF, findings: readonly Judged[]): boolean {
+  return findings.some(({ check, severity }) => severity !== 'info' && CHECKS_OF[resource].some((id) => id === check.id));
+}
+
+/** @param hasRisen whether its history shows a lasting rise */
+export function isBusy({ cpu = 0 }: Node, hasRisen: boolean): boolean {
+  return cpu >= (hasRisen ? BUSIER_NODE : BUSY_NODE);
+}
+
+/**
+ * A container at its limit reads its own files again and again, which loads the node's disks while its memory is free.
+ *
+ * @param limit in per cent
+ */
+export function containersAtLimit(guests: readonly Guest[], limit: number): readonly Load[] {
+  return guests
+    .filter(({ type, mem, maxMem }) => type === 'lxc' && (shareOf(mem, maxMem) ?? 0) * 100 >= limit)
+    .map((guest) => ({ what: `container ${labelOf(guest)} is at its memory limit of ${formatBytes(guest.maxMem ?? 0)}` }));
+}
+
+/** Heavy traffic that the guests' disks don't account for can end on a share of the node. */
+export function diskLoad(ioDelay: number | undefined, guests: readonly Guest[], use: ReadonlyMap<number, DiskUse>): Load {
+  const what = ioDelay === undefined ? 'IO delay' : `IO delay ${formatPercent(ioDelay)} now`;
+  const diskOf = ({ vmid }: Guest): number | undefined => use.get(vmid)?.disk;
+  const trafficOf = ({ vmid }: Guest): number => use.get(vmid)?.network ?? 0;
+  const least = Math.max(BUSY.traffic, 2 * sum(guests.map(diskOf)));
+  const byDisk = busiest(guests, diskOf, BUSY.bytesPerSecond, formatRate);
+  const heaviest = guests.toSorted((a, b) => trafficOf(b) - trafficOf(a))[0];
+  if (byDisk === undefined || heaviest === undefined || trafficOf(heaviest) < least) return { what, guests: byDisk };
+  const byTraffic = `${labelOf(heaviest)} (${formatRate(trafficOf(heaviest))} over the network, which matters if it uses a share of this node)`;
+  const hasDiskUser = guests.some((guest) => (diskOf(guest) ?? 0) >= BUSY.bytesPerSecond);
+  return { what, guests: hasDiskUser ? [...byDisk, byTraffic] : [byTraffic] };
+}
+
+export function cpuLoad({ cpu = 0, maxCpu = 0 }: Node, guests: readonly Guest[]): Load {
+  const used = cpu * maxCpu;
+  const isOthers = sum(guests.map(coresOf)) < used / 2;
+  return {
+    what: `${used.toFixed(1)} of ${maxCpu} CPUs in use now${isOthers ? ', mostly not by the guests that this token sees' : ''}`,
+    guests: busiest(guests, coresOf, BUSY.cores, (cpus) => `${cpus.toFixed(1)} CPUs`),
+  };
+}
+
+export function memoryLoad(guests: readonly Guest[]): Load {
+  return { what: 'memory', guests: busiest(guests, ({ mem }) => mem, BUSY.bytes, formatBytes) };
+}
+
+function coresOf({ cpu, maxCpu = 0 }: Guest): number | undefined {
+  return cpu === undefined ? undefined : cpu * maxCpu;
+}
+
+/** Undefined if no guest's use is known. */
+function busiest(
+  guests: readonly Guest[],
+  useOf: (guest: Guest) => number | undefined,
+  least: number,
+  format: (use: number) => string,
+): readonly string[] | undefined {
+  const measured = guests.flatMap((guest) => {
+    const use = useOf(guest);
+    return use === undefined ? [] : [{ guest, use }];
+  });
+  if (measured.length === 0) return undefined;
+  const busy = measured.filter(({ use }) => use >= least).sort((a, b) => b.use - a.use);
+  if (busy.length === 0) return [`none of the ${counted(measured.length, 'guest')} measured takes much`];
+  return busy.slice(0, MAX_GUESTS).map(({ guest, use }) => `${labelOf(guest)} (${format(use)})`);
+}
