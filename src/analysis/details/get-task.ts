@@ -145,7 +145,7 @@ export const getTask = defineTool({
       : NOT_ASKED;
     const ofHook = hookStatusMeaning(logText, config.data);
     const found = examined.data && examinedSections(examined.data, failed ? guestRows(involved) : []);
-    const failure = failed ? explainFailure(searched, ending, involved) : undefined;
+    const failure = failed ? explainFailure(searched, ending) : undefined;
     const fault = examined.data && urgentFault(examined.data);
     const isOpen = failure !== undefined && leavesCauseOpen(failure, outcomes);
     // What a migration's target logged is not in the task's log.

@@ -203,10 +203,7 @@ function explainedText({ observation, target, recurs, host }: Explained): string
 
 /** The same, with the boot or start at which it began. */
 export function circumstancesText(one: Circumstances): string {
-  const { start } = one;
-  if (start === undefined) return explainedText(one);
-  const kernel = start.kernel === undefined ? '' : `, and it has run kernel ${start.kernel} since`;
-  return `${explainedText(one)}; ${startText(one)}${kernel}`;
+  return one.beganAtStart ? `${explainedText(one)}; ${startText(one)}` : explainedText(one);
 }
 
 function startText({ target, observation }: Explained): string {
@@ -231,14 +228,14 @@ function withinText({ interval }: Observation): string {
 
 /** For the headline of get_metrics. */
 export function leadText(one: Circumstances): string {
-  const { observation, guests, start, target, recurs } = one;
+  const { observation, guests, beganAtStart, target, recurs } = one;
   const task = leadingTask(one);
   // Writes can cease because traffic did, so a dip's first series says too little.
   const isShortened = 'series' in observation && observation.kind !== 'dip';
   const what = observationText(isShortened ? { ...observation, along: [] } : observation);
   const parts = [observation.kind === 'rhythm' ? what : `at ${minuteOf(observation.from)}, ${what}`];
   if (recurs !== undefined) parts.push(`it peaks ${rhythmText(recurs)}`);
-  if (start !== undefined) parts.push(startText(one));
+  if (beganAtStart) parts.push(startText(one));
   if (task !== undefined) parts.push(tasksThenText(observation, [task]));
   // Beside a task, it is no news that no guest rose.
   if (guests !== undefined && (guests.risen.length > 0 || task === undefined))

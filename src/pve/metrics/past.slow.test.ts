@@ -89,7 +89,7 @@ describe('get_metrics', () => {
         "headline": "Metrics for node pve1 over the past 8.5 d: 69 samples at 3 h intervals, no gaps; at 2026-11-27T18:00Z, CPU rose from 9% to 30%; the node last booted within 3 h of that; none of the 4 guests compared rose with it",
         "tasks_then": "startall by root@pam (within 3 h of that); vzstart 401 by root@pam (within 3 h of that); qmstart 303 by root@pam (within 3 h of that)",
         "time": "2026-11-27T18:00Z, 3 d ago",
-        "what": "CPU rose from 9% to 30%; the node last booted within 3 h of that, and it has run kernel 6.8.12-15-pve since",
+        "what": "CPU rose from 9% to 30%; the node last booted within 3 h of that",
       }
     `);
     expect(await stepAt(2 * DAY)).toMatchObject({ what: expect.stringMatching(/^CPU rose [^;]*$/) });

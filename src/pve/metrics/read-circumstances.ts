@@ -1,10 +1,9 @@
 /** For get_metrics: what else went on at the time of each observation. Nothing is read for a history in which nothing stands out. */
 
-import { attempt, attemptReading, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { during, lengthOf, widened } from '../../time/period.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
-import { readNodeStatus } from '../nodes/read-node-status.ts';
 import { busyGuestsOf, type Compared, isLoad, isWorthComparing, loadedAt } from './busy-guests.ts';
 import { beganAt, comesDaily, type Explained, hostAt, rhythmOf, withTasks } from './explain.ts';
 import { nodeAt, readMigrations } from './guest-location.ts';
@@ -23,8 +22,8 @@ export interface History {
 export interface Circumstances extends Explained {
   /** Undefined if no guest was compared. */
   readonly guests?: Compared | undefined;
-  /** Set if it began when the node last booted or the guest last started. The kernel is that of the node, if it was read. */
-  readonly start?: { readonly kernel: string | undefined } | undefined;
+  /** Whether it began when the node last booted or the guest last started. */
+  readonly beganAtStart?: boolean;
 }
 
 /** Keeps the order of the observations, except that what comes every day goes last. */
@@ -47,18 +46,15 @@ export async function readCircumstances(
     wantsHost ? attemptReading(() => readHistory(call, { kind: 'node', node }, timeframe), { node }) : NOT_ASKED,
   ]);
   const ofWeek: Week = { points: week.data ?? [], observations: observe(week.data ?? [], target.kind) };
-  const atStart = observations.filter((one) => beganAt(one, lastStartOf(target, inventory)));
-  const wantsKernel = target.kind === 'node' && atStart.length > 0;
-  const status = wantsKernel ? await attempt({ node }, () => readNodeStatus(call, node)) : NOT_ASKED;
   const explained = observations.map((observation) => ({
     ...withTasks({ observation, target }, tasks.data),
     recurs: rhythmOf(observation, ofWeek.observations),
     host: isGap(observation) ? hostAt(host.data ?? [], observation) : undefined,
-    start: atStart.includes(observation) ? { kernel: status.data?.kernel } : undefined,
+    beganAtStart: beganAt(observation, lastStartOf(target, inventory)),
   }));
   const oneOffsFirst = explained.toSorted((a, b) => Number(comesDaily(a)) - Number(comesDaily(b)));
   const compared = await withGuests(call, inventory, history, ofWeek, oneOffsFirst);
-  return withGaps(compared.data, tasks, week, deniedAsHidden(host, "the node's metrics"), status, compared);
+  return withGaps(compared.data, tasks, week, deniedAsHidden(host, "the node's metrics"), compared);
 }
 
 /** Undefined unless it is running. */

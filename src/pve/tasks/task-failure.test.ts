@@ -1,9 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { saysNoSpace } from '../../logs/error-line.ts';
-import { parseInventory } from '../inventory/read-inventory.ts';
 import { explanationOf } from './explanations.ts';
 import { taskExcerpt } from './failure-reason.ts';
-import { involvedIn } from './involved.ts';
 import { backupOutcomes, causeIn, describeFailedGuests, explainFailure } from './task-failure.ts';
 
 const log = (...texts: string[]) => texts.map((text, i) => ({ n: i + 1, text }));
@@ -103,7 +101,7 @@ describe('the quoted reason', () => {
 
 describe('an explanation', () => {
   test.each([
-    ['vma_queue_write: write error - No space left on device', /was full/],
+    ['vma_queue_write: write error - No space left on device', /more space/],
     ["can't lock file '/var/lock/qemu-server/lock-101.conf' - got timeout", /held a lock/],
     ["qmp command 'guest-fsfreeze-freeze' failed - got timeout", /guest agent/],
     ["VM 100 qga command 'guest-shutdown' failed - got timeout", /guest agent/],
@@ -126,24 +124,9 @@ describe('an explanation', () => {
     'got signal 13',
   ])('is not invented for %s', (reason) => expect(explanationOf(reason)).toBeUndefined());
 
-  const present = (used: number, lock?: string) => {
-    const inventory = parseInventory([
-      { type: 'node', node: 'n1', status: 'online', mem: used, maxmem: 100, level: lock && 'c' },
-      { type: 'storage', node: 'n1', storage: 'tank', status: 'available', disk: used, maxdisk: 100 },
-      { type: 'storage', node: 'n1', storage: 'other', status: 'available', disk: 100, maxdisk: 100 },
-      { type: 'qemu', node: 'n1', vmid: 100, status: 'running', maxmem: 10, lock },
-    ]);
-    return involvedIn('n1', [100], 'snapshotting tank:vm-100-disk-0', inventory);
-  };
-
-  test.each([
-    ['zfs error: cannot create snapshot: out of space', present(99), present(65)],
-    ['kvm: Cannot allocate memory', present(90), present(20)],
-    ['VM is locked (backup)', present(0, 'backup'), present(0)],
-    ['Failed to fetch https://enterprise.proxmox.com/a  401  Unauthorized', present(0), present(0, 'backup')],
-  ])('of %s is the usual one only if the data bears it out', (reason, agreeing, contradicting) => {
-    expect(explanationOf(reason, agreeing)).toEqual(explanationOf(reason));
-    expect(explanationOf(reason, contradicting)).not.toEqual(explanationOf(reason));
+  test('of a ZFS snapshot that found no space is its own', () => {
+    const meaning = explanationOf("zfs error: cannot create snapshot 'tank/vm-100-disk-0@a': out of space");
+    expect([undefined, explanationOf('ENOSPC')]).not.toContainEqual(meaning);
   });
 
   test.each(['out of space', 'Insufficient free space: 9 extents', 'Not enough free space', 'No space left on device'])(

@@ -8,7 +8,7 @@ import { labelled } from '../inventory/guest-names.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { explanationOf } from './explanations.ts';
 import { failureReason, firstWarning, isHarmless, needsLog } from './failure-reason.ts';
-import { type Involved, migrationTarget } from './involved.ts';
+import { migrationTarget } from './involved.ts';
 import type { LogLine, TaskLog } from './read-task-log.ts';
 import { MAX_STATUS_CHARS, type Task } from './read-tasks.ts';
 
@@ -38,7 +38,7 @@ export interface FailureReading {
 const MAX_REASON_CHARS = 400;
 
 /** Searches the whole log for the reason of a failure, because the last line is often just a generic error. */
-export function explainFailure(lines: readonly LogLine[], { state, status }: Ending, now?: Involved): FailureReading {
+export function explainFailure(lines: readonly LogLine[], { state, status }: Ending): FailureReading {
   const texts = lines.map(({ text }) => text);
   const ofGuests = backupOutcomes(lines).flatMap(({ why }) => why ?? []);
   const hasDied = state === 'unknown';
@@ -47,7 +47,7 @@ export function explainFailure(lines: readonly LogLine[], { state, status }: End
   return {
     reason: reason && shortenError(reason, MAX_REASON_CHARS),
     stopsAt: hasDied ? lastMessage(texts) : undefined,
-    explanations: [...new Set(quoted.flatMap((text) => explanationOf(text, now) ?? []))],
+    explanations: [...new Set(quoted.flatMap((text) => explanationOf(text) ?? []))],
   };
 }
 
