@@ -56,6 +56,11 @@ export function names(words: Words | undefined, tool: string): boolean {
   return words instanceof Phrase && words.parts.some(({ tools }) => tools?.includes(tool));
 }
 
+/** The tool that the words name first. */
+export function toolOf(words: Words): string | undefined {
+  return partsOf(words).flatMap(({ tools = [] }) => tools)[0];
+}
+
 export function variable(kind: Variable, value: string | number): Phrase {
   return new Phrase([{ text: String(value), variable: kind }]);
 }

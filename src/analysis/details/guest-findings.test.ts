@@ -162,6 +162,38 @@ describe('once something is wrong', () => {
   });
 });
 
+describe('a guest that went down without a task', () => {
+  const upid = `UPID:n1:00000001:00000002:${(NOW - 900_200).toString(16).toUpperCase()}:qmstart:100:ann@pve:`;
+  const start = { upid, node: 'n1', type: 'qmstart', id: '100', user: 'ann@pve', starttime: NOW - 900_200, status: 'OK' };
+  const withUptime = async (uptime: number) => {
+    const tasks = { '/nodes/n1/tasks': [{ ...start, endtime: start.starttime + 2 }] };
+    const copy = responsesOf({ guests: { 100: { status: 'stopped' } }, storages: [DUMPS] }, NOW)['/cluster/resources'];
+    const rows = z.array(z.looseObject({ type: z.string() })).parse(copy);
+    const resources = { '/cluster/resources': rows.map((row) => (row.type === 'node' ? { ...row, uptime: 900_000 } : row)) };
+    const status = { '/nodes/n1/status': { ...STATUS, uptime } };
+    return (await ask({ guests: { 100: { status: 'stopped' } } }, { ...tasks, ...resources, ...status })).text;
+  };
+
+  test("is blamed on a boot only if the node's own uptime shows one", async () => {
+    const said = await Promise.all([900_000, 900_280].map(withUptime));
+    expect(said.map((text) => text.includes('has booted since'))).toEqual([true, false]);
+  });
+});
+
+describe('the next steps', () => {
+  test('of a failed task whose log says nothing more lead to the timeline, and not to a missing backup', async () => {
+    const noBackup = { '/nodes/n1/storage/dumps/prunebackups': [], '/cluster/backup': [] };
+    const { text } = await ask({ guests: { 100: onTank } }, { ...noBackup, ...failedTask('qmshutdown', 'got timeout') });
+    expect(linesOf(text, 'Next').map((line) => line.match(/\w+_\w+/)?.[0])).toEqual(['get_incident_timeline']);
+  });
+
+  test('of a guest that waits lead to its history', async () => {
+    const waiting = { '/nodes/n1/qemu/100/status/current': { status: 'running', pressurecpusome: 60 } };
+    const { text } = await ask({ guests: { 100: onTank } }, waiting);
+    expect(linesOf(text, 'Next')[0]).toContain('get_metrics vmid=100');
+  });
+});
+
 describe('the first line', () => {
   test('has a failed task, and not the missing backup beside it', async () => {
     const noBackup = { '/nodes/n1/storage/dumps/prunebackups': [], '/cluster/backup': [] };

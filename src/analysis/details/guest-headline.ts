@@ -15,6 +15,7 @@ import { describeSnapshots } from '../../pve/guests/list-snapshots.ts';
 import { isFailing } from '../../pve/ha/replication-status.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import { observationText } from '../../pve/metrics/observation-text.ts';
+import { isSymptom } from '../../pve/related-lines/guest-journal.ts';
 import { isAtWork } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { actionName, isBackupJob } from '../../pve/tasks/task-types.ts';
@@ -66,10 +67,7 @@ function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
     finding(worstFault(review)),
     only(figures[0]),
     only(ongoing && observationText(ongoing.observation)),
-    quoting(
-      'in the journal',
-      journal?.own.find(({ level }) => level !== 'info'),
-    ),
+    quoting('in the journal', journal?.own.find(isSymptom)),
     finding(own.find(isNotable)),
     guest.status === 'running' ? [] : only(lastChangeText(review)),
     only(below === 0 ? undefined : `${counted(below, 'finding')} about what it rests on`),

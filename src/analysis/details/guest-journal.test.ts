@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row, repeated } from '../../../test/support/digest.ts';
-import { type GuestPast, guestJournalIn } from '../../pve/related-lines/guest-journal.ts';
+import { type GuestPast, guestJournalIn, isSymptom } from '../../pve/related-lines/guest-journal.ts';
 import { linesAboutGuest } from '../../pve/related-lines/guest-lines.ts';
 import { parseTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
@@ -39,10 +39,10 @@ describe("a node's fault", () => {
   const hang = (ago: number): Row => [ago, 'kernel: INFO: task sync:9 blocked for more than 122 seconds.'];
   const troubles = [{ from: NOW - 3_000, to: NOW - 2_900 }];
 
-  test('is quoted beside trouble of that time, and otherwise only named', () => {
-    expect(journalOf({ troubles }, hang(2_800))).toMatchObject({ nearby: [{ fault: 'hang' }], otherFaults: [] });
-    expect(journalOf({ troubles }, hang(9_000))).toMatchObject({ nearby: [], otherFaults: ['hang'] });
-    expect(journalOf({}, hang(2_800))).toMatchObject({ nearby: [], otherFaults: ['hang'] });
+  test('is quoted only beside trouble of that time', () => {
+    expect(journalOf({ troubles }, hang(2_800))).toMatchObject({ nearby: [{ fault: 'hang' }] });
+    expect(journalOf({ troubles }, hang(9_000))).toMatchObject({ nearby: [] });
+    expect(journalOf({}, hang(2_800))).toMatchObject({ nearby: [] });
   });
 
   test('that goes on is of that time, and one that came before and after is not', () => {
@@ -173,4 +173,9 @@ test("a fault that a request reveals is shown, but doesn't date the guest's trou
   const ping: Row = [900, "pvedaemon[7]: VM 140 qga command 'guest-ping' failed - got timeout", 3];
   const hang: Row = [890, 'kernel: INFO: task sync:9 blocked for more than 122 seconds.'];
   expect(journalOf({}, revealed, ping, hang)).toMatchObject({ own: [{ isProvoked: true, level: 'info' }], nearby: [] });
+});
+
+test("a worker's line is no symptom of its own, as its task may have succeeded", () => {
+  const line = { ...digestOfRows([[0, 'kernel: widget failed']]).news[0], level: 'error' };
+  expect([false, true].map((isOfTask) => isSymptom({ ...line, isOfTask }))).toEqual([true, false]);
 });

@@ -173,7 +173,7 @@ function stopWithoutTask(earlierStart: Task, later: readonly Task[], { guest, bo
   if (attempt !== undefined) return { ...change, task: attempt, beside: 'failed shutdown' };
   const isInBackup = guest.lock === 'backup' && later.some((task) => does(task, 'backup') && task.state === 'running');
   if (isInBackup) return { ...change, beside: 'running backup' };
-  const hasBooted = earlierStart.node === guest.node && boot > (earlierStart.start ?? 0);
+  const hasBooted = earlierStart.node === guest.node && boot > (earlierStart.start ?? 0) + TOLERANCE;
   return { ...change, beside: hasBooted ? 'boot' : undefined };
 }
 

@@ -8,7 +8,7 @@ import { BOOT_SECONDS, failedStartsSince } from '../../pve/related-lines/node-li
 import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { widened } from '../../time/period.ts';
-import { asClause, joinWords, see, type Words } from '../../words/phrase.ts';
+import { asClause, joinWords, see, toolOf, type Words } from '../../words/phrase.ts';
 import { findingStep, isNotable } from '../health/subject/show-findings.ts';
 import { worstFault } from './guest-headline.ts';
 import { wentDownUnasked } from './guest-last-change.ts';
@@ -20,18 +20,31 @@ const MAX_STEPS = 3;
 
 /** The likeliest to show the cause comes first. */
 export function guestNext(review: GuestReview): readonly Words[] {
-  const { guest, inventory, examination, history, journal } = review;
+  const { guest, inventory, examination, journal } = review;
   if (isOffline(inventory, guest.node)) return [asClause(offlineNodeHint(guest))];
   if (examination === undefined) return taskStep(review).map(asClause);
   const shown = journal === undefined ? [] : [...journal.own, ...journal.below, ...journal.ofBoot, ...journal.nearby];
-  const ofFinding = findingStep(worstFault(review) ?? examination.findings.find(isNotable), 'get_guest');
+  const fault = worstFault(review);
+  const ofFinding = findingStep(fault ?? examination.findings.find(isNotable), 'get_guest');
   const ofJournal = unquotedStep(guest.node, shown);
   if (!examination.isWrong) return [...ofFinding, ...ofJournal, costlyChecksStep(review)].map(asClause);
-  // If its node made it wait, the node's history names the guests that were busy.
-  const ofHistory = historyNext([...history.filter(({ isOfHost }) => isOfHost), ...history]);
-  const steps = [...downStep(review), ...oldBootStep(review), ...taskStep(review), ...ofFinding, ...ofHistory, ...ofJournal];
-  const timeline = see('get_incident_timeline', `vmid=${guest.vmid} since=${RECENT / DAY}d shows what happened around it.`);
-  return (steps.length === 0 ? [timeline] : steps.slice(0, MAX_STEPS)).map(asClause);
+  const steps = [
+    ...downStep(review),
+    ...oldBootStep(review),
+    ...taskStep(review),
+    ...(fault === undefined ? [] : ofFinding),
+    ...historyStep(review),
+    ...ofJournal,
+    see('get_incident_timeline', `vmid=${guest.vmid} since=${RECENT / DAY}d shows who changed what.`),
+  ];
+  const isFirstForItsTool = (step: Words): boolean => steps.find((other) => toolOf(other) === toolOf(step)) === step;
+  return steps.filter(isFirstForItsTool).slice(0, MAX_STEPS).map(asClause);
+}
+
+/** If its node made it wait, the node's history names the guests that were busy. */
+function historyStep({ guest, history, figures }: GuestReview): readonly Words[] {
+  const steps = historyNext([...history.filter(({ isOfHost }) => isOfHost), ...history]);
+  return steps.length > 0 || figures.length === 0 ? steps : [see('get_metrics', `vmid=${guest.vmid} shows its history.`)];
 }
 
 function costlyChecksStep({ guest: { vmid, node } }: GuestReview): Words {
@@ -39,7 +52,7 @@ function costlyChecksStep({ guest: { vmid, node } }: GuestReview): Words {
   return joinWords([ofGuests, see('get_node_status', `node=${node} adds its services.`)], ' ');
 }
 
-/** For a task whose log the answer doesn't quote. */
+/** For a task whose log wasn't read for the excerpt. */
 function taskStep({ logged, failed, excerpt }: GuestReview): readonly Words[] {
   const tasks = [...logged.filter(isSerious).map(({ task }) => task), ...failed.slice(0, 1)];
   const task = tasks.find(({ upid }) => upid !== excerpt?.of.upid);

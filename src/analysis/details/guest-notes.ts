@@ -35,7 +35,7 @@ export function guestNotes(
   const hasBackupFinding = examination?.findings.some((found) => isNotable(found) && found.check.area === 'backups') === true;
   const clauses = [
     ...guestEvents(review),
-    excerpt && hookStatusMeaning(excerpt.text, config),
+    hookStatusMeaning(excerpt?.text ?? '', config),
     chronicText(journal?.chronic ?? []),
     ...describeHostMemory(guest, thresholds),
     ...(details.backups === undefined ? [] : ownershipClauses(details.backups)),
@@ -47,7 +47,7 @@ export function guestNotes(
       .filter((clause) => said?.includes(clause) !== true)
       .map(asSentence),
     ...shutdownNotes(open, config),
-    ...(excerpt === undefined || open.length < 2 ? [] : [`log_excerpt is from ${excerpt.of.upid}`]),
+    ...(excerpt?.text === undefined || open.length < 2 ? [] : [`log_excerpt is from ${excerpt.of.upid}`]),
     ...addressNotes(review),
     ...macNotes(network?.nics ?? [], config !== undefined && hasCloudInit(guest, config)),
     ...(hasBackupFinding ? [] : backupNotes(details.backups, isNamed('backups'))),

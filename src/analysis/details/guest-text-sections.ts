@@ -22,7 +22,7 @@ const STATUS_LINE = /^\d+: TASK (?:ERROR|WARNINGS):/;
 export function shortenedForText(shown: Sections, review: GuestReview, said: string | undefined): TextSections {
   const { examination, excerpt } = review;
   if (examination === undefined) return { last_change: undefined };
-  const addsToStatus = excerpt?.text.split('\n').some((line) => !STATUS_LINE.test(line)) === true;
+  const addsToStatus = excerpt?.text?.split('\n').some((line) => !STATUS_LINE.test(line)) === true;
   const isQuoted = (upid: string | undefined): boolean => addsToStatus && upid === excerpt?.of.upid;
   const findings = examination.findings.map(withoutStartError);
   return {

@@ -1,8 +1,9 @@
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import { readNodeStatus } from '../../pve/nodes/read-node-status.ts';
 import { parseTasks, type Task } from '../../pve/tasks/read-tasks.ts';
-import { type LastChange, lastChangeOf } from './guest-last-change.ts';
+import { type LastChange, lastChangeOf, type PowerFacts } from './guest-last-change.ts';
 
 /** A task about all guests ends after those that it causes, so it is among the first in its node's list. */
 const TASKS_AROUND = 50;
@@ -25,7 +26,7 @@ export async function readLastChange(
   const uptime = inventory.nodes.find(({ node }) => node === guest.node)?.uptime;
   // A token that can't see the node's uptime can't see other users' tasks either, so "no task" would be a guess.
   if (tasks === undefined || uptime === undefined) return withGaps(undefined);
-  const facts = { guest, tasks, around: [], now, boot: now - uptime };
+  const facts = await withTrueBoot(call, { guest, tasks, around: [], now, boot: now - uptime });
   const first = lastChangeOf(facts);
   const time = first?.task?.start ?? first?.time;
   if (time === undefined || (first?.task !== undefined && first.task.user !== 'root@pam')) return withGaps(first);
@@ -37,4 +38,12 @@ export async function readLastChange(
     return parseTasks((await call.get('/nodes/{node}/tasks', { node }, query)).data);
   });
   return withGaps(lastChangeOf({ ...facts, around: around.data ?? [] }), around);
+}
+
+/** The inventory's uptime stands still while pvestatd hangs, so a boot is only blamed after asking the node. The checks report a failure. */
+async function withTrueBoot(call: Call, facts: PowerFacts): Promise<PowerFacts> {
+  if (lastChangeOf(facts)?.beside !== 'boot') return facts;
+  const { node } = facts.guest;
+  const uptime = (await attempt({ node }, () => readNodeStatus(call, node))).data?.uptime;
+  return uptime === undefined ? facts : { ...facts, boot: facts.now - uptime };
 }

@@ -13,7 +13,7 @@ import { ceilingsOf } from '../../pve/metrics/guest-limits.ts';
 import { readGuestHistory } from '../../pve/metrics/read-recent-history.ts';
 import { needsOfGuest } from '../../pve/needs/needs.ts';
 import { readDependencies } from '../../pve/needs/read-dependencies.ts';
-import type { GuestJournal } from '../../pve/related-lines/guest-journal.ts';
+import { type GuestJournal, isSymptom } from '../../pve/related-lines/guest-journal.ts';
 import { readGuestLines } from '../../pve/related-lines/read-guest-lines.ts';
 import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { type Task, timeOfTask } from '../../pve/tasks/read-tasks.ts';
@@ -104,7 +104,7 @@ function examine(call: Call, evidence: GuestEvidence, journal: GuestJournal | un
     loop !== undefined ||
     wentDownUnasked(lastChange) ||
     history.some(({ observation }) => observation.isSevere) ||
-    [...(journal?.own ?? []), ...(journal?.below ?? [])].some(({ level }) => level !== 'info');
+    [...(journal?.own ?? []), ...(journal?.below ?? [])].some(isSymptom);
   // A journal that didn't come in time isn't waited for again.
   const known = { ...factsOfGuest(guest, inventory, details, start), ...(journal === undefined && { journal: NOT_READ }) };
   return examineSubject(call, inventory, { guest, needs: needsOfGuest(guest, details.config), showsTrouble, known });

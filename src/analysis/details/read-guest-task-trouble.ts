@@ -24,7 +24,8 @@ export interface GuestTaskTrouble extends Logged {
   readonly failed: readonly Task[];
   /** What the logs of its tasks add to their status, by UPID. */
   readonly causes: ReadonlyMap<string, string>;
-  readonly excerpt: { readonly of: Task; readonly text: string } | undefined;
+  /** It has no text if the log says no more than the task's status. */
+  readonly excerpt: { readonly of: Task; readonly text: string | undefined } | undefined;
   /** What its next start depends on. Only for a stopped guest. */
   readonly start: StartFacts | undefined;
   /** The task that was at work when its newest failed task met a lock. */
@@ -50,7 +51,7 @@ export async function readTaskTrouble(call: Call, question: GuestQuestion): Prom
     isBrief ? NOT_ASKED : readLockHolderOf(call, inventory, open),
   ]);
   const { causes, excerpt: text } = evidence.data;
-  const excerpt = quote && text !== undefined ? { of: quote, text } : undefined;
+  const excerpt = quote && call.logExcerpts ? { of: quote, text } : undefined;
   const trouble = { ...logged.data, open, failed, causes, excerpt, start: start.data, lockHolder: lockHolder.data };
   return withGaps(trouble, start, evidence, logged, lockHolder);
 }

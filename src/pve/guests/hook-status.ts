@@ -1,5 +1,6 @@
 /** What the exit status of a container's hook means. Without debug mode, a start logs nothing else of its reason. */
 
+import { inSentence } from '../../answer/units.ts';
 import type { GuestConfig } from './read-guest-config.ts';
 
 /** LXC runs a hook through the shell. */
@@ -29,8 +30,10 @@ const OF_PERL: ReadonlyMap<number, string> = new Map([
   [122, 'a quota that was reached'],
 ]);
 
+const MAX_MOUNTS = 3;
+
 /** @param config the container's; undefined if it wasn't read */
-export function hookStatusMeaning(log: string, config: Pick<GuestConfig, 'rawLines'> | undefined): string | undefined {
+export function hookStatusMeaning(log: string, config: Pick<GuestConfig, 'rawLines' | 'disks'> | undefined): string | undefined {
   const [, digits, hook = ''] = /Script exited with status (\d+)\n.*Failed to run (lxc\.hook\.[\w-]+|\w+ hooks)/.exec(log) ?? [];
   if (digits === undefined) return undefined;
   const status = Number(digits);
@@ -39,7 +42,9 @@ export function hookStatusMeaning(log: string, config: Pick<GuestConfig, 'rawLin
   // A hook that the configuration adds can exit with any status.
   const isProxmoxHook = hook === 'lxc.hook.pre-start' && config?.rawLines.every(({ key }) => key !== hook) === true;
   const ofPerl = isProxmoxHook ? OF_PERL.get(status) : undefined;
-  return (
-    ofPerl && `Status ${status} usually stands for ${ofPerl}, met while mounting the container's volumes or preparing its files`
-  );
+  if (ofPerl === undefined) return undefined;
+  const meaning = `Status ${status} usually stands for ${ofPerl}, met while mounting the container's volumes or preparing its files`;
+  // Proxmox VE checks a storage's volumes before the hook runs, but not the node's own paths.
+  const binds = (config?.disks ?? []).filter(({ kind }) => kind === 'bind').map(({ key, volume }) => `${key} (${volume})`);
+  return binds.length === 0 ? meaning : `${meaning}. Look at its bind mounts first: ${inSentence(binds, 'and', MAX_MOUNTS)}`;
 }

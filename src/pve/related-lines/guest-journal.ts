@@ -2,7 +2,7 @@
 
 import type { Boot, Digest, LineGroup } from '../../logs/digest.ts';
 import { complaintsIn } from '../../logs/digest-lines.ts';
-import { type FaultKind, faultTypeOf } from '../../logs/faults.ts';
+import { faultTypeOf } from '../../logs/faults.ts';
 import type { Period } from '../../time/period.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import type { Task } from '../tasks/read-tasks.ts';
@@ -27,8 +27,6 @@ export interface GuestJournal {
   readonly end: LineGroup | undefined;
   /** Its node's last boot, if no shutdown came before it. */
   readonly crash: Boot | undefined;
-  /** The node's unmistakable faults that name nothing of this guest, and aren't quoted. */
-  readonly otherFaults: readonly FaultKind[];
 }
 
 export interface GuestPast {
@@ -63,8 +61,6 @@ export function guestJournalIn(digest: Digest, about: GuestLines, past: GuestPas
   );
   // Trouble that comes every day has a cause that does.
   const chronicBelow = past.troubles.length > 0 ? about.chronicBelow : [];
-  const quotedFaults = new Set(ofNode.map(({ fault }) => fault));
-  const faults = about.ofNode.filter(({ vmids }) => vmids.length === 0).flatMap(({ fault }) => fault ?? []);
   return {
     own: own.filter((group) => !echoes(group, tasks)),
     below,
@@ -73,8 +69,12 @@ export function guestJournalIn(digest: Digest, about: GuestLines, past: GuestPas
     chronic: [...about.chronic.filter(({ last }) => last > since), ...chronicBelow],
     end: own.filter((group) => endsIt(group, guest)).toSorted((a, b) => b.last - a.last)[0],
     crash: boot?.after === 'abrupt' ? boot : undefined,
-    otherFaults: [...new Set(faults)].filter((kind) => !quotedFaults.has(kind)),
   };
+}
+
+/** Whether a line shows that the guest has trouble. A task's outcome says that better than its worker's lines. */
+export function isSymptom({ level, isOfTask }: LineGroup): boolean {
+  return level !== 'info' && !isOfTask;
 }
 
 function timeOfStop(stoppedAt: number | undefined, { isUnasked }: GuestPast): readonly Period[] {
