@@ -233,7 +233,7 @@ describe('get_guest', () => {
         expect(short.text).toMatch(/^Hidden: storages: needs Datastore\.Audit on \/storage/m);
       }
       const seen = await scoped.call('get_guest', { vmid: 105, sections: ['backups'] });
-      expect(headlineOf(seen.text)).toContain('no backup on the storages this token can see');
+      expect(headlineOf(seen.text)).toContain('no backup found on local (pve1) or local (pve2)');
       expect(seen.text).toMatch(/^Hidden: storages: needs Datastore\.Audit on \/storage/m);
     } finally {
       await scoped.close();
