@@ -204,6 +204,7 @@ describe('after a process was killed', () => {
     clock.now += ms;
     const call = readerOn(newSession(), undefined, SHORT_CALL_MS);
     await expect(call.get(NAMESPACES, { store: 'main' })).rejects.toBeInstanceOf(HeldBack);
+    await expect(call.get(NAMESPACES, { store: 'second' })).rejects.toMatchObject({ busy: ['nas1'] });
     expect(call.silence.isSilent(nas[0].name)).toBe(isAlarm);
   });
 });

@@ -30,10 +30,13 @@ const RISK = "another could stop the server's backups";
 export class HeldBack extends ApiError {
   /** False if an earlier request is merely under way. */
   readonly isBlocked: boolean;
+  /** The datastores that the server is known to be still working on. */
+  readonly busy: readonly string[];
 
-  constructor(why: string, isBlocked = true) {
+  constructor(why: string, { isBlocked = true, busy = [] }: Partial<Pick<HeldBack, 'isBlocked' | 'busy'>> = {}) {
     super('upstream', `Not read in full: ${why}.`);
     this.isBlocked = isBlocked;
+    this.busy = busy;
   }
 }
 
@@ -87,7 +90,7 @@ export function createTurns(call: ServerCall, watch: Watch, probes: Probes): Tur
         const since = firstSeen.get(name) ?? call.now();
         firstSeen.set(name, since);
         if (call.now() - since >= patienceMs)
-          throw new HeldBack('an earlier request is still under way; try again in a minute', false);
+          throw new HeldBack('an earlier request is still under way; try again in a minute', { isBlocked: false });
       }
       await sleep(POLL_MS * Math.random());
     }
@@ -112,10 +115,8 @@ export function createTurns(call: ServerCall, watch: Watch, probes: Probes): Tur
         ended.add(request.name);
         return;
       }
-      const error = blockError(
-        stores.filter((store) => visible.includes(store)),
-        pending.fileOf(request.name),
-      );
+      const named = stores.filter((store) => visible.includes(store));
+      const error = new HeldBack(blockText(named, pending.fileOf(request.name)), { busy: held });
       if (untilOverdue() <= 0) for (const store of held) watch.noteStuck(store, error);
       throw error;
     },
@@ -160,11 +161,9 @@ function outcomeOf(error: ApiError): Outcome {
   return mayStillRun(error) && !error.isUnsent ? 'failed' : 'answered';
 }
 
-function blockError(stores: readonly string[], file: string | undefined): HeldBack {
+function blockText(stores: readonly string[], file: string | undefined): string {
   const clear = file === undefined ? 'restart mcp-proxmox' : `delete ${shown(file)}`;
-  return new HeldBack(
-    `a request for ${subjectOf(stores)} got no answer, and ${RISK}. Check its disks. If this lasts after they respond or the server has restarted, ${clear}`,
-  );
+  return `a request for ${subjectOf(stores)} is still unanswered, and ${RISK}. If this lasts, check its disks; once they respond or the server has restarted, ${clear}`;
 }
 
 function subjectOf(stores: readonly string[]): string {

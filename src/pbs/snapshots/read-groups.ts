@@ -87,7 +87,7 @@ async function readGroupRows(call: ServerCall, { datastore, namespace }: Place):
     const { data } = await call.get('/admin/datastore/{store}/groups', params, query);
     return listOf(data, 'the backup groups');
   } catch (thrown) {
-    if (!(thrown instanceof HeldBack) || call.silence.isSilent(datastore)) throw thrown;
+    if (!(thrown instanceof HeldBack) || thrown.busy.includes(datastore) || call.silence.isSilent(datastore)) throw thrown;
     // A server that is merely slow is spared a long list.
     if (!thrown.isBlocked && !call.silence.isSmall(datastore)) throw thrown;
     // This holds no worker, but it opens every snapshot, and may hang like the request before it.
