@@ -13,9 +13,9 @@ export function about({ group, name }: GroupVerdict, evidence: string): ServerFi
 }
 
 /** What is left to restore from. */
-export function fallbackText({ snapshots, damaged, doubtful }: GroupVerdict, by: Limits): string {
+export function fallbackText({ snapshots, damaged, doubtful, copies }: GroupVerdict, by: Limits): string {
   const other = snapshots?.find((snapshot) => isUsable(snapshot) && !damaged.includes(snapshot));
-  if (other === undefined) return 'there is no usable backup';
+  if (other === undefined) return `there is no usable backup${copies.synced.length > 0 ? ' on this datastore' : ''}`;
   const age = ageText(other.time, by);
   if (doubtful.has(other)) return `the other backups (the latest is ${age} old) are in doubt, as they may share the damaged data`;
   return `the last usable backup is ${age} old`;

@@ -243,13 +243,13 @@ function unverifiedFindings(report: ServerReport, by: Limits): readonly ServerFi
 function inheritedFindings(verdict: GroupVerdict): readonly ServerFinding[] {
   const copy = verdict.snapshots?.find((snapshot) => verdict.verified.get(snapshot) === 'failed-elsewhere');
   if (copy === undefined) return [];
-  const original = `${copy.verification?.datastore} on ${copy.verification?.node}`;
+  const original = `datastore ${copy.verification?.datastore} of host ${copy.verification?.node}`;
   const day = isoTime(copy.time)?.slice(0, 10);
   return [
     {
       ...about(
         verdict,
-        `the backup of ${day} failed in ${original}; this copy only inherited that result, and may be the one good backup`,
+        `the backup of ${day} failed on ${original}; this copy only inherited that result, so verify it: it may be the one good backup`,
       ),
       fault: 'inherited-failure',
       faultTitle: 'an inherited result',
