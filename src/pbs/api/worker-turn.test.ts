@@ -150,13 +150,15 @@ describe('a request that may have reached the server is sent once, and blocks th
     ['a proxy answers 503', () => page(503)],
     ['a proxy answers 504', () => page(504)],
     ['a gateway answers 504 in JSON', () => ({ ...page(504), contentType: 'application/json', body: '{"errors":["timeout"]}' })],
+    ['a gateway answers 524 in JSON', () => ({ ...page(524), contentType: 'application/json', body: '{"errors":["timeout"]}' })],
     ['the connection drops', dropped],
   ])('if %s', async (_, fail) => {
-    const { world, hooks, list, hangOneFile, newProcess } = largeServer();
+    const { world, hooks, files, list, hangOneFile, newProcess } = largeServer();
     const settings = { urls: ['https://pbs.demo.example:8007', OTHER_URL] };
     hooks.after = (_target, answer) => answer ?? fail();
     hangOneFile();
-    await expect(list(newProcess(settings)('namespace'))).rejects.toMatchObject({ kind: 'unreachable' });
+    await expect(list(newProcess(settings)('namespace'))).rejects.toMatchObject({ name: 'ApiError' });
+    expect(files()).toHaveLength(1);
     await expect(list(newProcess(settings)('namespace'))).rejects.toBeInstanceOf(HeldBack);
     expect(world.blockedWorkers).toBe(1);
   });
