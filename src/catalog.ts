@@ -2,6 +2,7 @@ import { checkBackupCoverage } from './analysis/backups/check-backup-coverage.ts
 import { getBackupServer } from './analysis/backups/servers/get-backup-server.ts';
 import { listBackupSnapshots } from './analysis/backups/servers/list-backup-snapshots.ts';
 import { getGuest } from './analysis/details/get-guest.ts';
+import { getHaStatus } from './analysis/details/get-ha-status.ts';
 import { getNodeStatus } from './analysis/details/get-node-status.ts';
 import { getTask } from './analysis/details/get-task.ts';
 import { listRecentTasks } from './analysis/details/list-recent-tasks.ts';
@@ -11,7 +12,6 @@ import { listStorageContent } from './analysis/details/list-storage-content.ts';
 import { checkHealth } from './analysis/health/check-health.ts';
 import { getClusterOverview } from './analysis/health/get-cluster-overview.ts';
 import { checkCapacity } from './analysis/placement/check-capacity.ts';
-import { getHaStatus } from './analysis/placement/get-ha-status.ts';
 import { searchInventoryTool } from './analysis/search/search-inventory.ts';
 import { getIncidentTimeline } from './analysis/timeline/get-incident-timeline.ts';
 import { isChosen, type ToolChoice } from './config/toolsets.ts';

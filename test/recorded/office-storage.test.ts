@@ -39,9 +39,8 @@ test('the unmounted backup disk is found, and three tools agree on how fast the 
   const { rows } = await ask('check_health', {});
   const consequences = rows('findings').filter(({ caused_by }) => String(caused_by).includes('S09'));
   expect(consequences.map(({ id }) => id).sort()).toEqual(['PVE-N02', 'PVE-S08']);
-  expect((await ask('list_storage', {})).summary).toMatch(
-    /; probably not mounted: usb-offsite \(hv01\); thin pool pve\/data on hv01 .*metadata/,
-  );
+  const ofStorages = (await ask('list_storage', {})).rows('findings').map(({ id, on }) => `${id} ${on}`);
+  expect(ofStorages).toEqual(expect.arrayContaining(['PVE-S09 hv01/usb-offsite', 'PVE-S05 hv01 pve/data']));
   const [forecast] = (await ask('check_capacity', { storage: 'usb-offsite' })).rows('storages');
   const [measured] = (await ask('get_metrics', { storage: 'usb-offsite', timeframe: 'month' })).rows('sizes');
   expect(Number(forecast?.['full_in_s']) / 86_400).toBeCloseTo(2.3, 1);

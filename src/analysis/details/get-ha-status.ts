@@ -21,11 +21,11 @@ import { pickedText } from '../../pve/related-lines/read-lines-about.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { see } from '../../words/phrase.ts';
 import { dependencyColumns, faultRows, findingClauses, findingStep, urgentFault } from '../health/subject/show-findings.ts';
-import { isRestless, movesText, readRecentMoves } from './ha-moves.ts';
-import { type HaOutlook, haOutlookOf } from './ha-outlook.ts';
-import { readHaReview, type Unmoved, unmovedOf } from './ha-review.ts';
-import { failsBack, preferredNodes } from './ha-rules.ts';
-import type { Model } from './model.ts';
+import { isRestless, movesText, readRecentMoves } from '../placement/ha-moves.ts';
+import { type HaOutlook, haOutlookOf } from '../placement/ha-outlook.ts';
+import { readHaReview, type Unmoved, unmovedOf } from '../placement/ha-review.ts';
+import { failsBack, preferredNodes } from '../placement/ha-rules.ts';
+import type { Model } from '../placement/model.ts';
 import { readHaLines, readHaTrouble, reasonClause } from './read-ha-trouble.ts';
 
 /** Requested HA states in which it is normal for the guest not to be running. */

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { headlineOf, linesOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
 import { resourceRule, reviewFrom } from '../../../test/support/small-cluster.ts';
-import { unmovedOf } from './ha-review.ts';
+import { unmovedOf } from '../placement/ha-review.ts';
 
 describe('get_ha_status', () => {
   let h: Harness;
