@@ -4,7 +4,7 @@ import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-conf
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 
 /** The newest shutdown or reboot that the VM didn't obey. One that failed on a lock never reached it. */
-export function ignoredShutdown(open: readonly Task[]): Task | undefined {
+function ignoredShutdown(open: readonly Task[]): Task | undefined {
   return open.find(({ state, status = '' }) => state === 'failed' && status.includes('powerdown failed'));
 }
 
