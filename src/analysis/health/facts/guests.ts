@@ -73,7 +73,7 @@ export async function configsOf({ once }: ReadContext) {
 }
 
 /** HA restarts its guests, and has checks of its own for when it can't. */
-export function isDownAgainstItsSettings(guest: Guest, config: GuestConfig): boolean {
+function isDownAgainstItsSettings(guest: Guest, config: GuestConfig): boolean {
   return guest.status === 'stopped' && !guest.template && !isManaged(guest.haState) && summarizeConfig(config).onBoot;
 }
 

@@ -41,7 +41,7 @@ const MAX_LOCKED_NODES = 3;
 const LOCK_SPAN = 30 * DAY;
 const MAX_DEAD_TASKS = 50;
 
-export const tasks = onlineOnly(
+const tasks = onlineOnly(
   audited('recent tasks', 1, ({ call, base, node }) => readLastDayTasks(call, base.inventory, node), { node: 1 }),
 );
 

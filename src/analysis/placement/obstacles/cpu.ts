@@ -56,7 +56,9 @@ function cpusOf({ parsed: { model, guest }, host }: GuestOnTarget) {
 }
 
 function hostCpuFit(onTarget: GuestOnTarget): boolean | undefined {
-  return keepsItsCpu(onTarget.parsed.cpuType, cpusOf(onTarget));
+  if (!passesHostCpu(onTarget.parsed.cpuType)) return true;
+  const { own, other } = cpusOf(onTarget);
+  return own?.model === undefined || other?.model === undefined ? undefined : own.model === other.model;
 }
 
 interface CpuPair {
@@ -64,18 +66,8 @@ interface CpuPair {
   readonly other: NodeCpu | undefined;
 }
 
-/** Whether the processors speak against moving a running VM from one to the other. */
-export function isRiskyMove(type: string, cpus: CpuPair): boolean {
-  return keepsItsCpu(type, cpus) === false || changesVendor(cpus);
-}
-
 function changesVendor({ own, other }: CpuPair): boolean {
   return new Set([own, other].flatMap((cpu) => /Intel|AMD/.exec(cpu?.model ?? '')?.[0] ?? [])).size > 1;
-}
-
-function keepsItsCpu(type: string, { own, other }: CpuPair): boolean | undefined {
-  if (!passesHostCpu(type)) return true;
-  return own?.model === undefined || other?.model === undefined ? undefined : own.model === other.model;
 }
 
 /** A type that runs on the guest's node also runs on any processor with all of that node's features. */
@@ -105,13 +97,9 @@ function cannotRun(onTarget: GuestOnTarget): string {
   return `the ${modelOn(onTarget)} of ${onTarget.host.node} can't run CPU type ${onTarget.parsed.cpuType}`;
 }
 
+/** The target's processor without trademarks and clock speed, such as `Intel Xeon E-2288G`. */
 function modelOn(onTarget: GuestOnTarget): string {
-  return shortModel(cpusOf(onTarget).other);
-}
-
-/** A processor without trademarks and clock speed, such as `Intel Xeon E-2288G`. */
-export function shortModel(cpu: NodeCpu | undefined): string {
-  return (cpu?.model ?? '')
+  return (cpusOf(onTarget).other?.model ?? '')
     .replace(/\((?:R|TM)\)|\bCPU\b|@.*$|\b\d+-Core Processor\b/gi, '')
     .replace(/\s+/g, ' ')
     .trim();
