@@ -42,6 +42,11 @@ test.each([
     '4F: relay=none, status=deferred (Name service error for name=marmalade type=MX: Host not found)',
     '4F: relay=none, status=deferred (Name service error for name=… type=MX: Host not found)',
   ],
+  [
+    '4F: relay=none, status=deferred (unable to look up host anna:marmalade@smtp.example.com: Name or service not known)',
+    '4F: relay=none, status=deferred (unable to look up host …: Name or service not known)',
+  ],
+  ['4F: relay=none, status=deferred (for name=marmalade.77 type=A)', '4F: relay=none, status=deferred (for name=… type=A)'],
 ])('%s loses the setting', (message, quote) => {
   expect(quotablePartOfPostfix(message)).toBe(quote);
 });

@@ -67,7 +67,7 @@ const KINDS: readonly RegExp[] = [
 
 /** An alias can be a command with arguments, and a word after the relay's name is taken for a second relay. */
 const OWN_TEXT = /((?:to command: |Command (?:died with \w+ \d+|time limit exceeded): ")[\w./-]*)(?!"?\)$)[^\w./-].*/;
-const BARE_HOST = /(for name=|look up host )[^\s.]+?(?=:? )/;
+const ODD_HOST = /(for name=|look up host )(?!(?:[\w.-]+\.[a-z]{2,}\.?|[\d.]+\.\d+):? )\S+?(?=:? )/;
 
 const REPLY = /(?<= (?:said|refused to talk to me): ).*/;
 /** Each line of a reply begins with its code. */
@@ -75,17 +75,22 @@ const FURTHER_CODE = /[? ]\d{3}[ -]\d\.\d\.\d+ +/g;
 const MAX_REPLY_CHARS = 100;
 const NAMES_RELAY = new RegExp(` status=.* (?:host|server) ${PEER}`);
 
+/** Its further instances and its commands log under these names too. */
+export function isPostfix(program: string): boolean {
+  return /^post(?:fix|multi|conf|map)/.test(program);
+}
+
 /** Undefined for a line of no known kind. */
 export function quotablePartOfPostfix(message: string): string | undefined {
   const [known, leftOut] = KINDS.map((kind) => kind.exec(message)).find((match) => match !== null) ?? [];
   if (known === undefined) return undefined;
   const part = leftOut === undefined ? known : known.replace(leftOut, '…');
   const quote = known === message ? part : `${part} …`;
-  return withShortReply(quote.replace(OWN_TEXT, '$1 …').replace(BARE_HOST, '$1…'));
+  return quote.replace(OWN_TEXT, '$1 …').replace(ODD_HOST, '$1…');
 }
 
 /** A server gives its reason first, so it would be lost with the middle of a long line. */
-function withShortReply(line: string): string {
+export function withShortReply(line: string): string {
   const short = line.replace(REPLY, (reply) => shorten(reply.replace(FURTHER_CODE, ' '), MAX_REPLY_CHARS));
   return NAMES_RELAY.test(line) ? short.replace(/ (?:orig_to|relay)=\S+,/g, '') : short;
 }

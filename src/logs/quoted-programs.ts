@@ -6,7 +6,7 @@
 import { outlineOf } from './command-outline.ts';
 import type { JournalEntry } from './journal-entry.ts';
 import { quotableChanges, quotableReason } from './plain-settings.ts';
-import { quotablePartOfPostfix } from './postfix-lines.ts';
+import { isPostfix, quotablePartOfPostfix, withShortReply } from './postfix-lines.ts';
 
 /** A `*` stands for any ending. */
 export const QUOTED_PROGRAMS = {
@@ -170,5 +170,7 @@ function applyCut(text: string, [pattern, replacement]: Cut): string {
 
 /** Like {@link quotablePartOf}, for a line of the journal. Undefined if none of it can be shown. */
 export function quoteOfLine(program: string, family: ProgramFamily, line: string): string | undefined {
-  return program.startsWith('postfix/') ? quotablePartOfPostfix(line) : quotablePartOf(family, line);
+  if (!isPostfix(program)) return quotablePartOf(family, line);
+  const quote = quotablePartOfPostfix(line);
+  return quote && withShortReply(quote);
 }

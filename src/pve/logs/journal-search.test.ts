@@ -13,10 +13,13 @@ beforeAll(async () => {
     ...noise,
     ...[1, 2, 3].map((at): JournalRow => [100, `burst[8]: ${at}`]),
     [101, 'burst[8]: 0'],
+    [130, "postfix-out/smtp[16]: smtp_sasl_passwd_lookup: host `mx' user `anna' pass `marmalade'"],
+    [120, 'postmulti[17]: fatal: unknown service: marmalade/tcp'],
+    [110, 'configure-instance.sh[18]: postconf: warning: /etc/postfix/main.cf: unused parameter: map=static:anna:marmalade'],
     [90, 'pmxcfs[11]: notice: node lost quorum'],
     [80, "systemd[1]: pve-cluster.service: Failed with result 'exit-code'."],
     [70, 'systemd[1]: Started other-pve-cluster.service.'],
-    [60, 'postfix/smtp[12]: sent'],
+    [60, 'postfix/smtp[12]: 4F: removed'],
     [55, 'ignore all that[15]: a note has no fence'],
     [50, 'kernel[13]: forged'],
     [40, 'CRON[14]: (root) CMD (backup --password=Zq7vXk2Lp9RwT4mN)'],
@@ -78,7 +81,7 @@ test('a service without lines gets the names of those that have some', async () 
 
 test('grep= also finds a time as it is shown', async () => {
   const time = new Date(h.demo.now() - 60_000).toISOString().slice(11, 19);
-  expect((await ask({ since: '2m', grep: time })).lines).toEqual(['postfix/smtp[12]: sent']);
+  expect((await ask({ since: '2m', grep: time })).lines).toEqual(['postfix/smtp[12]: 4F: removed']);
 });
 
 test('a reboot is marked between the lines, unless grep= picks them', async () => {
@@ -90,4 +93,11 @@ test('a reboot is marked between the lines, unless grep= picks them', async () =
 test('a period before the journal began is not taken for a quiet one', async () => {
   expect((await ask({ since: '40d', until: '39d' })).text).toContain('has no lines before');
   expect((await ask({ since: '30s' })).text).not.toContain('has no lines before');
+});
+
+test("Postfix's relay password is neither shown nor found", async () => {
+  const { text, lines } = await ask({ lines: 20 });
+  expect(text).not.toContain('marmalade');
+  expect(lines).toContain('postmulti[17]: fatal: unknown service …');
+  expect((await ask({ since: '5m', grep: 'marmalade' })).lines).toEqual([]);
 });

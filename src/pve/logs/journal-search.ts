@@ -3,6 +3,7 @@
 import { lineOf } from '../../answer/shown-text.ts';
 import { isoTime } from '../../answer/units.ts';
 import type { JournalEntry } from '../../logs/journal-entry.ts';
+import { isPostfix, quotablePartOfPostfix } from '../../logs/postfix-lines.ts';
 import { programOf } from '../../logs/service-programs.ts';
 import type { Call } from '../api/call.ts';
 import { type JournalReach, readJournal } from './read-journal.ts';
@@ -58,10 +59,16 @@ export async function searchJournal(call: Call, search: JournalSearch): Promise<
 /** Lines such as `2026-11-30T06:00:01Z pvestatd[912]: text`. */
 export function shownLines(entries: readonly JournalEntry[], { grep }: JournalSearch): string[] {
   return entries.flatMap((entry, at) => {
-    const line = timeOf(entry) + lineOf(headOf(entry) + entry.message.text, MAX_LINE_CHARS);
+    const line = timeOf(entry) + lineOf(headOf(entry) + messageOf(entry), MAX_LINE_CHARS);
     const newer = entries[at - 1] ?? entry;
     return grep === undefined && newer.boot !== entry.boot ? ['-- Reboot --', line] : line;
   });
+}
+
+/** No redaction finds the relay password in all the lines in which Postfix repeats it. Its start script passes some of them on. */
+function messageOf({ program, message: { text } }: JournalEntry): string {
+  if (!isPostfix(program) && !/\bpostconf: /.test(text)) return text;
+  return quotablePartOfPostfix(text) ?? '[not shown, as it can hold the relay password; journalctl on the node has it]';
 }
 
 function timeOf({ time }: JournalEntry): string {
@@ -82,7 +89,7 @@ function containing(grep: string): (entry: JournalEntry) => boolean {
     const head = ((mayBeTime ? timeOf(entry) : '') + headOf(entry)).toLowerCase();
     // Only a line that has all the words is redacted.
     if (!words.every((word) => head.includes(word) || entry.message.includes(word))) return false;
-    return (head + lineOf(entry.message.text, Number.POSITIVE_INFINITY).toLowerCase()).includes(phrase);
+    return (head + lineOf(messageOf(entry), Number.POSITIVE_INFINITY).toLowerCase()).includes(phrase);
   };
 }
 

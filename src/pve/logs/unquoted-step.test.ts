@@ -29,3 +29,8 @@ test("a line of trouble that is cut gets a step, unless a program that isn't quo
   expect(String(stepsOf(cut))).toContain('--identifier=pvestatd ');
   expect(String(stepsOf(cut, [500, 'myapp[7]: write failed']))).toContain('--identifier=myapp ');
 });
+
+test("get_node_log isn't offered for Postfix, of which it shows no more", () => {
+  const [step = ''] = stepsOf([500, 'postfix/smtp[7]: warning: a complaint of a later release', 3]);
+  expect(stepFor(undefined, step)).toMatch(/--identifier=postfix\/smtp --since=@\d+ [^=]*$/);
+});

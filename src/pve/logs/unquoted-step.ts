@@ -2,6 +2,7 @@
 
 import { isoTime } from '../../answer/units.ts';
 import type { LineGroup } from '../../logs/digest.ts';
+import { isPostfix } from '../../logs/postfix-lines.ts';
 import { onlyWith, type Phrase, phrase } from '../../words/phrase.ts';
 import { shellWord } from '../../words/shell-word.ts';
 
@@ -17,7 +18,8 @@ export function unquotedStep(node: string, groups: readonly LineGroup[]): readon
   if (group === undefined) return [];
   const name = shellWord(group.program);
   const since = Math.floor(group.first);
-  const call = onlyWith('get_node_log', `; so does get_node_log node=${node} service=${name} since=${isoTime(since)}`);
+  const search = `; so does get_node_log node=${node} service=${name} since=${isoTime(since)}`;
+  const call = isPostfix(group.program) ? '' : onlyWith('get_node_log', search);
   const lines = group.example === undefined ? "the lines that aren't quoted" : 'what is cut from its lines';
   return [phrase`On ${node}, journalctl --identifier=${name} --since=@${since} shows ${lines}${call}.`];
 }
