@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row } from '../../../test/support/digest.ts';
 import { task } from '../../../test/support/health-facts.ts';
-import { isEchoOfTask } from './echoes.ts';
+import { isEchoOfTask, withLeadOnTask } from './echoes.ts';
 import { leadOf } from './rank-events.ts';
+import { taskEvents } from './task-events.ts';
 import type { TimelineEvent } from './timeline.ts';
 
 const FAILURE = `start failed: command '/usr/bin/kvm -id 140 ${'-device thing '.repeat(60)}' failed: got timeout`;
@@ -38,4 +39,19 @@ test('a hang leads the timeouts that came before the kernel could report it, and
   expect(leadOf(later)).toMatchObject({ place: 0 });
   expect(leadingFault([900, 'kernel: nfs: server nas1 not responding, timed out', 3], hang(790))).toBeUndefined();
   expect(leadingFault([900, "pvestatd[5]: storage 'nas1' is not online", 3], hang(790))).toBeUndefined();
+});
+
+test("a node's most telling line hands its place to the task whose error it repeats", () => {
+  const logged = eventsOf(TIMEOUT);
+  const end = logged[0]?.time ?? 0;
+  const placesWith = (status: string) => {
+    const tasks = [task('qmstart', { node: 'pve1', state: 'failed', status, start: end - 30, end })];
+    const events = [...taskEvents(tasks, { from: end - 60, to: end }), ...logged];
+    return withLeadOnTask(events, tasks).map(({ source, place }) => [source, place]);
+  };
+  expect(placesWith(FAILURE)).toEqual([['task', 0]]);
+  expect(placesWith('no such volume')).toEqual([
+    ['task', undefined],
+    ['journal', 0],
+  ]);
 });

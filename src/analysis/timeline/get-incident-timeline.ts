@@ -22,7 +22,7 @@ import { shellWord } from '../../words/shell-word.ts';
 import { commonToEnds, withTasksBefore } from './abrupt-ends.ts';
 import { jobBackupEvents } from './backup-events.ts';
 import { guestBootEvents, nodeBootEvents } from './boot-events.ts';
-import { foldNodes, isEchoOfTask } from './echoes.ts';
+import { foldNodes, isEchoOfTask, withLeadOnTask } from './echoes.ts';
 import { haEvents, haNow } from './ha-events.ts';
 import { historyEvents, peakToCompare } from './history-events.ts';
 import { chronicLines, type FocusedDigest, journalEvents } from './journal-events.ts';
@@ -129,12 +129,12 @@ function eventsIn(data: TimelineSources, inventory: Inventory, query: TimelineQu
     ...replicationEvents(data.replication ?? [], query),
     ...(data.ha === undefined ? [] : haEvents(data.ha, inventory.nodes, call.now() / 1000)),
   ];
+  const ofSubject = others.filter(({ vmid }) => guest === undefined || vmid === guest.vmid);
   return mergeEvents(
     query,
-    others.filter(({ vmid }) => guest === undefined || vmid === guest.vmid),
+    withLeadOnTask([...ofSubject, ...logged], tasks),
     nodeBoots,
     logEvents(data.log ?? [], tasks, call.journal === 'allowed'),
-    logged,
     ...data.metrics.map((history) => historyEvents(history, query, { tasks, nodeBoots, logged })),
   ).filter(({ node }) => query.node === undefined || node === query.node);
 }
