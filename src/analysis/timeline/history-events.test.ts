@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { between, END, historyOf, hoursBefore, type Minutes, taskOf } from '../../../test/support/histories.ts';
+import { askLive, now } from '../../../test/support/live-cluster.ts';
+import { rowsOf } from '../../api/lenient.ts';
 import { minuteOf } from '../../pve/metrics/observation-text.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { HOUR } from '../../time/durations.ts';
@@ -52,4 +54,29 @@ test("a node's peak is worth comparing with its guests, unless it is daily or a 
   expect(peakToCompare(histories, hours(40, 0), [])).toEqual({ node: 'pve1', period: hours(30.5, 25.5) });
   expect(peakToCompare(histories, hours(20, 0), [])).toBeUndefined();
   expect(peakToCompare(histories, hours(40, 0), [taskOf('vzdump', undefined, 30, 26)])).toBeUndefined();
+});
+
+test('the beginning of a history stands at its time, and an empty history has none', () => {
+  const since = (start: number): History => ({
+    target: VM,
+    points: historyOf('day', (ago) => (ago < start ? { cpu: 0.05 } : undefined)),
+  });
+  expect(eventsOf(since(2), hours(6, 0)).map(({ time }) => hoursBefore(time))).toEqual([expect.closeTo(2, 1)]);
+  expect(eventsOf(since(2), hours(6, 4)).map(({ time }) => hoursBefore(time))).toEqual([6]);
+  expect(eventsOf(since(0), hours(6, 0))).toMatchObject([{ what: expect.not.stringMatching(/before/) }]);
+});
+
+test.each([
+  [true, 1],
+  [false, 0],
+])("a guest's gap is said to be its node's too: %s", async (isOfNode, mentions) => {
+  const rows = (hasGap: boolean) =>
+    Array.from({ length: 60 }, (_, at) => ({
+      time: now() - 3600 + at * 60,
+      cpu: hasGap && at > 20 && at < 30 ? undefined : 0.1,
+    }));
+  const responses = { '/nodes/{node}/qemu/{vmid}/rrddata': rows(true), '/nodes/{node}/rrddata': rows(isOfNode) };
+  const { answer } = await askLive({ vms: [{}], responses }, 'get_incident_timeline', { vmid: 100, since: '50m' });
+  const gaps = rowsOf(answer['events']).filter(({ source }) => source === 'metrics');
+  expect(gaps.map(({ what }) => String(what).split('node n1').length - 1)).toEqual([mentions]);
 });

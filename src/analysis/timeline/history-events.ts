@@ -1,17 +1,19 @@
 /** Turns what stands out in the history of a node or guest into events. */
 
 import { isWorthComparing } from '../../pve/metrics/busy-guests.ts';
-import { BOOT_TAKES, closeUpOf, leadingTask, stops, tasksAt } from '../../pve/metrics/explain.ts';
-import { minuteOf, observationText, tasksThenText } from '../../pve/metrics/observation-text.ts';
+import { BOOT_TAKES, closeUpOf, hostAt, leadingTask, stops, tasksAt } from '../../pve/metrics/explain.ts';
+import { circumstancesText, minuteOf, tasksThenText } from '../../pve/metrics/observation-text.ts';
 import { type Observation, observe } from '../../pve/metrics/observe.ts';
 import type { Histories } from '../../pve/metrics/read-longer-history.ts';
-import type { MetricsTarget } from '../../pve/metrics/read-metrics.ts';
+import type { MetricsTarget, Point } from '../../pve/metrics/read-metrics.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { during, type Period } from '../../time/period.ts';
 import type { Grade, TimelineEvent } from './timeline.ts';
 
 export interface History extends Histories {
   readonly target: MetricsTarget;
+  /** The history of a guest's node. Only read if the guest's has a gap. */
+  readonly ofNode?: readonly Point[] | undefined;
 }
 
 /** What else is known of the period. */
@@ -22,7 +24,11 @@ interface Around {
 }
 
 /** What began before the period stands at its start. */
-export function historyEvents({ target, points, longer }: History, span: Period, around: Around): readonly TimelineEvent[] {
+export function historyEvents(
+  { target, points, longer, ofNode = [] }: History,
+  span: Period,
+  around: Around,
+): readonly TimelineEvent[] {
   const vmid = target.kind === 'guest' ? target.vmid : undefined;
   const subject = vmid === undefined ? target.node : `guest ${vmid}`;
   const tasks = around.tasks.filter(({ node }) => vmid !== undefined || node === target.node);
@@ -35,6 +41,7 @@ export function historyEvents({ target, points, longer }: History, span: Period,
     const wasOrdered = task !== undefined && (!isChange || (observation.kind === 'dip' && stops(task, target)));
     const wasBooting = !isChange && boots.some(({ time }) => endsWith(observation, time));
     const beside = task === undefined ? '' : `; ${tasksThenText(observation, [task])}`;
+    const host = isChange || observation.isFirst ? undefined : hostAt(ofNode, observation);
     const from = startOf(observation, span);
     // A history dates things only to one of its intervals, which mustn't put an effect ahead of its cause.
     const cause = logged.find(({ time }) => time >= from && time <= from + observation.interval);
@@ -46,13 +53,16 @@ export function historyEvents({ target, points, longer }: History, span: Period,
       grade: wasOrdered || wasBooting ? 'info' : gradeOf(observation, target),
       node: target.node,
       vmid,
-      what: `${isChange ? '' : 'metrics of '}${subject}: ${observationText(observation)}${earlier}${beside}`,
+      what: `${isChange ? '' : 'metrics of '}${subject}: ${circumstancesText({ observation, target, host, tasks: undefined })}${earlier}${beside}`,
       isRoutine: observation.kind === 'rhythm',
     };
   });
 }
 
 function startOf(observation: Observation, span: Period): number {
+  const { kind, isFirst, isOngoing, to } = observation;
+  // All that is known of the time before a history's first measurement is when it ended.
+  if (kind === 'gap' && isFirst && !isOngoing && to <= span.to) return to;
   const [first] = observation.kind === 'rhythm' ? during(observation.times, span) : [];
   return (first ?? observation).from;
 }

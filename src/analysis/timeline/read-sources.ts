@@ -18,8 +18,9 @@ import { type Replication, readReplication } from '../../pve/ha/read-replication
 import { type Guest, guestCoverage, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { readDigests } from '../../pve/logs/read-digest.ts';
 import { type ClusterLogEntry, clusterLogCoverage, parseClusterLog } from '../../pve/logs/read-node-log.ts';
-import { readWithLonger } from '../../pve/metrics/read-longer-history.ts';
-import type { MetricsTarget } from '../../pve/metrics/read-metrics.ts';
+import { isGap, observe } from '../../pve/metrics/observe.ts';
+import { type Histories, readWithLonger } from '../../pve/metrics/read-longer-history.ts';
+import { type MetricsTarget, readHistory } from '../../pve/metrics/read-metrics.ts';
 import { finestTimeframe } from '../../pve/metrics/timeframes.ts';
 import { isTroubled, readEvidence } from '../../pve/tasks/read-causes.ts';
 import { readCrashes } from '../../pve/tasks/read-crashes.ts';
@@ -235,6 +236,12 @@ async function readAllMetrics(
     guest === undefined && nodes.length > MAX_METRICS,
     `only the metrics of the first ${MAX_METRICS} of ${nodes.length} nodes were read (use node= for the others)`,
   );
-  const histories = out.results.map(({ item: target, data: { data } }) => ({ target, ...data }));
-  return withGaps(histories, out.gaps, ...out.results.map(({ data }) => data), more);
+  const hasGap = ({ points }: Histories): boolean => observe(points, 'guest', query).some((one) => isGap(one) && !one.isFirst);
+  const readings = out.results.map(({ data }) => data);
+  const host =
+    guest !== undefined && readings.some(({ data }) => hasGap(data))
+      ? await attemptReading(() => readHistory(call, { kind: 'node', node: guest.node }, timeframe), { node: guest.node })
+      : NOT_ASKED;
+  const histories = out.results.map(({ item: target, data: { data } }) => ({ target, ...data, ofNode: host.data }));
+  return withGaps(histories, out.gaps, ...readings, deniedAsHidden(host, "the node's metrics"), more);
 }

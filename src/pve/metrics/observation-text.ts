@@ -62,6 +62,7 @@ function levelText(name: string, level: number): string {
 export function observationText(observation: Observation): string {
   if (!('series' in observation)) {
     if (observation.kind === 'end') return 'nothing has been recorded since then';
+    if (observation.isFirst && observation.isOngoing) return 'the history has no measurements';
     // The node or guest may not have existed yet.
     if (observation.isFirst) return `the history has no measurements before ${minuteOf(observation.to)}`;
     return `nothing was recorded for ${formatDuration(lengthOf(observation))}`;
