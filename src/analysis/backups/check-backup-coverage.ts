@@ -5,6 +5,7 @@ import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, truncationGaps, visiblePrefix } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readRunExcerpt } from '../../pve/backups/read-backup-runs.ts';
+import { withTemplatesKnown } from '../../pve/guests/config-scan.ts';
 import { isInPool, requirePool } from '../../pve/inventory/pools.ts';
 import { type Guest, guestCoverage, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { ABSENCE_LABELS, type Absence, absenceOf, requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
@@ -62,9 +63,10 @@ export const checkBackupCoverage = defineTool({
     if (args.node !== undefined) requireNode(inventory, args.node);
     if (args.pool !== undefined) await requirePool(call, args.pool, inventory);
     if (args.vmid !== undefined) await resolveGuest(call, { vmid: args.vmid });
-    const chosen = inventory.guests.filter((g) => matches(g, args));
+    const matching = inventory.guests.filter((g) => matches(g, args));
+    const { data: chosen, ...unreported } = await withTemplatesKnown(call, inventory, matching);
     const judged = chosen.filter((g) => !g.template);
-    if (args.state === 'no-job') return guestsWithoutJob(call, judged);
+    if (args.state === 'no-job') return guestsWithoutJob(call, judged, unreported);
     const asks = (field: string): boolean => page.fields?.includes(field) === true;
     const byDay = ['days', 'days_verified', 'days_copies', 'reason'].some(asks);
     const asked = args.state === 'template' || args.vmid !== undefined ? chosen : judged;
@@ -104,6 +106,7 @@ export const checkBackupCoverage = defineTool({
       },
       gaps: mergeGaps(
         gaps,
+        unreported,
         excerpt ?? guests,
         offlineGaps(inventory, new Set(chosen.map((g) => g.node))),
         truncationGaps(part !== undefined, unread),

@@ -1,5 +1,5 @@
 import { counted } from '../../answer/units.ts';
-import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobCoverage } from '../../pve/backups/job-coverage.ts';
 import { readSelections } from '../../pve/backups/read-jobs.ts';
@@ -7,7 +7,7 @@ import { type Guest, guestCoverage } from '../../pve/inventory/read-inventory.ts
 import { see } from '../../words/phrase.ts';
 
 /** Finds the guests that aren't in any enabled backup job. This needs only the jobs, so no backups are read. */
-export async function guestsWithoutJob(call: Call, guests: readonly Guest[]) {
+export async function guestsWithoutJob(call: Call, guests: readonly Guest[], unread: Gaps) {
   const [{ data: jobs, ...gaps }, coverage] = await Promise.all([readSelections(call), guestCoverage(call)]);
   const { uncovered } = jobCoverage(jobs, guests);
   return {
@@ -18,7 +18,7 @@ export async function guestsWithoutJob(call: Call, guests: readonly Guest[]) {
         key: ({ vmid = 0 }: { readonly vmid?: number }) => [vmid],
       },
     },
-    gaps: mergeGaps(gaps, coverage),
+    gaps: mergeGaps(gaps, coverage, unread),
     next: uncovered
       .slice(0, 1)
       .map(({ vmid }) => see('check_backup_coverage', `vmid=${vmid} shows whether that guest has any backups`)),

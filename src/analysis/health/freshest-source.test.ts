@@ -71,6 +71,13 @@ describe("a guest's live status beats pvestatd's copy", () => {
     },
   );
 
+  test.each([{}, { state: 'no-job' }])('nor does check_backup_coverage take it for a guest: %j', async (args) => {
+    const unknown = { status: 'unknown' };
+    const vms = [{ copy: unknown }, { copy: unknown, config: { template: 1 } }];
+    const { answer } = await askLive({ vms, node: unknown }, 'check_backup_coverage', args);
+    expect(answer['guests']).toMatchObject([{ vmid: 100 }]);
+  });
+
   test('a state that QEMU has not confirmed is a gap', async () => {
     const { answer } = await askLive({ vms: [{ live: SILENT }] }, 'check_health', { check: ['G40'] });
     expect(answer['incomplete_checks']).toMatchObject([{ run: 'partly' }]);

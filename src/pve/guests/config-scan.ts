@@ -1,8 +1,10 @@
-import type { Gaps } from '../../api/reading.ts';
+import { type Gaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { readByGuest } from '../tool/guest-by-guest.ts';
 import { type ConfigQuery, type GuestConfig, readGuestConfig } from './read-guest-config.ts';
+
+const MAX_UNREPORTED = 100;
 
 /** The guest configurations that could be read within the time limit. */
 export interface ConfigScan {
@@ -27,4 +29,18 @@ export function readableGuests(inventory: Inventory): readonly Guest[] {
 export async function scanGuestConfigs(call: Call, guests: readonly Guest[], query: ConfigQuery = {}): Promise<ConfigScan> {
   const { results, gaps, stoppedAfter } = await readByGuest(call, guests, (guest) => readGuestConfig(call, guest, query));
   return { configs: results.map(({ guest, data }) => ({ guest, config: data })), gaps, stoppedAfter };
+}
+
+/** While a node isn't reporting, only their configurations tell which of its guests are templates. */
+export async function withTemplatesKnown(
+  call: Call,
+  inventory: Inventory,
+  guests: readonly Guest[],
+): Promise<Reading<readonly Guest[]>> {
+  const unreported = readableGuests({ ...inventory, guests }).filter(({ status }) => status === 'unknown');
+  const { configs, gaps } = await scanGuestConfigs(call, unreported.slice(0, MAX_UNREPORTED));
+  const templates = configs.filter(({ config }) => config.values.get('template') === '1').map(({ guest }) => guest);
+  const known = guests.map((guest) => (templates.includes(guest) ? { ...guest, template: true } : guest));
+  const why = "on a node that isn't reporting, some of the guests may be templates";
+  return withGaps(known, gaps, truncationGaps(configs.length < unreported.length, why));
 }
