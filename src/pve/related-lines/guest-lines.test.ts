@@ -170,3 +170,12 @@ test("a complaint of every day is kept apart from the news, unless it is seldom,
   expect(daily('kernel: tap141i0: dropped a packet').chronic).toEqual([]);
   expect(daily("pvedaemon[4]: VM 140 qmp command 'guest-ping' failed - got timeout").chronic).toEqual([]);
 });
+
+test("another guest's task keeps its error, even if that names this guest's volume", () => {
+  const now = digestOfRows([[0, 'kernel: widget failed']]).news[0]?.first ?? 0;
+  const upid = `UPID:n1:000001F4:00000002:${(now - 600).toString(16).toUpperCase()}:qmstart:141:root@pam:`;
+  const error: Row = [599, 'pvedaemon[500]: volume nas:vm-777-disk-0 is missing', 3];
+  const guest = vm({ scsi0: 'nas:vm-777-disk-0' });
+  expect(own(guest, error)).toHaveLength(1);
+  expect(own(guest, [600, `pvedaemon[70]: <root@pam> starting task ${upid}`], error)).toEqual([]);
+});

@@ -88,8 +88,8 @@ describe('no VM is called dead', () => {
       expect(await found({ vms: [changed(vm, copy, live)] })).toEqual([]);
     });
 
-    test('has just been resumed', async () => {
-      const task = { upid: 'UPID:n1:1:1:1:qmresume:100:root@pam:', node: 'n1', type: 'qmresume', id: '100', status: 'OK' };
+    test.each(['qmresume', 'qmreset', 'qmigrate'])('has just had a %s', async (type) => {
+      const task = { upid: `UPID:n1:1:1:1:${type}:100:root@pam:`, node: 'n1', type, id: '100', status: 'OK' };
       const responses = { '/cluster/tasks': [{ ...task, starttime: now() - 2, endtime: now() - 1 }] };
       expect(await found({ vms: [vm], responses })).toEqual([]);
     });
@@ -105,6 +105,8 @@ describe('no VM is called dead', () => {
     ['it reboots', [{ ...PANICKED, live: quietFor(90, 90) }]],
     ['it has used a disk since its driver went', [{ ...PANICKED, live: quietFor(1300, 1200) }]],
     ['its driver reported only at the boot', [{ live: quietFor(UPTIME - 20, UPTIME - 25) }]],
+    ['an old report is the only sign', [{ live: { ...quietFor(1300, 0), blockstat: {} } }]],
+    ['its last report is older than its process', [{ ...PANICKED, live: quietFor(2 * UPTIME, 2 * UPTIME) }]],
     ['its agent answers', [{ ...PANICKED, agent: 'answers' }]],
   ])('if %s', async (_, vms) => {
     expect(await found({ vms })).toEqual([]);

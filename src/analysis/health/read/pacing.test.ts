@@ -22,6 +22,7 @@ function paced(patient: boolean, ms: number) {
     sent,
     list: (storage: string) => outcome(get('/nodes/{node}/storage/{storage}/content', { node: 'n1', storage })),
     status: () => outcome(get('/nodes/{node}/status', { node: 'n1' })),
+    vmStatus: (vmid: number) => outcome(get('/nodes/{node}/qemu/{vmid}/status/current', { node: 'n1', vmid })),
     ping: (vmid: number) => outcome(get('/nodes/{node}/qemu/{vmid}/agent/info', { node: 'n1', vmid })),
   };
 }
@@ -64,4 +65,13 @@ test.each([
   const outcomes = Promise.all(Array.from({ length: 12 }, (_, i) => ping(100 + i)));
   await vi.advanceTimersByTimeAsync(13_000);
   expect((await outcomes).filter((outcome) => outcome === 'read')).toHaveLength(read);
+});
+
+test("frozen VMs leave one of their node's three workers free", async () => {
+  const { sent, vmStatus } = paced(false, 3_000);
+  const outcomes = Promise.all([100, 101, 102].map(vmStatus));
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(sent).toEqual([100, 101]);
+  await vi.advanceTimersByTimeAsync(5_000);
+  expect(await outcomes).toEqual(['read', 'read', 'read']);
 });
