@@ -9,7 +9,9 @@ import { actionName, does } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../time/durations.ts';
 import { startsByItself } from '../health/checks/guest-intent.ts';
 import { isNotable } from '../health/subject/show-findings.ts';
+import { littleDiskTraffic } from './guest-figures.ts';
 import { describeLastChange, wentDownUnasked, wentDownWithNode } from './guest-last-change.ts';
+import { loadText } from './node-load.ts';
 import type { GuestReview } from './read-guest-review.ts';
 import { lockHolderText } from './read-lock-holder.ts';
 import { describeLogged, type LoggedTrouble } from './read-logged-trouble.ts';
@@ -18,10 +20,14 @@ const MAX_TASKS = 3;
 
 /** One clause for each event that no section shows. */
 export function guestEvents(review: GuestReview): readonly string[] {
-  const { logged, backupDowntime, nowMs } = review;
+  const { guest, details, logged, backupDowntime, loads = [], cpuChange, nowMs } = review;
+  const traffic = littleDiskTraffic(details);
   return [
     loopText(review),
     lastChangeText(review),
+    cpuChange,
+    traffic === undefined ? undefined : 'since its start or migration, it has used its disks less than a boot takes',
+    ...loads.map((load) => `on ${guest.node}: ${loadText(load)}`),
     otherNodeText(review),
     lockText(review),
     changesText(review),
@@ -99,7 +105,7 @@ function changesText({ details: { tasks = [] }, examination, lastChange, nowMs }
   return changes.length === 0 ? undefined : `in the last day: ${inSentence(changes, 'and', MAX_TASKS)}`;
 }
 
-function tasksBesideText({ beside, guest, nowMs }: GuestReview): string | undefined {
+function tasksBesideText({ beside = [], guest, nowMs }: GuestReview): string | undefined {
   const running = beside.map((task) => `${nameOfTask(task)} (started ${formatAge(task.start ?? 0, nowMs)})`);
   return running.length === 0 ? undefined : `running on ${guest.node}: ${inSentence(running, 'and', MAX_TASKS)}`;
 }

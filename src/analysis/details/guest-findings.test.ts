@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
-import { headlineOf, linesOf, sectionsOf } from '../../../test/support/read-answer.ts';
+import { headlineOf, linesOf, sectionsOf, tableOf } from '../../../test/support/read-answer.ts';
 import { GIB, responsesOf, type SmallCluster } from '../../../test/support/small-cluster.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { toolNamed } from '../../../test/support/tool-named.ts';
@@ -69,6 +69,13 @@ async function ask(cluster: SmallCluster, changes: object = {}, args: object = {
   const { structured = {} } = await answer('structured');
   const alarms = Findings.parse(structured['findings']).filter(({ severity }) => severity !== 'info');
   return { text, structured, alarms: alarms.map(({ id }) => id), paths: [...sent] };
+}
+
+/** The inventory, with these fields in the rows of its nodes. */
+function withNodes(cluster: SmallCluster, fields: object) {
+  const copy = responsesOf({ storages: [DUMPS], ...cluster }, NOW)['/cluster/resources'];
+  const rows = z.array(z.looseObject({ type: z.string() })).parse(copy);
+  return { '/cluster/resources': rows.map((row) => (row.type === 'node' ? { ...row, ...fields } : row)) };
 }
 
 const isCostly = (path: string): boolean => /\/services$|\/(?:qemu|lxc)\/(?!100\/)\d+\//.test(path);
@@ -167,9 +174,7 @@ describe('a guest that went down without a task', () => {
   const start = { upid, node: 'n1', type: 'qmstart', id: '100', user: 'ann@pve', starttime: NOW - 900_200, status: 'OK' };
   const withUptime = async (uptime: number) => {
     const tasks = { '/nodes/n1/tasks': [{ ...start, endtime: start.starttime + 2 }] };
-    const copy = responsesOf({ guests: { 100: { status: 'stopped' } }, storages: [DUMPS] }, NOW)['/cluster/resources'];
-    const rows = z.array(z.looseObject({ type: z.string() })).parse(copy);
-    const resources = { '/cluster/resources': rows.map((row) => (row.type === 'node' ? { ...row, uptime: 900_000 } : row)) };
+    const resources = withNodes({ guests: { 100: { status: 'stopped' } } }, { uptime: 900_000 });
     const status = { '/nodes/n1/status': { ...STATUS, uptime } };
     return (await ask({ guests: { 100: { status: 'stopped' } } }, { ...tasks, ...resources, ...status })).text;
   };
@@ -201,6 +206,13 @@ describe('the first line', () => {
     expect(headlineOf(text)).toMatch(/got timeout$/);
   });
 
+  test('has a peak that is over, and not the backup beside it', async () => {
+    const cpuAt = (at: number) => (at > 1_000 && at < 1_200 ? 1 : 0.05);
+    const points = Array.from({ length: 1_440 }, (_, at) => ({ time: NOW - (1_440 - at) * 60, cpu: cpuAt(at) }));
+    const { text } = await ask({ guests: { 100: onTank } }, { '/nodes/n1/qemu/100/rrddata': points });
+    expect(headlineOf(text)).toMatch(/; CPU peaked/);
+  });
+
   test('stays within its limit, whatever the name and the error', async () => {
     const name = { '/nodes/n1/qemu/100/status/current': { status: 'running', name: 'long-name.'.repeat(25) } };
     const { text } = await ask({ guests: { 100: onTank } }, { ...name, ...failedTask('qmmove', 'a long error, '.repeat(40)) });
@@ -220,14 +232,80 @@ describe('the first line', () => {
   });
 });
 
-test("a guest that its node makes wait leads to the node's history, which names the busy guests", async () => {
-  const history = (usual: object, lately: object) =>
-    Array.from({ length: 1_440 }, (_, at) => ({ time: NOW - (1_440 - at) * 60, ...usual, ...(at > 1_320 && lately) }));
+describe("its node's load", () => {
+  const history = (usual: object, lately: object, minutes = 120) =>
+    Array.from({ length: 1_440 }, (_, at) => ({ time: NOW - (1_440 - at) * 60, ...usual, ...(at > 1_440 - minutes && lately) }));
+  const cluster = { guests: { 100: onTank, ...neighbours(2) } };
+  const writer = { '/nodes/n1/qemu/102/rrddata': history({ diskread: 0, diskwrite: 0 }, { diskwrite: 150e6 }) };
+  const waiting = { '/nodes/n1/qemu/100/rrddata': history({ cpu: 0.1, pressureiosome: 0 }, { pressureiosome: 80 }) };
+  const node = (lately: object, minutes?: number) => ({
+    '/nodes/n1/rrddata': history({ cpu: 0.1, iowait: 0.001, pressureiosome: 0 }, lately, minutes),
+  });
+
+  test("that makes it wait names the busy guest, and leads to the node's history", async () => {
+    const { text, structured } = await ask(cluster, { ...node({ iowait: 0.15, pressureiosome: 80 }), ...waiting, ...writer });
+    expect(text).toMatch(/IO delay 15%.* 102 /);
+    expect(String(structured['next'])).toContain('get_metrics node=n1');
+  });
+
+  test('is shown if it is too recent for a finding', async () => {
+    const { text, alarms } = await ask(cluster, { ...node({ iowait: 0.5 }, 4), ...writer });
+    expect(alarms).toEqual([]);
+    expect(text).toMatch(/IO delay 50%.* 102 /);
+  });
+
+  test.each([
+    [0.99, true],
+    [0.6, false],
+  ])('of %d of its CPUs is shown: %s', async (cpu, isShown) => {
+    expect((await ask(cluster, withNodes(cluster, { cpu }))).text.includes('of 32 CPUs')).toBe(isShown);
+  });
+});
+
+test('a backup that is overdue is reason to check the services', async () => {
   const changes = {
-    '/nodes/n1/rrddata': history({ cpu: 0.1, iowait: 0.001 }, { iowait: 0.5 }),
-    '/nodes/n1/qemu/100/rrddata': history({ cpu: 0.1, pressureiosome: 0 }, { pressureiosome: 80 }),
+    '/nodes/n1/services': [{ service: 'pvescheduler', state: 'failed', 'active-state': 'failed' }],
+    '/nodes/n1/storage/dumps/prunebackups': [{ ...DUMP, ctime: NOW - 500_000 }],
   };
-  expect(String((await ask({ guests: { 100: onTank } }, changes)).structured['next'])).toContain('get_metrics node=n1');
+  expect((await ask({ guests: { 100: onTank } }, changes)).alarms.toSorted()).toEqual(['PVE-B09', 'PVE-N08']);
+});
+
+describe('a guest without findings keeps', () => {
+  test("its storage's unusual options", async () => {
+    const storages = [DUMPS, { storage: 'share', type: 'nfs', shared: 1, bwlimit: 'default=1000', content: 'images' }];
+    const { text } = await ask({ storages, guests: { 100: { config: { scsi0: 'share:100/vm-100-disk-0.raw' } } } });
+    expect(tableOf(text, 'disks')).toMatchObject([{ storage_options: 'bwlimit=default=1000' }]);
+  });
+
+  test.each([
+    [2e6, 'yes'],
+    [2e9, undefined],
+  ])('Secure Boot in sight if it has read %d bytes: %s', async (diskread, shown) => {
+    const config = { bios: 'ovmf', efidisk0: 'tank:vm-100-disk-1,pre-enrolled-keys=1' };
+    const live = { '/nodes/n1/qemu/100/status/current': { status: 'running', uptime: 3_000, diskread, diskwrite: 0 } };
+    const { text } = await ask({ guests: { 100: { config } } }, live);
+    expect(tableOf(text, 'disks').find(({ kind }) => kind === 'efi')?.['secure_boot']).toBe(shown);
+    expect(text.includes('less than a boot takes')).toBe(shown !== undefined);
+  });
+});
+
+test.each([
+  ['9124', 3_000, true],
+  ['7302P', 3_000, false],
+  ['9124', 200_000, false],
+])('a VM that moved from an EPYC 7302P to a %s %d s ago names both: %s', async (model, ago, isNamed) => {
+  const upid = `UPID:n2:00000001:00000002:${(NOW - ago).toString(16).toUpperCase()}:qmigrate:100:ann@pve:`;
+  const move = { upid, node: 'n2', type: 'qmigrate', id: '100', user: 'ann@pve', status: 'OK' };
+  const tasks = [{ ...move, starttime: NOW - ago, endtime: NOW - ago + 60 }];
+  const changes = {
+    ...withNodes({ guests: { 100: onTank } }, { uptime: 900_000 }),
+    '/cluster/tasks': tasks,
+    '/nodes/n2/tasks': tasks,
+    '/nodes/n1/status': { ...STATUS, cpuinfo: { cpus: 8, model: `AMD EPYC ${model}` } },
+    '/nodes/n1/qemu/100/status/current': { status: 'running', uptime: ago - 10 },
+  };
+  const { text } = await ask({ guests: { 100: onTank } }, changes);
+  expect(/EPYC.*EPYC/.test(text)).toBe(isNamed);
 });
 
 test('a guest that has two gateways gets a note', async () => {

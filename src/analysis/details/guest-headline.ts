@@ -54,9 +54,8 @@ function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
   };
   const own = findings.filter((found) => examination !== undefined && isOwn(found, examination.subject));
   const below = findings.filter((found) => isNotable(found) && !own.includes(found)).length;
-  const ongoing = history.find(
-    ({ isOfHost, recurs, observation }) => !isOfHost && !recurs && observation.isSevere && observation.isOngoing,
-  );
+  const severe = history.filter(({ isOfHost, recurs, observation }) => !isOfHost && !recurs && observation.isSevere);
+  const ongoing = severe.find(({ observation }) => observation.isOngoing);
   return [
     only(start && describeStartObstacles(start, nowMs)),
     endClauses(review),
@@ -70,9 +69,10 @@ function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
     quoting('in the journal', journal?.own.find(isSymptom)),
     finding(own.find(isNotable)),
     guest.status === 'running' ? [] : only(lastChangeText(review)),
+    only(severe[0] && observationText(severe[0].observation)),
     only(below === 0 ? undefined : `${counted(below, 'finding')} about what it rests on`),
     only(lastChangeText(review)),
-    only(backupsText(review)),
+    examination?.isWrong === true ? [] : only(backupsText(review)),
   ];
 }
 

@@ -48,7 +48,7 @@ function historyStep({ guest, history, figures }: GuestReview): readonly Words[]
 }
 
 function costlyChecksStep({ guest: { vmid, node } }: GuestReview): Words {
-  const ofGuests = see('check_health', `vmid=${vmid} adds clashes with other guests.`);
+  const ofGuests = see('check_health', `vmid=${vmid} compares it with other guests.`);
   return joinWords([ofGuests, see('get_node_status', `node=${node} adds its services.`)], ' ');
 }
 

@@ -3,6 +3,7 @@
 import type { SectionsOf } from '../../answer/spec.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import type { Judged } from '../../findings/check.ts';
+import { notableOptions } from '../../pve/storage/read-storage.ts';
 import { findingSections } from '../health/subject/show-findings.ts';
 import { backupsText } from './guest-headline.ts';
 import type { guestOutput } from './guest-output.ts';
@@ -46,7 +47,11 @@ function whileHealthy(shown: Sections, isBackupSaid: boolean): TextSections {
   return {
     guest: guest && { ...guest, status: undefined, kernel: undefined },
     options: nonEmpty(unusual) && Object.fromEntries(unusual),
-    disks: disks?.map(({ storage_type, storage_used, storage_options, secure_boot, ...disk }) => disk),
+    disks: disks?.map(({ storage_type, storage_used, ...disk }) => ({
+      ...disk,
+      storage_options: nonEmpty(notableOptions(disk.storage_options)),
+      secure_boot: guest?.disk_traffic === undefined ? undefined : disk.secure_boot,
+    })),
     nics: nonEmpty(nics)?.map((nic) => ({
       ...nic,
       firewall: isFiltered ? nic.firewall : undefined,

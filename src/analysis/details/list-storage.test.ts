@@ -71,10 +71,11 @@ describe('list_storage', () => {
     expect((await rowsFor({ content: 'backup' })).every((r) => r['content']?.includes('backup'))).toBe(true);
   });
 
-  test('takes at most 8 requests while no storage is in trouble', async () => {
+  test('takes at most 8 requests while no storage is in trouble, and leads to the checks of the pools', async () => {
     const healthy = await openHarness({ demo: await createLocalCluster({ frozenClock: true }, createScene({})) });
-    await healthy.call('list_storage');
+    const { text } = await healthy.call('list_storage');
     await healthy.close();
+    expect(linesOf(text, 'Next')).toEqual([expect.stringContaining('check_health')]);
     expect(healthy.demo.requests.length).toBeLessThanOrEqual(8);
   });
 

@@ -123,7 +123,7 @@ export const listStorage = defineTool({
       sections: { storages: { rows, key: sortKey }, ...shown.sections, journal: journal.data },
       inText: { ...(page.fields === undefined && { storages: { rows: briefRows, key: sortKey } }), ...shown.inText },
       gaps,
-      next: [...outageStep(lost), ...findingStep(worst, 'list_storage')],
+      next: [...outageStep(lost), ...(worst === undefined ? poolsStep(found) : findingStep(worst, 'list_storage'))],
       notes: [
         ...line.notes,
         ...(worst === undefined ? [] : space.map(asSentence)),
@@ -163,6 +163,12 @@ function examinedSections(examined: Examined, lost: readonly Dependency[]) {
     return one.kind === 'interface' && lost.length === 0 ? [] : [one];
   });
   return findingSections({ ...examined, dependencies });
+}
+
+/** Only the pools under a storage that has a finding were examined. */
+function poolsStep(storages: readonly Storage[]): readonly Words[] {
+  const isOnPool = storages.some(({ plugin }) => ['zfspool', 'lvm', 'lvmthin', 'rbd', 'cephfs'].includes(plugin ?? ''));
+  return isOnPool ? [see('check_health', 'adds the pools under them.')] : [];
 }
 
 /** A task that has failed on a storage often says why it is away. */

@@ -11,7 +11,7 @@ import { type Service, serviceVerdict } from '../../pve/nodes/read-services.ts';
 import { findingClauses, urgentFault, worstFinding } from '../health/subject/show-findings.ts';
 import { isFault } from '../health/subject/subject.ts';
 import { asSentence, type Clauses, type FirstLine, firstLine, only } from './first-line.ts';
-import type { Load } from './node-load.ts';
+import { loadText } from './node-load.ts';
 import { clockText } from './node-records.ts';
 import { pastClauses } from './read-node-past.ts';
 import type { NodeState } from './read-node-state.ts';
@@ -63,16 +63,12 @@ function inOrderOfImportance(
   return [
     findingClauses(urgentFault(examination), examination),
     ...oddities,
-    ...loads.map(loadClauses),
+    ...loads.map((load) => [loadText(load), load.what]),
     findingClauses(findings.find(isFault), examination),
     ...pastClauses(past, nowMs),
     findingClauses(worstFinding(examination), examination),
     only(usageText(facts)),
   ];
-}
-
-function loadClauses({ what, guests = [] }: Load): Clauses {
-  return guests.length === 0 ? [what] : [`${what}; busiest guest: ${guests[0]}`, what];
 }
 
 export function usageText({ node, status }: NodeFacts): string | undefined {

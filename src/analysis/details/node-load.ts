@@ -27,6 +27,10 @@ const CHECKS_OF = {
   memory: ['PVE-N01', 'PVE-N05'],
 } as const satisfies Record<string, readonly CheckId[]>;
 
+export function loadText({ what, guests }: Load): string {
+  return guests === undefined ? what : `${what}; guests: ${guests.join(', ')}`;
+}
+
 export function isShortOf(resource: keyof typeof CHECKS_OF, findings: readonly Judged[]): boolean {
   return findings.some(({ check, severity }) => severity !== 'info' && CHECKS_OF[resource].some((id) => id === check.id));
 }

@@ -21,7 +21,7 @@ export function nextForNode({ node: { node }, status, state }: NodeFacts): reado
     ...unquotedStep(node, past.journal?.lines ?? []),
     ...(hasBooted ? [] : journalStep(node, state)),
   ];
-  const ofSkipped = examination.isWrong ? [] : [see('check_health', `node=${node} adds updates and firewall.`)];
+  const ofSkipped = examination.isWrong ? [] : [see('check_health', `node=${node} adds disks, updates and firewall.`)];
   return [...steps, ...ofSkipped].slice(0, MAX_STEPS).map(asClause);
 }
 

@@ -1,7 +1,7 @@
 /** What get_guest adds to a guest's details: what happened to it lately, and what the health checks find. */
 
 import { inTime } from '../../api/in-time.ts';
-import { mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest } from '../../logs/digest.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
@@ -26,11 +26,14 @@ import { uncheckedGaps } from '../health/subject/show-findings.ts';
 import { factsOfGuest } from './guest-facts.ts';
 import { notableFigures } from './guest-figures.ts';
 import { type LastChange, wentDownUnasked, wentDownWithNode, withStopTime } from './guest-last-change.ts';
+import type { Load } from './node-load.ts';
+import { readCpuChange } from './read-cpu-change.ts';
 import { type GuestQuestion, tasksHere, wants } from './read-guest-details.ts';
 import { type Inherited, readInherited } from './read-guest-inherited.ts';
 import { readLastChange } from './read-guest-last-change.ts';
 import { type GuestTaskTrouble, readTaskTrouble } from './read-guest-task-trouble.ts';
 import { idFreedAt } from './read-guest-tasks-elsewhere.ts';
+import { readLoadsAround } from './read-loads.ts';
 import { isSerious } from './read-logged-trouble.ts';
 import { readTasksBeside } from './read-tasks-beside.ts';
 
@@ -51,7 +54,9 @@ export interface GuestReview extends GuestEvidence {
   /** Only in the default answer. */
   readonly examination: SubjectExamination | undefined;
   /** The running tasks of its node that can hold it up. */
-  readonly beside: readonly Task[];
+  readonly beside?: readonly Task[];
+  readonly loads?: readonly Load[] | undefined;
+  readonly cpuChange?: string | undefined;
 }
 
 /** A guest can seem healthy while its pool is broken, so the default answer always looks below it and back in time. */
@@ -89,10 +94,20 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
   };
   const journal = digest === undefined ? NOT_ASKED : await readJournalOf(call, digest, evidence, since);
   const examined = isDefault ? await examine(call, evidence, journal.data) : NOT_ASKED;
-  const beside = examined.data === undefined ? withGaps([]) : await readTasksBeside(call, question, examined.data);
-  const gaps = mergeGaps(asked, trouble, inherited, change, history, digests, journal, examined, beside);
-  const review = { ...evidence, journal: journal.data, examination: examined.data, beside: beside.data };
-  return withGaps(review, gaps, examined.data === undefined ? NO_GAPS : uncheckedGaps(examined.data.unchecked, gaps));
+  const { data: examination } = examined;
+  const around = examination === undefined || isBrief ? NOT_ASKED : await readAround(call, evidence, examination);
+  const gaps = mergeGaps(asked, trouble, inherited, change, history, digests, journal, examined, around);
+  const review = { ...evidence, ...around.data, journal: journal.data, examination };
+  return withGaps(review, gaps, uncheckedGaps(examination?.unchecked ?? [], gaps));
+}
+
+async function readAround(call: Call, evidence: GuestEvidence, examination: SubjectExamination) {
+  const [beside, loads, cpuChange] = await Promise.all([
+    readTasksBeside(call, evidence, examination),
+    inTime(readLoadsAround(call, evidence, examination), { what: "Its node's load" }),
+    inTime(readCpuChange(call, evidence, examination.isWrong), { what: 'The processor of its last node' }),
+  ]);
+  return withGaps({ beside: beside.data, loads: loads.data, cpuChange: cpuChange.data }, beside, loads, cpuChange);
 }
 
 function examine(call: Call, evidence: GuestEvidence, journal: GuestJournal | undefined): Promise<Reading<SubjectExamination>> {

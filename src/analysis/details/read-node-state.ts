@@ -3,7 +3,6 @@
 import { attempt, attemptReading, complete, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { isActive } from '../../pve/inventory/guest-state.ts';
 import { type Inventory, type Node, withAges } from '../../pve/inventory/read-inventory.ts';
 import { readZfsCaches } from '../../pve/nodes/node-memory.ts';
 import { readRecentIoDelay } from '../../pve/nodes/read-io-delay.ts';
@@ -11,8 +10,8 @@ import type { NodeClock, NodeStatus } from '../../pve/nodes/read-node-status.ts'
 import { readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { examineSubject, type SubjectExamination } from '../health/subject/examine-subject.ts';
-import { containersAtLimit, cpuLoad, diskLoad, isBusy, isShortOf, type Load, memoryLoad } from './node-load.ts';
-import { readDiskUse } from './read-disk-use.ts';
+import { containersAtLimit, isBusy, isShortOf, type Load } from './node-load.ts';
+import { activeOn, readLoads } from './read-loads.ts';
 import { hasCpuRisen, type NodePast, readNodePast } from './read-node-past.ts';
 
 export interface NodeState {
@@ -55,14 +54,9 @@ export async function readNodeState(
 
   const { findings } = examined.data;
   const waitsForDisks = waitsNow || isShortOf('disks', findings);
-  const diskUse = waitsForDisks ? await readDiskUse(call, inventory, name) : NOT_ASKED;
-  const guests = inventory.guests.filter((guest) => guest.node === name && isActive(guest));
-  const loads = [
-    ...containersAtLimit(guests, thresholdOf(thresholds, 'guest-memory')),
-    ...(diskUse.data === undefined ? [] : [diskLoad(ioDelay.data, guests, diskUse.data)]),
-    ...(isBusy(node, hasCpuRisen(past.data)) || isShortOf('cpu', findings) ? [cpuLoad(node, guests)] : []),
-    ...(isShortOf('memory', findings) ? [memoryLoad(guests)] : []),
-  ];
+  const signs = { findings, ioDelay: ioDelay.data, waitsForDisks, isCpuBusy: isBusy(node, hasCpuRisen(past.data)) };
+  const loaded = await readLoads(call, inventory, node, signs);
+  const loads = [...containersAtLimit(activeOn(node, inventory), thresholdOf(thresholds, 'guest-memory')), ...loaded.data];
   const tasks =
     loads.length === 0
       ? NOT_ASKED
@@ -76,5 +70,5 @@ export async function readNodeState(
     loads,
     running: tasks.data?.tasks.filter((task) => task.state === 'running' && !does(task, 'console')) ?? [],
   };
-  return withGaps(state, caches, ioDelay, past, examined, diskUse, deniedAsHidden(tasks, 'running tasks'));
+  return withGaps(state, caches, ioDelay, past, examined, loaded, deniedAsHidden(tasks, 'running tasks'));
 }

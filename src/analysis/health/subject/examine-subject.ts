@@ -19,7 +19,7 @@ import { readHealthFacts } from '../read/read-facts.ts';
 import { readAcceptedEntries } from '../read-accepted.ts';
 import { compareAdvice } from '../select-checks.ts';
 import { readOtherGuests, withOtherGuests } from './other-guests.ts';
-import { checksFor, concerns, isFault, isPressing, type Subject } from './subject.ts';
+import { checksFor, concerns, isFault, isOverdue, isPressing, type Subject } from './subject.ts';
 import { type When, whenToRead } from './when-to-read.ts';
 
 export interface SubjectExamination {
@@ -76,7 +76,7 @@ export async function examineSubject(
   }
 
   const first = await look(['at once']);
-  const isWrong = subject.showsTrouble === true || first.findings.some((found) => isPressing(found, subject));
+  const isWrong = subject.showsTrouble === true || first.findings.some((found) => isPressing(found, subject) || isOverdue(found));
   const screened = isWrong ? await look(['at once', 'if wrong']) : first;
 
   const hasFound = (check: Check): boolean => screened.findings.some((found) => found.check === check);

@@ -52,6 +52,11 @@ export function isPressing(found: Found, subject: Subject): boolean {
   );
 }
 
+/** Whether a backup or a replica that should have been made wasn't. The cause can be a service of the node. */
+export function isOverdue({ check, severity }: Found): boolean {
+  return severity !== 'info' && check.stake === 'copy' && check.isTransient === true;
+}
+
 /** Whether a finding is about the subject itself. One about a pool also names the guests on it, but isn't theirs. */
 export function isOwn({ finding: { on }, check }: Found, { guest, isNode = false, needs }: Subject): boolean {
   if (guest === undefined) return isNode && on.name === needs.node;
