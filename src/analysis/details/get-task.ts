@@ -143,7 +143,7 @@ export const getTask = defineTool({
     const journal = seeksCause
       ? await readTaskJournal(call, inventory, task, involved, config.data, before.data?.listed)
       : NOT_ASKED;
-    const ofHook = hookStatusMeaning(logText, config.data);
+    const ofHook = hookStatusMeaning(logText, call.guestSettings ? config.data : config.data && { ...config.data, disks: [] });
     const found = examined.data && examinedSections(examined.data, failed ? guestRows(involved) : []);
     const failure = failed ? explainFailure(searched, ending) : undefined;
     const fault = examined.data && urgentFault(examined.data);
