@@ -11,6 +11,7 @@ const SAFE: Readonly<Record<string, string>> = {
   uptimeSamples: "by session, and holds only what that session's token has read",
   derived: 'by a parsed response, and holds only what follows from it',
   hungNodes: "by session; when a node's list of pools last hung",
+  hungStorages: 'by session; which storages did not respond, and when',
   verdicts: "by one call's facts",
   vlansByBridge: 'by a parsed response, and holds only what follows from it',
   known: 'pauses of schedules, which follow from the key alone',

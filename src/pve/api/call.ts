@@ -7,6 +7,7 @@ import type { Release } from '../../api/release.ts';
 import type { Session } from '../../api/session.ts';
 import type { endpoints } from './endpoints.ts';
 import { isAgentSilent } from './http-error.ts';
+import { sparingStorages } from './hung-storages.ts';
 import { pve } from './product.ts';
 import { createRights, type Rights } from './rights.ts';
 
@@ -53,7 +54,7 @@ function clusterCall(base: ProductCall<typeof endpoints>): Call {
   /** Maps each guest that wasn't found to the node on which we looked for it. */
   const missing = new Map<number, string>();
 
-  const askOnce = sharingResponses(base);
+  const askOnce = sharingResponses({ ...base, get: sparingStorages(session, base.get) });
   const get: Call['get'] = (path, params, query, options) =>
     askOnce(path, params, query, options).catch((thrown: unknown) => {
       const { vmid, node }: Params = params;

@@ -2,6 +2,7 @@
 
 import { isHang, toApiError } from '../../api/errors.ts';
 import type { ApiResponse } from '../../api/response.ts';
+import { StillHangs } from '../api/hung-storages.ts';
 
 /** A read hangs once it has taken this many times as long as the node's other reads usually do. */
 const HANGS_AT = 5;
@@ -17,6 +18,8 @@ interface Read {
   /** Unset while there is no response, also after a time-out. */
   ended?: number;
   isAnswered?: boolean;
+  /** It wasn't sent, because an earlier one hangs. */
+  stillHangs?: boolean;
 }
 
 export interface StorageWatch {
@@ -40,6 +43,7 @@ export function createStorageWatch(now: () => number): StorageWatch {
       read.isAnswered = true;
       return response;
     } catch (thrown) {
+      read.stillHangs = thrown instanceof StillHangs;
       if (!isHang(toApiError(thrown))) read.ended = now();
       throw thrown;
     }
@@ -48,8 +52,9 @@ export function createStorageWatch(now: () => number): StorageWatch {
   function suspectsAmong(node: string, storages: readonly string[]): readonly string[] {
     const own = [...reads].filter((read) => read.node === node);
     const usual = lowerMiddle(own.filter(({ storage }) => storage === undefined).map(timeOf));
+    const isOverdue = (read: Read): boolean => read.ended === undefined && timeOf(read) >= usual * HANGS_AT;
     const hangs = (storage: string): boolean =>
-      own.some((read) => read.storage === storage && read.ended === undefined && timeOf(read) >= usual * HANGS_AT);
+      own.some((read) => read.storage === storage && (read.stillHangs || isOverdue(read)));
     const hanging = storages.filter(hangs);
     if (hanging.length > 0 || !hangs(ALL_STORAGES)) return hanging;
     return storages.filter((storage) => !own.some((read) => read.storage === storage && read.isAnswered));

@@ -1,0 +1,61 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { stubCall } from '../../../test/support/stub-call.ts';
+import { ApiError } from '../../api/errors.ts';
+import { attempt } from '../../api/reading.ts';
+import { ALL_STORAGES, createStorageWatch } from '../storage/storage-watch.ts';
+import { createCall } from './call.ts';
+import { StillHangs } from './hung-storages.ts';
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+/** Asks for `nas`, which fails after `waitMs`, and a minute later for `nas` and `local`. Returns what reached the node then. */
+async function askedAgain(later: object, { waitMs = 10_000, pauseMs = 60_000 } = {}): Promise<readonly unknown[]> {
+  let node: object = { status: 'online', uptime: 1_000 };
+  const asked: unknown[] = [];
+  const { session } = stubCall((path, { storage }) => {
+    if (path === '/cluster/resources') return [{ type: 'node', node: 'n1', ...node }];
+    asked.push(storage);
+    if (storage !== 'nas') return [];
+    vi.advanceTimersByTime(waitMs);
+    return new ApiError('timeout', 'no answer');
+  });
+  async function ask(storage: string): Promise<void> {
+    const call = createCall(session);
+    await call.get('/cluster/resources', {});
+    await attempt({}, () => call.get('/nodes/{node}/storage/{storage}/content', { node: 'n1', storage }));
+  }
+  await ask('nas');
+  vi.advanceTimersByTime(pauseMs);
+  node = later;
+  await ask('nas');
+  await ask('local');
+  return asked.slice(1);
+}
+
+test.each([
+  ['has not reported since', { status: 'online', uptime: 1_000 }],
+  ['reported once more before it reached the mount', { status: 'online', uptime: 1_010 }],
+  ['has been silent for so long that its data has expired', { status: 'unknown' }],
+])('a storage that hung is not asked again if pvestatd %s', async (_, later) => {
+  expect(await askedAgain(later)).toEqual(['local']);
+});
+
+test.each([
+  ['pvestatd reports again', { status: 'online', uptime: 1_060 }, {}],
+  ['the node has restarted', { status: 'online', uptime: 30 }, {}],
+  ["the token can't see the uptime", { status: 'online' }, {}],
+  ['the request was given up at once', { status: 'online', uptime: 1_000 }, { waitMs: 500 }],
+  ['an hour has passed', { status: 'unknown' }, { pauseMs: 3_600_000 }],
+])('it is asked again if %s', async (_, later, times) => {
+  expect(await askedAgain(later, times)).toEqual(['nas', 'local']);
+});
+
+test("a list that isn't asked for again still counts as hanging, although that took no time", async () => {
+  const { watch, suspectsAmong } = createStorageWatch(Date.now);
+  const { get } = stubCall(() => vi.advanceTimersByTime(50));
+  await watch('n1', undefined, () => get('/nodes/{node}/time', { node: 'n1' }));
+  await attempt({}, () => watch('n1', ALL_STORAGES, () => Promise.reject(new StillHangs())));
+  vi.setSystemTime(Date.now() + 1);
+  expect(suspectsAmong('n1', ['nas'])).toEqual(['nas']);
+});
