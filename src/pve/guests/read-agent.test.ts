@@ -139,3 +139,10 @@ test('a host name reported by a guest is truncated', async () => {
   const call = stubCall(() => ({ result: { 'host-name': 'x'.repeat(2_000) } }));
   expect(await readAgentHostName(call, guestOf())).toHaveLength(100);
 });
+
+test('a command that the agent refuses is its error, not a malformed response', () => {
+  const desc = 'Command guest-get-fsinfo has been disabled: the command is not allowed';
+  const refusal = { result: { error: { class: 'CommandNotFound', desc } } };
+  for (const parse of [parseFileSystems, parseAgentInterfaces, parseAgentUsers])
+    expect(() => parse(refusal)).toThrow(expect.objectContaining({ kind: 'upstream', message: expect.stringContaining(desc) }));
+});

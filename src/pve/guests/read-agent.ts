@@ -1,6 +1,6 @@
 import { oneLineOf } from '../../answer/shown-text.ts';
 import { shareOf } from '../../answer/units.ts';
-import { toApiError } from '../../api/errors.ts';
+import { ApiError, toApiError } from '../../api/errors.ts';
 import { boolOf, byText, listOf, numberOf, rawOf, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
@@ -168,8 +168,16 @@ function resultOf(data: unknown): Readonly<Record<string, unknown>> {
   return rawOf(rawOf(data)['result']);
 }
 
+/** A command that the agent refuses comes back with status 200, and with the error as its result. */
+function listIn(data: unknown, what: string): ReturnType<typeof listOf> {
+  const refusal = agentText(rawOf(resultOf(data)['error'])['desc']);
+  if (refusal === undefined) return listOf(rawOf(data)['result'], what);
+  const causes = "An agent refuses commands that it lacks or blocks, and nearly all while the guest's file systems are frozen";
+  throw new ApiError('upstream', `The guest agent returned an error: ${JSON.stringify(refusal)}. ${causes}.`);
+}
+
 export function parseAgentInterfaces(data: unknown): readonly GuestInterface[] {
-  return listOf(rawOf(data)['result'], "the guest's interfaces").flatMap((row) => {
+  return listIn(data, "the guest's interfaces").flatMap((row) => {
     const name = oneLineOf(row['name'], INTERFACE_CHARS);
     if (name === undefined) return [];
     // The agent omits `ip-addresses` for an interface that has none.
@@ -202,7 +210,7 @@ const UNMOUNTED = 'System Reserved';
  * One that is mounted several times (bind mounts, btrfs subvolumes) is listed under its shortest mount point.
  */
 export function parseFileSystems(data: unknown): readonly FileSystem[] {
-  const mounts = listOf(rawOf(data)['result'], "the guest's file systems")
+  const mounts = listIn(data, "the guest's file systems")
     .flatMap((row) => {
       const mount = agentText(row['mountpoint']);
       return mount === undefined ? [] : [{ row, mount }];
@@ -240,7 +248,7 @@ export function fullness({ mount, type = '', used, total }: FileSystem): number 
 }
 
 export function parseAgentUsers(data: unknown): readonly GuestUser[] {
-  const users = listOf(rawOf(data)['result'], "the guest's users").flatMap((row) => {
+  const users = listIn(data, "the guest's users").flatMap((row) => {
     const user = agentText(row['user']);
     return user === undefined ? [] : [{ user, domain: agentText(row['domain']), since: timeOf(row['login-time']) }];
   });
