@@ -16,6 +16,16 @@ describe("a guest's live status beats pvestatd's copy", () => {
       expect(answer['nodes']).toContainEqual(expect.objectContaining({ node: 'n1', running: 1 }));
   });
 
+  test("the overview doesn't count a VM that has stopped among those that a node's failure would stop", async () => {
+    const stopped = { status: 'stopped', qmpstatus: 'stopped' };
+    const [stale, fresh] = await Promise.all(
+      [{}, stopped].map((copy) => askLive({ vms: [{ copy, live: stopped }, {}] }, 'get_cluster_overview')),
+    );
+    const losses = (answer: Record<string, unknown> = {}) => rowsOf(answer['nodes']).map((row) => row['if_node_fails']);
+    expect(losses(fresh?.answer)).toContainEqual(expect.stringMatching(/^1 guest/));
+    expect(losses(stale?.answer)).toEqual(losses(fresh?.answer));
+  });
+
   test("get_guest_status doesn't bring up the host's view of memory", async () => {
     const [missed, usual] = await Promise.all(
       [MISSED, {}].map((copy) => askLive({ vms: [{ copy }] }, 'get_guest_status', { vmid: 100 })),

@@ -10,6 +10,7 @@ import type { Storage } from '../../../pve/storage/read-storage.ts';
 import { taskVmid } from '../../../pve/tasks/read-tasks.ts';
 import { does } from '../../../pve/tasks/task-types.ts';
 import { describeLoss } from '../../placement/loss-text.ts';
+import { modelOf } from '../../placement/model.ts';
 import { lossOf } from '../../placement/node-loss.ts';
 import type { Examination } from '../examine.ts';
 
@@ -97,7 +98,9 @@ function space(storages: readonly Storage[]) {
 /** Builds the node rows: offline nodes first, then by descending memory utilisation. */
 export function nodeRows({ base: { guests }, inventory, facts }: Examination) {
   const counts = guestCounts(inventory, guests);
-  const model = facts.placement.data?.model;
+  const placement = facts.placement.data?.model.facts;
+  // It was read before the guests' live states.
+  const model = placement && modelOf({ ...placement, inventory });
   return [...inventory.nodes]
     .sort(
       (a, b) =>
