@@ -73,3 +73,10 @@ test('the lines of a backup job belong to the guest whose turn it is', () => {
     [true],
   ]);
 });
+
+test("a worker's complaint about a file that all guests share is not its guest's", () => {
+  const complaint = "file /etc/pve/storage.cfg line 11 (section 'nas') - unable to parse value of 'prune': unknown property type";
+  const digest = digestOfRows([...ordinaryDays(), begins(500, 900, 'vzdump:140'), [899, `pvedaemon[500]: ${complaint}`, 4]]);
+  const { news } = digest.linesAbout(({ example = '' }) => example.includes('storage.cfg'));
+  expect(news).toMatchObject([{ vmids: [], isOfTask: false }]);
+});

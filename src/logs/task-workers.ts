@@ -5,6 +5,8 @@ import { backupStepIn, isTaskLine } from './line-shape.ts';
 import type { Bucket } from './tally.ts';
 
 const UPID = /(end task )?(UPID:[^:]+:([\dA-F]{8}):[\dA-F]{8,9}:([\dA-F]{8}):([^:]+):([^:]*):)/;
+/** Every process that reads a file such as storage.cfg repeats what is wrong with it, whichever guest it works for. */
+const OF_SHARED_FILE = /^file \/etc\/pve\/\S+\.cfg line \d/;
 /** A UPID has whole seconds, and a worker can log before its parent does. */
 const TOLERANCE_SECONDS = 1;
 /** Each must be redacted before its UPID can be read, which is costly. */
@@ -34,7 +36,7 @@ export function withTasks(buckets: readonly Bucket[]): readonly Bucket[] {
   const beingBackedUp = new Map<Worker, number | undefined>();
   return buckets.map((bucket) => {
     const { template, first, pid } = bucket;
-    if (pid === undefined) return bucket;
+    if (pid === undefined || OF_SHARED_FILE.test(template.text)) return bucket;
     const worker = ofProcesses.get(processKey(bucket, pid))?.findLast(({ from, to }) => from <= first && first <= to);
     // The worker of a task for many guests starts a task for each.
     if (worker === undefined || isTaskLine(template.text)) return bucket;
