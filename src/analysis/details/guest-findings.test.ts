@@ -80,6 +80,17 @@ function withNodes(cluster: SmallCluster, fields: object) {
 
 const isCostly = (path: string): boolean => /\/services$|\/(?:qemu|lxc)\/(?!100\/)\d+\//.test(path);
 
+test('what keeps a guest from working leads its first line, even if a missing backup is graded higher', async () => {
+  const guests = { 100: { config: { ...onTank.config, net0: 'virtio=BC:24:11:01:00:01,bridge=vmbr0,link_down=1' } } };
+  const unsaved = {
+    '/cluster/backup': [{ id: 'nightly', vmid: '101', storage: 'dumps', schedule: '02:00' }],
+    '/nodes/n1/storage/dumps/prunebackups': [],
+  };
+  const { text, alarms } = await ask({ guests }, unsaved);
+  expect(alarms).toEqual(['PVE-B01']);
+  expect(headlineOf(text)).toContain('link_down');
+});
+
 describe('a healthy guest', () => {
   test("costs the same on a cluster of any size, and neither the node's services nor another guest is read", async () => {
     const few = await ask({ guests: { 100: onTank, ...neighbours(2) } });

@@ -67,7 +67,7 @@ function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
     only(figures[0]),
     only(ongoing && observationText(ongoing.observation)),
     quoting('in the journal', journal?.own.find(isSymptom)),
-    finding(own.find(isNotable)),
+    finding(own.find(({ check }) => check.bearsOnRunning) ?? own.find(isNotable)),
     guest.status === 'running' ? [] : only(lastChangeText(review)),
     only(severe[0] && observationText(severe[0].observation)),
     only(below === 0 ? undefined : `${counted(below, 'finding')} about what it rests on`),
