@@ -28,7 +28,6 @@ const USUAL = {
   '/nodes/n1/disks/zfs': [{ name: 'tank', health: 'ONLINE' }],
   '/nodes/n1/dns': { dns1: '192.0.2.1' },
   '/nodes/n2/dns': { dns1: '192.0.2.1' },
-  '/nodes/n1/time': { time: NOW },
 };
 
 const degraded = (node: string) => ({ [`/nodes/${node}/disks/zfs`]: [{ name: 'tank', health: 'DEGRADED' }] });
@@ -51,7 +50,7 @@ function open(cluster: SmallCluster, changes: object) {
     if (path === '/access/permissions') return { [String(query['path'] ?? '/')]: PRIVILEGES };
     const filled = path.replace(/\{(\w+)\}/g, (_, name) => String(params[name]));
     if (!path.startsWith('/access/')) sent.push(filled);
-    return responses[filled] ?? [];
+    return responses[filled] ?? (path.endsWith('/time') ? { time: Math.floor(Date.now() / 1000) } : []);
   });
   return { call, session: call.session, sent };
 }
@@ -185,6 +184,26 @@ describe('a node', () => {
     const { structured, sent } = await ask({}, nodesWith(figures), 'get_node_status', { node: 'n1' });
     expect(sent.filter((path) => path.includes('/disks/'))).toEqual([]);
     expect(structured['problems']).toContainEqual(SPARED);
+  });
+
+  test("whose pvestatd reports late isn't asked for its disks either, although something is wrong", async () => {
+    const changes = { ...nodesWith({ uptime: STATUS.uptime - 120 }), '/nodes/n1/status': { ...STATUS, wait: 0.5 } };
+    const { sent } = await ask({}, changes, 'get_node_status', { node: 'n1' });
+    expect(sent).toContain('/nodes/n1/services');
+    expect(sent.filter((path) => path.includes('/disks/'))).toEqual([]);
+  });
+
+  test('that is offline has a first line within the limit, and the rest in a note', async () => {
+    const node = `n1-${'x'.repeat(50)}`;
+    const guests = Object.fromEntries(
+      Array.from({ length: 16 }, (_, at) => [
+        100_000_000 + at,
+        { node, ...(at % 2 ? { ha: 'started' } : { replicas: { n2: {} } }), ...onTank },
+      ]),
+    );
+    const { text } = await ask({ nodes: { [node]: { offline: true }, n2: {} }, guests }, {}, 'get_node_status', { node }, 'text');
+    expect(headlineOf(text).length).toBeLessThanOrEqual(240);
+    expect(text).toMatch(/^Note: .*no backup/im);
   });
 
   test('answers though its list of pools hangs, and is asked for no list until that one has come', async () => {

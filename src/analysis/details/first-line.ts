@@ -31,6 +31,14 @@ export function firstLine(opening: string, candidates: readonly Clauses[], gaps:
   return { headline: opening, said, notes: [asSentence(said)] };
 }
 
+/** For a list, the most important first: the line takes as much of it as fits, and a note has the rest. */
+export function firstLineOfList(opening: string, parts: readonly string[], gaps: Gaps, separator?: string): FirstLine {
+  const wordings = parts.map((_, dropped) => parts.slice(0, parts.length - dropped).join('; '));
+  const { headline } = firstLine(opening, [wordings], gaps, separator);
+  const rest = parts.filter((part) => !headline.includes(part));
+  return { headline, said: undefined, notes: rest.length === 0 ? [] : [asSentence(rest.join('; '))] };
+}
+
 /** For a thing that has only one wording. */
 export function only(clause: string | undefined): Clauses {
   return clause === undefined ? [] : [clause];

@@ -11,6 +11,7 @@ import { defineTool } from '../../pve/tool/define-tool.ts';
 import { node } from '../../pve/tool/params.ts';
 import { findingSections, infoNotes, uncheckedGaps } from '../health/subject/show-findings.ts';
 import { describeReboot, readReboot, rebootNotes, rebootSections } from '../placement/reboot-answer.ts';
+import { firstLineOfList } from './first-line.ts';
 import { nodeHeadline, usageText } from './node-headline.ts';
 import { describeMemoryUse, memoryUse } from './node-memory-use.ts';
 import { nextForNode } from './node-next.ts';
@@ -61,10 +62,8 @@ export const getNodeStatus = defineTool({
     const told = mergeGaps(seen, own.gaps, current, reboot);
     const gaps = mergeGaps(told, uncheckedGaps(state?.examination.unchecked ?? [], told));
     const facts = { node: known, inventory, wantsStatus, status, services, clock, state, gaps };
-    const line =
-      reboot.data === undefined
-        ? nodeHeadline(facts, call.now())
-        : { headline: describeReboot(reboot.data), said: undefined, notes: [] };
+    const verdict = reboot.data && describeReboot(reboot.data);
+    const line = verdict ? firstLineOfList(verdict.answer, verdict.reasons, gaps, ': ') : nodeHeadline(facts, call.now());
     const found = state && stateSections(state, call.now());
     const record = {
       ...statusRecord(status, known, inventory, seen),

@@ -26,7 +26,7 @@ import { findingClauses, isNotable } from '../health/subject/show-findings.ts';
 import { isFault, isOwn, isPressing } from '../health/subject/subject.ts';
 import { describeMigration, type Migration } from '../placement/migration.ts';
 import { describeStartObstacles, startObstacles } from '../placement/start-obstacles.ts';
-import { type Clauses, type FirstLine, firstLine, only } from './first-line.ts';
+import { type Clauses, type FirstLine, firstLine, firstLineOfList, only } from './first-line.ts';
 import { endOfLastRun, lastChangeText, loopText } from './guest-events.ts';
 import { wentDownUnasked } from './guest-last-change.ts';
 import type { GuestReview } from './read-guest-review.ts';
@@ -39,8 +39,9 @@ const NAME_CHARS = 63;
 export function guestHeadline(review: GuestReview, migration: Migration | undefined, gaps: Gaps): FirstLine {
   const { guest, sections } = review;
   const title = guestTitle({ ...guest, name: guest.name && shorten(guest.name, NAME_CHARS) });
-  const candidates = sections === undefined ? inOrderOfImportance(review) : [sectionSummaries(review, migration)];
-  return firstLine(`${title}: ${stateText(review)}`, candidates, gaps);
+  const opening = `${title}: ${stateText(review)}`;
+  if (sections !== undefined) return firstLineOfList(opening, sectionSummaries(review, migration), gaps);
+  return firstLine(opening, inOrderOfImportance(review), gaps);
 }
 
 /** Its own trouble comes first, then faults in what it rests on, and only then what protects it. */
@@ -134,13 +135,13 @@ function taskClauses({ guest, open, failed, logged, causes, nowMs }: GuestReview
   ];
 }
 
-/** For someone who asked for sections: what those hold, or as much of that as fits. */
-function sectionSummaries(review: GuestReview, migration: Migration | undefined): Clauses {
+/** For someone who asked for sections: what those hold. */
+function sectionSummaries(review: GuestReview, migration: Migration | undefined): readonly string[] {
   const { guest, details, nowMs } = review;
   const { backups, snapshots, pending, replication = [], network } = details;
   const failing = replication.filter(isFailing).length;
   const changes = pending?.changes.length ?? 0;
-  const parts = [
+  return [
     migration && describeMigration(migration),
     ...taskClauses(review).map(([longest]) => longest),
     failing === 0 ? undefined : `${counted(failing, 'replication job')} failing`,
@@ -150,5 +151,4 @@ function sectionSummaries(review: GuestReview, migration: Migration | undefined)
     snapshots && describeSnapshots(snapshots, nowMs),
     changes === 0 ? undefined : counted(changes, 'pending change'),
   ].filter((part) => part !== undefined);
-  return parts.map((_, dropped) => parts.slice(0, parts.length - dropped).join('; '));
 }

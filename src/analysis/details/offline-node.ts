@@ -6,6 +6,7 @@ import { guestCoverage, type Inventory, type Node, offlineGaps, onlineNodes } fr
 import { readNodeHistory } from '../../pve/metrics/read-recent-history.ts';
 import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { see } from '../../words/phrase.ts';
+import { firstLineOfList } from './first-line.ts';
 import { type LostGuest, readLostGuests } from './read-lost-guests.ts';
 import { historyText } from './read-node-past.ts';
 
@@ -28,15 +29,19 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
   const elsewhere = (gaps: Gaps): Gaps => ({ ...gaps, problems: gaps.problems.filter(({ where }) => where.node !== name) });
   const searched =
     elsewhere(lost).problems.length === 0 && lost.hidden.length === 0 ? 'elsewhere' : 'on the storages that could be read';
+  const gaps = mergeGaps(offlineGaps(inventory, new Set([name])), seen, elsewhere(lost), elsewhere(history), journal);
+  const opening = `Node ${name} is ${known?.status ?? 'unknown'}: its current state can't be read`;
+  const parts = [
+    ...(lost.data.length === 0
+      ? []
+      : [`${counted(lost.data.length, `${visiblePrefix(seen)}guest`)} on it, ${managed} managed by HA`]),
+    ...(gone.length === 0 ? [] : [`no backup or ${copy} of ${vmidsOf(gone)} found ${searched}`]),
+    ...(unsure.length === 0 ? [] : [`${vmidsOf(unsure)} may have a replica, but no backup was found`]),
+  ];
+  const { headline, notes } = firstLineOfList(opening, parts, gaps);
   return {
-    headline: [
-      `Node ${name} is ${known?.status ?? 'unknown'}: its current state can't be read`,
-      ...(lost.data.length === 0
-        ? []
-        : [`${counted(lost.data.length, `${visiblePrefix(seen)}guest`)} on it, ${managed} managed by HA`]),
-      ...(gone.length === 0 ? [] : [`no backup or ${copy} of ${vmidsOf(gone)} found ${searched}`]),
-      ...(unsure.length === 0 ? [] : [`${vmidsOf(unsure)} may have a replica, but no backup was found`]),
-    ].join('; '),
+    headline,
+    notes,
     sections: {
       status: { status: known?.status ?? 'unknown' },
       history: historyText(history.data, call.now()),
@@ -44,7 +49,7 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
       guests_on_node:
         lost.data.length === 0 ? undefined : lost.data.toSorted((a, b) => Number(isGone(b)) - Number(isGone(a))).map(lostRow),
     },
-    gaps: mergeGaps(offlineGaps(inventory, new Set([name])), seen, elsewhere(lost), elsewhere(history), journal),
+    gaps,
     next: seesMetrics ? [see('get_metrics', `node=${name} timeframe=week shows its metrics from before it went offline`)] : [],
   };
 }

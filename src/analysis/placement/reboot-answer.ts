@@ -144,11 +144,12 @@ export function rebootSections(reboot: RebootReport) {
 const ANSWERS = { yes: 'YES', no: 'NO', unknown: "CAN'T TELL" } as const;
 
 /** Begins with the answer, then gives its reasons and what becomes of the guests. */
-export function describeReboot(reboot: RebootReport): string {
+export function describeReboot(reboot: RebootReport): { answer: string; reasons: readonly string[] } {
   const { node, verdict, steps, tasks } = reboot;
   const hasDowntime = steps.some(stops) || tasks.length > 0;
   const answer = `${ANSWERS[verdict]}${verdict === 'yes' && hasDowntime ? ', with downtime' : ''}`;
-  return `Reboot ${node}? ${answer}: ${[...dangersOf(reboot), ...effectsOf(reboot)].join('; ') || 'no guest would stop'}`;
+  const reasons = [...dangersOf(reboot), ...effectsOf(reboot)];
+  return { answer: `Reboot ${node}? ${answer}`, reasons: reasons.length === 0 ? ['no guest would stop'] : reasons };
 }
 
 function stops({ isHaActing, action }: Step): boolean {
