@@ -1,9 +1,12 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { pbs } from '../../src/pbs/api/product.ts';
 import { pve } from '../../src/pve/api/product.ts';
 import { importsIn, mayImport, unlistedFolderOf } from '../support/layers.ts';
 import { listRepoFiles } from '../support/tree.ts';
+
+/** The chunk that a static import names. */
+const CHUNK_IMPORT = /^(?:import|export) (?:.* from )?"\.\/(.+)";$/gm;
 
 /** Tests may import anything. */
 const sources = new Map(
@@ -26,9 +29,21 @@ test('imports only go down', () => {
   expect(wrong.map(({ file, target }) => `${file} -> ${target}`)).toEqual([]);
 });
 
-test("the backup server's API imports none of its readers, as the bundle's chunks would form a circle", () => {
-  const imports = [...sources].flatMap(([file, source]) => (file.startsWith('src/pbs/api/') ? importsIn(file, source) : []));
-  expect(imports.filter((target) => /^src\/pbs\/(?!api\/)/.test(target))).toEqual([]);
+// In a circle, a chunk can run before one that it needs, and the built program crashes at start. Tests on src don't see that.
+test("the bundle's chunks don't import each other in a circle", () => {
+  const chunks = readdirSync('dist').filter((file) => file.endsWith('.mjs'));
+  const importsOf = (chunk: string): readonly string[] =>
+    [...readFileSync(`dist/${chunk}`, 'utf8').matchAll(CHUNK_IMPORT)].map(([, target = '']) => target);
+  const imports = new Map(chunks.map((chunk) => [chunk, importsOf(chunk)]));
+  expect([...imports.values()].flat().length).toBeGreaterThan(chunks.length);
+  const seen = new Set<string>();
+  function circlesFrom(chunk: string, path: readonly string[]): readonly string[] {
+    if (path.includes(chunk)) return [[...path.slice(path.indexOf(chunk)), chunk].join(' -> ')];
+    if (seen.has(chunk)) return [];
+    seen.add(chunk);
+    return imports.get(chunk)?.flatMap((next) => circlesFrom(next, [...path, chunk])) ?? [];
+  }
+  expect(chunks.flatMap((chunk) => circlesFrom(chunk, []))).toEqual([]);
 });
 
 test.each([
