@@ -5,27 +5,20 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { accessSync, constants, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { commaList, numberOf, rawOf, textOf } from '../../api/lenient.ts';
+import { commaList, numberOf, rawOf } from '../../api/lenient.ts';
 import { perServer, type UnguardedCall } from './server-call.ts';
 
-/** What a request opens on a worker. */
-export interface Opened {
-  readonly stores: readonly string[];
-  /** The namespace whose groups it lists, if it does. */
-  readonly groupsOf?: string | undefined;
-}
-
-/** Its `stores` are empty if its file is damaged. */
-export interface PendingRequest extends Opened {
+export interface PendingRequest {
   readonly name: string;
+  /** The datastores that it opens; none if its file is damaged. */
+  readonly stores: readonly string[];
   /** Hashes of the server's URLs and certificates. */
   readonly urls: readonly string[];
   readonly certificates: readonly string[];
   /** `left`: its process has ended or was killed. `failed`: it timed out, or its connection broke. */
   readonly state: 'awaited' | 'left' | 'failed';
-  /** When it was sent, and when its process was last seen waiting, in epoch milliseconds. */
+  /** In epoch milliseconds. */
   readonly sentAt: number;
-  readonly seenAt: number;
 }
 
 export type Outcome = 'answered' | 'left' | 'failed';
@@ -40,7 +33,7 @@ export interface PendingRequests {
   readonly lacksFolder: boolean;
   /** Those to this server, by whichever token or URL. */
   list(): readonly PendingRequest[];
-  add(opened: Opened): OwnRequest;
+  add(stores: readonly string[]): OwnRequest;
   /** Leaves those to another URL, because two servers can share a certificate. */
   remove(request: PendingRequest): void;
   /** Undefined if it couldn't be written. */
@@ -77,10 +70,9 @@ export function openPendingRequests(call: UnguardedCall, fingerprints: readonly 
     if (!stats.isFile()) return undefined;
     const isRenewed = Math.abs(Date.now() - stats.mtimeMs) < DEAD_AFTER_MS;
     const raw = rawOf(ifPossible(() => JSON.parse(readFileSync(file, 'utf8'))));
-    const [sentAt, seenAt] = [numberOf(raw['sentAt']), numberOf(raw['seenAt'])];
+    const sentAt = numberOf(raw['sentAt']);
     // It is being written, or is damaged and may be about any server.
-    if (sentAt === undefined || seenAt === undefined)
-      return { ...server, name, stores: [], state: isRenewed ? 'awaited' : 'failed', sentAt: 0, seenAt: 0 };
+    if (sentAt === undefined) return { ...server, name, stores: [], state: isRenewed ? 'awaited' : 'failed', sentAt: 0 };
     const isAwaited = raw['state'] === 'awaited' && isRenewed;
     const ended = raw['state'] === 'failed' ? 'failed' : 'left';
     return {
@@ -88,23 +80,14 @@ export function openPendingRequests(call: UnguardedCall, fingerprints: readonly 
       urls: commaList(raw['urls']),
       certificates: commaList(raw['certificates']),
       stores: commaList(raw['stores']),
-      groupsOf: raw['groupsOf'] === '' ? '' : textOf(raw['groupsOf']),
       state: isAwaited ? 'awaited' : ended,
       sentAt,
-      seenAt,
     };
   }
 
-  function add(opened: Opened): OwnRequest {
+  function add(stores: readonly string[]): OwnRequest {
     const [name, sentAt] = [`pbs-request-${randomBytes(4).toString('hex')}.json`, call.now()];
-    const record = (state: PendingRequest['state']): PendingRequest => ({
-      ...server,
-      ...opened,
-      name,
-      state,
-      sentAt,
-      seenAt: call.now(),
-    });
+    const record = (state: PendingRequest['state']): PendingRequest => ({ ...server, name, stores, state, sentAt });
     if (!write(record('awaited'), 'wx')) unwritten.set(name, record('awaited'));
     // The flag `r+` doesn't bring back a file that the owner has deleted.
     const update = (state: PendingRequest['state']): unknown =>

@@ -7,7 +7,6 @@ import { oncePerCall } from '../../api/ask-once.ts';
 import { toApiError } from '../../api/errors.ts';
 import { intOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import type { ApiResponse } from '../../api/response.ts';
-import type { Opened } from './pending-requests.ts';
 import { listableNamespace, readRights } from './rights.ts';
 import { perServer, type ServerCall } from './server-call.ts';
 import { mayStillRun, type Watch } from './silence.ts';
@@ -27,8 +26,8 @@ export interface Probes {
   /** Looks up a name that no cache has seen. This also has the server load the datastore, which it would otherwise do on a worker. */
   lookUp(store: string): Promise<void>;
   isFresh(store: string): boolean;
-  /** Opens all that a request will open. */
-  rehearse(store: string, groupsOf: Opened['groupsOf']): Promise<void>;
+  /** Opens what a request will open, except the groups' notes. `groupsOf` is the namespace whose groups it lists, if it does. */
+  rehearse(store: string, groupsOf: string | undefined): Promise<void>;
   /** Opens all of a small datastore's directories to find out. */
   isSmall(store: string): Promise<boolean>;
 }
@@ -73,7 +72,7 @@ export function createProbes(call: ServerCall, watch: Watch, walk: (store: strin
     return !large.has(store);
   }, String);
 
-  async function rehearse(store: string, groupsOf: Opened['groupsOf']): Promise<void> {
+  async function rehearse(store: string, groupsOf: string | undefined): Promise<void> {
     await lookUp(store);
     await countSnapshots(call, store);
     // The files of the groups' owners are what a walk leaves out.

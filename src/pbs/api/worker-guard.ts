@@ -13,7 +13,6 @@ import type { ApiResponse } from '../../api/response.ts';
 import { TIMED_OUT, withTimeout } from '../../promises/with-timeout.ts';
 import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
 import { isReadable, readListedDatastores } from './listed-datastores.ts';
-import type { Opened } from './pending-requests.ts';
 import { createProbes } from './probe.ts';
 import { needsAudit, readRights } from './rights.ts';
 import type { ServerCall, UnguardedCall } from './server-call.ts';
@@ -37,7 +36,7 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   const probes = createProbes(call, watch, (store) =>
     watch.over(store, unguarded.get('/admin/datastore/{store}/status', { store }, { verbose: true })),
   );
-  const turns = createTurns(call, watch, probes);
+  const turns = createTurns(call, watch);
 
   /** A probe and a reader both ask for this. */
   const listAll = oncePerCall(
@@ -50,7 +49,7 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
     const [path, params, query = {}] = request;
     const { opens } = endpointIn<BackupServerEndpoint>(endpoints, path);
     if (opens === 'no-datastore') return watch.over(undefined, unguarded.get(...request));
-    if (opens === 'all-on-a-worker') return sendInTurn(request, undefined, { stores: await readEveryDatastore(call) });
+    if (opens === 'all-on-a-worker') return sendInTurn(request, undefined, await readEveryDatastore(call));
     const store = storeIn(params, query);
     const namespace = textOf(query['ns']) ?? '';
     if (opens === 'off-the-workers') {
@@ -59,12 +58,12 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
     }
     const groupsOf = path === GROUPS ? namespace : undefined;
     if (path === NAMESPACES || path === GROUPS) await inTime(probeListing(store, groupsOf));
-    const response = await sendInTurn(request, store, { stores: [store], groupsOf });
+    const response = await sendInTurn(request, store, [store]);
     if (path === GROUPS) watch.noteListed(store);
     return response;
   }
 
-  async function probeListing(store: string, groupsOf: Opened['groupsOf']): Promise<void> {
+  async function probeListing(store: string, groupsOf: string | undefined): Promise<void> {
     await probes.lookUp(store);
     if (await probes.isSmall(store)) return probes.rehearse(store, groupsOf);
     if (!(await turns.isInDoubt(store))) return;
@@ -73,14 +72,14 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   }
 
   /** The probe comes before the queue, so that a dead datastore holds up no other. If it expires there, it is made again. */
-  async function sendInTurn(request: Request, store: string | undefined, opened: Opened): Promise<ApiResponse> {
+  async function sendInTurn(request: Request, store: string | undefined, stores: readonly string[]): Promise<ApiResponse> {
     const [path, params, query = {}] = request;
-    await inTime(Promise.all(opened.stores.map(probes.lookUp)));
+    await inTime(Promise.all(stores.map(probes.lookUp)));
     // The session may ask for the release first, and a failure of that says nothing about the datastore.
     if (endpointIn<BackupServerEndpoint>(endpoints, path).since !== undefined) await call.release();
     let response: Promise<ApiResponse> | undefined;
-    await turns.take(opened, () => {
-      if (!opened.stores.every(probes.isFresh)) return undefined;
+    await turns.take(stores, () => {
+      if (!stores.every(probes.isFresh)) return undefined;
       // The session sends the two as one request. The second goes on if the caller leaves, as the server does.
       response = inTime(unguarded.get(path, params, query));
       // The caller gets a failure below, once the turn is over.
@@ -88,7 +87,7 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
       const unhurried = { signal: new AbortController().signal, deadline: call.now() + UNHURRIED_MS, sent: () => undefined };
       return watch.over(store, call.session.get(path, params, query, unhurried));
     });
-    return response ?? sendInTurn(request, store, opened);
+    return response ?? sendInTurn(request, store, stores);
   }
 
   async function inTime<T>(step: Promise<T>): Promise<T> {

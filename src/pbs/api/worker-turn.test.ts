@@ -43,7 +43,7 @@ function largeServer() {
   }
 
   /** Leaves behind the file of a request that was under way, as a killed process does. */
-  async function killProcess(waitedMs = 0): Promise<void> {
+  async function killProcess(): Promise<void> {
     const found: string[] = [];
     hooks.before = (target) =>
       target.includes('/groups') && found.push(...files().flatMap((file) => [file, readFileSync(file, 'utf8')]));
@@ -51,8 +51,7 @@ function largeServer() {
     hooks.before = () => undefined;
     const [file, text] = found;
     assert(file !== undefined && text !== undefined);
-    const record = JSON.parse(text);
-    writeFileSync(file, JSON.stringify({ ...record, seenAt: record.sentAt + waitedMs }));
+    writeFileSync(file, text);
     utimesSync(file, 0, 0);
   }
 
@@ -172,10 +171,10 @@ describe('a request that may have reached the server is sent once, and blocks th
 });
 
 describe('after a process was killed', () => {
-  test.each<ServerRole>(['auditor', 'namespace'])('a healthy server is read again with the token %s', async (role) => {
+  test('a healthy server is read again', async () => {
     const { files, list, newSession, killProcess } = largeServer();
     await killProcess();
-    await list(newSession(role));
+    await list(newSession());
     expect(files()).toEqual([]);
   });
 
@@ -188,11 +187,14 @@ describe('after a process was killed', () => {
     expect(world.blockedWorkers).toBe(1);
   });
 
-  test('a request that it had waited long for is cleared only by the count', async () => {
-    const { list, newSession, killProcess } = largeServer();
-    await killProcess(9_000);
-    await expect(list(newSession('namespace'))).rejects.toBeInstanceOf(HeldBack);
-    await expect(list(newSession())).resolves.toBeDefined();
+  // Only a worker opens a group's notes, so no probe can show that the request has ended.
+  test("a token that can't see the readers sends nothing to a worker, and still reads its snapshots", async () => {
+    const { files, requests, newSession, killProcess, sentToWorkers } = largeServer();
+    await killProcess();
+    requests.length = 0;
+    const { groups, problems } = await ask(newSession('namespace'), 'list_backup_snapshots', { datastore: 'nas1' });
+    expect([sentToWorkers(), groups.length]).toEqual([[], 2]);
+    expect(JSON.stringify(problems)).toContain(JSON.stringify(`delete ${files()[0]}`).slice(1, -1));
   });
 
   test.each([

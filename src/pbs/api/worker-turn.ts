@@ -7,11 +7,9 @@ import pLimit from 'p-limit';
 import { inSentence } from '../../answer/units.ts';
 import { oncePerCall } from '../../api/ask-once.ts';
 import { ApiError, cancelledError, outOfTimeError, toApiError } from '../../api/errors.ts';
-import { attempt } from '../../api/reading.ts';
-import { TIMED_OUT, withTimeout } from '../../promises/with-timeout.ts';
+import { withTimeout } from '../../promises/with-timeout.ts';
 import { readDatastoreNames } from './listed-datastores.ts';
-import { type Opened, type Outcome, type OwnRequest, openPendingRequests, type PendingRequest } from './pending-requests.ts';
-import type { Probes } from './probe.ts';
+import { type Outcome, type OwnRequest, openPendingRequests, type PendingRequest } from './pending-requests.ts';
 import { readIdentity } from './read-identity.ts';
 import { judgeReaders } from './reader-count.ts';
 import type { ServerCall } from './server-call.ts';
@@ -19,8 +17,6 @@ import { mayStillRun, type Watch } from './silence.ts';
 
 /** Cold disks can take this long to list a large datastore. Only a request that takes longer raises an alarm. */
 const OVERDUE_MS = 60_000;
-/** A process that left sooner than this saw no sign of a hang. */
-const BRIEF_MS = 3_000;
 /** The part of a call's time that it waits for one earlier request. */
 const PATIENCE = 0.4;
 const POLL_MS = 40;
@@ -44,22 +40,23 @@ export interface Turns {
   /**
    * Runs `send` once no other request is pending, or throws `HeldBack`.
    *
+   * @param stores the datastores that the request opens
    * @param send returns a promise that settles when the request itself ends, or undefined if it has sent nothing
    */
-  take(opened: Opened, send: () => Promise<unknown> | undefined): Promise<void>;
+  take(stores: readonly string[], send: () => Promise<unknown> | undefined): Promise<void>;
   /** Whether a datastore has readers that nothing explains. One may be a request of another user or machine that hangs. */
   isInDoubt(store: string): Promise<boolean>;
 }
 
-export function createTurns(call: ServerCall, watch: Watch, probes: Probes): Turns {
+export function createTurns(call: ServerCall, watch: Watch): Turns {
   const patienceMs = call.remaining() * PATIENCE;
   const oneAtATime = pLimit(1);
   const firstSeen = new Map<string, number>();
   const ended = new Set<string>();
   const pendingOf = oncePerCall(async (_: ServerCall) => openPendingRequests(call, (await readIdentity(call)).fingerprints));
 
-  async function take(opened: Opened, send: () => Promise<unknown> | undefined): Promise<void> {
-    const own = await waitForTurn(opened);
+  async function take(stores: readonly string[], send: () => Promise<unknown> | undefined): Promise<void> {
+    const own = await waitForTurn(stores);
     const request = send();
     if (request === undefined) return own.end('answered');
     firstSeen.set(own.name, call.now());
@@ -72,7 +69,7 @@ export function createTurns(call: ServerCall, watch: Watch, probes: Probes): Tur
     );
   }
 
-  async function waitForTurn(opened: Opened): Promise<OwnRequest> {
+  async function waitForTurn(stores: readonly string[]): Promise<OwnRequest> {
     const pending = await pendingOf(call);
     const list = (): readonly PendingRequest[] => pending.list().filter(({ name }) => !ended.has(name));
     for (;;) {
@@ -82,7 +79,7 @@ export function createTurns(call: ServerCall, watch: Watch, probes: Probes): Tur
       const earlier = list();
       if (earlier.length === 0) {
         // Each process writes before it looks again, so of two that come at once, at least one sees the other.
-        const own = pending.add(opened);
+        const own = pending.add(stores);
         if (list().every(({ name }) => name === own.name)) return own;
         own.end('answered');
       }
@@ -108,13 +105,13 @@ export function createTurns(call: ServerCall, watch: Watch, probes: Probes): Tur
       const stores = request.stores.length > 0 ? request.stores : visible;
       const untilOverdue = (): number => (request.state === 'failed' ? 0 : request.sentAt + OVERDUE_MS - call.now());
       const readers = await Promise.all(stores.map((store) => judgeReaders(call, store, Math.min(untilOverdue(), patienceMs))));
-      const held = stores.filter((_, index) => readers[index] === 'unexplained');
-      const isKnown = !readers.includes('unknown');
-      if (held.length === 0 && (isKnown || (await isHarmless(request)))) {
+      // No probe can stand in for the count: only a worker opens a group's notes.
+      if (readers.every((one) => one === 'explained')) {
         pending.remove(request);
         ended.add(request.name);
         return;
       }
+      const held = stores.filter((_, index) => readers[index] === 'unexplained');
       const named = stores.filter((store) => visible.includes(store));
       const error = new HeldBack(blockText(named, pending.fileOf(request.name)), { busy: held });
       if (untilOverdue() <= 0) for (const store of held) watch.noteStuck(store, error);
@@ -122,14 +119,6 @@ export function createTurns(call: ServerCall, watch: Watch, probes: Probes): Tur
     },
     ({ name }) => name,
   );
-
-  /** Without the count, this keeps a killed process from shutting a healthy server out. */
-  async function isHarmless(request: PendingRequest): Promise<boolean> {
-    if (request.state !== 'left' || request.seenAt - request.sentAt >= BRIEF_MS) return false;
-    const rehearsal = Promise.all(request.stores.map((store) => probes.rehearse(store, request.groupsOf)));
-    const { data } = await attempt({}, async () => (await withTimeout(patienceMs, rehearsal)) !== TIMED_OUT);
-    return data === true;
-  }
 
   /** Without files, only the count shows what other processes have sent. */
   const throwIfUnexplained = oncePerCall(async (_: ServerCall): Promise<void> => {
@@ -152,7 +141,7 @@ export function createTurns(call: ServerCall, watch: Watch, probes: Probes): Tur
     return (await judgeReaders(call, store, 0, countOwn)) === 'unexplained';
   }, String);
 
-  return { take: (opened, send) => oneAtATime(take, opened, send), isInDoubt: (store) => isInDoubt(call, store) };
+  return { take: (stores, send) => oneAtATime(take, stores, send), isInDoubt: (store) => isInDoubt(call, store) };
 }
 
 /** A request is cancelled only when the program ends. */
