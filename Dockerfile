@@ -25,6 +25,7 @@ ENV NODE_ENV=production
 WORKDIR /app
 COPY --from=build /src/dist /app
 COPY LICENSE /app/LICENSE
-# The image's own unprivileged user. The program works without writing files, so `--read-only` is possible, too.
+# The image's own unprivileged user. `--read-only` is possible, too. With a backup server, give /home/node a volume
+# (docs/backup-server.md).
 USER node
 ENTRYPOINT ["node", "/app/mcp-proxmox.mjs"]

@@ -27,6 +27,8 @@ const FAIR_WAIT_MS = 8_000;
 const SLOW_MS = 1_500;
 /** How long a call waits to see whether an unresponsive node or component has recovered, in milliseconds. */
 const PROBE_MS = 1_000;
+/** The longest that closing waits. */
+const CLOSE_MS = 30_000;
 
 interface SessionRequest extends Omit<ApiRequest, 'route'> {
   readonly params: Params;
@@ -51,6 +53,8 @@ export interface Connection {
   readonly secrets: KnownSecrets;
   now(): number;
   send(request: SessionRequest): Promise<HostResponse>;
+  /** Gives `work` some time to end before `close` cancels its requests. Only the latest counts. */
+  closeAfter(work: Promise<unknown>): void;
   close(): Promise<void>;
 }
 
@@ -71,6 +75,7 @@ export function createConnection(
   const fairWaitMs = Math.min(timeoutMs * 0.8, FAIR_WAIT_MS);
   /** When any request last got a response, according to the process clock. */
   let lastResponseAt = Number.NEGATIVE_INFINITY;
+  let awaited: Promise<unknown> = Promise.resolve();
 
   function send(request: SessionRequest): Promise<HostResponse> {
     return request.unverifiedCaller === undefined
@@ -163,7 +168,10 @@ export function createConnection(
     secrets,
     now,
     send,
-    close: () => sender.close(),
+    closeAfter(work) {
+      awaited = work;
+    },
+    close: () => withTimeout(CLOSE_MS, awaited).then(() => sender.close()),
   };
 }
 

@@ -41,6 +41,7 @@ export interface Session {
   readonly name: string;
   readonly address: Connection['address'];
   readonly stateFolder: Connection['stateFolder'];
+  readonly closeAfter: Connection['closeAfter'];
   /** The API token ID: `user@realm!token`. */
   readonly identity: string;
   /** Short hash of name, token id and secret. */
@@ -146,6 +147,7 @@ export function createSession(
     name,
     address: connection.address,
     stateFolder: connection.stateFolder,
+    closeAfter: connection.closeAfter,
     identity: tokenId,
     key: sessionKey(name, tokenId, secret),
     scrubber,

@@ -73,7 +73,9 @@ export function serverWithNas() {
       },
     });
     const connection = createConnection(pbs, settings, () => clock.now, open);
-    return (role: ServerRole = 'auditor'): Session => createSession(connection, server.token(role).id, server.token(role).secret);
+    const sessionOf = (role: ServerRole = 'auditor'): Session =>
+      createSession(connection, server.token(role).id, server.token(role).secret);
+    return Object.assign(sessionOf, { exit: () => connection.close() });
   }
 
   const hang = (manner: Manner = {}, stores: readonly ServerDatastore[] = nas): void => {

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ApiError } from '../../api/errors.ts';
 import { intOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
-import { readRights } from './rights.ts';
+import { type Rights, readRights } from './rights.ts';
 import type { ServerCall } from './server-call.ts';
 import { parseUpid, type Upid } from './upid.ts';
 
@@ -20,13 +20,17 @@ const NO_REMOTE = '-';
 const MIN_WAIT_MS = 600;
 const FIRST_PAUSE_MS = 200;
 
+export function canCount(rights: Rights, store: string): boolean {
+  return rights.has('Datastore.Audit', `/datastore/${store}`);
+}
+
 /**
  * @param waitMs how long to wait for a surplus to end
  * @param countOwn how many of the readers are known to be harmless requests
  */
 export async function judgeReaders(call: ServerCall, store: string, waitMs = 0, countOwn = (): number => 0): Promise<Readers> {
   const rights = await readRights(call);
-  if (!rights.has('Datastore.Audit', `/datastore/${store}`)) return 'unknown';
+  if (!canCount(rights, store)) return 'unknown';
   const { data = 'unknown' } = await attempt({}, async (): Promise<Readers> => {
     let left = Math.max(MIN_WAIT_MS, waitMs);
     for (let pause = FIRST_PAUSE_MS; (await countSurplus(call, store)) > countOwn(); pause *= 2) {

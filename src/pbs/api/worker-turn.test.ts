@@ -253,6 +253,25 @@ describe('on a healthy server', () => {
     await expect(list(newSession())).resolves.toBeDefined();
   });
 
+  test.each<[ServerRole, boolean]>([
+    ['namespace', true],
+    ['auditor', false],
+  ])('whether a process with the token %s waits for a slow list before it ends: %s', async (role, waits) => {
+    const { hooks, files, list, newProcess } = largeServer();
+    const program = newProcess();
+    const events: string[] = [];
+    let exit: Promise<unknown> | undefined;
+    hooks.before = async (target) => {
+      if (!target.includes('/groups')) return;
+      exit = program.exit().then(() => events.push('ended'));
+      await sleep(1);
+      events.push('answered');
+    };
+    await list(program(role));
+    await exit;
+    expect([events, files()]).toEqual([waits ? ['answered', 'ended'] : ['ended', 'answered'], []]);
+  });
+
   test('disks that spin up before the call ends raise no alarm', async () => {
     const { clock, hooks, newSession } = largeServer();
     const call = readerOn(newSession());

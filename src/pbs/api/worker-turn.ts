@@ -11,7 +11,8 @@ import { withTimeout } from '../../promises/with-timeout.ts';
 import { readDatastoreNames } from './listed-datastores.ts';
 import { type Outcome, type OwnRequest, openPendingRequests, type PendingRequest } from './pending-requests.ts';
 import { readIdentity } from './read-identity.ts';
-import { judgeReaders } from './reader-count.ts';
+import { canCount, judgeReaders } from './reader-count.ts';
+import { readRights } from './rights.ts';
 import type { ServerCall } from './server-call.ts';
 import { mayStillRun, type Watch } from './silence.ts';
 
@@ -56,17 +57,18 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
   const pendingOf = oncePerCall(async (_: ServerCall) => openPendingRequests(call, (await readIdentity(call)).fingerprints));
 
   async function take(stores: readonly string[], send: () => Promise<unknown> | undefined): Promise<void> {
+    const rights = await readRights(call);
     const own = await waitForTurn(stores);
     const request = send();
     if (request === undefined) return own.end('answered');
     firstSeen.set(own.name, call.now());
-    await withTimeout(
-      patienceMs,
-      request.then(
-        () => own.end('answered'),
-        (thrown: unknown) => own.end(outcomeOf(toApiError(thrown))),
-      ),
+    const ending = request.then(
+      () => own.end('answered'),
+      (thrown: unknown) => own.end(outcomeOf(toApiError(thrown))),
     );
+    // Without the count, only the answer shows that a slow server is done, so a command that has finished still waits for it.
+    if (!stores.every((store) => canCount(rights, store))) call.session.closeAfter(ending);
+    await withTimeout(patienceMs, ending);
   }
 
   async function waitForTurn(stores: readonly string[]): Promise<OwnRequest> {
