@@ -13,16 +13,18 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { serverTask } from 'fake-proxmox/pbs/tasks.ts';
 import type { ServerRole } from 'fake-proxmox/pbs/types.ts';
-import { assert, describe, expect, test } from 'vitest';
+import { assert, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { findingsIn } from '../../../test/recorded/pbs/answers.ts';
 import { ask, GROUPS, NAMESPACES, readerOn, SECONDS, serverWithNas, silenceIn } from '../../../test/support/server-with-nas.ts';
+import { cancelledError } from '../../api/errors.ts';
 import type { Session } from '../../api/session.ts';
 import { TransportError } from '../../api/transport-error.ts';
+import { openPendingRequests } from './pending-requests.ts';
 import { HeldBack } from './worker-turn.ts';
 
 const ON_A_WORKER = /\/(?:namespace|groups|gc|datastore-usage|status)\b(?<!localhost\/status)/;
-/** Keeps the waits for the count of readers short. */
-const SHORT_CALL_MS = 1_500;
+/** For the calls that spend a part of their time on waiting for a reader to end. */
+const SHORT_CALL_MS = 5_000;
 const OTHER_URL = 'https://192.0.2.7:8007';
 
 /** `nas1` is too large to be opened off the workers first. The token `namespace` sees its namespace `site`, but not its readers. */
@@ -33,7 +35,8 @@ function largeServer() {
   const limited = world.acl.filter(({ ugid }) => token('namespace').id.startsWith(ugid));
   world.acl.push(...limited.map((entry) => ({ ...entry, path: '/datastore/nas1/site' })));
   const files = (): readonly string[] => readdirSync(stateFolder).map((name) => join(stateFolder, name));
-  const list = (session: Session) => readerOn(session, undefined, SHORT_CALL_MS).get(GROUPS, { store: 'nas1' }, { ns: 'site' });
+  const list = (session: Session, budgetMs?: number) =>
+    readerOn(session, undefined, budgetMs).get(GROUPS, { store: 'nas1' }, { ns: 'site' });
   const hangOneFile = (): void => server.hang({ on: 'files', only: 'site/vm/101' }, [nas[0]]);
 
   async function loseRequest(session = server.newSession()): Promise<void> {
@@ -82,7 +85,7 @@ describe('when one file of a large datastore hangs', () => {
   test('three processes at once take one worker', async () => {
     const { world, list, hangOneFile, newSession } = largeServer();
     hangOneFile();
-    await Promise.allSettled([newSession(), newSession(), newSession()].map(list));
+    await Promise.allSettled([newSession(), newSession(), newSession()].map((session) => list(session)));
     expect(world.blockedWorkers).toBe(1);
   });
 
@@ -140,6 +143,9 @@ describe('when one file of a large datastore hangs', () => {
 
 describe('a request that may have reached the server is sent once, and blocks the next', () => {
   const page = (status: number) => ({ status, reason: '', contentType: 'text/html', body: '<html></html>', date: 0 });
+  const cancelled = () => {
+    throw cancelledError();
+  };
   const dropped = () => {
     throw new TransportError('lost', 'the connection was lost');
   };
@@ -151,6 +157,7 @@ describe('a request that may have reached the server is sent once, and blocks th
     ['a gateway answers 504 in JSON', () => ({ ...page(504), contentType: 'application/json', body: '{"errors":["timeout"]}' })],
     ['a gateway answers 524 in JSON', () => ({ ...page(524), contentType: 'application/json', body: '{"errors":["timeout"]}' })],
     ['the connection drops', dropped],
+    ['the program ends', cancelled],
   ])('if %s', async (_, fail) => {
     const { world, hooks, files, list, hangOneFile, newProcess } = largeServer();
     const settings = { urls: ['https://pbs.demo.example:8007', OTHER_URL] };
@@ -179,10 +186,11 @@ describe('after a process was killed', () => {
   });
 
   test.each<ServerRole>(['auditor', 'namespace'])('its request that hangs is not repeated with the token %s', async (role) => {
-    const { world, list, sendRaw, hangOneFile, newSession, killProcess } = largeServer();
+    const { world, clock, list, sendRaw, hangOneFile, newSession, killProcess } = largeServer();
     await killProcess();
     hangOneFile();
     await sendRaw('/admin/datastore/nas1/groups?ns=site');
+    clock.now += 60_000;
     await expect(list(newSession(role))).rejects.toBeInstanceOf(HeldBack);
     expect(world.blockedWorkers).toBe(1);
   });
@@ -298,6 +306,31 @@ describe('on a healthy server', () => {
   });
 });
 
+describe("a pending request's file", () => {
+  function pendingRequest() {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const pending = openPendingRequests(readerOn(largeServer().newSession()), []);
+    const own = pending.add(['nas1']);
+    return { own, file: pending.fileOf(own.name) ?? '', states: () => pending.list().map(({ state }) => state) };
+  }
+
+  test.each([-60, 60])('is renewed while its process waits, after the clock has jumped by %i s', (seconds) => {
+    const { file, states } = pendingRequest();
+    utimesSync(file, 0, Date.now() / 1000 - seconds);
+    const before = states();
+    vi.advanceTimersByTime(1_000);
+    expect([before, states()]).toEqual([['left'], ['awaited']]);
+  });
+
+  test("doesn't come back once its owner has deleted it", () => {
+    const { own, file, states } = pendingRequest();
+    rmSync(file);
+    own.end('failed');
+    expect(states()).toEqual([]);
+  });
+});
+
 describe('the state folder', () => {
   const spoilers: [string, (folder: string) => void][] = [['is a file', (folder) => writeFileSync(folder, '')]];
   if (process.platform !== 'win32')
@@ -308,7 +341,7 @@ describe('the state folder', () => {
     spoil(stateFolder);
     await list(newSession());
     await loseRequest();
-    await expect(list(newSession())).rejects.toBeInstanceOf(HeldBack);
+    await expect(list(newSession(), SHORT_CALL_MS)).rejects.toBeInstanceOf(HeldBack);
     expect(sentToWorkers()).toEqual([]);
   });
 
