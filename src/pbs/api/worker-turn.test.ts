@@ -20,7 +20,8 @@ import { cancelledError } from '../../api/errors.ts';
 import type { Session } from '../../api/session.ts';
 import { TransportError } from '../../api/transport-error.ts';
 import { openPendingRequests } from './pending-requests.ts';
-import { HeldBack } from './worker-turn.ts';
+import { createWatch } from './silence.ts';
+import { createTurns, HeldBack } from './worker-turn.ts';
 
 const ON_A_WORKER = /\/(?:namespace|groups|gc|datastore-usage|status)\b(?<!localhost\/status)/;
 /** For the calls that spend a part of their time on waiting for a reader to end. */
@@ -241,6 +242,19 @@ describe('on a healthy server', () => {
       1,
       [],
     ]);
+  });
+
+  test('a process that writes its file at the same moment as another waits for that one', async () => {
+    const call = readerOn(largeServer().newSession());
+    const events: string[] = [];
+    // The clock is first read after the look at the folder, and before the write.
+    const now = vi.fn(call.now).mockImplementationOnce(() => {
+      const other = openPendingRequests(call, []).add(['nas1']);
+      setImmediate(() => [events.push('answered'), other.end('answered')]);
+      return call.now();
+    });
+    await createTurns({ ...call, now }, createWatch(call)).take(['nas1'], () => void events.push('sent'));
+    expect(events).toEqual(['answered', 'sent']);
   });
 
   test('a slow list of a large datastore raises no alarm, and holds others back only while it lasts', async () => {

@@ -4,6 +4,7 @@ import { findingsIn } from '../../../test/recorded/pbs/answers.ts';
 import { worldOf } from '../../../test/support/demo-world.ts';
 import { openHarness } from '../../../test/support/harness.ts';
 import { ask, SECONDS, serverWithNas } from '../../../test/support/server-with-nas.ts';
+import { damageOf } from './damage.ts';
 
 test.each([
   ['on this datastore', 'nas1', NODE, 'failed'],
@@ -40,4 +41,10 @@ test.each([
   // Without these backups, only an old one on another storage is left.
   const isUsable = state === 'failed-elsewhere';
   expect(structured).toMatchObject({ guests: [isUsable ? { verified: state } : { state: 'stale' }] });
+});
+
+test("a failure that came from another host's datastore of the same name doesn't clear a missing chunk", () => {
+  const verification = { state: 'failed-elsewhere', time: SECONDS, node: 'other', datastore: 'main' } as const;
+  const snapshot = { time: SECONDS - 900, finished: true, datastore: 'main', missedChunkAt: SECONDS - 600, verification };
+  expect(damageOf(snapshot)).toBe('chunk');
 });
