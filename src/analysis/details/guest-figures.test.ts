@@ -13,7 +13,7 @@ test.each([
   [{ maxmem: 64 * GIB, ballooninfo: { actual: 4 * GIB, total_mem: 2.5 * GIB } }, [expect.stringContaining('ballooning')]],
   [{ ballooninfo: { actual: GIB / 2, total_mem: GIB / 4 } }, []],
 ] as const)('a VM with the status %j', (status, figures) => {
-  expect(notableFigures({ live: liveOf(status), agent: undefined })).toEqual(figures);
+  expect(notableFigures({ live: liveOf(status), agent: undefined }).map(({ text }) => text)).toEqual(figures);
 });
 
 test.each([

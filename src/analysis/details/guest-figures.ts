@@ -12,6 +12,9 @@ const KERNEL_KEEPS = { bytes: 2 ** 30, share: 0.25 };
 /** A firmware and a boot loader read and write less than this, and any system that boots does more. */
 const BOOT_BYTES = 8 * 2 ** 20;
 const BOOT_TAKES = 2 * MINUTE;
+const HEAVY_PRESSURE = 0.25;
+/** Kerberos refuses a clock that is further off. */
+const FAR_OFF = 5 * MINUTE;
 
 /** The inventory measures a VM's memory against its maximum, so one that the balloon starves seems to have plenty. */
 export function balloonOf(live: GuestStatus | undefined): number | undefined {
@@ -33,20 +36,27 @@ export function littleDiskTraffic({ live, agent }: Pick<GuestDetails, 'live' | '
   return uptime >= BOOT_TAKES && diskRead + diskWrite < BOOT_BYTES ? diskRead + diskWrite : undefined;
 }
 
+export interface Figure {
+  readonly text: string;
+  /** True if guests that work well have it too, so that it leads only if nothing else does. */
+  readonly isSlight?: boolean;
+}
+
 /** For the first line. The guest's record has each of them too. */
-export function notableFigures({ live, agent }: Pick<GuestDetails, 'live' | 'agent'>): readonly string[] {
+export function notableFigures({ live, agent }: Pick<GuestDetails, 'live' | 'agent'>): readonly Figure[] {
   const balloon = balloonOf(live);
   const seen = memorySeen(live);
   const waits = live && highPressure(live);
   const ahead = agent?.clockAhead ?? 0;
   const waitsFor = (what: string, share: number | undefined) =>
-    share && `it waits for ${what} ${formatPercent(share)} of the time`;
+    share && { text: `it waits for ${what} ${formatPercent(share)} of the time`, isSlight: share < HEAVY_PRESSURE };
+  const clock = `its clock is ${formatDuration(Math.abs(ahead))} ${ahead > 0 ? 'ahead of' : 'behind'} the cluster's`;
   return [
-    isClockOff(ahead) && `its clock is ${formatDuration(Math.abs(ahead))} ${ahead > 0 ? 'ahead of' : 'behind'} the cluster's`,
-    seen && `it sees only ${formatBytes(seen)} of its ${formatBytes(live?.balloon ?? 0)} of memory`,
-    balloon && `ballooning leaves it ${formatBytes(balloon)} of its ${formatBytes(live?.maxMem ?? 0)}`,
+    isClockOff(ahead) && { text: clock, isSlight: Math.abs(ahead) < FAR_OFF },
+    seen && { text: `it sees only ${formatBytes(seen)} of its ${formatBytes(live?.balloon ?? 0)} of memory` },
+    balloon && { text: `ballooning leaves it ${formatBytes(balloon)} of its ${formatBytes(live?.maxMem ?? 0)}` },
     waitsFor('memory', waits?.pressure_memory),
     waitsFor('IO', waits?.pressure_io),
     waitsFor('CPU', waits?.pressure_cpu),
-  ].filter((figure) => typeof figure === 'string');
+  ].filter((figure) => typeof figure === 'object');
 }

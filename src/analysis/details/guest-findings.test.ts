@@ -211,6 +211,16 @@ describe('the next steps', () => {
 });
 
 describe('the first line', () => {
+  test.each([
+    [12, false],
+    [60, true],
+  ])('of a guest with a dead link names a wait of %d%% for CPU: %s', async (pressurecpusome, isNamed) => {
+    const unplugged = { config: { ...onTank.config, net0: 'virtio=BC:24:11:00:00:01,bridge=vmbr0,link_down=1' } };
+    const waiting = { '/nodes/n1/qemu/100/status/current': { status: 'running', pressurecpusome } };
+    const headline = headlineOf((await ask({ guests: { 100: unplugged } }, waiting)).text);
+    expect([headline.includes('CPU'), headline.includes('net0')]).toEqual([isNamed, !isNamed]);
+  });
+
   test('has a failed task, and not the missing backup beside it', async () => {
     const noBackup = { '/nodes/n1/storage/dumps/prunebackups': [], '/cluster/backup': [] };
     const { text } = await ask({ guests: { 100: onTank } }, { ...noBackup, ...failedTask('qmshutdown', 'got timeout') });

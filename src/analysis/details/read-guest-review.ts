@@ -24,7 +24,7 @@ import { startsByItself } from '../health/checks/guest-intent.ts';
 import { examineSubject, NOT_READ, type SubjectExamination } from '../health/subject/examine-subject.ts';
 import { uncheckedGaps } from '../health/subject/show-findings.ts';
 import { factsOfGuest } from './guest-facts.ts';
-import { notableFigures } from './guest-figures.ts';
+import { type Figure, notableFigures } from './guest-figures.ts';
 import { type LastChange, wentDownUnasked, wentDownWithNode, withStopTime } from './guest-last-change.ts';
 import type { Load } from './node-load.ts';
 import { readCpuChange } from './read-cpu-change.ts';
@@ -42,7 +42,7 @@ interface GuestEvidence extends GuestQuestion, GuestTaskTrouble {
   readonly nowMs: number;
   readonly inherited: Inherited;
   /** Its live figures that stand out. */
-  readonly figures: readonly string[];
+  readonly figures: readonly Figure[];
   readonly lastChange: LastChange | undefined;
   readonly loop: StartLoop | undefined;
   readonly history: readonly Explained[];
