@@ -1,12 +1,18 @@
 /** Facts about nodes, membership and votes. */
 
-import { complete, NO_GAPS } from '../../../api/reading.ts';
+import { complete, NO_GAPS, withGaps } from '../../../api/reading.ts';
 import { type Quorum, readClusterStatus, readQuorum } from '../../../pve/inventory/read-cluster-status.ts';
 import { audited, baseFact, type Facts, type ReadContext } from '../read/define-fact.ts';
 
-export const membership = audited('cluster membership', 2, async ({ call }) => complete(await readClusterStatus(call)), {
-  quotesNothing: true,
-});
+export const membership = audited(
+  'cluster membership',
+  2,
+  async ({ call }) => {
+    const status = await readClusterStatus(call);
+    return withGaps(status, status.unconfirmed ?? NO_GAPS);
+  },
+  { quotesNothing: true },
+);
 
 export const clusterFacts = {
   nodes: {
