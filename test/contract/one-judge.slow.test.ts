@@ -35,7 +35,9 @@ function expectedOf(examination: SubjectExamination, all: readonly Judged[]): re
   const ran = all.filter(
     (found) => run.some(({ id }) => id === found.check.id) && (!spared.includes(found.check.id) || isShown(found)),
   );
-  return ran.filter((found) => concerns(found, subject, dependencies)).map(keyOf);
+  // A container's live status, which only get_guest reads, can show that pvestatd's figure of its CPU use is stale.
+  const isStale = ({ check }: Judged): boolean => check.id === 'PVE-G05' && subject.guest?.cpu === undefined;
+  return ran.filter((found) => concerns(found, subject, dependencies) && !isStale(found)).map(keyOf);
 }
 
 async function examineGuest(call: Call, vmid: number): Promise<SubjectExamination | undefined> {

@@ -23,6 +23,7 @@ const findings = (...check: string[]) => ask('check_health', { check });
 
 test.each(['io-error', 'internal-error', 'guest-panicked'])('a VM in state %s counts as paused', async (status) => {
   change(/\/cluster\/resources$/, (rows) => rows.map((row) => (row['vmid'] === 115 ? { ...row, status } : row)));
+  change<Row>(/\/qemu\/115\/status\/current$/, (live) => ({ ...live, qmpstatus: status }));
   expect(await findings('G02')).toContain('115 oversized');
   expect(await ask('list_guests', { status: 'paused' })).toMatch(/^115\t/m);
   expect(await ask('search_inventory', { depends_on: 'node:pve1' })).toMatch(/\t115\t.*\twould be down/);

@@ -142,13 +142,13 @@ export const TABLE: readonly Row[] = [
   {
     outage: 'pvestatd-stopped',
     entries: ['pve1'],
-    culprit: /usage data from pve2 are (?:2|3)[.\d]* min old/,
+    culprit: /(?:usage data from pve2|^Problem: pve2 .* usage data and guest status) are (?:2|3)[.\d]* min old/m,
     lines: [[...OVERVIEW, /^status and usage data from pve2 are (?:2|3)[.\d]* min old;/]],
   },
   {
     outage: 'metrics-missing',
     entries: ['pve1'],
-    culprit: /pve2 reports no status or usage data/,
+    culprit: /pve2 reports no (?:status or usage )?data/,
     lines: [
       [...NODES, /^pve2 reports no status or usage data\. 3 nodes, 2 online/],
       [...GUESTS, /11 running, 11 unknown \(on pve2, pve3\)/],

@@ -55,7 +55,8 @@ function unrecorded(): string[] {
     ...withoutHistory.flatMap(historiesOf),
     // The live status and the clock of these VMs.
     ...['pve1/qemu/301', 'pve1/qemu/302', 'pve2/qemu/310'].flatMap((vm) => [`${vm}/status/current`, `${vm}/agent/get-time`]),
-    'pve2/qemu/311/status/current',
+    // The live status of these.
+    ...['pve1/qemu/303', 'pve1/qemu/305', 'pve2/qemu/311', 'pve2/qemu/312', 'pve2/lxc/405'].map((one) => `${one}/status/current`),
     // The histories of the absent disk and of the offline node.
     'pve1/storage/usbdisk/rrddata?cf=AVERAGE&timeframe=month',
     'pve3/rrddata?cf=AVERAGE&timeframe=week',
@@ -213,8 +214,8 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('a backup is reported as definitely missing only if every storage that could hold it was read', () => {
-    expect(answer(role, 'get_guest', { vmid: 310 })).toContain('; NO BACKUP on the storages checked');
-    expect(answer(role, 'get_guest', { vmid: 340 })).toContain("; no backup found on vault (1 other storage couldn't be read)");
+    expect(answer(role, 'get_guest', { vmid: 310 })).toMatch(/\tPVE-B01\t.*; has no backup\b/);
+    expect(answer(role, 'get_guest', { vmid: 340 })).toContain("there may be a backup on a storage that couldn't be read");
   });
 
   it("a guest's task list notes that it omits multi-guest backup jobs", () => {

@@ -39,7 +39,7 @@ export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
     'get_ceph_status ceph.recovering_bytes_per_s',
     'get_ceph_status pools.problem',
     'get_cluster_config realm_syncs.last_run',
-    'get_guest guest.balloon_bytes',
+    ...['balloon_bytes', 'disk_traffic_bytes', 'memory_seen_bytes'].map((column) => `get_guest guest.${column}`),
     'get_guest_status status.balloon_bytes',
     'get_ha_status resources.moves',
     'get_node_status reboot.ceph',
@@ -50,7 +50,7 @@ export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
     'list_storage storages.unreachable_from',
   ],
   'the guests and periods that the sweep asks about have nothing of the kind': [
-    ...['pending_changes', 'pressure_cpu_pct', 'pressure_io_pct', 'pressure_memory_pct', 'swap_used_bytes'].map(
+    ...['addresses', 'pending_changes', 'pressure_cpu_pct', 'pressure_io_pct', 'pressure_memory_pct', 'swap_used_bytes'].map(
       (column) => `get_guest guest.${column}`,
     ),
     ...[
