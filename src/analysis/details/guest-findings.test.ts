@@ -329,13 +329,10 @@ test.each([
   expect(/EPYC.*EPYC/.test(text)).toBe(isNamed);
 });
 
-test('a guest that has two gateways gets a note', async () => {
-  const isNoted = async (net1: string) => {
-    const config = { net0: 'name=eth0,bridge=vmbr0,ip=192.0.2.5/24,gw=192.0.2.1', net1: `name=eth1,bridge=vmbr0,${net1}` };
-    return /^Note: .*net0 and net1/m.test((await ask({ guests: { 100: { type: 'lxc', config } } })).text);
-  };
-  const others = ['gw=198.51.100.1', 'gw6=2001:db8::1', 'gw=198.51.100.1,link_down=1'];
-  expect(await Promise.all(others.map(isNoted))).toEqual([true, false, false]);
+test("a healthy guest's answer shows each interface's MAC address and gateway", async () => {
+  const nic = (at: number) => `name=eth${at},bridge=vmbr0,hwaddr=BC:24:11:00:00:01,ip=192.0.${at}.5/24,gw=192.0.${at}.1`;
+  const { text } = await ask({ guests: { 100: { type: 'lxc', config: { net0: nic(0), net1: nic(1) } } } });
+  expect(tableOf(text, 'nics')).toMatchObject([0, 1].map((at) => ({ mac: 'BC:24:11:00:00:01', gateway: `192.0.${at}.1` })));
 });
 
 test("a guest that can't be asked for its addresses says so only to someone who asks for them", async () => {

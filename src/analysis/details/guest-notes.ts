@@ -1,11 +1,9 @@
 /** The notes of get_guest's answer. */
 
 import { inSentence } from '../../answer/units.ts';
-import { groupBy } from '../../collections/group-by.ts';
 import type { HealthSettings } from '../../config/settings.ts';
 import { chronicText } from '../../logs/digest-lines.ts';
 import { describeHostMemory } from '../../pve/guests/guest-memory.ts';
-import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import { cpuNotes } from '../../pve/guests/guest-text.ts';
 import { hookStatusMeaning } from '../../pve/guests/hook-status.ts';
 import { cloudInitNotes, hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
@@ -49,7 +47,6 @@ export function guestNotes(
     ...shutdownNotes(open, config),
     ...(excerpt?.text === undefined || open.length < 2 ? [] : [`log_excerpt is from ${excerpt.of.upid}`]),
     ...addressNotes(review),
-    ...macNotes(network?.nics ?? [], config !== undefined && hasCloudInit(guest, config)),
     ...(hasBackupFinding ? [] : backupNotes(details.backups, isNamed('backups'))),
     ...(lacksDrive ? ['The guest has no cloud-init drive.'] : []),
     ...(network === undefined ? [] : cloudInitNotes(guest, config)),
@@ -68,26 +65,8 @@ function snapshotText({ guest, inventory, details: { config, snapshots, features
 
 function addressNotes({ guest, details: { network }, sections }: GuestReview): readonly string[] {
   if (network === undefined) return [];
-  if (sections !== undefined) return [...networkNotes(network, guest), ...gatewayNotes(network.nics)];
+  if (sections !== undefined) return networkNotes(network, guest);
   // On a network without IPv6, the wait for DHCPv6 can slow a start, and does no harm afterwards.
   const startedLately = (guest.uptime ?? DAY) < DAY;
-  return [...missingAddressNotes(network), ...(startedLately ? dhcp6Notes(network) : []), ...gatewayNotes(network.nics)];
-}
-
-function gatewayNotes(nics: readonly GuestNic[]): readonly string[] {
-  const routed = nics.filter(({ gateway, linkDown }) => gateway !== undefined && !linkDown);
-  if (new Set(routed.map(({ gateway }) => gateway)).size < 2) return [];
-  const names = inSentence(routed.map(({ key }) => key));
-  return [
-    `More than one gateway is set, on ${names}. Without routing rules in the guest, replies can leave by the wrong interface.`,
-  ];
-}
-
-/** On separate networks they do no harm, unless cloud-init is used: it tells interfaces apart by their MAC address. */
-function macNotes(nics: readonly GuestNic[], usesCloudInit: boolean): readonly string[] {
-  const known = nics.filter(({ mac, linkDown }) => mac !== undefined && (usesCloudInit || !linkDown));
-  const alike = groupBy(known, ({ mac, bridge, vlan }) => (usesCloudInit ? mac : `${mac} ${bridge} ${vlan}`));
-  const clashes = [...alike.values()].filter((same) => same.length > 1);
-  const risk = `${usesCloudInit ? 'cloud-init' : 'their bridge'} can take one for the other`;
-  return clashes.map((same) => `${inSentence(same.map(({ key }) => key))} have the same MAC address, so ${risk}.`);
+  return [...missingAddressNotes(network), ...(startedLately ? dhcp6Notes(network) : [])];
 }

@@ -82,17 +82,6 @@ function toolsNext(text: string): string[] {
 }
 
 test.each([
-  ['one MAC address on one network', ',bridge=vmbr0', {}, true],
-  ['one MAC address, of which one is disconnected', ',bridge=vmbr0,link_down=1', {}, false],
-  ['one MAC address on two networks', ',bridge=vmbr0,tag=7', {}, false],
-  ['the same with cloud-init', ',bridge=vmbr0,tag=7', { ide2: 'ceph-rbd:vm-104-cloudinit,media=cdrom' }, true],
-])('whether two interfaces with %s are noted', async (_, network, more, isNoted) => {
-  configure(VM, { ...HEALTHY_VM, net1: `virtio=BC:24:11:00:00:01${network}`, ...more });
-  const { text } = await h.call('get_guest', { vmid: VM, sections: ['network'] });
-  expect(linesOf(text, 'Note').join().includes('net0 and net1')).toBe(isNoted);
-});
-
-test.each([
   ['VM quit/powerdown failed - got timeout', 1, ['on']],
   ['VM quit/powerdown failed - got timeout', 0, ['off']],
   ['VM is locked (backup)', 1, []],
