@@ -108,7 +108,7 @@ export const getHaStatus = defineTool({
     );
     const suspects = [...managers, ...resources].flatMap(({ node, problem }) => (problem === undefined ? [] : (node ?? [])));
     const [trouble, journal] =
-      inventory.data !== undefined && status !== undefined && isInTrouble(status, resources, managers)
+      inventory.data !== undefined && status !== undefined && hasHaProblem(status, resources, managers)
         ? await Promise.all([readHaTrouble(call, inventory.data, ailing), readHaLines(call, inventory.data, suspects)])
         : [NOT_ASKED, NOT_ASKED];
     const { services = [], examined } = trouble.data ?? {};
@@ -209,7 +209,7 @@ function unmovedClauses(unmoved: readonly Unmoved[]): readonly string[] {
 const WATCHDOG_NOTE =
   "HA's services need watchdog-mux, whose state the API doesn't report: systemctl status watchdog-mux shows it on the node.";
 
-function isInTrouble(
+function hasHaProblem(
   { quorate }: HaStatus,
   resources: readonly ResourceRow[],
   managers: readonly ReturnType<typeof managerRow>[],

@@ -133,9 +133,9 @@ export const listRecentTasks = defineTool({
     const quote = after === undefined && page.fields === undefined ? toQuote(shown, state) : undefined;
     const evidence = await readEvidence(call, inventory.guests, { explain: open, max: MAX_CAUSES, quote });
     const { causes, excerpt } = evidence.data;
-    const isStanding = quote !== undefined && FAILURES.includes(quote.state) && quote.recovery === undefined;
-    const examined = isStanding && !isSurvey ? await examineListedTask(call, inventory, quote) : NOT_ASKED;
-    const lockHolder = isStanding ? await readLockHolderClause(call, quote, reading.data.tasks) : NOT_ASKED;
+    const isUnresolved = quote !== undefined && FAILURES.includes(quote.state) && quote.recovery === undefined;
+    const examined = isUnresolved && !isSurvey ? await examineListedTask(call, inventory, quote) : NOT_ASKED;
+    const lockHolder = isUnresolved ? await readLockHolderClause(call, quote, reading.data.tasks) : NOT_ASKED;
     const hungSince = page.asked - thresholdOf(call.session.health.thresholds, 'task-hours') * HOUR;
     const hung = state === 'failed' || state === 'problem' ? alike.filter((task) => runsSince(task, hungSince)) : [];
     const unread = open.filter(isUnexplained).slice(MAX_CAUSES).length;

@@ -68,7 +68,7 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
   const figures = notableFigures(details);
   const present = {
     ceilings: details.config && ceilingsOf(details.config, guest.maxCpu),
-    isUnwell: HALTED.has(guest.status) || figures.length > 0,
+    isSlowOrFrozen: HALTED.has(guest.status) || figures.length > 0,
   };
   const [trouble, inherited, change, history, digests] = await Promise.all([
     readTaskTrouble(call, question),

@@ -32,7 +32,7 @@ type Subject = Exclude<MetricsTarget, { kind: 'storage' }>;
 export interface GuestNow {
   readonly ceilings?: readonly Ceiling[] | undefined;
   /** If so, whatever has changed and still goes on is worth a line, however mild. */
-  readonly isUnwell?: boolean;
+  readonly isSlowOrFrozen?: boolean;
 }
 
 /** What is worth a line, judged by the history alone: all that stands out in the day, and what takes a week to show and still holds. */
@@ -40,13 +40,15 @@ export function notableIn(
   target: Subject,
   day: readonly Point[],
   week: readonly Point[],
-  { ceilings, isUnwell = false }: GuestNow = {},
+  { ceilings, isSlowOrFrozen = false }: GuestNow = {},
 ): readonly Found[] {
   const ofWeek = observe(week, target.kind);
   const lasting = ofWeek.filter((one) => isNotable(one, target) && stillHolds(one, ofWeek, day));
   const climbs = lasting.filter(({ kind }) => kind === 'climb');
   const recent = observe(day, target.kind, undefined, { ceilings })
-    .filter((one) => (isNotable(one, target) && !isUsualPause(one, week)) || (goesOn(one) && (isUnwell || mayBePaging(one, day))))
+    .filter(
+      (one) => (isNotable(one, target) && !isUsualPause(one, week)) || (goesOn(one) && (isSlowOrFrozen || mayBePaging(one, day))),
+    )
     .filter((one) => !climbs.some((climb) => isSameSeries(one, climb)))
     .map((observation) => ({ observation, target, recurs: rhythmOf(observation, ofWeek) }))
     .filter((found) => !isDailyWork(found));

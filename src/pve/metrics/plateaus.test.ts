@@ -10,13 +10,13 @@ const MIB = 2 ** 20;
 const VM = { kind: 'guest', node: 'pve1', vmid: 140, type: 'qemu' } as const;
 const USUAL = { cpu: 0.03, diskwrite: 40_000, netout: 9_000, mem: 0.5, maxmem: 1 };
 
-function news(change: Minutes, settings: Record<string, string> = {}, isUnwell = false) {
+function news(change: Minutes, settings: Record<string, string> = {}, isSlowOrFrozen = false) {
   const minutes: Minutes = (ago) => {
     const changed = change(ago);
     return changed && { ...USUAL, ...changed };
   };
   const ceilings = ceilingsOf(parseGuestConfig(settings, 'qemu'), 8);
-  return notableIn(VM, historyOf('oldDay', minutes), historyOf('oldWeek', minutes), { ceilings, isUnwell }).map(
+  return notableIn(VM, historyOf('oldDay', minutes), historyOf('oldWeek', minutes), { ceilings, isSlowOrFrozen }).map(
     ({ observation: one }) => ({
       ...one,
       from: hoursBefore(one.from),
