@@ -1,3 +1,4 @@
+import { capitalise } from '../words/capitalise.ts';
 import { ApiError } from './errors.ts';
 import type { Product } from './product.ts';
 import type { Phase, TransportError } from './transport-error.ts';
@@ -22,11 +23,10 @@ export function unreachableError(
       lost?.url.protocol === 'http:'
         ? `Use https:// in ${prefix}_URL, unless a proxy serves plain HTTP on this port.`
         : `Try again in a minute: the ${host}'s API service (${service}) may be restarting. Otherwise check its log, and any proxy in between.`;
-    return new ApiError(
-      'unreachable',
-      `${whole.charAt(0).toUpperCase()}${whole.slice(1)} was reached, but did not respond ${each}.`,
-      { hint, cause: (lost ?? failedIn('timeout'))?.error },
-    );
+    return new ApiError('unreachable', `${capitalise(whole)} was reached, but did not respond ${each}.`, {
+      hint,
+      cause: (lost ?? failedIn('timeout'))?.error,
+    });
   }
   const hint = failedIn('tls')?.error.hint;
   if (failedIn('connect') === undefined)

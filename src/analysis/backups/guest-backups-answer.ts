@@ -2,6 +2,7 @@
 
 import { bool, bytes, int, type RowOf, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
+import { capitalise } from '../../words/capitalise.ts';
 import { bestCopyText } from './best-copy.ts';
 import { doubtsOn, otherNameText, otherOwnerText, othersText } from './coverage-issues.ts';
 import { lossText } from './left-out.ts';
@@ -103,7 +104,7 @@ export function backupNotes(backups: GuestBackups | undefined, thorough: boolean
   const without = backups?.storages.filter((s) => s.count === 0).map(placeOf) ?? [];
   const issues = [...(backups?.flaws ?? []), ...doubtsOn(backups?.storages[0]?.newest), ...safetyIssues(backups?.safety)];
   const flaws = [
-    ...issues.map((issue) => `${issue.charAt(0).toUpperCase()}${issue.slice(1)}.`),
+    ...issues.map((issue) => `${capitalise(issue)}.`),
     ...(backups?.safety?.hasSecond === 'no' ? [NO_SECOND_COPY_NOTE] : []),
   ];
   const hasNone = without.length === backups?.storages.length;

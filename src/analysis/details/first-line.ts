@@ -2,6 +2,7 @@
 
 import { brokenIn } from '../../api/outage.ts';
 import type { Gaps } from '../../api/reading.ts';
+import { capitalise } from '../../words/capitalise.ts';
 
 export const FIRST_LINE_CHARS = 240;
 
@@ -45,5 +46,5 @@ export function only(clause: string | undefined): Clauses {
 }
 
 export function asSentence(clause: string): string {
-  return `${clause.charAt(0).toUpperCase()}${clause.slice(1)}.`;
+  return `${capitalise(clause)}.`;
 }

@@ -1,6 +1,8 @@
 /** Keeps a headline from beginning with an all-clear when something that normally answers didn't. */
+
 import { inSentence } from '../../answer/units.ts';
 import { type Gaps, isNotApplicable, type Problem } from '../../api/reading.ts';
+import { capitalise } from '../../words/capitalise.ts';
 
 const MAX_NAMED = 3;
 
@@ -31,5 +33,5 @@ function clauseOf(noun: string, names: ReadonlySet<string>, predicate: string): 
 /** Puts the clauses in front of a headline. */
 export function ledBy(clauses: readonly string[], headline: string): string {
   const lead = clauses.join('; ');
-  return lead === '' ? headline : `${lead.charAt(0).toUpperCase()}${lead.slice(1)}. ${headline}`;
+  return lead === '' ? headline : `${capitalise(lead)}. ${headline}`;
 }

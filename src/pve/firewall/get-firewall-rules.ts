@@ -3,6 +3,7 @@ import { entries, int, list, type RowOf, record, table, text } from '../../answe
 import { counted } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { attempt, attemptReading, deniedAsHidden, errorOf, type Gaps, mergeGaps, type Problem } from '../../api/reading.ts';
+import { capitalise } from '../../words/capitalise.ts';
 import { see, type Words } from '../../words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import type { GuestNic } from '../guests/guest-nics.ts';
@@ -109,7 +110,7 @@ export const getFirewallRules = defineTool({
     );
     const state = stateOf(level, options.data, datacenter?.data, config?.data?.nics);
     return {
-      headline: `${label.charAt(0).toUpperCase()}${label.slice(1)} firewall: ${state.firewall}; ${ruleCount(rules.data)}`,
+      headline: `${capitalise(label)} firewall: ${state.firewall}; ${ruleCount(rules.data)}`,
       sections: {
         state: { level: label, ...state },
         rules: wants('rules') ? rules.data?.map(ruleRow) : undefined,
