@@ -47,6 +47,23 @@ test('if a probe ends without a result, the next request becomes the probe', () 
   expect(String(breaker.check(NODE)?.label)).toBe('node pve1');
 });
 
+test('only its probe clears a component, but any response clears a node or /cluster/resources', () => {
+  const resources = routeOf('/cluster/resources', {});
+  breaker.trip(storage('nfs'), 'part');
+  breaker.trip(resources, 'part');
+  breaker.trip(NODE, 'node');
+  breaker.reset(storage('nfs'));
+  breaker.reset(resources);
+  expect(refusal(NODE)).toBeUndefined();
+  expect(refusal(resources)).toBeUndefined();
+  expect(refusal(storage('nfs'))).toBeDefined();
+
+  clock += SILENCE_MS;
+  breaker.check(storage('nfs'));
+  breaker.reset(storage('nfs'));
+  expect(refusal(storage('nfs'))).toBeUndefined();
+});
+
 test('an unresponsive component does not block its node, and an unresponsive node does not block the cluster', () => {
   breaker.trip(storage('nfs'), 'part');
   expect(refusal(storage('nfs'))).toContain('storage nfs on node pve1 did not respond');

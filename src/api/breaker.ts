@@ -38,7 +38,7 @@ export interface Breaker {
   check(route: Route): SilentDependency | undefined;
   /** Marks one of the request's dependencies as unresponsive. Passing `entry` marks all of the configured nodes. */
   trip(route: Route, silent: Exclude<Blame, 'nobody'>, failure?: NodeFailure): void;
-  /** Records that all of the request's dependencies responded. */
+  /** Records that the request got a response, which clears the marks on its dependencies (but see {@link needsProbe}). */
   reset(route: Route): void;
   /** Call this if a trial request was inconclusive, so that the breaker lets another one through. */
   releaseProbe(route: Route): void;
@@ -59,6 +59,14 @@ function dependenciesOf(product: Product, route: Route): readonly Dependency[] {
     : `Answers about the rest of ${whole} are not affected.`;
   const parts = [route.group, route.part].flatMap((label) => (label === undefined ? [] : [{ label, hint }]));
   return [{ label: whole }, ...[nodeIn(product, route) ?? []].flat(), ...parts];
+}
+
+/**
+ * Whether only a probe can clear the mark. A request to a component may hang while another to the same component is answered, and
+ * repeating the first would block one more worker. The exception is a vital request: without it, nearly every tool would fail.
+ */
+function needsProbe(route: Route, { label }: Dependency): boolean {
+  return String(label) === String(route.part) && route.isVital !== true;
 }
 
 interface Silence {
@@ -129,7 +137,9 @@ export function createBreaker(product: Product, now: () => number): Breaker {
       if (count >= MAX_CONSECUTIVE_FAILURES) silence(group);
     },
     reset(route) {
-      for (const { dependency } of silentIn(route)) silent.delete(String(dependency.label));
+      for (const { dependency, entry } of silentIn(route)) {
+        if (entry.probing || !needsProbe(route, dependency)) silent.delete(String(dependency.label));
+      }
       if (route.group !== undefined) consecutiveFailures.delete(String(route.group));
     },
     releaseProbe(route) {

@@ -105,3 +105,28 @@ test('with a short timeout, a node is recorded as silent even if an earlier requ
   await vi.advanceTimersByTimeAsync(10);
   expect(await Promise.race([third, Promise.resolve('waits')])).toMatchObject({ kind: 'timeout' });
 });
+
+test('a request that hung is not repeated because an older one to the same component got its response', async () => {
+  const sent: string[] = [];
+  const session = sessionWith(
+    answering((url) => {
+      sent.push(url);
+      if (url.includes('/220/')) return 60_000;
+      return url.includes('/200/') ? 6_000 : 10;
+    }),
+  );
+  const caller = { signal: new AbortController().signal, deadline: Date.now() + 60_000, sent: () => undefined };
+  const rulesOf = (vmid: number) =>
+    session.get('/nodes/{node}/lxc/{vmid}/firewall/rules', { node: 'pve1', vmid }, {}, caller).catch((error: unknown) => error);
+  const hung = rulesOf(220);
+  await vi.advanceTimersByTimeAsync(5_000);
+  // This one is answered a second after the first has timed out.
+  const slow = rulesOf(200);
+  await vi.advanceTimersByTimeAsync(7_000);
+  expect(await hung).toMatchObject({ kind: 'timeout' });
+  expect(await slow).not.toBeInstanceOf(Error);
+
+  void rulesOf(220);
+  await vi.advanceTimersByTimeAsync(10);
+  expect(sent.filter((url) => url.includes('/220/'))).toHaveLength(1);
+});
