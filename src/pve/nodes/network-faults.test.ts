@@ -58,3 +58,11 @@ test.each([
   const interfaces = parseInterfaces([bond, nic('lan0'), nic('lan1', { active: 0 })]);
   expect(networkFaults({ interfaces, pending: { added: 1, removed: 0, diff } }).map(({ iface }) => iface.name)).toEqual(faulty);
 });
+
+test.each([
+  [true, []],
+  [false, ['wlp7s0']],
+])('with hidden bridges (%s), idle Wi-Fi beside no other way out is a fault of %j', (hidesBridges, faulty) => {
+  const interfaces = parseInterfaces([nic('eno1'), { iface: 'wlp7s0', type: 'unknown', method: 'dhcp', autostart: 1 }]);
+  expect(networkFaults({ interfaces, pending: undefined, hidesBridges }).map(({ iface }) => iface.name)).toEqual(faulty);
+});

@@ -49,7 +49,8 @@ function isBond({ type }: NodeInterface): boolean {
 }
 
 /** Returns at most one fault per interface. A lost NIC is reported at the bond or bridge that uses it. */
-export function networkFaults({ interfaces, pending }: NodeNetwork): readonly NetworkFault[] {
+export function networkFaults(network: NodeNetwork): readonly NetworkFault[] {
+  const { interfaces, pending } = network;
   // The list shows the edited configuration, in which a new interface is inactive until the changes are applied.
   const unapplied = new Set([...(pending?.diff ?? '').matchAll(/^\+\s*(?:auto|iface) (\S+)/gm)].map(([, name]) => name));
   const edited = new Set((pending?.diff.match(/^\+.*/gm) ?? []).flatMap((line) => line.slice(1).split(/\s+/)));
@@ -69,17 +70,19 @@ export function networkFaults({ interfaces, pending }: NodeNetwork): readonly Ne
     if (iface.active || unapplied.has(iface.name)) return [];
     // A bond of Open vSwitch has no device in the kernel, so it is never active.
     if (isBridge(iface) || iface.type === 'bond') return [{ iface, kind: 'down', lost, isCutOff: true }];
-    if (!hasAddresses(iface) || iface.type === 'alias' || isSpareUplink(iface, interfaces)) return [];
+    if (!hasAddresses(iface) || iface.type === 'alias' || isSpareUplink(iface, network)) return [];
     const kind = NIC_TYPES.has(iface.type) ? troubleOf(iface.name) : 'down';
     return kind === undefined ? [] : [{ iface, kind, lost, isCutOff: true }];
   });
 }
 
 /** Wi-Fi or a second NIC that would take an address by DHCP, while the node has another way out. A renamed NIC is not one. */
-function isSpareUplink({ type, exists, addresses }: NodeInterface, interfaces: readonly NodeInterface[]): boolean {
+function isSpareUplink({ type, exists, addresses }: NodeInterface, { interfaces, hidesBridges }: NodeNetwork): boolean {
   // Where the API doesn't recognise Wi-Fi as a NIC, it doesn't say whether it exists.
   const isIdleNic = type === 'unknown' || (type === 'eth' && exists === true);
-  return isIdleNic && addresses.length === 0 && interfaces.some((other) => other.active && isWayOut(other));
+  if (!isIdleNic || addresses.length > 0) return false;
+  // The way out is usually a bridge, which the token may not see.
+  return hidesBridges === true || interfaces.some((other) => other.active && isWayOut(other));
 }
 
 function named(name: string, interfaces: readonly NodeInterface[]): NodeInterface | undefined {
