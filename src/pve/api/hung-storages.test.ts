@@ -1,11 +1,18 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { clusterAt } from '../../../test/support/small-server.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { createConnection } from '../../api/connection.ts';
 import { ApiError } from '../../api/errors.ts';
+import type { OpenSender } from '../../api/http-client.ts';
 import { attempt } from '../../api/reading.ts';
+import { createSession } from '../../api/session.ts';
 import { ALL_STORAGES, createStorageWatch } from '../storage/storage-watch.ts';
 import { createCall } from './call.ts';
 import { StillHangs, sparingStorages } from './hung-storages.ts';
 import { silentNode } from './outages.ts';
+import { pve } from './product.ts';
+
+const CONTENT = '/nodes/{node}/storage/{storage}/content';
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -167,10 +174,36 @@ test("a report's questions, side by side, send one request to a storage that han
     if (storage === 'nas') throw NO_ANSWER;
     return { data: [] };
   }
-  const all = ['nas', 'local', 'nas', 'local'].map((storage) =>
-    attempt({}, () => sparingStorages(session, get)('/nodes/{node}/storage/{storage}/content', { node: 'n1', storage })),
+  const all = ['nas', 'local', 'nas', 'local'].map((storage, vmid) =>
+    attempt({}, () => sparingStorages(session, get)(CONTENT, { node: 'n1', storage }, { vmid })),
   );
   await vi.runAllTimersAsync();
   await Promise.all(all);
   expect(asked).toEqual(['nas', 'local', 'local']);
+});
+
+test("equal requests of a report's questions are sent as one, and another to that storage waits for it", async () => {
+  const sent: string[] = [];
+  const open: OpenSender = () => ({
+    async get(url) {
+      sent.push(new URL(url).search);
+      await new Promise((done) => setTimeout(done, 500));
+      return { status: 200, reason: '', contentType: '', body: '{"data":[]}', serverTime: undefined };
+    },
+    close: async () => undefined,
+  });
+  const settings = { ...clusterAt(['https://a:8006']), isUnhurried: true };
+  const session = createSession(createConnection(pve, settings, Date.now, open), 'a@b!c', '');
+  const ask = (content: string) => createCall(session).get(CONTENT, { node: 'n1', storage: 'nas' }, { content });
+  const all = ['backup', 'iso', 'backup', 'iso'].map(ask);
+  await vi.advanceTimersByTimeAsync(400);
+  all.push(ask('backup'));
+  expect(sent).toEqual(['?content=backup']);
+  await vi.advanceTimersByTimeAsync(200);
+  all.push(ask('backup'));
+  await vi.advanceTimersByTimeAsync(200);
+  expect(sent).toEqual(['?content=backup', '?content=iso']);
+  await vi.runAllTimersAsync();
+  await Promise.all(all);
+  expect(sent).toEqual(['?content=backup', '?content=iso', '?content=backup']);
 });

@@ -33,10 +33,18 @@ interface Hang {
   hasStalled?: true;
 }
 
+type InTurn = (storage: string, request: string, ask: () => Promise<ApiResponse>) => Promise<ApiResponse>;
+
+interface Turn {
+  users: number;
+  /** Resolves to the function that ends the turn. */
+  readonly begun: Promise<() => void>;
+}
+
 /** By node and storage. */
 const hungStorages = new WeakMap<Session, Map<string, Hang>>();
-/** By node and storage. A report's questions run side by side, and each would take a worker before the first is known to hang. */
-const reportTurns = new WeakMap<Session, Map<string, LimitFunction>>();
+/** A report's questions run side by side, and each would take a worker before the first is known to hang. */
+const reportTurns = new WeakMap<Session, InTurn>();
 
 export class StillHangs extends ApiError {
   constructor(message = "A storage that hung was not asked again, because the node's pvestatd has not reported since.") {
@@ -52,8 +60,8 @@ export function sparingStorages(session: Session, get: Get): Get {
   const { isUnhurried } = session;
   const hung = hungStorages.get(session) ?? new Map<string, Hang>();
   hungStorages.set(session, hung);
-  const turns = reportTurns.get(session) ?? new Map<string, LimitFunction>();
-  reportTurns.set(session, turns);
+  const inTurn = reportTurns.get(session) ?? createTurns();
+  reportTurns.set(session, inTurn);
   let resources: ApiResponse | undefined;
 
   function mayHoldWorker(hang: Hang, row: NodeRow | undefined): boolean {
@@ -61,12 +69,6 @@ export function sparingStorages(session: Session, get: Get): Get {
     if (!isStalledSince(hang, row)) return isUnhurried && hang.hasStalled !== true;
     if ((resources?.at ?? 0) - hang.at > 2_000 * ROUND_S) hang.hasStalled = true;
     return true;
-  }
-
-  function inTurn(key: string, ask: () => Promise<ApiResponse>): Promise<ApiResponse> {
-    const limit = turns.get(key) ?? pLimit(1);
-    turns.set(key, limit);
-    return limit(ask);
   }
 
   async function unlessHung(node: string, key: string, request: () => Promise<ApiResponse>): Promise<ApiResponse> {
@@ -97,7 +99,27 @@ export function sparingStorages(session: Session, get: Get): Get {
     const { node, storage = '' }: Params = params;
     const key = isOfDisks ? `${node} disks` : `${node}/${storage}`;
     const ask = (): Promise<ApiResponse> => unlessHung(String(node), key, () => get(path, params, query, options));
-    return isUnhurried && isOfStorage ? inTurn(key, ask) : ask();
+    return isUnhurried && isOfStorage ? inTurn(key, JSON.stringify([path, params, query]), ask) : ask();
+  };
+}
+
+/** Each storage takes one request at a time. Equal requests share a turn, in which the session sends one for all of them. */
+function createTurns(): InTurn {
+  const queues = new Map<string, LimitFunction>();
+  const turns = new Map<string, Turn>();
+  return async (storage, request, ask) => {
+    const queue = queues.get(storage) ?? pLimit(1);
+    queues.set(storage, queue);
+    const turn = turns.get(request) ?? { users: 0, begun: new Promise((begin) => void queue(() => new Promise<void>(begin))) };
+    turns.set(request, turn);
+    turn.users += 1;
+    const end = await turn.begun;
+    return ask().finally(() => {
+      turn.users -= 1;
+      if (turn.users > 0) return;
+      turns.delete(request);
+      end();
+    });
   };
 }
 
