@@ -165,6 +165,16 @@ test.each([
   expect(severities('PVE-B04', given)).toEqual([severity]);
 });
 
+test("a backup server that another node can reach isn't asleep", () => {
+  const given = {
+    ...cluster(),
+    guests: [guest(100), guest(101, { node: 'n2' })],
+    allStorages: [definition('store', { plugin: 'pbs' })],
+    storages: [storage('store', { plugin: 'pbs', nodes: ['n1', 'n2'], unreachableFrom: ['n1'] })],
+  };
+  expect(findings('PVE-B04', given)).toMatchObject([{ severity: 'critical', evidence: 'store is not reachable from n1' }]);
+});
+
 test.each([
   ['n1', [{ severity: 'critical', on: { vmids: [100] } }]],
   ['n3', []],

@@ -44,7 +44,7 @@ export const unavailableTargetCheck = defineCheck({
           const on = onJob(job, isPartly ? stranded : guests);
           const where = isPartly ? ` from ${shortList(unique(stranded.map(({ node }) => node)))}` : '';
           const [severity, because] = gradeOf(job, fault, {
-            isServer: definition?.plugin === 'pbs',
+            isServerAway: definition?.plugin === 'pbs' && isAway,
             hasWorked: workingJobs?.has(job.id) === true,
             hasFailed: failedRuns.some((runs) => runs.job.id === job.id),
             sleeps: isOftenAway(absences, name),
@@ -83,7 +83,8 @@ function isStranded(guest: Guest, job: BackupJob, parts: readonly Storage[]): bo
 }
 
 interface TargetFacts {
-  readonly isServer: boolean;
+  /** Whether it is a backup server that no node can reach. */
+  readonly isServerAway: boolean;
   /** Whether the job's last run was on time and succeeded. That also holds for a storage that has just died. */
   readonly hasWorked: boolean;
   readonly hasFailed: boolean;
@@ -97,12 +98,12 @@ interface TargetFacts {
 function gradeOf(
   { hasHook }: BackupJob,
   fault: Fault,
-  { isServer, hasWorked, hasFailed, sleeps, hasOtherBackups }: TargetFacts,
+  { isServerAway, hasWorked, hasFailed, sleeps, hasOtherBackups }: TargetFacts,
 ): readonly [Severity, string] {
   const canReturn = fault === 'disabled' || fault === 'unreachable';
   const mayBeScripted = hasHook && !hasFailed;
   // Many backup servers are switched on only for the night, and nothing says yet that this one isn't.
-  const mayBeTimed = isServer && fault === 'unreachable' && !hasFailed && sleeps !== false;
+  const mayBeTimed = isServerAway && fault === 'unreachable' && !hasFailed && sleeps !== false;
   if (canReturn && hasWorked && sleeps === true) return ['info', ", but it is often away, and the job's last run worked"];
   if (fault === 'disabled' && mayBeScripted && sleeps !== false) return ['info', '; fine if its script enables it for each run'];
   if (hasOtherBackups) return ['warning', '; its guests have recent backups elsewhere'];
