@@ -207,3 +207,27 @@ test("equal requests of a report's questions are sent as one, and another to tha
   await Promise.all(all);
   expect(sent).toEqual(['?content=backup', '?content=iso', '?content=backup']);
 });
+
+test.each([
+  [true, ['nas', 'local']],
+  [false, ['nas', 'local', 'nas']],
+])('with isUnhurried=%s, a slow storage lets the requests %j through', async (isUnhurried, expected) => {
+  const asked: unknown[] = [];
+  const session = { ...stubCall(() => []).session, isUnhurried };
+  const get = sparingStorages(session, (_, { storage }) => new Promise(() => asked.push(storage)));
+  for (const [vmid, storage] of ['nas', 'local', 'nas'].entries()) void get(CONTENT, { node: 'n1', storage }, { vmid });
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(asked).toEqual(expected);
+});
+
+test('a shared turn lasts until the last of its requests has ended', async () => {
+  const asked: unknown[] = [];
+  const session = { ...stubCall(() => []).session, isUnhurried: true };
+  // The first is answered from the session's memory.
+  const get = sparingStorages(session, async (_, __, { vmid }) =>
+    asked.push(vmid) === 1 ? { data: [] } : new Promise(() => {}),
+  );
+  for (const vmid of [100, 100, 101]) void get(CONTENT, { node: 'n1', storage: 'nas' }, { vmid });
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect(asked).toEqual([100, 100]);
+});

@@ -1,3 +1,5 @@
+import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
+import { createWorld } from 'fake-proxmox/world/create-world.ts';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { type Harness, type HarnessOptions, openHarness } from '../../../test/support/harness.ts';
 import { createCall } from '../api/call.ts';
@@ -43,4 +45,12 @@ test('a dead node is given up within three seconds, and nothing else is blamed',
   vi.useRealTimers();
   expect(await asked).toMatchObject({ status: 'offline', responds: false, silence: expect.stringContaining('within 2 s') });
   expect((await harness.call('list_node_network', { node: 'pve1' })).isError).toBe(false);
+});
+
+test('a plain list asks about corosync if only some of the nodes with guests have no data', async () => {
+  const world = createWorld({ coarseHistory: true });
+  const nodes = world.nodes.map((node) => ({ ...node, local: node.node === 'pve2' }));
+  const harness = await open({ role: 'full', demo: await createLocalCluster({}, { ...world, nodes }) });
+  harness.demo.faults.add('corosync-never-started');
+  expect((await harness.call('list_guests')).text).toMatch(/^corosync isn't running on pve2/);
 });

@@ -165,6 +165,15 @@ test.each([
   expect(severities('PVE-B04', given)).toEqual([severity]);
 });
 
+test("a backup server that is disabled isn't asleep, even while the nodes still list it as away", () => {
+  const given = {
+    ...cluster(),
+    allStorages: [definition('store', { plugin: 'pbs', enabled: false })],
+    storages: [storage('store', { plugin: 'pbs', state: 'inactive' })],
+  };
+  expect(severities('PVE-B04', given)).toEqual(['critical']);
+});
+
 test("a backup server that another node can reach isn't asleep", () => {
   const given = {
     ...cluster(),
