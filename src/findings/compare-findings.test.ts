@@ -349,6 +349,13 @@ test('a group with damaged snapshots is resolved only when the last of them has 
   expect(compare(damaged('vm/100#a', 'vm/100#b', 'vm/101#a'), damaged('vm/100#b')).listed).toEqual(['resolved V01 vm/101#a']);
 });
 
+test("backups that have stopped arriving aren't resolved when their group counts as no longer in use", () => {
+  const judged = ['PBS-B02', 'PBS-B03'];
+  const stale = ['vm/100', 'vm/101'].map((group) => finding(`B02 ${group}`, { check: 'PBS-B02' }));
+  const unused = finding('B03 vm/100', { check: 'PBS-B03', severity: 'info' });
+  expect(compare(run(stale, { judged }), run([unused], { judged })).listed).toEqual(['resolved B02 vm/101', 'new B03 vm/100']);
+});
+
 test("a fault of the journal that has grown older than a day isn't resolved, nor news", () => {
   const judged = [...JUDGED, 'PVE-N18'];
   const { listed, changed } = compare(run(['N18 n1#hardware'], { judged }), run([], { judged }));

@@ -18,8 +18,9 @@ export function mendedBy(today: Today, checks: ReadonlyMap<string, CheckInfo>): 
   const openObjects = new Set(today.open.map(objectKey));
   const openChecks = new Set<string | undefined>(today.open.map(({ check }) => check));
   return (old) => {
-    const { area, resolves } = checks.get(old.check) ?? {};
+    const { area, resolves, agesInto } = checks.get(old.check) ?? {};
     if (resolves === 'with its last fault' && openObjects.has(objectKey(old))) return false;
+    if (agesInto !== undefined && openObjects.has(objectKey({ ...old, check: agesInto }))) return false;
     if (area === 'backups' && today.hasLostBackups) return false;
     // Its trouble goes on.
     if (openChecks.has(old.under)) return false;

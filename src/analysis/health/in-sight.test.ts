@@ -110,6 +110,7 @@ describe('a backup server', () => {
 
 test.each([
   ['stale', true, ['PBS-B02 pbs nas1/site vm/100']],
+  ['dormant', true, ['PBS-B02 pbs nas1/site vm/100']],
   ['stale', false, []],
   ['fresh', true, []],
 ] as const)('of a %s copy whose original is seen (%s), %j is not judged', async (state, isSeen, unjudged) => {

@@ -92,6 +92,6 @@ function unjudgedIn({ fileSystems, serverJobs }: HealthFacts, guests: readonly G
 
 /** A stale copy is reported only while its original can't be seen. Seeing the original again mends nothing. */
 function staleCopiesOn({ survey, groups }: ServerReport): readonly string[] {
-  const stale = groups.filter((verdict) => verdict.state === 'stale' && isCopy(verdict));
+  const stale = groups.filter((verdict) => ['stale', 'dormant'].includes(verdict.state) && isCopy(verdict));
   return stale.map(({ group }) => `PBS-B02 ${findingName(survey.server, groupText(group))}`);
 }

@@ -71,6 +71,7 @@ export const backupChecks: readonly ServerCheck[] = [
     id: 'PBS-B02',
     severity: 'warning',
     isTransient: true,
+    agesInto: 'PBS-B03',
     stake: 'copy',
     what: 'Backups have stopped arriving',
     why: 'a backup that is refused or never started leaves no task on the backup server',
