@@ -356,6 +356,13 @@ test("backups that have stopped arriving aren't resolved when their group counts
   expect(compare(run(stale, { judged }), run([unused], { judged })).listed).toEqual(['resolved B02 vm/101', 'new B03 vm/100']);
 });
 
+test("backups that have stopped arriving aren't resolved because groups that are no longer in use are accepted", () => {
+  const judged = ['PBS-B02', 'PBS-B03'];
+  const stale = finding('B02 vm/100', { check: 'PBS-B02' });
+  const unused = finding('B03 vm/100', { check: 'PBS-B03', severity: 'info', accepted: true });
+  expect(compare(run([stale], { judged }), run([unused], { judged })).listed).toEqual([]);
+});
+
 test("a fault of the journal that has grown older than a day isn't resolved, nor news", () => {
   const judged = [...JUDGED, 'PVE-N18'];
   const { listed, changed } = compare(run(['N18 n1#hardware'], { judged }), run([], { judged }));

@@ -163,8 +163,7 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
   const holds = new Map(alarms.map(({ finding }) => [finding, holdOf(finding, olds.get(finding))]));
   // An event is told when it is first seen, or never.
   const untold = alarms.filter(({ finding }) => holds.get(finding) === 'unchecked' || (holds.get(finding) && !isEvent(finding)));
-  const open = now.findings.filter(({ accepted }) => accepted !== true);
-  const isMended = mendedBy({ open, alarms: [...holds.keys()], hasLostBackups: lost.length > 0 }, checkById);
+  const isMended = mendedBy({ findings: now.findings, alarms: [...holds.keys()], hasLostBackups: lost.length > 0 }, checkById);
   const changes = [
     ...found.map((change) => ({ ...change, kind: holds.get(change.finding) ?? change.kind })),
     ...gone.flatMap((old) => changeOf(kindOfGone(old, isMended(old)), old)),

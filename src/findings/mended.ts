@@ -5,8 +5,8 @@ import type { CheckInfo } from './check.ts';
 import { objectKey, type SavedFinding } from './health-run.ts';
 
 interface Today {
-  readonly open: readonly SavedFinding[];
-  /** The new and worse ones among them. */
+  readonly findings: readonly SavedFinding[];
+  /** The new and worse ones among those that are open. */
   readonly alarms: readonly SavedFinding[];
   readonly hasLostBackups: boolean;
 }
@@ -15,12 +15,14 @@ interface Today {
 export function mendedBy(today: Today, checks: ReadonlyMap<string, CheckInfo>): (old: SavedFinding) => boolean {
   const placeOf = ({ check, vmid, node, on }: SavedFinding): string => `${checks.get(check)?.area} ${vmid ?? node ?? on}`;
   const alarmsAt = groupBy(today.alarms, placeOf);
-  const openObjects = new Set(today.open.map(objectKey));
-  const openChecks = new Set<string | undefined>(today.open.map(({ check }) => check));
+  const open = today.findings.filter(({ accepted }) => accepted !== true);
+  const objects = new Set(today.findings.map(objectKey));
+  const openObjects = new Set(open.map(objectKey));
+  const openChecks = new Set<string | undefined>(open.map(({ check }) => check));
   return (old) => {
     const { area, resolves, agesInto } = checks.get(old.check) ?? {};
     if (resolves === 'with its last fault' && openObjects.has(objectKey(old))) return false;
-    if (agesInto !== undefined && openObjects.has(objectKey({ ...old, check: agesInto }))) return false;
+    if (agesInto !== undefined && objects.has(objectKey({ ...old, check: agesInto }))) return false;
     if (area === 'backups' && today.hasLostBackups) return false;
     // Its trouble goes on.
     if (openChecks.has(old.under)) return false;
