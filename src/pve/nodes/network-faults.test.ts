@@ -66,3 +66,11 @@ test.each([
   const interfaces = parseInterfaces([nic('eno1'), { iface: 'wlp7s0', type: 'unknown', method: 'dhcp', autostart: 1 }]);
   expect(networkFaults({ interfaces, pending: undefined, hidesBridges }).map(({ iface }) => iface.name)).toEqual(faulty);
 });
+
+test.each([
+  ['has a fixed address', nic('eno2', { active: 0, autostart: 1, cidr: '10.0.5.1/24' }), 'down'],
+  ['was renamed', { iface: 'eno2', type: 'eth', method: 'dhcp', autostart: 1 }, 'missing'],
+])('hidden bridges are no excuse for a NIC that %s', (_, row, kind) => {
+  const faults = networkFaults({ interfaces: parseInterfaces([nic('eno1'), row]), pending: undefined, hidesBridges: true });
+  expect(faults.map((fault) => [fault.iface.name, fault.kind])).toEqual([['eno2', kind]]);
+});
