@@ -3,6 +3,7 @@ import type { HealthSettings } from '../config/settings.ts';
 import type { Words } from '../words/phrase.ts';
 import type { CheckId } from './check-ids.ts';
 import type { Advice, Finding } from './finding.ts';
+import type { ReadingName } from './readings.ts';
 import type { Severity, Stake } from './severity.ts';
 
 export const AREAS = [
@@ -51,6 +52,8 @@ export interface CheckInfo extends Advice {
    */
   readonly about: 'cluster' | 'node' | 'guest';
   readonly thresholds: readonly ThresholdName[];
+  /** The readings that a pass needs besides the object's state. By default, it needs all that its facts can hold. */
+  readonly reads?: readonly ReadingName[];
   /** True if even its mildest findings can be why a guest is slow, or doesn't start, boot, respond or have a network. */
   readonly bearsOnRunning?: boolean | undefined;
   /** True if no evidence of its findings quotes a log, a task's status or a server's error, so that the mail can have it. */

@@ -3,6 +3,7 @@
 import { requirementText } from '../api/requirement.ts';
 import { DAY } from '../time/durations.ts';
 import type { CheckInfo } from './check.ts';
+import { resultsFrom } from './check-result.ts';
 import {
   compareVisibility,
   hadPrivilege,
@@ -11,14 +12,7 @@ import {
   type VisibilityChange,
   visibilityOf,
 } from './compare-visibility.ts';
-import {
-  type CarriedFinding,
-  type CurrentFinding,
-  type HealthRun,
-  objectKey,
-  type SavedEntry,
-  type SavedFinding,
-} from './health-run.ts';
+import type { CarriedFinding, CurrentFinding, HealthRun, SavedEntry, SavedFinding } from './health-run.ts';
 import { holdsAfter } from './hold-back.ts';
 import { emptiedPlaces, lostBackups } from './lost-backups.ts';
 import { mendedBy } from './mended.ts';
@@ -29,6 +23,7 @@ import { rankOf, type Severity } from './severity.ts';
  * - `first_seen`: the earlier run couldn't have found it, so it may be old
  * - `regraded`, `no_longer_reported`: like `worse` and `resolved`, but another release made the earlier run and may have judged
  *   the same facts differently
+ * - `no_longer_listed`: its disk, pool, storage or node has gone, whether it was removed or has died
  * - `unchecked`: it can't be checked now, and may still apply
  * - `held_back`: it is new or worse, but follows from a known trouble or is being mended
  */
@@ -37,6 +32,7 @@ export const CHANGE_KINDS = [
   'worse',
   'first_seen',
   'regraded',
+  'no_longer_listed',
   'accepted',
   'resolved',
   'no_longer_reported',
@@ -109,12 +105,12 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
   // The API leaves out what a token can't see without saying so.
   const lacksMore = ({ despite }: CarriedFinding): boolean => denied.some((privilege) => !despite.includes(privilege));
   const isInDoubt = (old: CarriedFinding): boolean => !sureToday.wouldFind(old, nodeOf(old));
-  const unjudged = new Set(now.unjudged);
+  const resultOf = resultsFrom(now.readings ?? [], checkById);
   const isOfSilentNode = ({ node = '', vmid, accepted }: CarriedFinding): boolean =>
     vmid === undefined && accepted !== true && now.notReporting?.includes(node) === true;
-  const isUnjudged = (old: CarriedFinding): boolean => unjudged.has(objectKey(old)) || isOfSilentNode(old);
+  const isUnknown = (old: CarriedFinding): boolean => resultOf(old) === 'unknown' || isOfSilentNode(old);
   const isUnchecked = (old: CarriedFinding): boolean =>
-    lacksMore(old) || !today.wouldFind(old, nodeOf(old)) || isInDoubt(old) || isUnjudged(old);
+    lacksMore(old) || !today.wouldFind(old, nodeOf(old)) || isInDoubt(old) || isUnknown(old);
   const lost = lostBackups(before, now);
   const isEvent = ({ check }: SavedFinding): boolean => checkById.get(check)?.resolves === 'silently';
 
@@ -146,6 +142,7 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
   function kindOfGone(old: CarriedFinding, isMended: boolean): ChangeKind | undefined {
     if (old.accepted === true || old.toldAs === 'nothing' || isEvent(old)) return undefined;
     if (isUnchecked(old)) return 'unchecked';
+    if (closed.has(old)) return 'no_longer_listed';
     if (!isMended) return undefined;
     return isSameRelease ? 'resolved' : 'no_longer_reported';
   }
@@ -158,12 +155,17 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
   const alarms = found.filter(isAlarm);
   // An effect that was accepted with its cause is open again when that cause can't be read.
   const known = earlier.filter((old) => old.toldAs !== 'nothing' && (old.accepted !== true || isUnchecked(old)));
-  const holdOf = holdsAfter({ known, gone, isInDoubt });
+  // A finding that is closed today mustn't hold back the news of what depended on its object.
+  const closed = new Set(gone.filter((old) => !isUnchecked(old) && resultOf(old) === 'unlisted'));
+  const holdOf = holdsAfter({ known: known.filter((old) => !closed.has(old)), gone, isInDoubt });
   const olds = new Map(kept.map(([old, finding]) => [finding, old]));
   const holds = new Map(alarms.map(({ finding }) => [finding, holdOf(finding, olds.get(finding))]));
   // An event is told when it is first seen, or never.
   const untold = alarms.filter(({ finding }) => holds.get(finding) === 'unchecked' || (holds.get(finding) && !isEvent(finding)));
-  const isMended = mendedBy({ findings: now.findings, alarms: [...holds.keys()], hasLostBackups: lost.length > 0 }, checkById);
+  const isMended = mendedBy(
+    { findings: now.findings, appeared, alarms: [...holds.keys()], hasLostBackups: lost.length > 0 },
+    checkById,
+  );
   const changes = [
     ...found.map((change) => ({ ...change, kind: holds.get(change.finding) ?? change.kind })),
     ...gone.flatMap((old) => changeOf(kindOfGone(old, isMended(old)), old)),

@@ -80,6 +80,7 @@ function currentFinding(found: Found, labelOf: Labeller): CurrentFinding {
     label,
     node: on.node,
     vmid: on.vmid,
+    device: on.device,
     within: on.within,
     at: finding.at,
     formerNames: on.formerNames,

@@ -18,6 +18,8 @@ export interface FindingTarget {
   readonly vmids?: readonly number[] | undefined;
   readonly type?: 'qemu' | 'lxc' | undefined;
   readonly storage?: string | undefined;
+  /** Identifies a disk, whose name can pass to another disk at the next boot. */
+  readonly device?: string | undefined;
   /** The backup server that the object is on. */
   readonly server?: string | undefined;
   /** The namespace of a backup server that holds the object, e.g. `pbs main/office`. If that shows no backups, its mount may be gone. */
@@ -61,6 +63,11 @@ export function onObject(
 /** Identifies a node component, such as a disk, pool or bond, as the subject of a finding. */
 export function onPart(node: string, object: string): FindingTarget {
   return { name: `${node} ${object}`, object, node };
+}
+
+export function onDisk(node: string, disk: { readonly path: string; readonly serial: string | undefined }): FindingTarget {
+  const { path, serial = 'unknown' } = disk;
+  return { ...onPart(node, path), device: serial === 'unknown' ? undefined : `${node} ${serial}` };
 }
 
 /** The node in a name that `onNode`, `onStorage` or `onPart` made. A saved report has only these names. */

@@ -3,6 +3,7 @@
 import type { Permissions } from '../api/permissions.ts';
 import type { Requirement } from '../api/requirement.ts';
 import type { Cause } from './finding.ts';
+import type { FactReadings } from './readings.ts';
 import type { Severity } from './severity.ts';
 
 /** A finding is known by its check, its object and its fault, so it stays the same when its numbers change or its guest migrates. */
@@ -21,6 +22,7 @@ export interface SavedFinding {
   readonly label: string;
   readonly node?: string | undefined;
   readonly vmid?: number | undefined;
+  readonly device?: string | undefined;
   /** The place on a backup server that its object would vanish with. */
   readonly within?: string | undefined;
   /** The check that heads its trouble, if that is another. */
@@ -136,8 +138,8 @@ export interface HealthRun {
   readonly incomplete: readonly IncompleteCheck[];
   /** The checks that lacked data by which they only name, grade or excuse their findings. */
   readonly unsure?: readonly IncompleteCheck[] | undefined;
-  /** The objects that a check can't judge in their present state, by `objectKey`. */
-  readonly unjudged?: readonly string[] | undefined;
+  /** The evidence for passes. It isn't saved, because only today's run needs it. */
+  readonly readings?: readonly FactReadings[] | undefined;
   /** The nodes that are down, or whose pvestatd doesn't report. */
   readonly notReporting?: readonly string[] | undefined;
   /** Names of the nodes, storages, guests and servers that couldn't be seen. */

@@ -70,6 +70,7 @@ function renamedAmong(
     });
   const byName = indexBy(({ on }) => on);
   const byStorage = indexBy(withoutNode);
+  const byDevice = indexBy(({ device }) => device);
   const byGuest = indexBy(({ vmid }) => (release === 'unrecorded' ? vmid?.toString() : undefined));
 
   return (finding) => {
@@ -80,6 +81,7 @@ function renamedAmong(
     const candidates = [
       ...[finding.on, ...formerNames, withoutNode(finding)].flatMap((name) => lookUp(byName, name)),
       ...lookUp(byStorage, finding.on),
+      ...lookUp(byDevice, finding.device),
       ...lookUp(byGuest, finding.vmid?.toString()),
     ];
     // An earlier release split a node's failed tasks into the accepted ones and the rest.

@@ -1,5 +1,6 @@
 import { beforeAll, expect, test } from 'vitest';
 import { dataOf } from '../../test/support/reports.ts';
+import { resultsFrom } from '../findings/check-result.ts';
 import { answerOf, rows } from './answers.ts';
 import type { ReportData } from './report.ts';
 
@@ -9,10 +10,11 @@ beforeAll(async () => {
 });
 
 test("a container that is off isn't judged for its file system, and one that runs is", () => {
+  const resultOf = resultsFrom(data.checked.readings ?? [], new Map());
   const containers = rows(answerOf(data.replies['Guests']), 'guests').filter(({ type }) => type === 'lxc');
   const judged = containers.map(({ vmid, status }) => [
     status === 'running',
-    !data.checked.unjudged?.includes(`PVE-G03 ${vmid}`),
+    resultOf({ check: 'PVE-G03', on: String(vmid), severity: 'warning', what: '', label: '' }) === 'passed',
   ]);
   expect(new Set(judged.map(String))).toEqual(new Set(['true,true', 'false,false']));
 });

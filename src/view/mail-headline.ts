@@ -8,7 +8,7 @@ import { capital, count } from './format.ts';
 import { type Alarm, STILL_OPEN, titleWithObjects } from './mail-alarms.ts';
 
 const MAX_HEADLINE = 120;
-const GOOD_NEWS: readonly ChangeKind[] = ['resolved', 'no_longer_reported', 'better', 'accepted'];
+const CLOSING_NEWS: readonly ChangeKind[] = ['no_longer_listed', 'resolved', 'no_longer_reported', 'better', 'accepted'];
 
 /**
  * Names the worst that has happened, and counts the mail's other items of that sort. Undefined if nothing has.
@@ -48,21 +48,21 @@ function lossIn({ noLongerVisible, lostPrivileges, lostChecks }: Comparison): st
 }
 
 /** Info findings come and go, so only their acceptance is news. */
-export function goodNews(comparison: Comparison): readonly ChangeSection[] {
+export function closingNews(comparison: Comparison): readonly ChangeSection[] {
   const sections = sectionsOf(comparison);
-  const good = GOOD_NEWS.flatMap((kind) => sections.filter((section) => section.kind === kind));
-  return good.map(({ kind, heading, lines }) => {
+  const closing = CLOSING_NEWS.flatMap((kind) => sections.filter((section) => section.kind === kind));
+  return closing.map(({ kind, heading, lines }) => {
     const told = lines.filter(({ severity, was }) => severity !== 'info' || was !== undefined || kind === 'accepted');
     return { kind, heading, lines: told };
   });
 }
 
 function reliefIn(comparison: Comparison): string | undefined {
-  const good = goodNews(comparison).flatMap(({ kind, lines }) =>
+  const closing = closingNews(comparison).flatMap(({ kind, lines }) =>
     lines.map(({ findings }) => `${capital(WORDS[kind].counted)}: ${titleWithObjects(findings)}`),
   );
   const { seenAgain, idleEntries } = comparison;
-  if (good.length > 0) return firstOf(good);
+  if (closing.length > 0) return firstOf(closing);
   if (seenAgain.length > 0) return `Seen again: ${shortList(seenAgain, 1)}`;
   return firstOf(idleEntries.map(({ text }) => `Accepted in advance: ${text}`));
 }

@@ -13,7 +13,7 @@ import { type ChangeLine, objectsText, remarksOf, sectionsOf, UNCERTAIN } from '
 import { noticeTexts } from './entry-notices.ts';
 import { counts } from './findings.ts';
 import { type Alarm, alarmsToTell, asDetail, MAX_NAMED, openAlarms, titleOf, toDo } from './mail-alarms.ts';
-import { goodNews, worstAlarm, worstNews } from './mail-headline.ts';
+import { closingNews, worstAlarm, worstNews } from './mail-headline.ts';
 import { verdict } from './overview.ts';
 import { toText } from './tree.ts';
 import { unseenSummary } from './unseen.ts';
@@ -74,12 +74,12 @@ function alarmLines(alarms: readonly Alarm[], headingOf: (own: string) => string
   });
 }
 
-/** What has got better, and the critical findings that can't be checked, because no reminder covers those. */
+/** What has ended or got better, and the critical findings that can't be checked, because no reminder covers those. */
 function otherChanges(comparison: Comparison): readonly string[] {
   const unchecked = sectionsOf(comparison)
     .filter(({ kind }) => kind === 'unchecked')
     .map((section) => ({ ...section, lines: section.lines.filter(({ severity }) => severity === 'critical') }));
-  return [...goodNews(comparison), ...unchecked].flatMap(({ kind, heading, lines }) => {
+  return [...closingNews(comparison), ...unchecked].flatMap(({ kind, heading, lines }) => {
     const shown = lines.slice(0, UNCERTAIN.includes(kind) ? FEW_LINES : MAX_LINES);
     return listed(heading, shown.flatMap(named), lines.length - shown.length);
   });

@@ -3,6 +3,7 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { LIVE_PAGE, visible } from '../../test/support/drawn.ts';
 import { CHATTER, dataOf, plantCanaries, REASON, reportOf } from '../../test/support/reports.ts';
 import type { CurrentFinding } from '../findings/health-run.ts';
+import type { ListedObject } from '../findings/readings.ts';
 import { fixedZone } from '../time/zone.ts';
 import { answerOf, rows } from './answers.ts';
 import { verdict } from './overview.ts';
@@ -80,7 +81,7 @@ test('a report reads no text from the journal, so neither the page nor the mail 
 test('the first line names what happened, and a new finding has its figures', () => {
   const worn = data.checked.findings.find(({ check }) => check === 'PVE-D02');
   const { text } = reportAfter((findings) =>
-    findings.map((old) => (old.check === 'PVE-D02' ? { ...old, on: 'pve1 gone' } : old)),
+    findings.map((old) => (old.check === 'PVE-D02' ? { ...old, device: undefined, on: 'pve1 gone' } : old)),
   );
   expect(text.split('\n')[0]).toBe(`demo: Disk worn out (${worn?.label})`);
   expect(worn?.figures).toContain('96%');
@@ -253,4 +254,34 @@ test('a long text is unescaped whole', () => {
 test('a file with more findings than any report has is no report', () => {
   const tag = (count: number) => `<meta name="mcp-proxmox-findings" content="{&quot;findings&quot;:[${'{},'.repeat(count)}{}]}">`;
   expect([parseSavedFindings(tag(1))?.findings.length, parseSavedFindings(tag(200_000))]).toEqual([2, undefined]);
+});
+
+describe('after a report with a failing disk', () => {
+  const failing = { check: 'PVE-D01', on: 'pve1 /dev/sdx', label: 'sdx', what: 'Disk failing', severity: 'critical' } as const;
+
+  function quietReport(objects: readonly ListedObject[], previous = first.saved && { ...first.saved, findings: [failing] }) {
+    const verdict = { says: 'Fine.', all_clear: true };
+    const replies = { ...data.replies, Health: { answer: { ...answerOf(data.replies['Health']), verdict } } };
+    const readings = [{ checks: [failing.check], mustList: 'object', objects }] as const;
+    return reportOf({ ...data, replies, checked: { ...data.checked, findings: [], readings } }, previous);
+  }
+
+  test('there is no all-clear until the disk passes', () => {
+    const mute = quietReport([{ name: failing.on, missing: ['health'] }]);
+    expect(mute.json).toMatchObject({ summary: "1 critical finding can't be checked now. Fine." });
+    const sound = quietReport([{ name: failing.on, missing: [] }], mute.saved);
+    expect(sound.json).toMatchObject({ summary: 'Fine.', changes: { resolved: [{ on: failing.on }] } });
+  });
+
+  test('a disk that has gone is mailed once', () => {
+    const gone = quietReport([]);
+    expect(gone).toMatchObject({ isNews: true, json: { changes: { no_longer_listed: [{ on: failing.on }], resolved: [] } } });
+    expect(gone.text.split('\n')[0]).toBe('demo: No longer listed: Disk failing (sdx)');
+    expect(quietReport([], gone.saved)).toMatchObject({ isNews: false, changes: [] });
+  });
+
+  test("the disk's identity is saved", () => {
+    const checked = { ...data.checked, findings: [{ ...failing, device: 'pve1 X' }] };
+    expect(reportOf({ ...data, checked }).saved?.findings).toMatchObject([{ device: 'pve1 X' }]);
+  });
 });

@@ -17,6 +17,7 @@ import {
   number,
   type Question,
   type Replies,
+  record,
   rows,
   text,
   time,
@@ -87,22 +88,23 @@ export interface ReportOptions extends NewsOptions {
 }
 
 export function makeReport(
-  { replies, checked, permissions, zone = UTC }: ReportData,
+  { replies: read, checked, permissions, zone = UTC }: ReportData,
   { name, version, ...newsOptions }: ReportOptions,
 ): Report {
-  const cluster = name || clusterIn(replies) || newsOptions.previous?.cluster || 'Proxmox VE';
-  const nodes = rows(answerOf(replies['Capacity']), 'nodes').flatMap((row) => text(row, 'node') ?? []);
+  const cluster = name || clusterIn(read) || newsOptions.previous?.cluster || 'Proxmox VE';
+  const nodes = rows(answerOf(read['Capacity']), 'nodes').flatMap((row) => text(row, 'node') ?? []);
   const run: NamedRun = {
     ...checked,
     cluster,
-    own: { cluster: clusterOf(replies['Health']) || undefined, nodes },
-    asOf: time(answerOf(replies['Health']) ?? {}, 'as_of') ?? 0,
+    own: { cluster: clusterOf(read['Health']) || undefined, nodes },
+    asOf: time(answerOf(read['Health']) ?? {}, 'as_of') ?? 0,
     release: releaseOf(version),
     carried: [],
-    unseen: unseenNames(replies),
+    unseen: unseenNames(read),
     permissions,
   };
-  const news = newsOf(run, newsOptions, { checks: healthChecks, nodeOf: nodeFinder(replies, nodes) });
+  const news = newsOf(run, newsOptions, { checks: healthChecks, nodeOf: nodeFinder(read, nodes) });
+  const replies = withEarlierAlarms(read, news);
   const configured = hasCluster(replies) && name !== '' ? name : undefined;
   const place: ViewContext = { cluster, card: false, live: false };
   const [header, doFirst, ...overview] = drawOverview(place, replies);
@@ -123,6 +125,23 @@ export function makeReport(
     isBadNews: hasBadNews(news),
     news,
   };
+}
+
+/** Takes back the all-clear of the health check, which knows nothing of earlier reports. */
+function withEarlierAlarms(replies: Replies, { comparison }: News): Replies {
+  const { changes = [], lostBackups = [] } = comparison ?? {};
+  const open = changes.filter(({ kind, finding }) => kind === 'unchecked' && finding.severity !== 'info');
+  const health = answerOf(replies['Health']);
+  const judged = record(health?.['verdict']);
+  if (judged['all_clear'] !== true || open.length + lostBackups.length === 0) return replies;
+  const critical = open.filter(({ finding }) => finding.severity === 'critical').length;
+  const sentences = [
+    lostBackups.length > 0 && 'Backups have vanished.',
+    critical > 0 && `${count(critical, 'critical finding')} can't be checked now.`,
+    verdict(replies),
+  ];
+  const corrected = { ...judged, all_clear: false, says: sentences.filter(Boolean).join(' ') };
+  return { ...replies, Health: { answer: { ...health, verdict: corrected } } };
 }
 
 /** A mail can't know its reader's zone, so it names its own with every time. */

@@ -37,7 +37,7 @@ export function releaseOf(version: string): string {
   return `${version}+${FORMAT}.${createHash('sha256').update(JSON.stringify(outline)).digest('hex').slice(0, 8)}`;
 }
 
-export function savedFindingsTag({ findings, permissions, notices: _, unjudged: __, ...run }: SavedRun): Element {
+export function savedFindingsTag({ findings, permissions, notices: _, readings: __, ...run }: SavedRun): Element {
   const saved = {
     format: FORMAT,
     ...run,
@@ -132,6 +132,7 @@ function findingIn(row: Row): SavedFinding {
     label: text(row, 'label') ?? word(row, 'on'),
     node: text(row, 'node'),
     vmid: number(row, 'vmid'),
+    device: text(row, 'device'),
     within: text(row, 'within'),
     // Formats 1 and 2 have `caused_by`.
     under: text(row, 'under') ?? texts(row, 'caused_by')[0],

@@ -40,11 +40,6 @@ describe("the cluster's storages", () => {
   });
 });
 
-test("a guest that doesn't show how full it is isn't judged for that", () => {
-  const guests = [guest(100, { type: 'lxc', disk: 0 }), guest(101, { type: 'lxc', disk: 1e9 }), guest(102, { type: 'qemu' })];
-  expect(inSightOf(factsOf({}), guests).unjudged).toEqual(['PVE-G03 100', 'PVE-G28 102']);
-});
-
 test.each([
   { status: 'offline', reports: false },
   { status: 'unknown', reports: false, responds: true },
@@ -106,20 +101,4 @@ describe('a backup server', () => {
     const [before, now] = [await runAfter(() => undefined), await runAfter(() => undefined, 'site')];
     expect([now.uncounted, lostBackups(before, now)]).toEqual([expect.arrayContaining(['pbs nas1/site']), []]);
   });
-});
-
-test.each([
-  ['stale', true, ['PBS-B02 pbs nas1/site vm/100']],
-  ['dormant', true, ['PBS-B02 pbs nas1/site vm/100']],
-  ['stale', false, []],
-  ['fresh', true, []],
-] as const)('of a %s copy whose original is seen (%s), %j is not judged', async (state, isSeen, unjudged) => {
-  const { reports } = await readReports([readerOn(serverWithNas().newSession())]);
-  const serverSnapshots = reports.map((report) => ({
-    ...report,
-    groups: report.groups
-      .filter(({ group }) => group.datastore === 'nas1' && group.id === '100')
-      .map((verdict) => ({ ...verdict, state, copies: { origin: { group: isSeen ? verdict.group : undefined } } })),
-  }));
-  expect(inSightOf(factsOf({ serverSnapshots }), []).unjudged).toEqual(unjudged);
 });

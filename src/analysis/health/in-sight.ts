@@ -2,13 +2,11 @@
 
 import { groupBy } from '../../collections/group-by.ts';
 import type { BackupCount, RunResults } from '../../findings/health-run.ts';
-import { isCopy } from '../../pbs/checks/backups.ts';
 import { findingName, placeName } from '../../pbs/checks/check.ts';
-import { allJobs, onJob } from '../../pbs/checks/jobs.ts';
 import { aclPathOf } from '../../pbs/datastores/place.ts';
 import { placesOf } from '../../pbs/datastores/read-datastores.ts';
 import type { ServerPlace } from '../../pbs/jobs/copy-routes.ts';
-import { groupName, groupText } from '../../pbs/snapshots/read-groups.ts';
+import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { hasFinished } from '../../pbs/survey/group-verdict.ts';
 import type { ServerReport } from '../../pbs/survey/read-reports.ts';
 import { isKnownAt } from '../../pbs/survey/read-servers.ts';
@@ -16,7 +14,7 @@ import { isReachable } from '../../pve/inventory/node-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { HealthFacts } from './facts/catalog.ts';
 
-export type InSight = Pick<RunResults, 'backups' | 'counted' | 'uncounted' | 'unjudged' | 'notReporting'>;
+export type InSight = Pick<RunResults, 'backups' | 'counted' | 'uncounted' | 'notReporting'>;
 
 export function inSightOf(facts: HealthFacts, guests: readonly Guest[]): InSight {
   const reports = facts.serverSnapshots.data ?? [];
@@ -24,7 +22,6 @@ export function inSightOf(facts: HealthFacts, guests: readonly Guest[]): InSight
     counted: [...reports.flatMap(listedPlaces).map(placeName), ...countedStorages(facts)],
     uncounted: reports.flatMap(uncountedOn),
     backups: [...reports.flatMap((report) => countsOn(report, guests)), ...countsOnStorages(facts, guests)],
-    unjudged: [...unjudgedIn(facts, guests), ...reports.flatMap(staleCopiesOn)],
     notReporting: facts.nodes.data?.filter((node) => !isReachable(node) || !node.reports).map(({ node }) => node),
   };
 }
@@ -74,24 +71,4 @@ function countsOnStorages({ backups: { data } }: HealthFacts, guests: readonly G
     const [{ storage, vmid }] = copies;
     return { place: `storage ${storage}`, owner: `guest ${vmid}`, count: copies.length, isUnused: !vmids.has(vmid) };
   });
-}
-
-/** A guest that is off doesn't show how full it is, and a backup server forgets a job's last result when it starts the next run. */
-function unjudgedIn({ fileSystems, serverJobs }: HealthFacts, guests: readonly Guest[]): readonly string[] {
-  const unmeasured = guests.flatMap(({ type, vmid, disk }) => {
-    if (type === 'lxc') return disk ? [] : [`PVE-G03 ${vmid}`];
-    return fileSystems.data?.get(vmid)?.fileSystems === undefined ? [`PVE-G28 ${vmid}`] : [];
-  });
-  const running = (serverJobs.data ?? []).flatMap((report) =>
-    allJobs(report)
-      .filter(({ state }) => state === 'running')
-      .map(({ job }) => `PBS-S01 ${findingName(report.survey.server, onJob(job).on)}`),
-  );
-  return [...unmeasured, ...running];
-}
-
-/** A stale copy is reported only while its original can't be seen. Seeing the original again mends nothing. */
-function staleCopiesOn({ survey, groups }: ServerReport): readonly string[] {
-  const stale = groups.filter((verdict) => ['stale', 'dormant'].includes(verdict.state) && isCopy(verdict));
-  return stale.map(({ group }) => `PBS-B02 ${findingName(survey.server, groupText(group))}`);
 }

@@ -4,6 +4,7 @@ import type { Acceptance } from '../../config/settings.ts';
 import type { ClusterObjects, TaggedGuest } from '../../findings/accepting.ts';
 import { type FindingTarget, vmidsOf } from '../../findings/finding.ts';
 import { type Judgement, type JudgeOptions, runChecks } from '../../findings/judge.ts';
+import type { FactReadings } from '../../findings/readings.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { creationTimeOf } from '../backups/read-creation-times.ts';
 import { healthChecks } from './checks/catalog.ts';
@@ -12,6 +13,7 @@ import { usageOf } from './checks/guest-intent.ts';
 import type { FactName, HealthFacts } from './facts/catalog.ts';
 import { type InSight, inSightOf } from './in-sight.ts';
 import type { Unchecked } from './missing-data.ts';
+import { readingsOf } from './readings.ts';
 import { uncheckedOf, unsureOf } from './unchecked.ts';
 
 /** What the findings are limited to. */
@@ -24,7 +26,7 @@ export interface HealthVerdict extends Omit<Judgement<Check>, 'failed'> {
   readonly unchecked: readonly Unchecked[];
   readonly around: ClusterObjects;
   /** Only a report needs these. */
-  forReport(): { readonly inSight: InSight; readonly unsure: readonly Unchecked[] };
+  forReport(): { readonly inSight: InSight; readonly readings: readonly FactReadings[]; readonly unsure: readonly Unchecked[] };
   /** Number of checks that should have run. */
   readonly total: number;
 }
@@ -82,7 +84,11 @@ export function judgeHealth(
   const cutShort = new Set(unchecked.filter(({ skipped }) => skipped === 'budget').map(({ check }) => check.id));
   const isWhole = focus.node === undefined && focus.vmid === undefined;
   const certain = lapsed.filter(({ entry, lapse }) => isWhole && (lapse !== 'unmatched' || !cutShort.has(entry.id)));
-  const forReport = () => ({ inSight: inSightOf(facts, guests), unsure: unsureOf(judgement.run, facts) });
+  const forReport = () => ({
+    inSight: inSightOf(facts, guests),
+    readings: readingsOf(judgement.run, { facts, guests }, options.by),
+    unsure: unsureOf(judgement.run, facts),
+  });
   return { ...judgement, lapsed: certain, around, forReport, unchecked, total: checks.length };
 }
 

@@ -3,6 +3,7 @@ import { openHarness } from '../../../test/support/harness.ts';
 import { createCallContext } from '../../api/call.ts';
 import { NO_GAPS } from '../../api/reading.ts';
 import { checkContext } from '../../findings/check.ts';
+import { resultsFrom } from '../../findings/check-result.ts';
 import { NO_NEWS } from '../../findings/compare-findings.ts';
 import type { HealthRun } from '../../findings/health-run.ts';
 import { newsOf } from '../../findings/news.ts';
@@ -32,6 +33,9 @@ test("whichever data of the demo isn't read, no alarm comes, changes or goes: on
   }
 
   const usual = runOn(facts);
+  // Readings must name their objects as findings do, or a repair would be "no longer listed".
+  const resultOf = resultsFrom(usual.readings ?? [], new Map(healthChecks.map((check) => [check.id, check])));
+  expect(usual.findings.filter((finding) => resultOf(finding) === 'unlisted')).toEqual([]);
   const context = { checks: healthChecks, nodeOf: ({ node }: { readonly node?: string | undefined }) => node };
   const told = FACT_NAMES.flatMap((name) => {
     const today = newsOf(

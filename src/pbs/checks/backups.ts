@@ -65,6 +65,7 @@ export const backupChecks: readonly ServerCheck[] = [
     remark: 'read why it broke off, then run the backup again',
     next: see('list_backup_server_tasks', 'type=backup state=failed'),
     parts: ['backups'],
+    reads: ['result'],
     judge: ({ groups }, by) => groups.flatMap((verdict) => unfinishedFindings(verdict, by)),
   },
   {

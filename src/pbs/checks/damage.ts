@@ -29,6 +29,7 @@ export const damageChecks: readonly ServerCheck[] = [
       "verify the whole datastore without skipping verified snapshots, back up each group that fails without pruning, verify again, and check the server's disks and memory",
     parts: ['backups'],
     quotesNothing: true,
+    reads: [],
     judge: ({ groups }, by) => groups.flatMap((verdict) => damageFindings(verdict, by)),
   },
   {

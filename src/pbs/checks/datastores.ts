@@ -28,6 +28,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
     why: 'its backups can neither be restored nor added to',
     remark: "check on the backup server that the datastore's file system is mounted and responds",
     parts: ['datastores', 'backups'],
+    reads: ['health'],
     judge: (report) => report.datastores.flatMap((store) => accessFindings(store, report)),
   },
   {
@@ -38,6 +39,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
     why: "it refuses new backups, and while it is offline its backups can't be restored",
     remark: "end the maintenance in the datastore's options",
     parts: ['datastores'],
+    reads: [],
     judge: ({ datastores }) =>
       datastores.flatMap(({ datastore, state, reason }) =>
         state === 'offline' || state === 'read-only'
@@ -57,6 +59,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
     parts: ['datastores'],
     thresholds: ['storage-warning', 'storage-critical', 'forecast-warning', 'forecast-critical'],
     quotesNothing: true,
+    reads: ['space'],
     judge: (report, by) => report.datastores.flatMap((store) => fillFindings(store, report, by)),
   },
   {

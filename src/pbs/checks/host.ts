@@ -15,6 +15,7 @@ export const hostChecks: readonly ServerCheck[] = [
     remark: 'look at the pool on the backup server, and reconnect or replace the failed disk',
     parts: ['host'],
     quotesNothing: true,
+    reads: [],
     judge: ({ host }) =>
       (host?.zfsPools ?? []).flatMap(({ name, health }) =>
         health === 'ONLINE' || health === 'unknown' ? [] : [{ on: `pool ${name}`, evidence: `the pool is ${health}` }],
@@ -31,6 +32,7 @@ export const hostChecks: readonly ServerCheck[] = [
     parts: ['host'],
     quotesNothing: true,
     thresholds: ['root-warning', 'root-critical'],
+    reads: ['space'],
     judge: ({ host, datastores }, by) => {
       const { used, free, total = 0 } = host?.status?.root ?? {};
       const percent = 100 * (shareOf(used, total) ?? 0);
@@ -59,6 +61,7 @@ export const hostChecks: readonly ServerCheck[] = [
     remark: "read the service's log on the backup server, remove the cause, and start it again",
     parts: ['host'],
     quotesNothing: true,
+    reads: [],
     judge: ({ host }) =>
       (host?.services ?? []).flatMap(({ name, state, isDown }) =>
         isDown
@@ -77,6 +80,7 @@ export const hostChecks: readonly ServerCheck[] = [
     parts: ['host'],
     quotesNothing: true,
     thresholds: ['certificate-warning'],
+    reads: ['age'],
     judge: ({ host }, by) => {
       const left = (host?.certificateExpires ?? Number.POSITIVE_INFINITY) - by.now;
       if (left > by.threshold('certificate-warning') * DAY) return [];

@@ -63,6 +63,7 @@ export const jobChecks: readonly ServerCheck[] = [
     remark: 'make its datastore usable again, or remove its schedule',
     parts: ['jobs', 'datastores'],
     quotesNothing: true,
+    reads: [],
     judge: (report, by) =>
       allJobs(report).flatMap((verdict) => (verdict.state === 'cannot-start' ? stuckFindings(verdict.job, report, by) : [])),
   },
@@ -74,6 +75,7 @@ export const jobChecks: readonly ServerCheck[] = [
     why: 'the job reports OK, but no sync job gives these groups a second copy',
     remark: "change the job's group filter, or accept this finding if that is intended",
     parts: ['jobs', 'backups'],
+    reads: [],
     judge: filterFindings,
   },
   {
@@ -98,6 +100,7 @@ export const jobChecks: readonly ServerCheck[] = [
     why: 'if that one is damaged, or was made after the mistake, there is nothing to go back to',
     remark: "raise the job's retention",
     parts: ['jobs'],
+    reads: [],
     judge: ({ jobs }) =>
       jobs.flatMap(({ job }) =>
         job.kind === 'prune' && isScheduled(job) && keptBy(job) === 1

@@ -86,6 +86,17 @@ export function judgeDisk(disk: Disk): DiskVerdict {
   };
 }
 
+/** The signs that the disk's SMART data would show, by `what`. Any other sign is unknown. */
+export function measuredSigns({ smart }: Disk): readonly string[] {
+  const names = [...valuesOf(smart)].flatMap(([name, raw]) => (/^\d/.test(raw) ? [name] : []));
+  return [
+    ...COUNTERS.filter(({ named }) => names.some((name) => named.test(name))).map(({ what }) => what),
+    ...(names.includes('Critical Warning') ? NVME_WARNINGS.values() : []),
+    ...(names.includes('Available Spare') ? ['spare'] : []),
+    ...names,
+  ];
+}
+
 /** Counters that prove no failure, but can explain a symptom. Each is odd from `from` on. */
 const ODD_COUNTERS: readonly { readonly named: RegExp; readonly from: number }[] = [
   { named: /^(?:Command_Timeout|Spin_Retry_Count|Calibration_Retry_Count|End-to-End_Error|Runtime_Bad_Block)$/i, from: 1 },

@@ -7,6 +7,8 @@ export interface Case {
   readonly on: readonly string[];
   /** Similar data that must not trigger the check. */
   readonly near: readonly GivenFacts[];
+  /** The objects of `fires` after a repair, if none of `near` is that. */
+  readonly repaired?: GivenFacts;
   /**
    * For a check that can alarm: the faults of `fires` and one more, on another part of the same object if there can be one, else on
    * another object. A text instead says why the check can only ever find one fault.

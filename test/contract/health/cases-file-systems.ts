@@ -17,6 +17,7 @@ function vmWith(...systems: readonly (readonly [string, number, string])[]) {
 
 export const cases: Cases = {
   'PVE-G28': {
+    repaired: vmWith(['C:', 50, 'NTFS']),
     fires: vmWith(['C:', 99, 'NTFS'], ['D:', 95, 'NTFS'], ['System Reserved', 10, 'FAT32']),
     on: ['100:warning', '100'],
     second: vmWith(['C:', 99, 'NTFS'], ['D:', 95, 'NTFS'], ['E:', 95, 'NTFS']),

@@ -55,6 +55,7 @@ const EFI = 'local:vm-100-disk-0,efitype=4m,pre-enrolled-keys=1';
 
 const firstFaults: Cases = {
   'PVE-G37': {
+    repaired: { details: one({}), lastStarts: [] },
     fires: {
       details: details(),
       lastStarts: [

@@ -48,7 +48,12 @@ const twoBridges = (second: string, part: Parameters<typeof iface>[2] = {}) =>
   ]);
 
 export const cases: Cases = {
-  'PVE-W01': { fires: network([], { added: 2, removed: 1, diff: '' }), on: ['n1'], near: [network([])] },
+  'PVE-W01': {
+    repaired: network([iface('vmbr0', 'bridge')]),
+    fires: network([], { added: 2, removed: 1, diff: '' }),
+    on: ['n1'],
+    near: [network([])],
+  },
   'PVE-W02': {
     fires: { sdn: { zones: [sdnObject('z', 'new')], vnets: [sdnObject('v', 'deleted')] } },
     on: ['VNet v', 'zone z'],

@@ -151,6 +151,7 @@ export const cases: Cases = {
     ],
   },
   'PVE-N08': {
+    repaired: services(service('corosync', 'running')),
     fires: {
       services: new Map([
         ['n1', [service('corosync', 'failed')]],
@@ -167,6 +168,7 @@ export const cases: Cases = {
     near: [services(service('postfix', 'exited'), service('syslog', 'dead', { active: 'inactive', unit: 'not-found' }))],
   },
   'PVE-N09': {
+    repaired: { ...services(service('pvescheduler', 'running')), nodes: pair },
     fires: {
       services: new Map([
         ['n1', [dead('pvescheduler')]],
@@ -301,6 +303,7 @@ export const cases: Cases = {
     ],
   },
   'PVE-V02': {
+    repaired: { everyNode: true, versions: new Map(['n1', 'n2'].map((n) => [n, versions('9', '6', '6', [pack('qemu', '2')])])) },
     fires: {
       everyNode: true,
       versions: new Map([

@@ -106,11 +106,37 @@ const refusing = {
   reason: 'It refused the token.',
 } as const;
 
+/** The recorded server's objects, each in good order. */
+const repaired = changed(({ survey, datastores, jobs, groups }) => {
+  const space = { used: 1, free: 9, total: 10 };
+  return {
+    survey: { ...survey, troubles: [] },
+    host: {
+      ...host,
+      certificateExpires: NOW + 300 * DAY,
+      status: { ...host.status, root: space },
+      services: [{ name: 'postfix', state: 'running', isDown: false }],
+      zfsPools: [{ name: 'tank', health: 'ONLINE' }],
+    },
+    datastores: datastores.map((store) => ({ ...store, state: 'online', namespaces: store.namespaces ?? [''], space })),
+    jobs: jobs.filter(({ job }) => job.kind !== 'prune').map((verdict) => ({ ...verdict, state: 'ok' })),
+    groups: groups.map((verdict) => ({
+      ...verdict,
+      state: 'ok',
+      damaged: [],
+      verified: new Map(),
+      failedTask: undefined,
+      copies: { ...verdict.copies, synced: [] },
+    })),
+  };
+});
+
 const finds = (...on: string[]): Case => ({
   fires: factsOf(troubled),
   second: twice(troubled),
   on: on.map((name) => `pbs ${name}`.replace(/ (?=:|$)/, '')),
   near: [healthy],
+  repaired,
 });
 
 export const PBS_CASES: Cases = {

@@ -14,6 +14,7 @@ const firstFaults: Cases = {
       ],
     },
     on: ['disks', 'backups:warning', 'n3:warning'],
+    repaired: { silentStorages: [], storages: [storage('disks')] },
     near: [{ silentStorages: [] }],
   },
 };

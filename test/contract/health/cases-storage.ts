@@ -77,6 +77,7 @@ function holding(on: string, ...names: readonly string[]): GivenFacts {
 
 const firstFaults: Cases = {
   'PVE-S01': {
+    repaired: { storages: [storage('nfs')] },
     fires: {
       storages: [
         storage('nfs', { state: 'inactive' }),
@@ -165,6 +166,7 @@ const firstFaults: Cases = {
     ],
   },
   'PVE-S08': {
+    repaired: { fillings: growing(storage('a'), 0.5), storages: [storage('a')], nodes },
     fires: { fillings: [...growing(storage('a'), 4), ...growing(storage('b', { total: 200 * GIB }), 2)], nodes },
     on: ['a', 'b:warning'],
     near: [
@@ -173,6 +175,7 @@ const firstFaults: Cases = {
     ],
   },
   'PVE-S09': {
+    repaired: { storages: [directory('/mnt/usb', { storage: 'usb' }, { n1: { ...root, total: 900 * GIB } })], nodes },
     fires: {
       storages: [
         directory('/mnt/usb', { storage: 'usb' }),
@@ -204,6 +207,7 @@ const firstFaults: Cases = {
     ],
   },
   'PVE-S11': {
+    repaired: { ...holding('n2'), storages: [tightTank] },
     fires: { ...holding('n2', 'vm-100-disk-0'), storages: [tightTank] },
     on: ['n2/tank'],
     second: { ...holding('n2', 'vm-100-disk-0', 'vm-100-disk-1'), storages: [tightTank] },

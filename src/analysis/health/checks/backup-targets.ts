@@ -27,6 +27,10 @@ export const unavailableTargetCheck = defineCheck({
   needs: ['jobs', 'allStorages', 'storages'],
   uses: [...FOR_JUDGE.needs, 'workingJobs', 'failedRuns', 'absences'],
   quotesNothing: true,
+  unknown: ({ jobs, storages }) => {
+    const isUnknown = (name: string): boolean => storages.some(({ storage, state }) => storage === name && state === 'unknown');
+    return jobs.filter((job) => job.enabled && targetsOf(job).some(isUnknown)).map((job) => onJob(job));
+  },
   judge: (facts, by) => {
     const { jobs, allStorages, storages, guests = [], workingJobs, failedRuns = [], absences } = facts;
     const coverage = coverageByVmid(facts, by);

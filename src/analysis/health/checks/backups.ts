@@ -19,7 +19,7 @@ import { backupJobChecks } from './backup-jobs.ts';
 import { withoutJobChecks } from './backup-without-job.ts';
 import { type Check, defineCheck } from './define-check.ts';
 import { type GuestUsage, usageOf } from './guest-intent.ts';
-import { coverageByVmid, FOR_JUDGE, judged, onJob } from './judged-backups.ts';
+import { coverageByVmid, FOR_JUDGE, judged, onJob, unprovenGuests } from './judged-backups.ts';
 import { leftJobFindings } from './left-jobs.ts';
 import { sameDisksCheck } from './storage-same-disks.ts';
 import { hangingBackup } from './tasks.ts';
@@ -47,6 +47,7 @@ export const backupChecks: readonly Check[] = [
     uses: [...FOR_JUDGE.uses, 'running'],
     also: ['backupDetails'],
     quotesNothing: true,
+    unknown: unprovenGuests,
     judge: (facts, by) =>
       judged(facts, by)
         .filter(({ state }) => state === 'stale')
@@ -74,6 +75,7 @@ export const backupChecks: readonly Check[] = [
     also: ['backupDetails'],
     // It doesn't read the runs, so no issue of a guest quotes one.
     quotesNothing: true,
+    unknown: unprovenGuests,
     judge: (facts, by) =>
       judged(facts, by)
         .filter(({ state }) => state === 'no-usable-backup-found')
@@ -105,7 +107,7 @@ export const backupChecks: readonly Check[] = [
         const { own } = copiesOf(guest);
         return flawsIn(own, lock, by.now).map((flaw): Finding => {
           const { kind, copy, text } = flaw;
-          const on = { ...onGuest(guest), within: placeOfStorage(backups.listing, copy.storage) };
+          const on = { ...onGuest(guest), within: placeOfStorage(backups.listing, copy.storage) ?? `storage ${copy.storage}` };
           const finding: Finding = {
             on,
             fault: `${copy.storage} ${kind}`,

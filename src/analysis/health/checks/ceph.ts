@@ -51,6 +51,7 @@ export const cephChecks: readonly Check[] = [
     why: "Ceph's own health check reports problems",
     remark: "deal with what Ceph's health report names, and restart no node or OSD needlessly until it is healthy",
     command: 'ceph health detail',
+    reads: [],
     judge: ({ status: { health, checks }, flags = [] }) => {
       if (health === 'HEALTH_OK') return [];
       const open = checks.filter(({ muted }) => !muted);
@@ -104,6 +105,7 @@ export const cephChecks: readonly Check[] = [
     why: 'they disable scrubbing, recovery or rebalancing; pause stops all I/O',
     remark: 'unset the flag once the work that it was set for is done and all OSDs are up; if Ceph is full, add space',
     command: 'ceph status',
+    reads: [],
     judge: ({ status, flags = [] }) =>
       flags.map((flag) => ({
         on: CEPH,

@@ -30,6 +30,7 @@ export const deadVmChecks: readonly Check[] = [
     needs: ['liveStatus'],
     also: ['confirmedStates'],
     uses: ['guests', 'agents', 'running', 'latestTasks'],
+    reads: [],
     judge: ({ liveStatus, guests = [], agents, running = [], latestTasks = [] }, { now }) =>
       each(liveStatus, (_, guest) => {
         if (guest.vitals?.isMonitorSilent !== true || !shouldRespond(guest, [...running, ...latestTasks], now)) return undefined;

@@ -41,14 +41,16 @@ interface CheckDefinition<N extends FactName, A extends FactName, U extends Fact
   readonly stake?: Stake;
   /** Defaults to what is usual for the area. */
   readonly about?: Check['about'];
-  /** The data that the check can't run without. */
+  /** The data that the check can't run without. The first fact lists the objects of its findings. */
   readonly needs: readonly N[];
   /** Additional data that the check examines. If any of it is missing, the check is reported as incomplete. */
   readonly also?: readonly A[];
-  /** Optional data that only adds detail to a finding's message. */
+  /** Optional data that describes, names or grades a finding. */
   readonly uses?: readonly U[];
   readonly thresholds?: readonly ThresholdName[];
   judge(facts: RequiredFacts<N> & OptionalFacts<A | U>, by: CheckContext): readonly Finding[];
+  /** The objects that it can't judge, besides those that lack a reading in facts/readings.ts. They don't pass. */
+  unknown?(facts: RequiredFacts<N> & OptionalFacts<A | U>, by: CheckContext): readonly FindingTarget[];
 }
 
 /** A check of a cluster, which names the facts that must be read for it. */
@@ -56,6 +58,7 @@ export interface Check extends CheckOn<HealthFacts> {
   readonly needs: readonly FactName[];
   readonly also: readonly FactName[];
   readonly uses: readonly FactName[];
+  unknown(facts: HealthFacts, by: CheckContext): readonly FindingTarget[];
 }
 
 /** Declares a check: a pure function of the cluster data, plus the messages that describe its findings. */
@@ -63,6 +66,12 @@ export function defineCheck<const N extends FactName, const A extends FactName =
   definition: CheckDefinition<N, A, U>,
 ): Check {
   const { needs, also = [], uses = [] } = definition;
+  const canRun = (facts: HealthFacts): boolean => needs.every((name) => facts[name].data !== undefined);
+  function dataIn(facts: HealthFacts): RequiredFacts<N> & OptionalFacts<A | U> {
+    const given = Object.fromEntries([...needs, ...also, ...uses].map((name) => [name, facts[name].data]));
+    // The cast is safe: `given` has exactly the facts that the definition lists, and `canRun` checks the required ones.
+    return given as unknown as RequiredFacts<N> & OptionalFacts<A | U>;
+  }
   return {
     ...definition,
     stake: definition.stake ?? USUAL_STAKE[definition.area] ?? 'other',
@@ -71,12 +80,8 @@ export function defineCheck<const N extends FactName, const A extends FactName =
     uses,
     thresholds: definition.thresholds ?? [],
     quotesNothing: definition.quotesNothing ?? [...needs, ...also, ...uses].every((name) => entryOf(name).quotesNothing),
-    judge(facts, by) {
-      if (needs.some((name) => facts[name].data === undefined)) return undefined;
-      const given = Object.fromEntries([...needs, ...also, ...uses].map((name) => [name, facts[name].data]));
-      // The cast is safe: `given` has exactly the facts that the definition lists, and the required ones were checked above.
-      return definition.judge(given as unknown as RequiredFacts<N> & OptionalFacts<A | U>, by);
-    },
+    judge: (facts, by) => (canRun(facts) ? definition.judge(dataIn(facts), by) : undefined),
+    unknown: (facts, by) => (canRun(facts) ? (definition.unknown?.(dataIn(facts), by) ?? []) : []),
   };
 }
 
@@ -103,7 +108,7 @@ export function whenFull(outlook: Outlook | undefined, { now }: CheckContext): r
 }
 
 interface LimitDefinition<N extends FactName, U extends FactName>
-  extends Omit<CheckDefinition<N, never, U>, 'thresholds' | 'judge'> {
+  extends Omit<CheckDefinition<N, never, U>, 'thresholds' | 'judge' | 'reads' | 'unknown'> {
   /** Percentage thresholds: either a single one, or `[warning, critical]`. */
   readonly limits: readonly [ThresholdName, ThresholdName?];
   measure(facts: RequiredFacts<N> & OptionalFacts<U>): readonly Usage[];
@@ -119,6 +124,8 @@ export function limitCheck<const N extends FactName, const U extends FactName = 
   return defineCheck({
     ...definition,
     thresholds: critical === undefined ? [warning] : [warning, critical],
+    reads: [],
+    unknown: (facts) => measure(facts).flatMap(({ on, share }) => (share === undefined ? [on] : [])),
     judge: (facts, by) =>
       measure(facts).flatMap(({ share, of, outlooks = [], severity, ...finding }) => {
         const isOver = (limit: ThresholdName) => share !== undefined && share * 100 >= by.threshold(limit);

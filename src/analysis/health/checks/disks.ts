@@ -1,6 +1,6 @@
 import { counted, shortList } from '../../../answer/units.ts';
 import { overSsh } from '../../../findings/advice.ts';
-import { type Finding, type FindingTarget, onNode, onPart, related } from '../../../findings/finding.ts';
+import { type Finding, type FindingTarget, onDisk, onNode, onPart, related } from '../../../findings/finding.ts';
 import { blamesCable, type DiskVerdict, judgeDisk } from '../../../pve/nodes/disk-health.ts';
 import { type Disk, diskNamed } from '../../../pve/nodes/read-disks.ts';
 import { missingDevices } from '../../../pve/nodes/read-lvm.ts';
@@ -22,6 +22,7 @@ export const diskChecks: readonly Check[] = [
     command: 'ssh <node> smartctl -a <name>',
     needs: ['disks'],
     uses: ['smart', 'zfsPools', 'storageMap'],
+    reads: ['health'],
     judge: ({ disks, smart, zfsPools, storageMap }) =>
       judged(disks, smart)
         .filter(({ failing }) => failing)
@@ -72,6 +73,7 @@ export const diskChecks: readonly Check[] = [
     command: 'ssh <node> smartctl -a <name>',
     needs: ['smart'],
     uses: ['zfsPools', 'storageMap'],
+    reads: [],
     judge: ({ smart, zfsPools, storageMap }) =>
       judged(smart)
         .filter(({ failing, signs }) => !failing && signs.length > 0)
@@ -163,7 +165,7 @@ interface JudgedDisk extends DiskVerdict {
 /** Judges every disk, with its SMART values if they were read. */
 function judged(disks: FactData['disks'], smart?: FactData['smart']): readonly JudgedDisk[] {
   return [...disks].flatMap(([node, list]) =>
-    (smart?.get(node) ?? list).map((disk) => ({ node, on: onPart(node, disk.path), disk, ...judgeDisk(disk) })),
+    (smart?.get(node) ?? list).map((disk) => ({ node, on: onDisk(node, disk), disk, ...judgeDisk(disk) })),
   );
 }
 

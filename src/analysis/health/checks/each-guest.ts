@@ -1,4 +1,4 @@
-import { type Finding, onGuest } from '../../../findings/finding.ts';
+import { type Finding, type FindingTarget, onGuest } from '../../../findings/finding.ts';
 import { type GuestDisk, parseDisks } from '../../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
@@ -35,4 +35,8 @@ export function eachConfig(
 export function disksOf({ guest, config, changes = [] }: GuestDetail): readonly GuestDisk[] {
   const pending = new Map(changes.flatMap(({ key, after }) => (after === undefined ? [] : [[key, after] as const])));
   return [...(config?.disks ?? []), ...parseDisks(pending, guest.type)];
+}
+
+export function guestsWithDisk(details: FactData['details'], fits: (disk: GuestDisk, guest: Guest) => boolean): FindingTarget[] {
+  return [...details.values()].flatMap(({ guest, config }) => (config?.disks.some((d) => fits(d, guest)) ? onGuest(guest) : []));
 }

@@ -2,7 +2,9 @@
 
 import { formatDuration } from '../../../answer/units.ts';
 import { groupBy } from '../../../collections/group-by.ts';
+import { onGuest } from '../../../findings/finding.ts';
 import type { ConfigScan } from '../../../pve/guests/config-scan.ts';
+import { isActive } from '../../../pve/inventory/guest-state.ts';
 import { tenureOf } from '../facts/neighbours.ts';
 import { defineCheck } from './define-check.ts';
 import { eachConfig } from './each-guest.ts';
@@ -25,6 +27,11 @@ export const startAtBootCheck = defineCheck({
   needs: ['details'],
   uses: ['nodes', 'neighbours'],
   quotesNothing: true,
+  // A guest that is off may be just what the finding warned of.
+  unknown: ({ details }) =>
+    [...details.values()].flatMap(({ guest, config }) =>
+      isActive(guest) || (config && startsByItself(config, guest)) ? [] : onGuest(guest),
+    ),
   judge: ({ details, nodes = [], neighbours = [] }) => {
     const own = [...details.values()].flatMap(({ guest, config }) => (config === undefined ? [] : [{ guest, config }]));
     const running = [...own, ...neighbours].filter(({ guest }) => guest.status === 'running');

@@ -15,7 +15,7 @@ import { see } from '../../../words/phrase.ts';
 import { isNeeded } from '../../placement/guest-dependencies.ts';
 import { type StartObstacle, startObstacles } from '../../placement/start-obstacles.ts';
 import { type Check, defineCheck } from './define-check.ts';
-import { eachConfig, type GuestFault } from './each-guest.ts';
+import { eachConfig, type GuestFault, guestsWithDisk } from './each-guest.ts';
 import { startAtBootCheck } from './guest-boot.ts';
 import { isDesktop, isInBackupJob, startsByItself, usageOf } from './guest-intent.ts';
 
@@ -66,6 +66,10 @@ export const guestStartChecks: readonly Check[] = [
     command: 'ssh <node> <qm> config <vmid>',
     needs: ['details', 'allStorages', 'storages'],
     uses: ['jobs'],
+    unknown: ({ details, storages }) =>
+      guestsWithDisk(details, ({ storage }, { node }) =>
+        storages.some((s) => s.storage === storage && s.nodes.includes(node) && s.state === 'unknown'),
+      ),
     judge: ({ details, allStorages, storages, jobs }) =>
       eachConfig(details, (config, guest) =>
         ofKind(startObstacles({ guest, config, definitions: allStorages, storages }), 'storage').map(({ key, text, disk }) => ({
@@ -87,6 +91,11 @@ export const guestStartChecks: readonly Check[] = [
     why: "the guest won't start",
     remark: 'look for the disk on the other nodes and storages, and restore it from a backup if it is gone',
     needs: ['details', 'volumes'],
+    unknown: ({ details, volumes }) =>
+      guestsWithDisk(
+        details,
+        (d, guest) => isNeeded(d) && d.storage !== undefined && !isIsoImage(d) && volumes.has(d.volume, guest) === undefined,
+      ),
     judge: ({ details, volumes }) =>
       eachConfig(details, (config, guest) => {
         // A storage doesn't list an ISO image among its disks, though a VM can attach it as one.

@@ -53,6 +53,7 @@ export const guestChecks: readonly Check[] = [
     quotesNothing: true,
     needs: ['guestStates', 'running'],
     uses: ['jobs', 'latestTasks', 'deadTasks'],
+    reads: [],
     judge: ({ guestStates, running, jobs, latestTasks = [], deadTasks = [] }, { now }) => {
       const holders = [...running, ...latestTasks.filter(({ state, end = 0 }) => state === 'ok' && now - end < LOCK_LINGERS)];
       return guestStates
@@ -85,6 +86,7 @@ export const guestChecks: readonly Check[] = [
     also: ['liveStatus'],
     uses: ['details', 'storageMap', 'latestTasks'],
     quotesNothing: true,
+    reads: [],
     judge: ({ guestStates, details, storageMap, latestTasks = [] }) =>
       guestStates.flatMap((guest): Finding[] => {
         const { status } = guest;

@@ -6,6 +6,7 @@ import {
   CLUSTER,
   type Finding,
   type FindingTarget,
+  onGuest,
   onNode,
   onObject,
   related,
@@ -204,6 +205,7 @@ export const haChecks: readonly Check[] = [
     command: 'ha-manager status',
     needs: ['ha', 'guests'],
     uses: ['running'],
+    unknown: ({ guests }) => guests.filter(({ status }) => status === 'unknown').map(onGuest),
     judge: ({ ha: { status }, guests, running = [] }) => {
       const off = new Set(guests.filter((g) => g.status === 'stopped').map((g) => g.vmid));
       const busy = new Set(running.map(taskVmid));

@@ -1,8 +1,9 @@
 import type { CheckContext } from '../../../findings/check.ts';
-import type { FindingTarget } from '../../../findings/finding.ts';
+import { type FindingTarget, onGuest } from '../../../findings/finding.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import { type BackupJob, backupJobTitle } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import { DAY } from '../../../time/durations.ts';
 import { backupJudge, type GuestCoverage } from '../../backups/coverage.ts';
 import type { FactData } from '../facts/catalog.ts';
 
@@ -72,4 +73,12 @@ export function onJob(job: BackupJob, guests: readonly Guest[] = []): FindingTar
     node: job.node,
     vmids: guests.filter((g) => jobSelects(job, g)).map((g) => g.vmid),
   };
+}
+
+/** The guests that are neither late nor known to have a recent backup, such as one that was only taken out of its job. */
+export function unprovenGuests(facts: JudgeFacts, by: CheckContext): readonly FindingTarget[] {
+  const open = judged(facts, by).filter(({ state }) => !['stale', 'no-usable-backup-found', 'template'].includes(state));
+  // Without a job, a much older backup counts as recent.
+  const isSaved = ({ state, isRecent, age = 0 }: GuestCoverage): boolean => isRecent && (state !== 'no-job' || age < DAY);
+  return open.filter((one) => !isSaved(one)).map(({ guest }) => onGuest(guest));
 }

@@ -75,6 +75,7 @@ export const replicationChecks: readonly Check[] = [
     next: see('list_replication', 'shows whether a run in progress delays job <name>'),
     needs: ['replication'],
     thresholds: ['replication-intervals'],
+    unknown: ({ replication }) => active(replication.jobs).flatMap((r) => (r.interval === undefined ? onJob(r) : [])),
     judge: ({ replication }, by) =>
       active(replication.jobs).flatMap((r) => {
         const last = r.state?.lastSync;
@@ -151,6 +152,8 @@ export const replicationChecks: readonly Check[] = [
     remark: 'if that lasts, choose a longer interval or raise the rate limit',
     needs: ['replication'],
     thresholds: ['replication-intervals'],
+    unknown: ({ replication }) =>
+      active(replication.jobs).flatMap((r) => (r.state?.duration === undefined || r.interval === undefined ? onJob(r) : [])),
     judge: ({ replication }, by) =>
       active(replication.jobs).flatMap((r): Finding[] => {
         const took = r.state?.duration;

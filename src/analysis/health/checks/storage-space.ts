@@ -180,7 +180,7 @@ export const storageSpaceChecks: readonly Check[] = [
     why: 'guest disks on it can outgrow the pool, and snapshots take up extra space',
     remark: "trim the guests' disks, delete old snapshots, or extend the pool before it fills",
     command: 'ssh <node> lvs -a',
-    needs: ['details', 'fullScan', 'thinPools', 'definitions'],
+    needs: ['thinPools', 'details', 'fullScan', 'definitions'],
     also: ['volumes'],
     thresholds: ['thin-overcommit', 'storage-warning'],
     judge: ({ details, thinPools, definitions, volumes }, by) =>

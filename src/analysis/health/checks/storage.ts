@@ -52,6 +52,7 @@ export const storageChecks: readonly Check[] = [
     needs: ['storages'],
     uses: ['allGuests', 'storageMap', 'jobs', 'workingJobs', 'absences'],
     quotesNothing: true,
+    reads: [],
     judge: (facts) => {
       const { storages, storageMap } = facts;
       const served = storageMap === undefined ? [] : servedStorages(storageMap);
@@ -97,6 +98,7 @@ export const storageChecks: readonly Check[] = [
     command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager; pvesh get /storage/<storage>',
     needs: ['storages'],
     uses: ['allGuests', 'storageMap', 'jobs'],
+    reads: ['health'],
     judge: (facts) =>
       facts.storages.flatMap((s) =>
         s.unreachableFrom.map((node): Finding => {
@@ -188,6 +190,8 @@ export const storageChecks: readonly Check[] = [
     },
     needs: ['storages', 'nodes'],
     uses: ['zfsPools'],
+    unknown: ({ storages }) =>
+      storages.flatMap((s) => (s.shared && (s.reports?.length ?? 0) < s.nodes.length ? onStorage(s.storage) : [])),
     judge: ({ storages, nodes, zfsPools }) =>
       storages.flatMap((s): Finding[] => {
         const pair = sharedInNameOnly(s, nodes);

@@ -53,6 +53,7 @@ export const versionChecks: readonly Check[] = [
     next: see('get_node_status', 'node=<node> sections=reboot shows what a reboot would stop, and whether quorum holds'),
     needs: ['versions'],
     uses: ['nodes'],
+    unknown: ({ versions }) => [...versions].flatMap(([node, v]) => (v.runningKernel && v.newestKernel ? [] : onNode(node))),
     judge: ({ versions, nodes }) =>
       [...versions].flatMap(([node, v]): Finding[] => {
         if (kernelPending(v.runningKernel, v.newestKernel) !== true) return [];

@@ -22,6 +22,7 @@ export const zfsChecks: readonly Check[] = [
     command: 'ssh <node> zpool status <name>',
     needs: ['zfsPools'],
     uses: ['disks', 'storageMap'],
+    reads: [],
     judge: (facts) =>
       eachPool(facts, ({ node, badState, resilvering, faults, disks }) => {
         if (badState === undefined) return [];
@@ -78,6 +79,7 @@ export const zfsChecks: readonly Check[] = [
     command: 'ssh <node> zpool status -v <name>',
     needs: ['zfsPools'],
     uses: ['disks', 'storageMap'],
+    reads: ['errors'],
     judge: (facts) =>
       eachPool(facts, ({ node, dataErrors, faults, disks }) => {
         if (dataErrors === undefined) return [];
@@ -97,6 +99,7 @@ export const zfsChecks: readonly Check[] = [
     command: 'ssh <node> zpool status <name>',
     needs: ['zfsPools'],
     uses: ['disks', 'storageMap'],
+    reads: ['counts'],
     judge: (facts) =>
       eachPool(facts, ({ node, badState, dataErrors, faults, disks }) =>
         badState !== undefined || dataErrors !== undefined ? [] : faults.map((device) => deviceFault(node, device, disks)),
@@ -136,6 +139,7 @@ export const zfsChecks: readonly Check[] = [
     stake: 'redundancy',
     needs: ['zfsPools'],
     uses: ['disks', 'storageMap'],
+    reads: ['counts'],
     judge: (facts) =>
       eachPool(facts, ({ unprotected, disks }) =>
         unprotected.map((device) => ({ fault: nameInPool(device), evidence: `no mirror for ${deviceName(device, disks)}` })),

@@ -1,0 +1,49 @@
+/** Collects the evidence for a pass: which objects the checks' facts list, and which of their readings are missing. */
+
+import { groupBy } from '../../collections/group-by.ts';
+import type { CheckContext } from '../../findings/check.ts';
+import {
+  EVERY_OBJECT,
+  type FactReadings,
+  type ListedObject,
+  type ObjectReadings,
+  READING_NAMES,
+} from '../../findings/readings.ts';
+import type { Check } from './checks/define-check.ts';
+import type { FactName, HealthFacts } from './facts/catalog.ts';
+import { type Around, READINGS } from './facts/readings.ts';
+
+export function readingsOf(checks: readonly Check[], around: Around, by: CheckContext): readonly FactReadings[] {
+  // A check's findings are about the objects of its first fact.
+  const needs = checks.flatMap(({ id, needs }) => needs.map((fact, index) => ({ id, fact, isFirst: index === 0 })));
+  const ofFacts = [...groupBy(needs, ({ fact, isFirst }) => `${fact} ${isFirst}`).values()].map((same) => {
+    const [{ fact, isFirst }] = same;
+    const mustList = isFirst ? READINGS[fact]?.mustList : undefined;
+    const all = objectsIn(fact, around).map(withMissing);
+    const objects = all.filter(({ missing, faults }) => mustList !== undefined || faults !== undefined || missing.length > 0);
+    return { checks: same.map(({ id }) => id), mustList, objects };
+  });
+  return [...ofFacts, ...checks.flatMap((check) => unknownTo(check, around.facts, by))];
+}
+
+function objectsIn<K extends FactName>(fact: K, around: Around): readonly ObjectReadings[] {
+  const { data } = around.facts[fact];
+  const source = READINGS[fact];
+  if (data === undefined || source === undefined) return [{ name: EVERY_OBJECT, state: undefined }];
+  return source.objects(data, around);
+}
+
+function withMissing(object: ObjectReadings): ListedObject {
+  const { name, device, faults } = object;
+  return { name, device, faults, missing: READING_NAMES.filter((reading) => reading in object && isMissing(object[reading])) };
+}
+
+function isMissing(value: unknown): boolean {
+  if (Array.isArray(value)) return value.some(isMissing);
+  return value === undefined || value === false || value === 'unknown';
+}
+
+function unknownTo(check: Check, facts: HealthFacts, by: CheckContext): readonly FactReadings[] {
+  const objects = check.unknown(facts, by).map(({ name, device }): ListedObject => ({ name, device, missing: ['state'] }));
+  return objects.length === 0 ? [] : [{ checks: [check.id], objects }];
+}

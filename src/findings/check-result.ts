@@ -1,0 +1,52 @@
+/** A finding says that a check failed for an object. This file tells what the lack of a finding says. */
+
+import { groupBy } from '../collections/group-by.ts';
+import type { CheckInfo } from './check.ts';
+import type { SavedFinding } from './health-run.ts';
+import { EVERY_OBJECT, type FactReadings, type ListedObject, type ReadingName } from './readings.ts';
+
+/** `unlisted`: the object has gone from its list, which doesn't show that it was repaired. */
+type CheckResult = 'passed' | 'unknown' | 'unlisted';
+
+type ResultOf = (old: SavedFinding) => CheckResult;
+
+/** Returns a function that gives today's result for an earlier finding that its check no longer reports. */
+export function resultsFrom(readings: readonly FactReadings[], checks: ReadonlyMap<string, CheckInfo>): ResultOf {
+  const facts = readings.map((fact) => ({ ids: new Set(fact.checks), resultOf: resultsIn(fact, checks) }));
+  return (old) => {
+    const results = facts.filter(({ ids }) => ids.has(old.check)).map(({ resultOf }) => resultOf(old));
+    if (results.length === 0 || results.includes('unknown')) return 'unknown';
+    return results.includes('unlisted') ? 'unlisted' : 'passed';
+  };
+}
+
+function resultsIn({ mustList, objects }: FactReadings, checks: ReadonlyMap<string, CheckInfo>): ResultOf {
+  const byName = groupBy(objects, ({ name }) => name);
+  const byDevice = groupBy(objects, ({ device }) => device);
+
+  function find({ on, device }: SavedFinding): readonly ListedObject[] {
+    const named = byName.get(on) ?? [];
+    if (device === undefined) return named;
+    // A dying disk may no longer give its serial number.
+    return byDevice.get(device) ?? named.filter((object) => object.device === undefined);
+  }
+
+  return (old) => {
+    const own = find(old);
+    const comparesNodes = mustList === 'node' && old.node === undefined;
+    const owners = comparesNodes ? objects : ownersOf(old).flatMap((name) => byName.get(name) ?? []);
+    const reads = checks.get(old.check)?.reads;
+    const isNeeded = (name: ReadingName): boolean => name === 'state' || reads === undefined || reads.includes(name);
+    if ([...own, ...owners].some(({ missing }) => missing.some(isNeeded))) return 'unknown';
+    if (own.some(({ faults }) => old.fault !== undefined && faults?.includes(old.fault) === false)) return 'unknown';
+    if (mustList === 'object' && own.length === 0) return 'unlisted';
+    if (mustList === 'node' && old.node !== undefined && !byName.has(old.node)) return 'unlisted';
+    return 'passed';
+  };
+}
+
+/** A part's name begins with its node or server, and a finding about several nodes or guests has one of them as its fault. */
+function ownersOf({ on, node, vmid, fault }: SavedFinding): readonly string[] {
+  const [host] = on.split(' ');
+  return [EVERY_OBJECT, host, node, vmid?.toString(), fault].filter((name) => name !== undefined);
+}

@@ -1,0 +1,92 @@
+/** What a report says of a finding that has gone because its object changed. */
+import { sataDisk, vdev, zfsPool } from 'fake-proxmox/world/disk-shapes.ts';
+import { expect, test } from 'vitest';
+import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
+import { defineCheck } from '../../../src/analysis/health/checks/define-check.ts';
+import { CLUSTER, onDisk } from '../../../src/findings/finding.ts';
+import { changesAfter } from '../../support/changes-after.ts';
+import { definition, detail, details, type GivenFacts, guest, node, storage } from '../../support/health-facts.ts';
+import { CASES } from './all-cases.ts';
+import { disks, pool } from './cases-disks.ts';
+
+const firing = (id: string): GivenFacts => CASES[id]?.fires ?? expect.unreachable();
+const only = (...ids: string[]) => healthChecks.filter(({ id }) => ids.includes(id));
+const disk = (serial: string, health: string, devpath = '/dev/sda') => sataDisk([], { serial, health, devpath });
+
+test.each([
+  ['passes', [disk('A', 'PASSED')], ['resolved']],
+  ['passes under another name', [disk('A', 'PASSED', '/dev/sdb')], ['resolved']],
+  ['fails under another name', [disk('B', 'PASSED'), disk('A', 'FAILED!', '/dev/sdb')], []],
+  ['goes mute', [disk('A', 'UNKNOWN')], ['unchecked']],
+  ['loses its serial number too', [disk('unknown', 'UNKNOWN')], ['unchecked']],
+  ['has gone', [], ['no_longer_listed']],
+  ['has left its name to another', [disk('B', 'PASSED')], ['no_longer_listed']],
+])('a failing disk that %s', (_, later, kinds) => {
+  const changes = changesAfter(only('PVE-D01'), disks(disk('A', 'FAILED!')));
+  expect(changes(disks(...later)).map(({ kind }) => kind)).toEqual(kinds);
+});
+
+const faulted = (state: string) => pool(zfsPool([vdev('mirror-0', {}, vdev('a', { state: 'FAULTED' }), vdev('b'))], { state }));
+const jobsRunning = firing('PBS-S01').serverJobs?.map((report) => ({
+  ...report,
+  jobs: report.jobs.map((verdict) => ({ ...verdict, state: 'running' as const })),
+}));
+const unlisted = { ...firing('PVE-G29').volumes, has: () => undefined };
+const notReported = (id: string): GivenFacts => ({ storages: firing(id).storages?.map((s) => ({ ...s, state: 'unknown' })) });
+
+test.each<[string, string, GivenFacts, string]>([
+  ['PVE-D03', 'the pool is suspended', faulted('SUSPENDED'), 'new'],
+  ['PVE-D06', 'only other counters are left', disks(sataDisk([[197, 'Current_Pending_Sector', '0']])), 'unchecked'],
+  ['PVE-S01', 'the storage is disabled', { storages: [storage('nfs', { state: 'disabled' })] }, 'resolved'],
+  ['PVE-S02', 'no node reaches the storage', { storages: [storage('nfs', { state: 'inactive' })] }, 'unchecked'],
+  ['PVE-S03', 'the storage is inactive', { storages: [storage('a', { state: 'inactive' })] }, 'unchecked'],
+  ['PVE-S03', 'the storage is removed', { storages: [] }, 'no_longer_listed'],
+  ['PVE-G01', 'the guest is unlocked and off', { guestStates: [guest(100, { status: 'stopped' })] }, 'resolved'],
+  ['PVE-G03', 'the container is off', { guestStates: [guest(200, { type: 'lxc', disk: 0, maxDisk: 9 })] }, 'unchecked'],
+  ['PVE-G23', 'the guest is off', { details: details(detail(guest(100, { status: 'stopped' }), {})) }, 'unchecked'],
+  ['PVE-G24', "the storage's state is unknown", notReported('PVE-G24'), 'unchecked'],
+  ['PVE-G29', "the storage isn't listed", { volumes: unlisted }, 'unchecked'],
+  ['PVE-B04', "the storage's state is unknown", notReported('PVE-B04'), 'unchecked'],
+  ['PVE-H10', "the guest's state is unknown", { guests: [guest(100, { status: 'unknown' })] }, 'unchecked'],
+  ['PVE-B09', 'the job is removed', { jobs: [] }, 'unchecked'],
+  ['PBS-S01', 'the job runs again', { serverJobs: jobsRunning }, 'unchecked'],
+])('%s, if %s', (id, _, change, expected) => {
+  const kinds = changesAfter(only(id), firing(id))({ ...firing(id), ...change }).map(({ kind }) => kind);
+  expect(kinds).toContain(expected);
+  expect(kinds.includes('resolved')).toBe(expected === 'resolved');
+});
+
+test('the storage on a pool that has gone is news at once, and stays full', () => {
+  const nodes = [node('n1')];
+  const zfs = { plugin: 'zfspool', shared: false, place: 'tank' };
+  const storageMap = { inventory: { nodes, guests: [], storages: [] }, definitions: [definition('vms', zfs)], configs: [] };
+  const before = { ...faulted('DEGRADED'), nodes, storageMap, storages: [storage('vms', { ...zfs, used: 99, total: 100 })] };
+  const later = { ...before, zfsPools: new Map([['n1', []]]), storages: [storage('vms', { ...zfs, state: 'inactive' })] };
+  const changes = changesAfter(only('PVE-D03', 'PVE-S01', 'PVE-S03'), before)(later);
+  expect(Object.fromEntries(changes.map(({ kind, finding }) => [finding.check, kind]))).toEqual({
+    'PVE-D03': 'no_longer_listed',
+    'PVE-S01': 'new',
+    'PVE-S03': 'unchecked',
+  });
+});
+
+const NEW_CHECK = { id: 'PVE-X01', area: 'disks', severity: 'warning', what: '', why: '' } as const;
+
+test('a new check that names no readings needs them all', () => {
+  const check = defineCheck({
+    ...NEW_CHECK,
+    needs: ['disks'],
+    judge: ({ disks }) =>
+      (disks.get('n1') ?? []).flatMap((d) => (d.lifeLeft === 0.5 ? { on: onDisk('n1', d), evidence: '' } : [])),
+  });
+  const changes = changesAfter([check], disks(sataDisk([], { wearout: 50 })));
+  expect(changes(disks(sataDisk([])))).toMatchObject([{ kind: 'unchecked' }]);
+});
+
+test('a new check on a fact without readings never passes', () => {
+  const judge = ({ usesAcme }: GivenFacts) => (usesAcme?.get('n1') ? [{ on: CLUSTER, evidence: '' }] : []);
+  const changes = changesAfter([defineCheck({ ...NEW_CHECK, needs: ['usesAcme'], judge })], {
+    usesAcme: new Map([['n1', true]]),
+  });
+  expect(changes({ usesAcme: new Map() })).toMatchObject([{ kind: 'unchecked' }]);
+});

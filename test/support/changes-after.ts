@@ -1,0 +1,53 @@
+import type { Check } from '../../src/analysis/health/checks/define-check.ts';
+import { FACT_NAMES, type HealthFacts } from '../../src/analysis/health/facts/catalog.ts';
+import { inSightOf } from '../../src/analysis/health/in-sight.ts';
+import { readingsOf } from '../../src/analysis/health/readings.ts';
+import { incompleteChecksOf } from '../../src/analysis/health/run-results.ts';
+import { uncheckedOf, unsureOf } from '../../src/analysis/health/unchecked.ts';
+import { checkContext } from '../../src/findings/check.ts';
+import { compareFindings, type FindingChange } from '../../src/findings/compare-findings.ts';
+import { currentFindingsOf } from '../../src/findings/current-findings.ts';
+import type { HealthRun } from '../../src/findings/health-run.ts';
+import { runChecks } from '../../src/findings/judge.ts';
+import type { Guest } from '../../src/pve/inventory/read-inventory.ts';
+import { type GivenFacts, guest, NOW } from './health-facts.ts';
+
+const by = checkContext(NOW * 1000, {});
+
+/** A fact that is given as undefined has timed out. One that is left out plays no part. */
+export function runOn(checks: readonly Check[], given: GivenFacts, guests: readonly Guest[] = []): HealthRun {
+  const entries = FACT_NAMES.map((name) => {
+    const omission = name in given ? { why: 'no response', kind: 'timeout' } : { why: 'not given', skipped: 'asked' };
+    return [name, { data: given[name], omissions: given[name] === undefined ? [omission] : [] }];
+  });
+  const facts: HealthFacts = Object.fromEntries(entries);
+  // The engine would log a check's error and go on. A test should see it.
+  for (const check of checks) check.judge(facts, by);
+  const judgement = runChecks(checks, facts, { by, acceptances: [] });
+  return {
+    asOf: NOW,
+    release: 'this',
+    findings: currentFindingsOf(judgement),
+    judged: judgement.run.map(({ id }) => id),
+    incomplete: incompleteChecksOf({ unchecked: uncheckedOf(checks, facts) }),
+    unsure: incompleteChecksOf({ unchecked: unsureOf(judgement.run, facts) }),
+    readings: readingsOf(judgement.run, { facts, guests }, by),
+    ...inSightOf(facts, guests),
+    carried: [],
+    unseen: [],
+    denied: [],
+  };
+}
+
+/** Returns a function that compares a later run with this one. The guests with findings still exist. */
+export function changesAfter(checks: readonly Check[], first: GivenFacts): (later: GivenFacts) => readonly FindingChange[] {
+  const before = runOn(checks, first);
+  const guests = before.findings.flatMap(({ vmid }) => (vmid === undefined ? [] : guest(vmid)));
+  const held = before.findings.flatMap(({ within: place }) => (place ? { place, owner: '', count: 1, isUnused: false } : []));
+  return (later) => {
+    const now = runOn(checks, later, guests);
+    // A case without the backup server's own lists says nothing about its namespaces.
+    const backups = 'serverSnapshots' in first ? now.backups : [...(now.backups ?? []), ...held];
+    return compareFindings(before, { ...now, backups }, { checks, nodeOf: ({ node }) => node }).changes;
+  };
+}
