@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { excerptOf, linesWith, quoted } from './log-excerpt.ts';
+import { excerptOf, quoted } from './log-excerpt.ts';
 
 const WORDING = { harmless: [], vague: [], errors: [] };
 const log = (...texts: string[]) => texts.map((text, i) => ({ n: i + 1, text }));
@@ -61,12 +61,4 @@ describe('an excerpt', () => {
   test('is not quoted if it only repeats the result', () => {
     expect(quoted(log('TASK ERROR: no such storage'))).toBeUndefined();
   });
-});
-
-test('a search keeps its match in the middle of a long line', () => {
-  const [found] = linesWith(
-    log('other', `command 'kvm ${'-flag '.repeat(300)}-Needle 7 ${'-flag '.repeat(300)}' failed`),
-    'needle',
-  );
-  expect(found).toMatchObject({ n: 2, text: expect.stringMatching(/^.{0,12}Needle 7 .{0,590}$/) });
 });

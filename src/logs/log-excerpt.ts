@@ -19,7 +19,6 @@ const MAX_LINE_CHARS = 300;
 /** So many different errors and warnings come before the lines that precede them. */
 const FIRST = { errors: 4, warnings: 3 };
 const LAST_LINES = 3;
-const MAX_WORD_CHARS = 100;
 /** A few lines that are alike name different things, such as a guest's disks. */
 const LONG_RUN = 8;
 
@@ -116,19 +115,6 @@ export function numbered(lines: readonly LogLine[]): string {
 /** An excerpt as the text of a section. Undefined if the log holds nothing but the result, which the answer has already. */
 export function quoted(excerpt: readonly LogLine[]): string | undefined {
   return excerpt.every(({ text }) => /^TASK (?:ERROR|WARNINGS|OK)\b/.test(text)) ? undefined : numbered(excerpt);
-}
-
-/** Returns the lines that contain a text, in any case. A long line is shortened, but never by the match. */
-export function linesWith(lines: readonly LogLine[], wanted: string): readonly LogLine[] {
-  const find = (text: string): number => text.toLowerCase().indexOf(wanted.toLowerCase());
-  const around = (text: string): string => {
-    const short = shortenError(text, MAX_LINE_CHARS);
-    if (find(short) >= 0) return short;
-    // From the beginning of the word that holds the match.
-    const from = text.lastIndexOf(' ', find(text)) + 1;
-    return shortenError(`…${text.slice(find(text) - from < MAX_WORD_CHARS ? from : find(text))}`, 2 * MAX_LINE_CHARS);
-  };
-  return lines.filter(({ text }) => find(text) >= 0).map(({ n, text }) => ({ n, text: around(text) }));
 }
 
 /** Ever fewer of the last lines. A log that doesn't fit must lose its beginning, because its end says how the task went. */

@@ -16,6 +16,9 @@ const PROGRAMS: ReadonlyMap<string, string> = new Map([
   ['chrony', 'chronyd'],
   ['zfs-zed', 'zed'],
   ['smartmontools', 'smartd'],
+  ['mdmonitor', 'mdadm'],
+  ['dm-event', 'dmeventd'],
+  ['pve-daily-update', 'pveupdate'],
   ['nut-monitor', 'upsmon'],
   ['nut-server', 'upsd'],
   ['nut-driver', 'usbhid-ups'],
@@ -32,6 +35,11 @@ export function lastWordsIn(buckets: readonly Bucket[]): ReadonlySet<Bucket> {
       return ofService.some((failure) => failure.last >= first && failure.first - last < LAST_SECONDS);
     }),
   );
+}
+
+/** The services that a program logs for under another name. */
+export function servicesOf(program: string): readonly string[] {
+  return [...PROGRAMS.keys()].filter((service) => programOf(service) === program);
 }
 
 /** @param service without `.service` and without an instance */

@@ -5,7 +5,8 @@ import { ApiError, toApiError } from '../../api/errors.ts';
 import { attempt, mergeGaps, NOT_ASKED, type Reading } from '../../api/reading.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import { type LogLine, linesWith, MAX_EXCERPT_LINES, numbered, shorterTails, withoutLongRuns } from '../../logs/log-excerpt.ts';
+import { grepLines, type Matches } from '../../logs/grep-lines.ts';
+import { type LogLine, MAX_EXCERPT_LINES, numbered, shorterTails, withoutLongRuns } from '../../logs/log-excerpt.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
 import { hookStatusMeaning } from '../../pve/guests/hook-status.ts';
@@ -59,7 +60,7 @@ export const getTask = defineTool({
     upid,
     log: z.enum(['tail', 'head', 'none']).describe('Default tail').optional(),
     lines: z.number().int().min(1).max(500).optional(),
-    grep: z.string().min(1).max(100).describe('Only lines with this text').optional(),
+    grep: z.string().min(1).max(100).describe('Text or regex to find').optional(),
   },
   output: {
     task: record({
@@ -128,7 +129,8 @@ export const getTask = defineTool({
         : whole;
     const isThinned = !isQuiet && source?.data?.lines.length !== whole?.data?.lines.length;
     const shown = isQuiet ? undefined : await part(call, node, args, wanted, source);
-    const matching = args.grep === undefined ? undefined : linesWith(searched, args.grep);
+    const search = args.grep === undefined ? undefined : await grepLines(searched, args.grep);
+    const matching = search?.lines;
     const lines = matching?.slice(-wanted) ?? shown?.data?.lines.map(cutTo(isLogAsked ? ASKED_CHARS : UNASKED_CHARS)) ?? [];
     const cause = whole?.data && isUnexplained(ending) ? causeIn(whole.data, ending, inventory.guests) : undefined;
     const outcomes = backupOutcomes(searched);
@@ -199,7 +201,7 @@ export const getTask = defineTool({
         ...line.notes,
         ...(lockHolder === undefined ? [] : [`When it began, ${lockHolderText(lockHolder, task)}.`]),
         ...(change === undefined ? [] : [`Earlier: ${change}.`]),
-        ...notesFor(matching?.length, log, whole, shown),
+        ...notesFor(search, log, whole, shown),
         ...(matching === undefined && log.length < lines.length ? [`Only the last ${log.length} lines fit.`] : []),
         ...(isThinned ? ['Lines that differ only in their numbers are left out; log=tail shows them.'] : []),
         ...(isQuiet ? ['log=tail shows the end of the log.'] : []),
@@ -301,7 +303,7 @@ async function part(
 }
 
 function notesFor(
-  matches: number | undefined,
+  search: Matches | undefined,
   lines: readonly LogLine[],
   whole: Reading<TaskLog | undefined> | undefined,
   shown: Reading<TaskLog | undefined> | undefined,
@@ -313,9 +315,13 @@ function notesFor(
   if (shown?.data !== undefined && (lines.at(-1)?.n ?? 0) < shown.data.total)
     notes.push(`The log has ${counted(shown.data.total, 'line')}.`);
   if (log?.gone === true) notes.push('The log file no longer exists on the node (old logs are deleted).');
-  if (matches !== undefined) {
+  const isRead = log !== undefined && log.gone !== true;
+  if (search !== undefined && !isRead) notes.push("The log couldn't be searched.");
+  if (search !== undefined && isRead) {
+    const matches = search.lines.length;
     notes.push(
       matches === 0 ? 'No lines match.' : `${matches} lines match${matches > fitting ? `; the last ${fitting} are shown` : ''}.`,
+      ...search.notes,
     );
   }
   if (whole?.data !== undefined && whole.data.lines.length < whole.data.total)

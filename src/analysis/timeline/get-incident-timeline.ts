@@ -47,7 +47,7 @@ export const getIncidentTimeline = defineTool({
     until: until.optional(),
     node: node.optional(),
     vmid: vmid.optional(),
-    grep: grep.describe('Words; a|b; * for all lines').optional(),
+    grep: grep.describe('Words or regex; * for all').optional(),
     service: service.optional(),
     severity: z.enum(GRADES).describe('Minimum severity').optional(),
   },

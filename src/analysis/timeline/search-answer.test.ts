@@ -61,6 +61,19 @@ describe('what is found', () => {
     [{ grep: "command 'zpool import …' failed" }, [7]],
     [{ grep: 100 }, [2, 4]],
     [{ grep: '*', vmid: 100 }, [2]],
+    [{ grep: 'sd[a-z]' }, [1]],
+    [{ grep: 'link is (down|up)' }, [0, 3]],
+    [{ grep: '(eno1|vmbr0|eno2): NIC' }, [0, 3]],
+    [{ grep: '100|^server' }, [2, 4, 6]],
+    [{ grep: '^kernel.*(down|disk)$' }, [0, 1]],
+    [{ grep: String.raw`\<jiffies\>` }, [4]],
+    [{ grep: String.raw`\d{3}`, vmid: 100 }, [2]],
+    [{ grep: '[sda]' }, [1]],
+    [{ grep: '[sdb]' }, []],
+    [{ grep: 'pvestatd[1]' }, [6, 7]],
+    [{ grep: 'pvestatd[2]' }, []],
+    [{ grep: String.raw`pvestatd\[\d+\]: server` }, [6]],
+    [{ service: 'pve*' }, [5, 6, 7]],
     [{ unit: 'pvestatd' }, [5, 6, 7]],
     [{ service: 'pvestatd', grep: 'closing' }, [6]],
   ])('%j', async (args, wanted) => {
@@ -91,6 +104,19 @@ test("a search up to now begins with the last line, even if that isn't new", asy
   expect(await found({ service: 'corosync', since: '7d', limit: 1 })).toEqual([
     `corosync: exiting (2 times, first at ${ago(DAY)})`,
   ]);
+});
+
+test('a service without lines names those that have some', async () => {
+  give([[MINUTE, 'corosync[7]: exiting']]);
+  expect(linesOf(await ask({ service: '^coro', grep: 'exiting' }), 'Note')).toContain('Other values for service=: corosync.');
+});
+
+test('get_node_log takes the same patterns, and no secret decides a match', async () => {
+  give([[MINUTE, 'hook[7]: PBS_PASSWORD=marmalade on sdb']]);
+  const finds = async (grep: string) =>
+    (await h.call('get_node_log', { node: 'pve1', service: 'h*', grep })).text.includes('on sdb');
+  const greps = ['sd[a-z]$', 'nvme|sdb', 'hook[7]', String.raw`=(x|\[)`, '=[m]'];
+  expect(await Promise.all(greps.map(finds))).toEqual([true, true, true, true, false]);
 });
 
 test("a search of one service says nothing of other programs' text", async () => {
@@ -162,7 +188,13 @@ describe('what may not be shown', () => {
 
   test('no answer depends on it', async () => {
     const greps = ['*', 'marmalade', 'marm', 'tool marm', 'postfix marm', 'backup marm', 'marm|failed'];
-    const searches = [...greps.map((grep) => ({ grep })), { service: 'marmalade' }, { service: 'backup.sh', grep: 'marm' }];
+    const patterns = ['mar[m]', String.raw`PASSWORD=(m|\[)`, 'tool (m|…)', 'PASSWORD=[^m]', 'marmalade$', '^[a-m]{9}'];
+    const searches = [
+      ...[...greps, ...patterns].map((grep) => ({ grep })),
+      { service: 'marm*' },
+      { service: 'marmalade' },
+      { service: 'backup.sh', grep: 'marm' },
+    ];
     const guessedRight = await answers(searches, ['marmalade', 'marmalade']);
     expect(guessedRight).toEqual(await answers(searches, ['porcupine', 'xylophone']));
     expect(rowsOf(guessedRight[0] ?? '')).toHaveLength(HIDING.length);

@@ -3,20 +3,23 @@
 import { inOrder } from '../../answer/page.ts';
 import { counted, isoTime, shortList, sum } from '../../answer/units.ts';
 import { mergeGaps, withGaps } from '../../api/reading.ts';
+import { readingNotes } from '../../logs/grep.ts';
 import { guestNamedIn } from '../../logs/line-shape.ts';
 import { isTransient } from '../../logs/tone.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, offlineGaps, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import {
-  alternativesOf,
   type FoundLine,
   type FoundLines,
   findLines,
   hasWords,
   type LineSearch,
+  parseWords,
+  wordsOf,
 } from '../../pve/logs/find-lines.ts';
 import { readSharingTime } from '../../pve/logs/read-digest.ts';
 import { linesAroundStep, searchArguments, searchStep } from '../../pve/logs/search-steps.ts';
+import { noServiceNotes } from '../../pve/logs/service-filter.ts';
 import { hasOwnName, ownersStep } from '../../pve/logs/unquoted-step.ts';
 import type { Words } from '../../words/phrase.ts';
 import { type FoundEvent, foundEvents, gradeOf } from './found-events.ts';
@@ -38,7 +41,7 @@ interface Searched extends Omit<FoundLines, 'lines'> {
 }
 
 export async function searchAnswer(call: Call, inventory: Inventory, query: SearchQuery, ofPeriod: readonly string[]) {
-  const search = searchOf(query);
+  const search = await searchOf(query);
   const only = query.node ?? query.guest?.node;
   const nodes = onlineNodes(inventory).filter((node) => node === (only ?? node));
   const { data: searched, ...unread } = await readSharingTime(call, nodes, async (node, maxMs) => {
@@ -59,7 +62,7 @@ export async function searchAnswer(call: Call, inventory: Inventory, query: Sear
     sections: { events: { rows: events, key } },
     inText: { events: { rows: withSeconds, key } },
     gaps: mergeGaps(unread, offlineGaps(inventory, only === undefined ? undefined : new Set([only]))),
-    notes: searched.length === 0 ? [] : [...ofPeriod, ...notesOf(searched, query)],
+    notes: searched.length === 0 ? [] : [...ofPeriod, ...syntaxNotes(searched, search), ...notesOf(searched, query)],
     next: [
       ...furtherStep(searched, query),
       ...(hasWords(search) ? contextStep(events) : []),
@@ -68,12 +71,18 @@ export async function searchAnswer(call: Call, inventory: Inventory, query: Sear
   };
 }
 
-function searchOf({ from, to, guest, grep = '*', service, severity = 'info' }: SearchQuery): LineSearch {
+async function searchOf({ from, to, guest, grep = '*', service, severity = 'info' }: SearchQuery): Promise<LineSearch> {
   const isSevere = (line: FoundLine): boolean => severity === 'info' || GRADES.indexOf(gradeOf(line)) <= GRADES.indexOf(severity);
   const isOfGuest = ({ text = '' }: FoundLine): boolean => guest === undefined || guestNamedIn(text) === guest.vmid;
   // As a word, the guest's id spares redacting the other lines.
-  const alternatives = alternativesOf(grep).map((words) => (guest === undefined ? words : [...words, String(guest.vmid)]));
-  return { from, to, alternatives, service, keeps: (line) => isOfGuest(line) && isSevere(line) };
+  return {
+    from,
+    to,
+    grep: await parseWords(grep),
+    vmid: guest?.vmid,
+    service,
+    keeps: (line) => isOfGuest(line) && isSevere(line),
+  };
 }
 
 function headlineOf(searched: readonly Searched[], query: SearchQuery, isWhole: boolean): string {
@@ -89,6 +98,13 @@ function headlineOf(searched: readonly Searched[], query: SearchQuery, isWhole: 
     ...(unquoted === 0 ? [] : [`${unquoted} more can only be counted, as their text isn't quoted`]),
     ...(isWhole ? [] : ['not all of the journal was searched']),
   ].join('; ');
+}
+
+function syntaxNotes(searched: readonly Searched[], { grep }: LineSearch): readonly string[] {
+  const hasService = searched.some(({ otherPrograms }) => otherPrograms === undefined);
+  if (!hasService) return noServiceNotes(searched.flatMap(({ otherPrograms = [] }) => [...otherPrograms]));
+  const readings = searched.map(({ matched }) => matched);
+  return readingNotes(grep, readings);
 }
 
 function notesOf(searched: readonly Searched[], { guest, grep = '*', severity = 'info' }: SearchQuery): readonly string[] {
@@ -112,8 +128,10 @@ function contextStep(events: readonly FoundEvent[]): readonly Words[] {
   return trouble === undefined ? [] : [linesAroundStep(trouble.node, trouble.time)];
 }
 
-function noMatchStep([one]: readonly Searched[], { alternatives, from, to }: LineSearch): readonly Words[] {
-  const grep = alternatives[0]?.[0];
+function noMatchStep([one]: readonly Searched[], { grep: [first], vmid, from, to }: LineSearch): readonly Words[] {
+  // The owner's command takes literal text.
+  const word = first?.pattern === undefined ? wordsOf(first?.text ?? '')[0] : first.pattern.lead;
+  const grep = word || vmid?.toString();
   if (one === undefined || grep === undefined) return [];
   return [ownersStep({ node: one.node, grep, from, to }, "any matches that aren't quoted")];
 }

@@ -7,7 +7,8 @@ import { inTime } from '../../api/in-time.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, mergeGaps, NO_GAPS, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../collections/group-by.ts';
-import { type LogLine, linesWith, MAX_EXCERPT_LINES, numbered, quoted, shapeOf, shorterTails } from '../../logs/log-excerpt.ts';
+import { grepLines } from '../../logs/grep-lines.ts';
+import { type LogLine, MAX_EXCERPT_LINES, numbered, quoted, shapeOf, shorterTails } from '../../logs/log-excerpt.ts';
 import { defineToolFor } from '../../tool/define-tool.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { type AskedPeriod, parsePeriod, ZONE_PATIENCE_MS } from '../../tool/time-param.ts';
@@ -263,10 +264,11 @@ async function showTask(servers: readonly ServerCall[], query: LogQuery, several
   const status = state['status'] === 'running' ? undefined : (textOf(state['exitstatus']) ?? 'unknown');
   const row = rowOf({ ...parts, upid, status, end: undefined }, call, log);
   const isQuiet = !call.logExcerpts && query.lines === undefined && query.grep === undefined;
-  const { lines, what } = isQuiet ? NO_LINES : chosenLines(log, query, row);
+  const search = query.grep === undefined ? undefined : await grepLines(log.lines, query.grep);
+  const { lines, what } = isQuiet ? NO_LINES : chosenLines(log, query, row, search?.lines);
   const page = (shown: readonly LogLine[]) => ({
     sections: { task: { ...row, server: several ? row.server : undefined }, log: isQuiet ? undefined : numbered(shown) },
-    notes: shown.length === log.total ? [] : [`${shown.length} of ${log.total} lines: ${what}.`],
+    notes: [...(shown.length === log.total ? [] : [`${shown.length} of ${log.total} lines: ${what}.`]), ...(search?.notes ?? [])],
   });
   return {
     headline: `${row.type} ${row.on}: ${row.state}${row.reason === undefined ? '' : `: ${row.reason}`}`,
@@ -289,14 +291,12 @@ const NO_LINES = { lines: [], what: 'lines= and grep= show them' };
 
 function chosenLines(
   log: TaskLog,
-  { lines, grep }: LogQuery,
+  { lines }: LogQuery,
   { state, reason }: TaskRow,
+  matching: readonly LogLine[] | undefined,
 ): { lines: readonly LogLine[]; what: string } {
   const count = lines ?? DEFAULT_LINES;
-  if (grep !== undefined) {
-    const matching = linesWith(log.lines, grep);
-    return { lines: matching.slice(-count), what: `the last of the ${matching.length} that match` };
-  }
+  if (matching !== undefined) return { lines: matching.slice(-count), what: `the last of the ${matching.length} that match` };
   if (lines === undefined && state === 'warning' && reasonsOf(log).length === 0) {
     const unlike = [...groupBy(log.lines, ({ text }) => shapeOf(text)).values()].map(([first]) => first);
     return {

@@ -3,17 +3,20 @@
 import { lineOf } from '../../answer/shown-text.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
+import { chooseReadings, type Grep, type Hit, type Matched, matcherOf, parseGrep } from '../../logs/grep.ts';
 import type { JournalEntry } from '../../logs/journal-entry.ts';
 import { type Quote, quoteOf } from '../../logs/line-group.ts';
 import { namesIn } from '../../logs/line-shape.ts';
 import { shapeOf } from '../../logs/log-excerpt.ts';
+import type { Pattern } from '../../logs/pattern.ts';
 import { familyOf, type ProgramFamily, programNameOf } from '../../logs/quoted-programs.ts';
 import { isChildOfSystemd, isSpawnFailure } from '../../logs/spawn-failures.ts';
 import type { Period } from '../../time/period.ts';
 import type { Call } from '../api/call.ts';
-import { containing, type LineFilter, ofService } from './line-filters.ts';
+import { containing, hasPattern, headOf, type LineFilter } from './line-filters.ts';
 import { type Extent, extentOf } from './read-digest.ts';
 import { readJournal } from './read-journal.ts';
+import { ofService } from './service-filter.ts';
 
 const MAX_LINES = 300_000;
 /** Each is kept until the node's lines are folded. */
@@ -23,8 +26,9 @@ const MAX_KINDS = 5_000;
 const MAX_LINE_CHARS = 1_000;
 
 export interface LineSearch extends Period {
-  /** A line must have all the words of one of these. */
-  readonly alternatives: readonly (readonly string[])[];
+  readonly grep: Grep;
+  /** A line must have this number too. */
+  readonly vmid: number | undefined;
   readonly service: string | undefined;
   /** A further test for the lines that match. */
   keeps(line: FoundLine): boolean;
@@ -45,30 +49,36 @@ export interface FoundLines extends Extent {
   readonly linesRead: number;
   /** The programs that were searched, but aren't quoted. */
   readonly unquoted: ReadonlySet<string>;
+  readonly matched: Matched;
+  /** Set if no line was of the service: the programs that did log. */
+  readonly otherPrograms: ReadonlySet<string> | undefined;
 }
 
-/** Takes `link down`, `"link down"` and `sda|sdb`. `*`, `.*` and the mark of a cut stand for anything. */
-export function alternativesOf(grep: string): LineSearch['alternatives'] {
-  return grep
-    .replace(/^\((.*\|.*)\)$/, '$1')
-    .split(/\\?\|| OR /)
-    .filter((alternative) => alternative.trim() !== '')
-    .map((alternative) => alternative.replace(/\.?\*|^\.$|…/g, ' ').match(/"[^"]+"|\S+/g) ?? [])
-    .map((words) =>
-      words.map((word) =>
-        word
-          .toLowerCase()
-          .replace(/^"|"$/g, '')
-          .replace(/\\(\W)/g, '$1'),
-      ),
-    );
+/** What {@link wordsOf} understands. */
+const SYNTAX_OF_WORDS = /\.?\*|^\.$|"|\\[^\w<>|]/g;
+
+export function parseWords(grep: string): Promise<Grep> {
+  return parseGrep(grep, SYNTAX_OF_WORDS);
+}
+
+/** Takes `link down` and `"link down"`. `*`, `.*` and the mark of a cut stand for anything. */
+export function wordsOf(text: string): readonly string[] {
+  const words = text.replace(/\.?\*|^\.$|…/g, ' ').match(/"[^"]+"|\S+/g) ?? [];
+  return words.map((word) =>
+    word
+      .toLowerCase()
+      .replace(/^"|"$/g, '')
+      .replace(/\\(\W)/g, '$1'),
+  );
 }
 
 /** Source: GET /nodes/{node}/journal (Sys.Syslog on the node). */
 export async function findLines(call: Call, node: string, search: LineSearch, maxMs: number): Promise<Reading<FoundLines>> {
-  const isOfService = search.service === undefined ? () => true : ofService(search.service, textOf);
-  const matches = filterOf(search);
-  const found: FoundLine[] = [];
+  const isOfService = search.service === undefined ? () => true : await ofService(search.service, textOf);
+  const match = matcherFor(search);
+  const found: Hit<FoundLine>[] = [];
+  const programs = new Set<string>();
+  let hasService = search.service === undefined;
   const kinds = new Set<string | undefined>();
   const deadline = call.now() + maxMs;
   const unquoted = new Set<string>();
@@ -77,37 +87,55 @@ export async function findLines(call: Call, node: string, search: LineSearch, ma
   // The reader skips a flood only if it knows that the lines are running out.
   const maxLines = hasWords(search) || search.service !== undefined ? MAX_LINES : MAX_FOUND;
   const reach = await readJournal(call, { node, since: search.from, until, maxLines, maxMs, skipsFloods: true }, (entries) => {
-    for (const line of entries.map(searchable).filter(isOfService)) {
+    for (const line of entries.map(searchable)) {
+      if (!hasService) programs.add(line.program);
+      if (!isOfService(line)) continue;
+      hasService = true;
       if (line.family === undefined) unquoted.add(line.program);
-      if (!matches(line) || !search.keeps(line.shown())) continue;
-      found.push(line.shown());
+      const hit = match(line);
+      if (hit === undefined || !search.keeps(line.shown())) continue;
+      found.push({ ...hit, line: line.shown() });
       kinds.add(line.shown().kind);
     }
     // The reader would finish its page, and quoting a page of long lines can take the other nodes' time.
     return found.length >= MAX_FOUND || kinds.size >= MAX_KINDS || call.now() >= deadline ? 'enough' : undefined;
   });
   const { data: extent, ...gaps } = extentOf(node, reach, search);
-  return withGaps({ ...extent, lines: found, linesRead: reach.lines, unquoted }, gaps);
+  const otherPrograms = hasService ? undefined : programs;
+  return withGaps({ ...extent, ...chooseReadings(found), linesRead: reach.lines, unquoted, otherPrograms }, gaps);
 }
 
-export function hasWords({ alternatives }: LineSearch): boolean {
-  return alternatives.every((words) => words.length > 0);
+export function hasWords({ grep, vmid }: LineSearch): boolean {
+  return vmid !== undefined || grep.every(({ text }) => wordsOf(text).length > 0);
 }
 
-function filterOf({ alternatives, service }: LineSearch): LineFilter<Searchable> {
-  const filters = alternatives.map((words) => words.map(havingWord));
+function matcherFor({ grep, service, vmid }: LineSearch): (line: Searchable) => Hit<Searchable> | undefined {
+  const match = matcherOf(grep, havingWords, matchesPattern);
+  const hasVmid = havingWords(String(vmid ?? ''));
+  const words = grep.flatMap(({ text }) => wordsOf(text));
   const isNamed = ({ program }: Searchable): boolean =>
-    service !== undefined || alternatives.flat().some((word) => program.toLowerCase().startsWith(word));
+    service !== undefined || words.some((word) => program.toLowerCase().startsWith(word));
   return (line) => {
     // A line that isn't quoted could have the words, so it is counted if its program was asked for.
-    if (isNamed(line) && line.shown().text === undefined) return true;
-    return filters.some((all) => all.every((has) => has(line)));
+    if (isNamed(line) && line.shown().text === undefined) return { line, asText: [], asPattern: [] };
+    return hasVmid(line) ? match(line) : undefined;
   };
+}
+
+/** The answer shows no PID, so a PID counts only for a search that has its bracket. */
+function matchesPattern(line: Searchable, pattern: Pattern): boolean {
+  const withPid = /\w\\\[/.test(pattern.source) ? [headOf(line)] : [];
+  return hasPattern(line, pattern, [`${line.program}: `, ...withPid], textOf);
+}
+
+function havingWords(text: string): LineFilter<Searchable> {
+  const filters = wordsOf(text).map(havingWord);
+  return (line) => filters.every((has) => has(line));
 }
 
 /** A number matches only as a whole, so that a guest's id isn't found in every larger figure. */
 function havingWord(word: string): LineFilter<Searchable> {
-  const contains = containing(word, textOf);
+  const contains = containing(word, textOf, /\w\[|\[\d/.test(word) ? headOf : ({ program }) => `${program}: `);
   if (!/^\d+$/.test(word)) return contains;
   const whole = new RegExp(`(?<!\\d)${word}(?!\\d)`);
   return (line) => contains(line) && whole.test(textOf(line));
@@ -117,14 +145,14 @@ function textOf(line: Searchable): string {
   return line.shown().text ?? '';
 }
 
-/** An entry with no more of its head than an answer shows. Its message is quoted on demand, because that is costly. */
+/** An entry whose message is quoted on demand, because that is costly. */
 interface Searchable extends JournalEntry {
   readonly family: ProgramFamily | undefined;
   shown(): FoundLine;
 }
 
 function searchable(entry: JournalEntry): Searchable {
-  const { time, priority, boot, message } = entry;
+  const { time, pid, priority, boot, message } = entry;
   const family = isChildOfSystemd(entry.program) && isSpawnFailure(message.abridged) ? 'systemd' : familyOf(entry);
   const program = programNameOf(entry);
   let found: FoundLine | undefined;
@@ -132,7 +160,7 @@ function searchable(entry: JournalEntry): Searchable {
     found ??= { time, program, priority, boot, family, ...shortened(quoteOf({ program, family }, message)) };
     return found;
   }
-  return { time, program, pid: undefined, priority, boot, family, message, shown };
+  return { time, program, pid, priority, boot, family, message, shown };
 }
 
 function shortened(quote: Quote | undefined): Pick<FoundLine, 'text' | 'isCut' | 'kind'> {

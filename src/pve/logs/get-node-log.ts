@@ -4,6 +4,7 @@ import { prose } from '../../answer/spec.ts';
 import { counted, isoTime } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { attempt, type Gaps, mergeGaps, NO_GAPS, truncationGaps } from '../../api/reading.ts';
+import { grepLines } from '../../logs/grep-lines.ts';
 import type { JournalEntry } from '../../logs/journal-entry.ts';
 import { joinWords, onlyWith, phrase, see, type Words } from '../../words/phrase.ts';
 import type { Call } from '../api/call.ts';
@@ -43,7 +44,7 @@ export const getNodeLog = defineTool({
     lines: z.number().int().min(1).max(500).describe(`Default ${DEFAULT_LINES}`).optional(),
     since: since.optional(),
     until: until.optional(),
-    grep: grep.describe('Only lines with this text').optional(),
+    grep: grep.describe('Text or regex to find').optional(),
     service: service.describe('Only this service or program, or kernel').optional(),
   },
   output: OUTPUT,
@@ -72,7 +73,9 @@ export const getNodeLog = defineTool({
     }
     // When searching, read extra lines, because most of them won't match.
     const { part, gaps } = await read(call, source, args, { ...period, lines: args.grep === undefined ? wanted : MAX_SEARCHED });
-    const found = args.grep === undefined ? part.lines : matching(part.lines, args.grep);
+    const log = part.lines.map((text, at) => ({ n: at + 1, text }));
+    const search = args.grep === undefined ? undefined : await grepLines(log, args.grep, Number.POSITIVE_INFINITY);
+    const found = search?.lines.map(({ text }) => text) ?? part.lines;
     const shown = found.slice(0, wanted);
     const counts = { searched: part.lines.length, found: found.length, shown: shown.length, total: part.total };
     const title = titleOf(source, args.vmid === undefined ? args.node : `guest ${args.vmid}`, part.since);
@@ -83,6 +86,7 @@ export const getNodeLog = defineTool({
       gaps,
       notes: [
         ...ofPeriod,
+        ...(search?.notes ?? []),
         ...(source === 'firewall' && shown.length > 0 ? ["Times in the log are in the node's time zone."] : []),
         ...(isCut
           ? [
@@ -96,7 +100,7 @@ export const getNodeLog = defineTool({
 
 /** `syslog` is the same journal. Its own endpoint would block one of pvedaemon's workers. */
 async function journalAnswer(call: Call, source: Source, search: JournalSearch): Promise<Answer<typeof OUTPUT>> {
-  const { shown, following, found, searched, programs, reach } = await searchJournal(call, search);
+  const { shown, following, found, searched, notes, reach } = await searchJournal(call, search);
   const { since, grep, service } = search;
   const isWhole = reach.stop === 'period' || reach.stop === 'journal-start';
   const isSearch = grep !== undefined || service !== undefined;
@@ -116,18 +120,12 @@ async function journalAnswer(call: Call, source: Source, search: JournalSearch):
     sections: { lines: shown.length === 0 ? undefined : shownLines(shown, search).join('\n') },
     gaps: mergeGaps(reach.gaps, truncationGaps(isCut, `lines before ${isoTime(reach.reached)} were not searched`)),
     notes: [
-      ...(service !== undefined && grep === undefined && found === 0 ? otherPrograms(programs) : []),
+      ...notes,
       ...(endsEarly ? [`The journal has no lines before ${isoTime(reach.reached)}.`] : []),
       ...(reach.stop === 'enough' && grep !== undefined ? [`The search stopped after ${found} matches.`] : []),
     ],
     next: [next ?? nextSearch].filter((step) => step !== undefined),
   };
-}
-
-/** A program chooses its own name, and a note has no fence. */
-function otherPrograms(programs: ReadonlySet<string>): string[] {
-  const names = [...programs].filter((name) => /^[\w./@-]{1,24}$/.test(name)).sort();
-  return names.length === 0 ? [] : [`Other values for service=: ${names.join(', ')}.`];
 }
 
 /** `until` can only part whole seconds. The following line's second is read again, unless that would give the same answer. */
@@ -205,11 +203,6 @@ async function requireSyslog(call: Call, name: string): Promise<void> {
       ),
     },
   );
-}
-
-function matching(lines: readonly string[], grep: string): readonly string[] {
-  const wanted = grep.toLowerCase();
-  return lines.filter((line) => line.toLowerCase().includes(wanted));
 }
 
 const NAMES: Readonly<Record<Source, string>> = {

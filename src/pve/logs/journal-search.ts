@@ -1,11 +1,13 @@
 /** The newest lines of a node's journal that match a search, as get_node_log shows them. */
 
+import { chooseReadings, type Hit, matcherOf, parseGrep, readingNotes } from '../../logs/grep.ts';
 import type { JournalEntry } from '../../logs/journal-entry.ts';
 import { isPostfix, quotablePartOfPostfix } from '../../logs/postfix-lines.ts';
 import type { Call } from '../api/call.ts';
-import { containing, headOf, ofService, timeOf } from './line-filters.ts';
+import { containing, hasPattern, headOf, timeOf } from './line-filters.ts';
 import { type JournalReach, readJournal } from './read-journal.ts';
 import { cleanLine, type LogQuery } from './read-node-log.ts';
+import { noServiceNotes, ofService } from './service-filter.ts';
 
 /** What one call reads of a period. Without `since`, nobody has asked to go far back. */
 const MAX_LINES = { period: 300_000, open: 20_000 };
@@ -25,36 +27,48 @@ export interface JournalMatches {
   readonly following: JournalEntry | undefined;
   readonly found: number;
   readonly searched: number;
-  /** The programs of the searched lines, by their newest line. */
-  readonly programs: ReadonlySet<string>;
+  /** How the search was read. */
+  readonly notes: readonly string[];
   readonly reach: JournalReach;
 }
 
 export async function searchJournal(call: Call, search: JournalSearch): Promise<JournalMatches> {
   const { node, since, until, lines, grep, service } = search;
-  const tests = [
-    ...(service === undefined ? [] : [ofService(service, messageOf)]),
-    ...(grep === undefined ? [] : [containing(grep, messageOf)]),
-  ];
-  const isTail = tests.length === 0 && since === undefined;
+  const isOfService = service === undefined ? () => true : await ofService(service, messageOf);
+  const alternatives = grep === undefined ? [] : await parseGrep(grep);
+  const match = matcherOf<JournalEntry>(
+    alternatives,
+    (text) => containing(text, messageOf),
+    (entry, pattern) => hasPattern(entry, pattern, headsFor(entry, pattern.source), messageOf),
+  );
+  const isTail = [grep, service, since].every((given) => given === undefined);
   const maxLines = since === undefined ? MAX_LINES.open : MAX_LINES.period;
   const query = { node, since: since ?? 0, until, maxLines: isTail ? lines : maxLines, onlyKernel: service === 'kernel' };
-  const newest: JournalEntry[] = [];
+  const hits: Hit<JournalEntry>[] = [];
   const programs = new Set<string>();
-  let found = 0;
+  let hasService = service === undefined;
   let searched = 0;
   const reach = await readJournal(call, query, (entries) => {
     for (const entry of entries) {
       searched += 1;
       if (programs.size < MAX_PROGRAMS) programs.add(entry.program);
-      if (!tests.every((matches) => matches(entry))) continue;
-      found += 1;
-      if (newest.length <= lines) newest.push(entry);
-      if (found === MAX_COUNTED) return 'enough';
+      if (!isOfService(entry)) continue;
+      hasService = true;
+      const hit = grep === undefined ? { line: entry, asText: [], asPattern: [] } : match(entry);
+      if (hit !== undefined) hits.push(hit);
+      if (hits.length === MAX_COUNTED) return 'enough';
     }
     return undefined;
   });
-  return { shown: newest.slice(0, lines), following: newest[lines], found, searched, programs, reach };
+  const { lines: found, matched } = chooseReadings(hits);
+  const notes = hasService ? readingNotes(alternatives, [matched]) : noServiceNotes(programs);
+  return { shown: found.slice(0, lines), following: found[lines], found: found.length, searched, notes, reach };
+}
+
+/** The time counts only for a pattern that looks for one, or `\d{4}` would match every line. */
+function headsFor(entry: JournalEntry, source: string): readonly string[] {
+  const head = /[\d\]][-:T][\d[(]{2}/.test(source) ? timeOf(entry) + headOf(entry) : headOf(entry);
+  return [head, `${entry.program}: `];
 }
 
 /** Lines such as `2026-11-30T06:00:01Z pvestatd[912]: text`. */

@@ -1,0 +1,47 @@
+/** Searches a log that has been read and redacted whole, such as a task's. */
+
+import { messageOf, shortenError } from './error-line.ts';
+import { chooseReadings, type Grep, matcherOf, parseGrep, readingNotes } from './grep.ts';
+import type { LogLine } from './log-excerpt.ts';
+
+const MAX_LINE_CHARS = 300;
+const MAX_WORD_CHARS = 100;
+
+export interface Matches {
+  readonly lines: readonly LogLine[];
+  /** How the search was read. */
+  readonly notes: readonly string[];
+}
+
+/** A long line is shortened, but never by the match. */
+export async function grepLines(log: readonly LogLine[], wanted: string, maxChars = MAX_LINE_CHARS): Promise<Matches> {
+  const grep = await parseGrep(wanted);
+  const match = matcherOf<LogLine>(
+    grep,
+    (text) => (line) => indexOfText(line.text, text) >= 0,
+    // `^` also stands for the start of the message, after its time.
+    ({ text }, pattern) => [...new Set([text, text.replace(/^[\d:T +-]{19,}/, ''), messageOf(text)])].some(pattern.test),
+  );
+  const { lines, matched } = chooseReadings(log.flatMap((line) => match(line) ?? []));
+  return {
+    lines: lines.map(({ n, text }) => ({ n, text: aroundMatch(text, grep, maxChars) })),
+    notes: readingNotes(grep, [matched]),
+  };
+}
+
+function indexOfText(line: string, text: string): number {
+  return line.toLowerCase().indexOf(text.toLowerCase());
+}
+
+function placeOfMatch(line: string, grep: Grep): number | undefined {
+  return grep.flatMap(({ text, pattern }) => [indexOfText(line, text), pattern?.indexIn(line) ?? -1]).find((at) => at >= 0);
+}
+
+function aroundMatch(line: string, grep: Grep, maxChars: number): string {
+  const short = shortenError(line, maxChars);
+  if (short === line || placeOfMatch(short, grep) !== undefined) return short;
+  const at = placeOfMatch(line, grep);
+  if (at === undefined) return short;
+  const wordStart = line.lastIndexOf(' ', at) + 1;
+  return shortenError(`…${line.slice(at - wordStart < MAX_WORD_CHARS ? wordStart : at)}`, 2 * maxChars);
+}

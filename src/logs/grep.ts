@@ -1,0 +1,132 @@
+/**
+ * What `grep=` means, in every tool. Each of its alternatives is read as literal text and, if it could be one, as a regular
+ * expression. Logs are full of brackets and dots, so text that is found as it was typed wins.
+ */
+
+import { counted } from '../answer/units.ts';
+import { compilePattern, type Pattern } from './pattern.ts';
+
+export interface Alternative {
+  readonly text: string;
+  /** Undefined if the text has no syntax of a regular expression. */
+  readonly pattern: Pattern | undefined;
+}
+
+export type Grep = readonly Alternative[];
+
+/** A line, with the alternatives that match it in each reading. */
+export interface Hit<L> {
+  readonly line: L;
+  readonly asText: Grep;
+  readonly asPattern: Grep;
+}
+
+/** How the lines of a search were found. */
+export interface Matched {
+  readonly asText: Grep;
+  readonly asPattern: Grep;
+  /** The number of lines that only a regular expression matches, and that are left out because its text was found. */
+  readonly leftOut: number;
+}
+
+const SEPARATOR = /\\?\|| OR /;
+/** An escape, a bracket expression, or any other single thing. */
+const TOKEN = /\\[^()]|\[[^\]]*\]| OR |./gs;
+/** A dot between digits belongs to an address or a version. */
+const SYNTAX = /[\\^$*+?()[{"]|(?<!\d)\.|\.(?!\d)/;
+const SURELY_PATTERN = /a-[fz]\]|0-9\]|\\[bdsw]|\.[*+]|\|/;
+/** As a regular expression, a lone `[sda]` or `[TOTEM]` would match nearly every line. */
+const TAG = /^\[(?:[\w .:]+|[a-z]{2,}-[a-z]{2,})\]:?$/i;
+const OPERATOR = /(?:^|\s)(?:[-!&']|(?:AND|NOT|or)\s)|^\/.*\/i?$|\w,\w/;
+
+/** @param ownSyntax what the tool's literal reading understands, and so calls for no regular expression */
+export async function parseGrep(grep: string, ownSyntax?: RegExp): Promise<Grep> {
+  const texts = alternativesOf(grep).filter((text) => text.trim() !== '');
+  return Promise.all(
+    (texts.length === 0 ? [grep] : texts).map(async (text) => {
+      const rest = ownSyntax === undefined ? text : text.replace(ownSyntax, '');
+      const mayBePattern = SYNTAX.test(rest) && !TAG.test(text.trim());
+      return { text, pattern: mayBePattern ? await compilePattern(expressionOf(text)) : undefined };
+    }),
+  );
+}
+
+function alternativesOf(grep: string): readonly string[] {
+  const inner = /^\((?!\?)(.*\|.*)\)$/.exec(grep)?.[1];
+  const unwrapped = inner === undefined ? undefined : splitOutsideGroups(inner);
+  return unwrapped ?? splitOutsideGroups(grep) ?? grep.split(SEPARATOR);
+}
+
+/** Undefined if the parentheses don't pair up. */
+function splitOutsideGroups(grep: string): readonly string[] | undefined {
+  const parts = [''];
+  let depth = 0;
+  for (const [token] of grep.matchAll(TOKEN)) {
+    if (token === '(') depth += 1;
+    if (token === ')') depth -= 1;
+    if (depth < 0) return undefined;
+    if (depth === 0 && ['|', '\\|', ' OR '].includes(token)) parts.push('');
+    else parts[parts.length - 1] += token;
+  }
+  return depth === 0 ? parts : undefined;
+}
+
+/** Also takes the shell's quotes, a leading `*`, GNU's ends of a word, and the backslashes that `grep` needs without `-E`. */
+function expressionOf(text: string): string {
+  const isBasic = /\\\||\]\\[+{]/.test(text);
+  const extended = isBasic ? text.replace(/\\([(){}|+?])/g, '$1') : text;
+  return extended
+    .replace(/^"([^"]*)"?$|^([^"]*)"$/, '$1$2')
+    .replace(/^\*/, '.*')
+    .replace(/\\[<>]/g, '\\b');
+}
+
+/** Returns a function that tests a line. Both readings must look only at what the caller can be shown. */
+export function matcherOf<L>(
+  grep: Grep,
+  literalFilter: (text: string) => (line: L) => boolean,
+  hasPattern: (line: L, pattern: Pattern) => boolean,
+): (line: L) => Hit<L> | undefined {
+  const filters = grep.map(({ text }) => literalFilter(text));
+  return (line) => {
+    const asText = grep.filter((_, at) => filters[at]?.(line));
+    const asPattern = asText.length > 0 ? [] : grep.filter(({ pattern }) => pattern !== undefined && hasPattern(line, pattern));
+    return asText.length + asPattern.length === 0 ? undefined : { line, asText, asPattern };
+  };
+}
+
+/** Decides between the readings, once all lines are known. */
+export function chooseReadings<L>(hits: readonly Hit<L>[]): { readonly lines: readonly L[]; readonly matched: Matched } {
+  const asText = new Set(hits.flatMap((hit) => hit.asText));
+  const counts = (alternative: Alternative): boolean => !asText.has(alternative) || SURELY_PATTERN.test(alternative.text);
+  const kept = hits.filter(({ asPattern }) => asPattern.length === 0 || asPattern.some(counts));
+  const asPattern = new Set(kept.flatMap((hit) => hit.asPattern).filter(counts));
+  return {
+    lines: kept.map(({ line }) => line),
+    matched: { asText: [...asText], asPattern: [...asPattern], leftOut: hits.length - kept.length },
+  };
+}
+
+/** Says how `grep=` was read, wherever that isn't obvious. */
+export function readingNotes(grep: Grep, searches: readonly Matched[]): readonly string[] {
+  const notes = grep.flatMap((alternative) => {
+    const reading = readingOf(alternative, searches);
+    return reading === undefined ? [] : `"${alternative.text}" ${reading}.`;
+  });
+  const leftOut = searches.reduce((lines, search) => lines + search.leftOut, 0);
+  if (leftOut > 0) notes.push(`As a regular expression, it finds ${counted(leftOut, 'more line')}: put it in (?:…) for that.`);
+  return notes.length === 0 ? [] : [notes.join(' ')];
+}
+
+function readingOf(alternative: Alternative, searches: readonly Matched[]): string | undefined {
+  const { text, pattern } = alternative;
+  const isText = searches.some(({ asText }) => asText.includes(alternative));
+  const isPattern = searches.some(({ asPattern }) => asPattern.includes(alternative));
+  if (isPattern) return isText ? 'matched as literal text and as a regular expression' : 'matched as a regular expression';
+  if (isText) return pattern && 'matched as literal text';
+  if (pattern?.problem !== undefined)
+    return `was searched only as literal text, because it was not understood as a regular expression (${pattern.problem})`;
+  if (pattern !== undefined) return 'was searched as literal text and as a regular expression';
+  if (TAG.test(text.trim())) return 'was searched only as literal text';
+  return OPERATOR.test(text) ? 'was searched as literal text: grep= has no options, and its only operator is |' : undefined;
+}

@@ -1,0 +1,45 @@
+/** Regular expressions from callers. RE2 runs them in linear time, so that none can hang the server. */
+
+export interface Pattern {
+  readonly source: string;
+  /** Why it can't be used. It then matches nothing. */
+  readonly problem?: string;
+  /** Letters that every match begins with, in lower case. Can be empty. */
+  readonly lead: string;
+  test(text: string): boolean;
+  /** Where the first match begins, or -1. */
+  indexIn(text: string): number;
+}
+
+/** The time for a line grows with the compiled size, which a count such as `{1000}` multiplies. */
+const MAX_INSTRUCTIONS = 250;
+
+/** The pattern ignores case. */
+export async function compilePattern(source: string): Promise<Pattern> {
+  // Few calls need the engine, and it is large.
+  const { RE2JS, RE2JSSyntaxException } = await import('re2js');
+  const unusable = (problem: string): Pattern => ({ source, problem, lead: '', test: () => false, indexIn: () => -1 });
+  if (/\(\?<?[=!]/.test(source)) return unusable("look-ahead and look-behind aren't supported");
+  try {
+    const compiled = RE2JS.compile(source, RE2JS.CASE_INSENSITIVE);
+    if (compiled.programSize() > MAX_INSTRUCTIONS) return unusable('its counts are too high');
+    return {
+      source,
+      lead: leadOf(source),
+      test: (text) => compiled.test(text),
+      indexIn(text) {
+        const matcher = compiled.matcher(text);
+        return matcher.find() ? matcher.start() : -1;
+      },
+    };
+  } catch (thrown) {
+    if (thrown instanceof RE2JSSyntaxException) return unusable(thrown.getDescription());
+    throw thrown;
+  }
+}
+
+function leadOf(source: string): string {
+  const mayBeginOtherwise = source.replace(/\([\w |]*\)/g, '').includes('|') || source.includes('\\(');
+  if (mayBeginOtherwise) return '';
+  return /^(?:\^|\\b)?([a-z]{2,})(?![?*{])/i.exec(source)?.[1]?.toLowerCase() ?? '';
+}
