@@ -1,3 +1,4 @@
+import { scrubDebugOutput } from './debug-output.ts';
 import { scrubFailedLogins } from './failed-logins.ts';
 import { applyScrubbers, scrubLines } from './hide.ts';
 import { scrubKeyLine } from './key-lines.ts';
@@ -12,7 +13,7 @@ import { scrubQuotedSmbios } from './smbios.ts';
 
 /** Where a value's place says that all of it is secret. The rules for free text might hide a part, and so blur that place. */
 const BY_PLACE = [scrubKeyLine, scrubFailedLogins, scrubQemuCommands, scrubQuotedSmbios, scrubQuotedAssignments, scrubLoggedHook];
-const BY_LOOK = [scrubLoggedUrls, scrubLoggedValues, scrubLoggedCommand];
+const BY_LOOK = [scrubLoggedUrls, scrubLoggedValues, scrubLoggedCommand, scrubDebugOutput];
 
 /**
  * Scrubs what programs have logged: a line of a log, or a task's status. Beyond the rules for free text, it hides values by where
