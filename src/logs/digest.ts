@@ -3,6 +3,7 @@
 import type { Period } from '../time/period.ts';
 import type { FaultKind, NamedFault } from './faults.ts';
 import type { ProgramFamily } from './quoted-programs.ts';
+import type { StuckMail } from './stuck-mail.ts';
 
 /** A fault that can't be mistaken for anything else. It holds no text from the journal, except for the name of a device. */
 export interface Fault extends NamedFault {
@@ -49,6 +50,8 @@ export interface LineGroup {
   readonly episodes: readonly Period[];
   /** True for lines that the node has long lived with: on most days, at the boot before, or for hours before an abrupt end. */
   readonly isOld?: boolean;
+  /** True for an error that has come again and again, and hasn't stopped by the end of the period. */
+  readonly isOngoingError?: boolean;
   /** Set for trouble that began before the period, or that comes daily. */
   readonly history?: History | undefined;
   /** `info` is for lines that are unusual, but don't report trouble. */
@@ -104,6 +107,7 @@ export interface Digest {
   /** The port at which each USB device was last found, by `vendor:product`. */
   readonly usbPorts: ReadonlyMap<string, string>;
   readonly faults: readonly Fault[];
+  readonly stuckMail: StuckMail | undefined;
   /** Oldest first. */
   readonly boots: readonly Boot[];
   /** The number of the period's lines that were read. */

@@ -14,6 +14,7 @@ import { echoesOfPlannedWork } from './planned-work.ts';
 import { withPortChanges } from './port-changes.ts';
 import { revealedIn, withProvokedMarked } from './provoked-lines.ts';
 import { ranked } from './rank-lines.ts';
+import { stuckMailIn } from './stuck-mail.ts';
 import type { Bucket } from './tally.ts';
 import { withTasks } from './task-workers.ts';
 import { isRefusal, WARNING_PRIORITY } from './tone.ts';
@@ -64,6 +65,7 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
     ...linesAbout(() => true),
     linesAbout,
     faults: faultsIn(ofPeriod, scope),
+    stuckMail: stuckMailIn(buckets, period),
     boots,
     guestStops: new Map(ofPeriod.filter(endsGuest).map(({ template, last }) => [template.vmid ?? 0, last])),
     containerStarts: containerStartsIn(ofPeriod),
@@ -86,7 +88,7 @@ function saysSomething({ example, level, category, priority }: LineGroup): boole
 }
 
 function asInfo(candidate: Candidate): Candidate {
-  return { ...candidate, group: { ...candidate.group, level: 'info' } };
+  return { ...candidate, group: { ...candidate.group, level: 'info', isOngoingError: false } };
 }
 
 function pickerOf({

@@ -1,7 +1,7 @@
 /** Judges how unusual lines are, against the node's own ordinary days. */
 
 import { groupBy } from '../collections/group-by.ts';
-import { DAY, HOUR } from '../time/durations.ts';
+import { DAY, HOUR, MINUTE } from '../time/durations.ts';
 import type { Period } from '../time/period.ts';
 import type { History } from './digest.ts';
 import type { Bucket } from './tally.ts';
@@ -16,6 +16,8 @@ const BURST = { leastPerHour: 10, timesUsual: 5 };
 const ORDINARY_DAYS = 3;
 /** A journal of less than two days is cut into so many parts, which stand in for days. */
 const PARTS = 4;
+/** Lines within so short a time are one event, and so short a silence is not their end. */
+const MOMENT = 5 * MINUTE;
 
 /**
  * @param buckets all that were read of one kind, oldest first, at least one of them in the period
@@ -51,6 +53,17 @@ export function historyOf(buckets: readonly Bucket[], period: Period, read: Peri
   const isDaily = days.size >= ORDINARY_DAYS && days.size > Math.max(...days);
   if (since >= period.from && !isDaily) return undefined;
   return { since, isDaily, isOnset: since - read.from > usualPause(buckets) + HOUR };
+}
+
+/** Whether the lines have come at least three times since the last boot, and the next isn't overdue at `end`. */
+export function keepsComing(buckets: readonly Bucket[], end: number): boolean {
+  const ofBoot = buckets.filter(({ boot }) => boot === 0);
+  const pauses = ofBoot.slice(1).map(({ first }, at) => first - (ofBoot[at]?.last ?? first));
+  // One long pause only parts two events. It takes a second to make a rhythm.
+  const [, rhythm] = pauses.sort((a, b) => b - a);
+  const [oldest, newest] = [ofBoot[0], ofBoot.at(-1)];
+  if (rhythm === undefined || oldest === undefined || newest === undefined) return false;
+  return newest.last - oldest.first > MOMENT && end - newest.last < 2 * rhythm + MOMENT;
 }
 
 /** The longest time without such a line, between the first and the last. */

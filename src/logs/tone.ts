@@ -58,6 +58,7 @@ const HARMLESS = anyOf(
   /received +signal: Hangup|Fail to open '\/proc\/\d+\/cmdline|set_numa_affinity|Synchronize Cache.*DID_NO_CONNECT/,
   /^relocation policy successful|using unchecked data buffer|No UUID available providing old NGUID|did not claim interface \d+ before use/,
   /CPU bug present|SMP vm created|^bridge: filtering via|Optimal transfer size|interface naming scheme|^ethtool: autoneg/,
+  /: Failed to reset devices\.list/,
   /\[WD +\] (?:resource \w+ missing a recovery key|Watchdog not enabled|no resources configured)/,
 );
 

@@ -6,9 +6,9 @@ import type { Period } from '../time/period.ts';
 import type { Category, LineGroup } from './digest.ts';
 import { startsContainer } from './guests-of-lines.ts';
 import { type Buckets, groupOf, linesIn } from './line-group.ts';
-import { historyOf, type Novelty, noveltyOf } from './novelty.ts';
+import { historyOf, keepsComing, type Novelty, noveltyOf } from './novelty.ts';
 import type { Bucket } from './tally.ts';
-import { isTransient, isTrouble } from './tone.ts';
+import { isRefusal, isTransient, isTrouble, WARNING_PRIORITY } from './tone.ts';
 
 /** A group, with what is needed to fold and rank it. */
 export interface Candidate {
@@ -31,6 +31,8 @@ const MANY_ROUTINE_LINES = 300;
 const MANY_CONTAINER_STARTS = 10;
 /** If lines of one shape name more devices or addresses than this, as those about scanners do, another one is not news. */
 const MAX_DEVICES = 30;
+/** Many daily jobs complain a little, and work all the same. */
+const MAX_LINES_OF_DAILY_JOB = 2;
 
 /** @param buckets oldest first, without what every boot and shutdown prints */
 export function unusualIn(buckets: readonly Bucket[], scope: Scope): readonly Candidate[] {
@@ -63,7 +65,20 @@ function candidateOf(all: Buckets, shared: Novelty | undefined, { period, read, 
   if (category === undefined) return undefined;
   const group = groupOf([bucket, ...more], category, guestOf(bucket));
   const history = group.level === 'info' || novelty.is === 'burst' ? undefined : historyOf(all, period, read);
-  return { group: { ...group, history, isOld: novelty.is === 'ordinary' }, bucket };
+  const isOngoingError = reportsFailure(group, bucket) && keepsComing(all, period.to);
+  return { group: { ...group, history, isOld: novelty.is === 'ordinary', isOngoingError }, bucket };
+}
+
+function reportsFailure(group: LineGroup, { template: { text, tone } }: Bucket): boolean {
+  const { level, isVague, example, priority, category, count } = group;
+  if (level === 'info') return false;
+  // Scanners' log-ins and containers' refusals fill the ordinary days of healthy nodes.
+  const isCommon = isTransient(text) || isRefusal(text);
+  if (isCommon && (category === 'chronic' || example === undefined)) return false;
+  if (priority !== undefined && priority < WARNING_PRIORITY) return true;
+  if (count <= MAX_LINES_OF_DAILY_JOB) return false;
+  // Nobody can check a line that isn't quoted, so it must be unusual too.
+  return example === undefined ? tone === 'error' && category !== 'chronic' : isVague !== true;
 }
 
 function categoryOf(buckets: Buckets, novelty: Novelty, knowsOrdinaryDays: boolean): Category | undefined {

@@ -12,7 +12,6 @@ import { requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { readGuestExcerpt } from '../../pve/tasks/read-guest-tasks.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { node, vmid } from '../../pve/tool/params.ts';
-import { withJournal } from '../../pve/tool/steps.ts';
 import type { Tool } from '../../tool/define-tool.ts';
 import { see, type Words } from '../../words/phrase.ts';
 import { checkServers } from './check-servers.ts';
@@ -26,6 +25,7 @@ import { requestsPerGuest } from './read/budget.ts';
 import { readHealthBase } from './read/read-facts.ts';
 import { guestsToScan } from './read/read-guests.ts';
 import { readCorosyncAddresses } from './read-corosync-addresses.ts';
+import { readOngoingErrors } from './read-ongoing-errors.ts';
 import { type CheckSelection, comparingIds, howToCompare, isPerGuestCheck, namesChecks, selectChecks } from './select-checks.ts';
 import { OPTIONAL_STEPS } from './show/facts-step.ts';
 import { rowContext } from './show/finding-rows.ts';
@@ -74,7 +74,7 @@ export const checkHealth: Tool = { ...checkCluster, withoutCluster: checkServers
 
 /** Leaves out what only the first page shows. */
 function continued({ sections, inText, ...answer }: HealthAnswer): HealthAnswer {
-  const dropped = { incomplete_checks: undefined, log_excerpt: undefined, corosync: undefined };
+  const dropped = { incomplete_checks: undefined, log_excerpt: undefined, ongoing_errors: undefined, corosync: undefined };
   return { ...answer, sections: { ...sections, ...dropped }, inText: { ...inText, ...dropped }, notes: [], next: [] };
 }
 
@@ -125,11 +125,13 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
   const stoppedAfter = lastGuest ?? examination.facts.nextGroupPage.data;
   const moreGuests = `time ran out after guest ${lastGuest}: ${scan?.read ?? 0} of ${guests.length} guests on this page`;
   const isCutShort = verdict.unchecked.some(({ skipped }) => skipped === 'budget');
-  const journal = journalNotes(examination, args, namesChecks(args));
+  const ongoingErrors = await readOngoingErrors(call, examination, args.vmid);
+  const journal = journalNotes(examination, args, { isNamed: namesChecks(args), hasErrors: ongoingErrors !== undefined });
   const answer = healthAnswer(examination, {
     ...args,
     context: rowContext(base.inventory.guests, call.missing, call.session.name),
     picksColumns,
+    ongoingErrors,
     isPart: stoppedAfter !== undefined || from > 0,
     keyPrefix: [from, end ?? stoppedAfter ?? OPEN_END],
     unfinished:
@@ -156,17 +158,11 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
   return { ...answer, sections, gaps: mergeGaps(answer.gaps, excerpt, corosync) };
 }
 
-/** A task counts a mail as sent once the node's own mail server has it. */
-const TO_DELIVERY = withJournal(
-  undefined,
-  see('get_incident_timeline', "since=7d shows mail that the nodes couldn't deliver, which these checks don't see."),
-);
-
 function areaSteps({ area = [] }: Args, { facts, inventory }: Examination): readonly Words[] {
   const isAbsent = (name: Area): boolean =>
     (name === 'ceph' && facts.ceph.data === 'absent') || (name === 'cluster' && inventory.nodes.length === 1);
   const present = area.filter((name) => !isAbsent(name));
-  return [...(area.includes('notifications') ? [TO_DELIVERY] : []), ...present.flatMap((name) => OPTIONAL_STEPS[name] ?? [])];
+  return present.flatMap((name) => OPTIONAL_STEPS[name] ?? []);
 }
 
 function checksFrom(from: number, asked: readonly Check[]): readonly Check[] {

@@ -2,17 +2,6 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
 import { linesOf } from '../../../test/support/read-answer.ts';
 
-test('the checks of notifications lead to the journal, which alone shows undelivered mail', async () => {
-  const h = await openHarness({ role: 'logs', frozenClock: true, coarseHistory: true });
-  onTestFinished(() => h.close());
-  const leadsOn = async (area, journal = 'allowed') =>
-    linesOf((await h.call('check_health', { area: [area] }, { journal })).text, 'Next').some((line) =>
-      line.includes('get_incident_timeline'),
-    );
-  expect([await leadsOn('notifications'), await leadsOn('certificates')]).toEqual([true, false]);
-  expect(await leadsOn('notifications', 'switched-off')).toBe(false);
-});
-
 function withGraveOsds(status) {
   const checks = { OSD_DOWN: { ...status.health.checks.OSD_DOWN, severity: 'HEALTH_ERR' } };
   return { ...status, health: { status: 'HEALTH_ERR', checks } };

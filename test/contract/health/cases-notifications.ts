@@ -21,6 +21,12 @@ const only = (...lines: string[]) => {
 };
 const replicated = { replication: { jobs: [replication('100-0')], clockOffset: 0 } };
 
+const postfix = { ...target('mail'), type: 'sendmail' };
+const onlyMail = notifications([postfix, target('unused')], matcher('m', ['mail']));
+const stuck = (days: number, ...nodes: string[]) => ({
+  journal: new Map(nodes.map((node) => [node, { faults: [], stuckMail: { from: 0, to: days * 86_400, status: 'deferred' } }])),
+});
+
 export const cases: Cases = {
   'PVE-M01': {
     fires: notifications([target('a', false)], matcher('m', ['a'])),
@@ -81,5 +87,14 @@ export const cases: Cases = {
     on: ['target chat'],
     second: { undelivered: ['chat', 'mail'].map((target) => ({ node: 'n1', target, error: 'http status: 400' })) },
     near: [{ undelivered: [] }],
+  },
+  'PVE-M09': {
+    fires: { ...onlyMail, ...stuck(3, 'n1') },
+    on: ['n1'],
+    second: { ...onlyMail, ...stuck(3, 'n1', 'n2') },
+    near: [
+      { ...onlyMail, ...stuck(1, 'n1') },
+      { ...notifications([postfix, target('relay')], matcher('m', ['mail', 'relay'])), ...stuck(3, 'n1') },
+    ],
   },
 };

@@ -1,6 +1,14 @@
-import { counted, shortList } from '../../../answer/units.ts';
+import { counted, formatDuration, shortList } from '../../../answer/units.ts';
 import { groupBy } from '../../../collections/group-by.ts';
-import { type Cause, type Change, CLUSTER, type Finding, type FindingTarget, onObject } from '../../../findings/finding.ts';
+import {
+  type Cause,
+  type Change,
+  CLUSTER,
+  type Finding,
+  type FindingTarget,
+  onNode,
+  onObject,
+} from '../../../findings/finding.ts';
 import { shortenError } from '../../../logs/error-line.ts';
 import { backupJobTitle } from '../../../pve/backups/read-jobs.ts';
 import { isUnheard, mailsDirectly, workingMatchers } from '../../../pve/tasks/failure-recipients.ts';
@@ -10,8 +18,13 @@ import {
   type Notifications,
   plainValue,
 } from '../../../pve/tasks/read-notifications.ts';
+import { DAY } from '../../../time/durations.ts';
+import { see } from '../../../words/phrase.ts';
 import { shellWord } from '../../../words/shell-word.ts';
 import { type Check, defineCheck } from './define-check.ts';
+
+/** A relay's outage or greylisting is over sooner. */
+const STUCK_MAIL_S = 2 * DAY;
 
 /** Health checks for notification targets, matchers and metric servers. */
 export const notificationChecks: readonly Check[] = [
@@ -183,7 +196,37 @@ export const notificationChecks: readonly Check[] = [
         return { on: { name: `target ${target}`, object: target }, evidence, figures };
       }),
   }),
+  defineCheck({
+    id: 'PVE-M09',
+    area: 'notifications',
+    about: 'node',
+    severity: 'warning',
+    resolves: 'silently',
+    what: 'Mail has not been delivered for days',
+    why: "the node's own mail server is the only notification target, so failures go unnoticed",
+    remark: 'give Postfix a relay that works, or add another target under Datacenter > Notifications, and send a test',
+    command: 'ssh <node> journalctl -t postfix/smtp --since yesterday --no-pager',
+    next: see('get_incident_timeline', 'node=<node> service=postfix since=24h'),
+    needs: ['journal', 'notifications'],
+    quotesNothing: true,
+    judge: ({ journal, notifications }) => {
+      if (!reliesOnLocalMail(notifications)) return [];
+      return [...journal].flatMap(([node, { stuckMail }]) => {
+        if (stuckMail === undefined) return [];
+        const { from, to, status } = stuckMail;
+        if (to - from < STUCK_MAIL_S) return [];
+        return { on: onNode(node), evidence: `mail is ${status}, and none has left for at least ${formatDuration(to - from)}` };
+      });
+    },
+  }),
 ];
+
+/** An SMTP target talks to its server itself, without the node's Postfix. */
+function reliesOnLocalMail(notifications: Notifications): boolean {
+  const names = workingMatchers(notifications).flatMap(({ targets }) => targets);
+  const inUse = notifications.targets.filter(({ name, enabled }) => enabled && names.includes(name));
+  return inUse.length > 0 && inUse.every(({ type }) => type === 'sendmail');
+}
 
 /** Nothing is lost while the matcher has another target, or another matcher passes on everything. */
 function lostTarget(matcher: NotificationMatcher, target: string, how: string, notifications: Notifications): Finding {

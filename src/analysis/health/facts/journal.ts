@@ -8,6 +8,7 @@ import type { Fault } from '../../../logs/digest.ts';
 import { troubleIn } from '../../../logs/digest-lines.ts';
 import { FAULTS, troubleName } from '../../../logs/faults.ts';
 import { canEndNode } from '../../../logs/incidents.ts';
+import type { StuckMail } from '../../../logs/stuck-mail.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { type NodeDigest, readBootDigest, readLastDayDigests } from '../../../pve/logs/read-digest.ts';
 import { type Disk, readDisks } from '../../../pve/nodes/read-disks.ts';
@@ -28,6 +29,7 @@ import { taskFacts } from './tasks.ts';
 
 export interface LoggedFaults {
   readonly faults: readonly Fault[];
+  readonly stuckMail?: StuckMail | undefined;
   /** The node's disks, without SMART. Undefined if no fault concerns one, or if they couldn't be read. */
   readonly disks: readonly Disk[] | undefined;
   /** True if no time was left to read the disks. */
@@ -99,7 +101,7 @@ async function readCrashCauses({ call, brief, once }: ReadContext): Promise<Fact
 /** Adds the list of a node's disks where a fault concerns one. */
 export async function withDisks(
   call: Call,
-  digests: readonly Pick<NodeDigest, 'node' | 'faults'>[],
+  digests: readonly Pick<NodeDigest, 'node' | 'faults' | 'stuckMail'>[],
 ): Promise<Fact<PerNode<LoggedFaults>>> {
   const troubled = digests.filter(({ faults }) => faults.some(({ kind }) => FAULTS[kind].part === 'disk'));
   // If the request fails, the finding says that it can't tell whether the disk is in use.
@@ -111,7 +113,12 @@ export async function withDisks(
   const disks = new Map(results.map(({ item, data }) => [item, data]));
   const why = 'no time was left to see whether the disks with errors are in use; check=N18 does that';
   return {
-    data: new Map(digests.map(({ node, faults }) => [node, { faults, disks: disks.get(node), isLate: left.includes(node) }])),
+    data: new Map(
+      digests.map(({ node, faults, stuckMail }) => [
+        node,
+        { faults, stuckMail, disks: disks.get(node), isLate: left.includes(node) },
+      ]),
+    ),
     omissions: left.length === 0 ? [] : [{ why, what: 'disks', nodes: left, isLate: true }],
   };
 }

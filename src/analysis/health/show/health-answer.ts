@@ -46,6 +46,7 @@ export const healthOutput = {
   findings: table(findingColumns),
   incomplete_checks: table({ checks: text(), nodes: list(), run: text('no or partly'), why: text() }),
   log_excerpt: prose("with vmid=, of the guest's newest task that failed or warned"),
+  ongoing_errors: prose('errors that keep coming in the journal; not findings'),
   judged: table({ check: extra(text()) }, 'for comparing one answer with another'),
   not_judged: table(
     { check: extra(text()), nodes: extra(list()), reasons: extra(list()) },
@@ -87,6 +88,8 @@ interface AnswerOptions extends CheckSelection {
   readonly ignored?: boolean | undefined;
   readonly context: RowContext;
   readonly picksColumns: boolean;
+  /** Quotes the journal. */
+  readonly ongoingErrors?: string | undefined;
   /** True if other pages cover other guests. */
   readonly isPart?: boolean;
   /** Begins the sort key of each row. */
@@ -104,7 +107,7 @@ const BRIEF_CHARS = 6_400;
 
 export function healthAnswer(result: HealthResult, showing: AnswerOptions): HealthAnswer {
   const { verdict } = result;
-  const { context, severity: minimum = 'info', picksColumns, isPart = false } = showing;
+  const { context, severity: minimum = 'info', picksColumns } = showing;
   const isDetailed = namesChecks(showing);
   // Someone who names checks or columns is after the findings themselves, so none is folded into its cause.
   const folds = !picksColumns && !isDetailed;
@@ -115,12 +118,13 @@ export function healthAnswer(result: HealthResult, showing: AnswerOptions): Heal
   const answer: HealthAnswer = {
     output: isDetailed ? detailed : undefined,
     broken: result.outages,
-    headline: unansweredFirst(result, headlineOf(result, folds ? troubles : groups, minimum, isPart)),
+    headline: unansweredFirst(result, headlineOf(result, folds ? troubles : groups, showing)),
     sections: {
       verdict: verdictRecord(result, troubles, showing),
       counts: countsRecord(verdict, minimum),
       findings: paged(rows, showing),
       incomplete_checks: uncheckedRows(incomplete),
+      ongoing_errors: showing.ongoingErrors,
       ...forComparison(verdict),
       ignored: showing.ignored === true ? acceptedRows(verdict) : undefined,
     },
@@ -129,13 +133,22 @@ export function healthAnswer(result: HealthResult, showing: AnswerOptions): Heal
       ...(isDetailed && !picksColumns && { findings: paged(explainedRows(rowEach(groups), context, titleOf), showing) }),
       incomplete_checks: uncheckedRows(incomplete.filter(({ needs }) => needs === undefined)),
     },
-    inView: { ...viewSections(troubles, verdict.accepted, context), unseen: unseenRows(verdict), ...showing.inView },
+    inView: {
+      ...viewSections(troubles, verdict.accepted, context),
+      unseen: unseenRows(verdict),
+      ...showing.inView,
+      // Reports and mails are made from the view's data, and hold no line of a journal.
+      ongoing_errors: undefined,
+    },
     kept: () => runResultsOf(result, (on) => labelOf(on, context)),
     gaps: explainedBy(
       'incomplete_checks says why',
       mergeGaps(result.gaps, gapsOf(verdict.unchecked, hiddenData, result.gaps.hidden)),
     ),
-    notes: [...showing.notes, ...acceptedNotes(isPart ? [] : verdict.lapsed, result.acceptedFault, verdict.entries.skipped)],
+    notes: [
+      ...showing.notes,
+      ...acceptedNotes(showing.isPart ? [] : verdict.lapsed, result.acceptedFault, verdict.entries.skipped),
+    ],
     next: [...stepsFor(troubles, showing), ...optionalSteps(verdict.findings), ...showing.next],
   };
   if (!folds) return answer;
@@ -214,16 +227,19 @@ function acceptedRows({ accepted }: HealthVerdict) {
 /** Maximum number of things that the headline names as not looked at. */
 const MAX_UNSEEN = 4;
 
-function headlineOf(result: HealthResult, rows: readonly FindingGroup[], minimum: Severity, soFar: boolean): string {
+function headlineOf(result: HealthResult, rows: readonly FindingGroup[], showing: AnswerOptions): string {
+  const { severity: minimum = 'info', isPart: soFar = false, ongoingErrors } = showing;
   const { verdict } = result;
   const { run, total, unchecked, accepted } = verdict;
   if (run.length === 0) return total <= 1 ? 'The check could not be run' : `None of the ${total} checks could be run`;
   const grade = minimum === 'info' ? '' : ` ${minimum} or worse`;
-  const none = isComplete(verdict) && !soFar ? `Nothing${grade} found` : `No findings${grade} in what could be checked`;
+  const nothing = ongoingErrors === undefined ? `Nothing${grade} found` : `No findings${grade}`;
+  const none = isComplete(verdict) && !soFar ? nothing : `No findings${grade} in what could be checked`;
   const partly = new Set(unchecked.filter((u) => !u.whole && hidesTrouble(u)).map(({ check }) => check)).size;
   return [
     `${soFar ? 'On this page: ' : ''}${rows.length === 0 ? none : countsOf(rows, minimum)}`,
     `${run.length} of ${total} checks run${partly === 0 ? '' : `, ${partly} of them incomplete`}`,
+    ongoingErrors !== undefined && 'errors keep coming in the journal',
     accepted.length > 0 && `${accepted.length} accepted, not shown`,
     notLookedAt(withoutUnanswered(result), MAX_UNSEEN),
   ]

@@ -16,14 +16,24 @@ export function unseenJournal({ facts }: Examination) {
   );
 }
 
-/** @param isNamed true if the call named its checks, and so must hear of one that couldn't run */
-export function journalNotes({ facts, verdict }: Examination, { node, vmid }: Partial<Focus>, isNamed = false): NotesAndSteps {
+interface Occasion {
+  /** True if the call named its checks, and so must hear of one that couldn't run. */
+  readonly isNamed?: boolean;
+  /** True if the answer names errors that keep coming. */
+  readonly hasErrors?: boolean;
+}
+
+export function journalNotes(
+  { facts, verdict }: Examination,
+  { node, vmid }: Partial<Focus>,
+  { isNamed = false, hasErrors = false }: Occasion = {},
+): NotesAndSteps {
   const { data, omissions } = facts.journal;
   const wasAsked = data !== undefined || omissions.length > 0;
   const hasAlarm = verdict.findings.some(({ severity }) => severity !== 'info');
   const absence = omissions.find(({ skipped }) => skipped === 'absent');
   const owesNote = isNamed && absence !== undefined;
-  if (!wasAsked || (hasAlarm && !owesNote)) return { notes: [], next: [] };
+  if (!wasAsked || (hasAlarm && !owesNote && !hasErrors)) return { notes: [], next: [] };
   const subject = vmid === undefined ? node && `node=${node} ` : `vmid=${vmid} `;
   const shows = absence === undefined ? 'unusual journal lines, tasks and peaks' : 'the tasks, boots and peaks';
   return {

@@ -33,7 +33,7 @@ export function checksFor({ guest, isNode = false }: Subject): readonly Check[] 
   return healthChecks.filter((check) => {
     const { area, about } = check;
     if (about === 'guest' && area !== 'nodes') return guest !== undefined;
-    if (FAILOVER.has(check) || area === 'backups') return false;
+    if (FAILOVER.has(check) || area === 'backups' || area === 'notifications') return false;
     return INFRASTRUCTURE.has(area) || (isNode && about === 'node');
   });
 }

@@ -1,0 +1,32 @@
+/** Whether a node's Postfix gets its mail out. The result holds no text from the journal. */
+
+import type { Period } from '../time/period.ts';
+import type { Bucket } from './tally.ts';
+
+/** A time in which every attempt to deliver failed. */
+export interface StuckMail extends Period {
+  /** How the last attempt ended. */
+  readonly status: 'deferred' | 'bounced';
+}
+
+/** @param buckets oldest first */
+export function stuckMailIn(buckets: readonly Bucket[], period: Period): StuckMail | undefined {
+  const ofMail = buckets.filter(({ template }) => template.family === 'mail');
+  // Mail to root is delivered on the node itself even while none can leave it.
+  const outgoing = ofMail.filter(({ template }) => !template.program.endsWith('/local'));
+  const sent = outgoing.findLast((bucket) => statusOf(bucket) === 'sent')?.last ?? 0;
+  const failed = outgoing.filter((bucket) => bucket.first > sent && statusOf(bucket) !== undefined);
+  const newest = failed.at(-1);
+  if (newest === undefined || newest.last < period.from) return undefined;
+  const queued = failed.reduce((time, bucket) => Math.min(time, bucket.first - delayOf(bucket)), newest.first);
+  return { from: Math.max(queued, sent), to: newest.last, status: statusOf(newest) === 'bounced' ? 'bounced' : 'deferred' };
+}
+
+function statusOf({ template }: Bucket): string | undefined {
+  return /, status=(sent|deferred|bounced)\b/.exec(template.text)?.[1];
+}
+
+/** How long the message had been queued, in seconds. That can reach further back than the journal was read. */
+function delayOf({ message }: Bucket): number {
+  return Number(/, delay=(\d+)/.exec(message.abridged)?.[1] ?? 0);
+}
