@@ -39,7 +39,7 @@ import { readBeforeTask } from './read-before-task.ts';
 import { lockHolderText } from './read-lock-holder.ts';
 import { readTaskConfig, startSettingsText } from './read-task-config.ts';
 import { readTaskJournal } from './read-task-journal.ts';
-import { taskHeadline } from './task-headline.ts';
+import { IGNORES_RESULTS, taskHeadline } from './task-headline.ts';
 import { subjectSteps } from './task-next.ts';
 
 const DEFAULT_LINES = 30;
@@ -214,6 +214,9 @@ export const getTask = defineTool({
       // If the log says what went wrong, a fault nearby is likelier to be chance than the cause.
       next: [
         ...(isOpen ? [...around, ...ofSubject] : [...ofSubject, ...around]),
+        ...(IGNORES_RESULTS.has(parts.type)
+          ? [see('list_recent_tasks', `node=${node} since=${isoTime(start)} state=problem shows any guest that failed.`)]
+          : []),
         ...optionalSteps(examined.data?.findings ?? [], examined.data?.dependencies),
       ],
       *shorter() {

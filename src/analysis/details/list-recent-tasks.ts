@@ -152,6 +152,7 @@ export const listRecentTasks = defineTool({
     const reach = hasDropped ? '; the oldest tasks of this period are no longer listed' : '';
     const byState = state === undefined || state === 'problem' ? summary(tasks) : '';
     const stuck = hung.length === 0 ? '' : `; ${counted(hung.length, 'running task')} may be stuck`;
+    const nearMiss = tasks.length === 0 ? nearMissClause(args, reading.data.tasks.filter(isInSpan), inventory) : '';
     const rowOf = ({ count, since, recovery, ...t }: Task & Streak) => ({
       ...t,
       took: t.end === undefined || t.start === undefined ? undefined : t.end - t.start,
@@ -164,7 +165,7 @@ export const listRecentTasks = defineTool({
     const recoveries = new Map(rows.map(({ last, recovery }) => [last, recovery]));
     const everyRun = tasks.map((task) => rowOf({ ...task, ...streakOf([task]), recovery: recoveries.get(task) }));
     return {
-      headline: `${total}${rest}${caveat}${byState}${reach}${stuck}${lockHolder.data ?? ''}`,
+      headline: `${total}${rest}${caveat}${byState}${nearMiss}${reach}${stuck}${lockHolder.data ?? ''}`,
       sections: {
         tasks: { rows: keyed.map(rowOf), key: sortKey },
         depends_on: examined.data && faultRows(examined.data, args.node),
@@ -214,6 +215,17 @@ export const listRecentTasks = defineTool({
 function toQuote(rows: readonly (Task & Streak)[], state: Filters['state']): (Task & Streak) | undefined {
   const troubled = rows.filter((row) => isTroubled(row) && (isTrouble(state) || row.recovery === undefined));
   return troubled.toSorted(newestTaskFirst)[0];
+}
+
+/** The failures that the filters leave out, but that "0 failed tasks" would seem to deny. */
+function nearMissClause(filters: Filters, tasks: readonly Task[], { guests }: Inventory): string {
+  if (filters.state !== 'failed' && filters.state !== 'problem') return '';
+  const died = tasks.filter(filterOf({ ...filters, state: 'unknown' }));
+  if (died.length > 0) return `, but ${died.length} ended without a result (state=problem)`;
+  const host = guests.find(({ vmid }) => vmid === filters.vmid)?.node;
+  const failed = tasks.filter(filterOf({ ...filters, vmid: undefined }));
+  const jobs = failed.filter((task) => task.node === host && does(task, 'backup') && taskVmid(task) === undefined);
+  return jobs.length === 0 ? '' : ` of its own, but ${counted(jobs.length, 'backup run')} for several guests failed on ${host}`;
 }
 
 function runsSince(task: Task, time: number): boolean {

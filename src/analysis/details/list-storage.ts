@@ -87,7 +87,7 @@ export const listStorage = defineTool({
     const live = await readVerifiedState(call, wantsSpace ? reported : reported.filter((s) => s.shared), inventory);
     const { free, silent } = live.data;
     const matching = reported.map((s) => withLiveState(s, silent));
-    const found = matching.filter((s) => args.state === undefined || s.state === args.state);
+    const found = matching.filter((s) => args.state === undefined || hasState(s, args.state));
     const unsure =
       args.state === undefined || args.state === 'disabled'
         ? []
@@ -96,14 +96,14 @@ export const listStorage = defineTool({
     const everyNode = inventory.nodes.length;
     const sharing = byFileSystem(found).flatMap((group) => (group.length < 2 ? [] : group.map(storageLabel).join(', ')));
     const onRoot = found.filter((s) => isOnRoot(s, inventory.nodes));
-    const away = found.filter((s) => s.state === 'inactive' || s.unreachableFrom.length > 0);
+    const away = found.filter((s) => hasState(s, 'inactive'));
     const { data: examined, ...unexamined } = await examineStorages(call, inventory, { storages: found, silent, node });
     const lost = examined.dependencies.filter(({ kind, name }) => kind === 'storage' && away.some((s) => s.storage === name));
     const journal = await readStorageLines(call, away, lost, examined);
     const gaps = mergeGaps(definitions, live, reportGaps(inventory, asked), unexamined, journal);
     const worst = worstFinding(examined);
     const space = room(found, free);
-    const opening = `${amount(found, all, definitions)}${args.state === undefined ? counts(found) : ` (state: ${args.state})`}`;
+    const opening = `${amount(found, all, definitions)}${args.state === undefined ? counts(found, worst?.severity === 'critical') : ` (state: ${args.state})`}`;
     const line = firstLine(opening, [findingClauses(worst, examined), space], gaps);
     const shown = examinedSections(examined, lost);
     const rows = found.map((s) => ({
@@ -148,6 +148,11 @@ export const listStorage = defineTool({
     };
   },
 });
+
+/** A shared storage can be available on some nodes, and inactive on others. */
+function hasState(storage: Storage, state: Storage['state']): boolean {
+  return storage.state === state || (state === 'inactive' && storage.unreachableFrom.length > 0);
+}
 
 /** Sort order of storage states. Within a state, the fullest storage comes first. */
 const ORDER: readonly string[] = ['inactive', 'available', 'unknown', 'disabled'];
@@ -223,7 +228,7 @@ function room(storages: readonly Storage[], free: ReadonlyMap<Storage, number>):
 }
 
 /** Builds a suffix such as `: 2 inactive, 1 disabled` or `, all available`; empty if there are no storages. */
-function counts(storages: readonly Storage[]): string {
+function counts(storages: readonly Storage[], isCritical: boolean): string {
   const parts: string[] = (['inactive', 'disabled', 'unknown'] as const).flatMap((state) => {
     const n = names(storages.filter((s) => s.state === state));
     return n === 0 ? [] : [`${n} ${state}`];
@@ -232,5 +237,6 @@ function counts(storages: readonly Storage[]): string {
   if (halfway > 0) parts.push(`${halfway} unreachable from some nodes`);
   if (storages.length === 0) return '';
   if (parts.length > 0) return `: ${parts.join(', ')}`;
+  if (isCritical) return '';
   return names(storages) === 1 ? ', available' : ', all available';
 }

@@ -30,6 +30,9 @@ const ENDINGS: Readonly<Record<TaskState, string>> = {
   closed: 'ended when its console was closed',
 };
 
+/** These end with OK whatever became of the tasks that they started, and don't log it. */
+export const IGNORES_RESULTS: ReadonlySet<string> = new Set(['migrateall', 'stopall', 'suspendall']);
+
 /** The sections have the whole of a quote that is shortened. */
 const QUOTED_CHARS = [FIRST_LINE_CHARS, 200, 170, 140, 100];
 
@@ -40,7 +43,7 @@ export function taskHeadline(task: TaskFacts, gaps: Gaps): FirstLine {
   return firstLine(`Task ${type}${id === '' ? '' : ` ${id}`} on ${node} ${ending}`, [wordings], gaps, ': ');
 }
 
-function resultOf({ status, cause, errors, guests }: TaskFacts): { ending: string; quote: string | undefined } {
+function resultOf({ type, status, cause, errors, guests }: TaskFacts): { ending: string; quote: string | undefined } {
   const { state, exitStatus = '' } = status;
   const warnings = state === 'warning' ? /^WARNINGS: (\d+)$/.exec(exitStatus)?.[1] : undefined;
   const ending = warnings === undefined ? ENDINGS[state] : `ended with ${counted(Number(warnings), 'warning')}`;
@@ -53,6 +56,8 @@ function resultOf({ status, cause, errors, guests }: TaskFacts): { ending: strin
       quote: `${whose}${describeError(worst)}`,
     };
   }
+  if (state === 'ok' && IGNORES_RESULTS.has(type))
+    return { ending: "finished; each guest's own task has its result", quote: cause };
   const saysMore = warnings === undefined && exitStatus !== '' && exitStatus !== 'OK';
   return { ending, quote: cause ?? (saysMore ? exitStatus.replace(/^\d+$/, 'exit status $&') : undefined) };
 }

@@ -207,6 +207,7 @@ function leftOutNotes(filters: Filters, listed: readonly Listed[], inventory: In
   const nameless = query === undefined ? undefined : namelessNote(inventory);
   const others = status === undefined || status === 'unknown' ? [] : listed.filter(filterOf({ ...filters, status: 'unknown' }));
   return [
+    ...(/[*?|^$[,]/.test(query ?? '') ? ['query= is literal text: a part of one name, vmid or tag, without wildcards.'] : []),
     ...(nameless === undefined ? [] : [nameless]),
     ...(others.length === 0
       ? []

@@ -88,8 +88,10 @@ async function listAllSnapshots(
   const all = scan.results.flatMap(({ guest: { vmid, name }, data }) =>
     data.snapshots.map((snapshot) => ({ ...snapshot, vmid, guest: name })),
   );
+  const unread = guests.length - scan.results.length;
+  const ofUnread = all.length === 0 && unread > 0 ? `; the snapshots of ${counted(unread, 'guest')} weren't read` : '';
   return {
-    headline: `${counted(scan.results.length, `${visiblePrefix(visible)}guest`)}${scan.results.length === 0 ? '' : `: ${describeSnapshots({ snapshots: all }, call.now())}`}`,
+    headline: `${counted(scan.results.length, `${visiblePrefix(visible)}guest`)}${scan.results.length === 0 ? '' : `: ${describeSnapshots({ snapshots: all }, call.now())}`}${ofUnread}`,
     sections: {
       snapshots: {
         // Parent and depth only make sense in the tree of a single guest.

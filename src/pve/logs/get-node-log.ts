@@ -87,6 +87,7 @@ export const getNodeLog = defineTool({
       notes: [
         ...ofPeriod,
         ...(search?.notes ?? []),
+        ...(source === 'ceph' && log.length === 0 ? ['Only a node with a Ceph monitor has this log.'] : []),
         ...(source === 'firewall' && shown.length > 0 ? ["Times in the log are in the node's time zone."] : []),
         ...(isCut
           ? [

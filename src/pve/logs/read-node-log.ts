@@ -1,7 +1,7 @@
 import { lineOf } from '../../answer/shown-text.ts';
 import { isoTime } from '../../answer/units.ts';
 import { byText, intOf, listOf, numberOf, textOf, timeOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, mergeGaps } from '../../api/reading.ts';
+import { attempt, type Gaps, mergeGaps, truncationGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { PRIORITIES } from '../../logs/journal-entry.ts';
 import type { Call } from '../api/call.ts';
@@ -10,6 +10,8 @@ import type { Guest } from '../inventory/read-inventory.ts';
 /** Maximum number of lines that a search reads, newest first. */
 export const MAX_SEARCHED = 5_000;
 const MAX_LINE_CHARS = 500;
+/** The cluster log is a ring of 128 KiB. With so many entries, it may have dropped older ones. */
+const FULL_CLUSTER_LOG = 500;
 
 /** What to read from a log. Times are seconds since the epoch. */
 export interface LogQuery {
@@ -108,7 +110,10 @@ export async function readClusterLog(
   const filtered = query.node !== undefined || query.since !== undefined || query.until !== undefined;
   const max = filtered ? MAX_SEARCHED : query.lines;
   const [got, gaps] = await Promise.all([call.get('/cluster/log', {}, { max }), clusterLogCoverage(call)]);
-  const lines = parseClusterLog(got.data)
+  const entries = parseClusterLog(got.data);
+  const oldest = entries.at(-1)?.time ?? 0;
+  const hasDropped = entries.length >= FULL_CLUSTER_LOG && oldest > (query.since ?? query.until ?? oldest);
+  const lines = entries
     .filter(
       (entry) =>
         (query.node === undefined || entry.node === query.node) &&
@@ -122,7 +127,7 @@ export async function readClusterLog(
       total: filtered || lines.length < max ? lines.length : undefined,
       since: query.since,
     },
-    gaps,
+    gaps: mergeGaps(gaps, truncationGaps(hasDropped, `the cluster log only goes back to ${isoTime(oldest)}`)),
   };
 }
 

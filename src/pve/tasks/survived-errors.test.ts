@@ -26,6 +26,8 @@ test.each([
   ['ERROR: file has vanished: "/proc/77/root/var/spool/a"', 'vanished', 'neither'],
   ["ERROR: command 'umount -l /mnt/vzsnap0' failed: exit code 32", 'clean-up', 'neither'],
   ['INFO: 2027/01/02 ERROR : upload refused', 'program', 'neither'],
+  ['Check VM 102: skip VM 102 - precondition check failed:', 'error', 'result'],
+  ["Could not remove disk 'tank:vm-100-disk-0', check manually: dataset is busy", 'error', 'result'],
   ['ERROR: words that nobody has seen before', 'error', 'result'],
 ])('%s', (line, kind, bearsOn) => {
   expect(judged(...saved(100, line))).toEqual([[100, kind, bearsOn]]);

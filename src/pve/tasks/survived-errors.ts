@@ -38,10 +38,11 @@ const STILL_FROZEN = /\bskipping guest \w+ freeze - already frozen/;
 
 const HOOK_ERROR = /^hookscript error for \d+ on /;
 
-/** Snapshots, clones, starts and bulk starts log their errors without that mark. */
+/** Snapshots, clones, starts, removals and bulk actions log their errors without that mark. */
 const UNMARKED_ERRORS: readonly RegExp[] = [
   /fsfreeze-\w+'? (?:failed|problems)|\bunable to (?:freeze|thaw) guest|\bfreezing guest fs failed/,
   /^Starting (?:VM|CT) \d+ failed/,
+  /\bskip VM \d+ - precondition check failed|^Could not remove disk /,
   STILL_FROZEN,
   HOOK_ERROR,
 ];

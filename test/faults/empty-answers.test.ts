@@ -1,0 +1,68 @@
+/** An empty or reassuring answer mustn't deny what the call has read, or has failed to read. */
+
+import { afterAll, afterEach, expect, test } from 'vitest';
+import { taskHeadline } from '../../src/analysis/details/task-headline.ts';
+import { NO_GAPS } from '../../src/api/reading.ts';
+import { openHarness } from '../support/harness.ts';
+import { linesOf, tableOf } from '../support/read-answer.ts';
+
+const h = await openHarness({ role: 'logs', frozenClock: true, coarseHistory: true });
+const now = Math.floor(h.demo.now() / 1000);
+afterAll(() => h.close());
+afterEach(() => {
+  h.demo.faults.clear();
+  h.session.clearCache();
+});
+
+function serve(match: RegExp, change: (data) => unknown): void {
+  h.demo.faults.add({
+    kind: 'changed',
+    match,
+    change: ({ body }) => ({ body: JSON.stringify({ data: change(JSON.parse(body).data) }) }),
+  });
+}
+
+const ask = async (tool: string, args: object): Promise<string> => (await h.call(tool, { ...args })).text;
+const headline = async (tool: string, args: object) => (await ask(tool, args)).split('\n')[0];
+
+test.each([
+  ['OK', {}, /^0 failed tasks$/],
+  ['unexpected status', {}, /^0 failed tasks, but 1 /],
+  ['job errors', { vmid: 100 }, /^0 failed tasks of its own, but 1 /],
+  ['job errors', { vmid: 100, type: 'start' }, /^0 failed tasks$/],
+])('a backup job that ended with "%s", and the filters %j', async (status, filters, wanted) => {
+  const upid = `UPID:pve1:00000001:00000001:${(now - 99).toString(16).toUpperCase()}:vzdump::root@pam:`;
+  serve(/\/tasks(?:\?|$)/, () => [{ upid, node: 'pve1', type: 'vzdump', starttime: now - 99, endtime: now - 9, status }]);
+  expect(await headline('list_recent_tasks', { node: 'pve1', state: 'failed', ...filters })).toMatch(wanted);
+});
+
+test("a bulk action that ignores its guests' results hasn't succeeded", () => {
+  const task = { id: '', node: 'n1', status: { state: 'ok', exitStatus: 'OK' }, errors: [], guests: [] };
+  const succeeded = (type: string) => taskHeadline({ ...task, type }, NO_GAPS).headline.includes('succeeded');
+  expect(['startall', 'migrateall'].map(succeeded)).toEqual([true, false]);
+});
+
+test('a storage that one node has lost is among the inactive ones', async () => {
+  serve(/cluster\/resources/, (rows) =>
+    rows.map((row) => (row.id === 'storage/pve2/nas-backup' ? { ...row, status: 'unknown' } : row)),
+  );
+  expect(tableOf(await ask('list_storage', { state: 'inactive' })).map(({ storage }) => storage)).toContain('nas-backup');
+});
+
+test("no snapshots counts the guests that weren't read", async () => {
+  serve(/qemu\/\d+\/snapshot/, () => []);
+  serve(/lxc\/\d+\/snapshot/, () => 'odd');
+  expect(await headline('list_snapshots', {})).toMatch(/no snapshots; .* 7 guests/);
+});
+
+test('a cluster log that has dropped the start of the period is partial', async () => {
+  serve(/cluster\/log/, () => Array.from({ length: 800 }, (_, n) => ({ time: now - n, msg: 'successful auth' })));
+  const isCut = async (since: string) =>
+    (await ask('get_node_log', { source: 'cluster', grep: 'fail', since })).includes('only goes back');
+  expect([await isCut('1d'), await isCut('5m')]).toEqual([true, false]);
+});
+
+test("a wildcard in list_guests' query gets a note", async () => {
+  const notes = async (query: string) => linesOf(await ask('list_guests', { query }), 'Note').length;
+  expect(await notes('web*')).toBe((await notes('absent')) + 1);
+});
