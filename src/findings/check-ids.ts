@@ -166,6 +166,7 @@ export type CheckId =
   | 'PVE-M06'
   | 'PVE-M07'
   | 'PVE-M08'
+  | 'PVE-M09'
   | 'PVE-N01'
   | 'PVE-N02'
   | 'PVE-N03'

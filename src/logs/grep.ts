@@ -6,7 +6,7 @@
 import { counted } from '../answer/units.ts';
 import { compilePattern, type Pattern } from './pattern.ts';
 
-export interface Alternative {
+interface Alternative {
   readonly text: string;
   /** Undefined if the text has no syntax of a regular expression. */
   readonly pattern: Pattern | undefined;

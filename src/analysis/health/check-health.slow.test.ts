@@ -351,7 +351,9 @@ describe('what could not be checked', () => {
     expect(besides(visible, found(answer))).toMatchInlineSnapshot(`{}`);
     expect(answer.summary).toMatch(/; \d+ of \d+ checks run/);
     expect(left(answer, 'Q01')?.run).toBe('no');
-    expect(runOf(answer, checksIn('ha', 'backups', 'tasks', 'notifications', 'access', 'ceph'))).toMatchInlineSnapshot(`"H11"`);
+    expect(runOf(answer, checksIn('ha', 'backups', 'tasks', 'notifications', 'access', 'ceph'))).toMatchInlineSnapshot(
+      `"H11, M09"`,
+    );
     expect(new Set(answer.hidden.map((h) => h.privilege))).toEqual(
       new Set([
         'Sys.Audit',
