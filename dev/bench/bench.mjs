@@ -3,21 +3,25 @@
  * our start-up time with that of a minimal SDK server. Read the ratios, not the milliseconds.
  *
  * npm run bench [-- --runs 9] [-- --journal]; --journal measures only the digest of a journal
+ * npm run bench -- --against DIR only compares this build with the one in another checkout
  */
-import { execFile, spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus, tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { createInterface } from 'node:readline';
+import { join, resolve } from 'node:path';
 import { parseArgs, promisify } from 'node:util';
 import { backupRows } from './backup-rows.mjs';
 import { bundle } from './bundle.mjs';
 import { healthRows } from './health-rows.mjs';
 import { journalRows } from './journal-rows.mjs';
 import { placementRows } from './placement-rows.mjs';
+import { sideBySideRows } from './side-by-side-rows.mjs';
 import { startCluster } from './start-cluster.mjs';
+import { startServer } from './start-server.mjs';
 
-const { values } = parseArgs({ options: { runs: { type: 'string', default: '9' }, journal: { type: 'boolean' } } });
+const { values } = parseArgs({
+  options: { runs: { type: 'string', default: '9' }, journal: { type: 'boolean' }, against: { type: 'string' } },
+});
 const runs = Number(values.runs);
 const root = new URL('../..', import.meta.url).pathname;
 const folder = mkdtempSync(join(tmpdir(), 'mcp-proxmox-bench-'));
@@ -27,37 +31,6 @@ const SIZES = [
 ];
 
 const median = (list) => [...list].sort((a, b) => a - b)[Math.floor(list.length / 2)];
-
-function residentMiB(pid) {
-  const kib = /VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1];
-  return Math.round(Number(kib) / 1024);
-}
-
-/** Starts a server over stdio, lists its tools and calls `tool` if given. Times are in milliseconds since the start. */
-async function start(file, env, tool) {
-  const began = performance.now();
-  const child = spawn(process.execPath, [file], { cwd: folder, env, stdio: ['pipe', 'pipe', 'inherit'] });
-  const answers = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
-  const ask = async (id, method, params) => {
-    child.stdin.write(`${JSON.stringify({ jsonrpc: '2.0', id, method, params })}\n`);
-    const { value } = await answers.next();
-    const { result, error } = JSON.parse(value);
-    if (result === undefined || result.isError) throw new Error(JSON.stringify(error ?? result));
-    return { ms: performance.now() - began, result };
-  };
-  try {
-    const clientInfo = { name: 'bench', version: '1' };
-    const hello = await ask(1, 'initialize', { protocolVersion: '2025-06-18', capabilities: {}, clientInfo });
-    child.stdin.write(`${JSON.stringify({ jsonrpc: '2.0', method: 'notifications/initialized' })}\n`);
-    const list = await ask(2, 'tools/list');
-    const listed = { hello: hello.ms, list: list.ms, rss: residentMiB(child.pid), bytes: JSON.stringify(list.result).length };
-    if (tool === undefined) return listed;
-    const answer = await ask(3, 'tools/call', { name: tool, arguments: {} });
-    return { ...listed, answer: answer.ms, rssAfter: residentMiB(child.pid) };
-  } finally {
-    child.kill();
-  }
-}
 
 async function measureStart(cluster) {
   await bundle('hello', join(root, 'dev/bench/hello-world.ts'), folder, { minify: true });
@@ -73,8 +46,8 @@ async function measureStart(cluster) {
   const pairs = [];
   // The first run only warms up and isn't counted.
   for (let run = 0; run <= runs; run += 1) {
-    const sdk = await start(join(folder, 'hello.mjs'), env);
-    const ours = await start(join(root, 'dist/mcp-proxmox.mjs'), env, 'list_guests');
+    const sdk = await startServer(folder, join(folder, 'hello.mjs'), env);
+    const ours = await startServer(folder, join(root, 'dist/mcp-proxmox.mjs'), env, 'list_guests');
     if (run > 0) pairs.push({ sdk, ours });
   }
   const ratio = (of, to) => median(pairs.map(({ ours, sdk }) => ours[of] / sdk[to])).toFixed(2);
@@ -119,8 +92,10 @@ async function printOtherTables() {
 }
 
 try {
-  if (!values.journal) await printOtherTables();
-  console.log(['', ...(await journalRows(folder, runs))].join('\n'));
+  if (values.against === undefined) {
+    if (!values.journal) await printOtherTables();
+    console.log(['', ...(await journalRows(folder, runs))].join('\n'));
+  } else console.log((await sideBySideRows(folder, runs, root, resolve(values.against))).join('\n'));
 } finally {
   for (const cluster of clusters) cluster.stop();
   rmSync(folder, { recursive: true, force: true });

@@ -5,13 +5,17 @@ import { bundle } from './bundle.mjs';
 const root = new URL('../..', import.meta.url).pathname;
 
 /** Starts a demo cluster in its own process; `counts` returns the number of requests. */
-export async function startCluster(folder, options) {
-  await bundle('cluster', join(root, 'dev/bench/cluster.ts'), folder);
-  const child = fork(join(folder, 'cluster.mjs'), [JSON.stringify(options)]);
+export async function startCluster(folder, options, script = 'cluster') {
+  await bundle(script, join(root, `dev/bench/${script}.ts`), folder);
+  const child = fork(join(folder, `${script}.mjs`), [JSON.stringify(options)]);
   const message = () =>
     new Promise((resolve, reject) => {
-      child.once('message', resolve);
-      child.once('exit', (code) => reject(new Error(`the cluster ended with ${code}`)));
+      const fail = (code) => reject(new Error(`the cluster ended with ${code}`));
+      child.once('exit', fail);
+      child.once('message', (reply) => {
+        child.off('exit', fail);
+        resolve(reply);
+      });
     });
   const facts = await message();
   const counts = () => {
