@@ -3,8 +3,9 @@
 import { formatBytes, formatDuration, formatPercent } from '../../answer/units.ts';
 import { highPressure } from '../../pve/guests/get-guest-status.ts';
 import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
+import { isClockOff } from '../../time/clock-tolerance.ts';
 import { MINUTE } from '../../time/durations.ts';
-import { isClockOff } from './read-guest-agent.ts';
+import type { Symptom } from '../health/subject/subject.ts';
 import type { GuestDetails } from './read-guest-details.ts';
 
 /** A kernel keeps some memory for itself: a large share of a small VM's, or a small share of a large one's. */
@@ -38,6 +39,7 @@ export function littleDiskTraffic({ live, agent }: Pick<GuestDetails, 'live' | '
 
 export interface Figure {
   readonly text: string;
+  readonly symptom: Symptom;
   /** True if guests that work well have it too, so that it leads only if nothing else does. */
   readonly isSlight?: boolean;
 }
@@ -48,15 +50,18 @@ export function notableFigures({ live, agent }: Pick<GuestDetails, 'live' | 'age
   const seen = memorySeen(live);
   const waits = live && highPressure(live);
   const ahead = agent?.clockAhead ?? 0;
-  const waitsFor = (what: string, share: number | undefined) =>
-    share && { text: `it waits for ${what} ${formatPercent(share)} of the time`, isSlight: share < HEAVY_PRESSURE };
+  const waitsFor = (what: string, share: number | undefined, symptom: Symptom) =>
+    share && { text: `it waits for ${what} ${formatPercent(share)} of the time`, symptom, isSlight: share < HEAVY_PRESSURE };
   const clock = `its clock is ${formatDuration(Math.abs(ahead))} ${ahead > 0 ? 'ahead of' : 'behind'} the cluster's`;
-  return [
-    isClockOff(ahead) && { text: clock, isSlight: Math.abs(ahead) < FAR_OFF },
-    seen && { text: `it sees only ${formatBytes(seen)} of its ${formatBytes(live?.balloon ?? 0)} of memory` },
-    balloon && { text: `ballooning leaves it ${formatBytes(balloon)} of its ${formatBytes(live?.maxMem ?? 0)}` },
-    waitsFor('memory', waits?.pressure_memory),
-    waitsFor('IO', waits?.pressure_io),
-    waitsFor('CPU', waits?.pressure_cpu),
-  ].filter((figure) => typeof figure === 'object');
+  const isSlight = Math.abs(ahead) < FAR_OFF;
+  const ofMemory = (text: string): Figure => ({ text, symptom: 'self-evident' });
+  const figures: readonly (Figure | false | 0 | undefined)[] = [
+    isClockOff(ahead) && { text: clock, isSlight, symptom: isSlight ? 'clock' : 'infrastructure' },
+    seen && ofMemory(`it sees only ${formatBytes(seen)} of its ${formatBytes(live?.balloon ?? 0)} of memory`),
+    balloon && ofMemory(`ballooning leaves it ${formatBytes(balloon)} of its ${formatBytes(live?.maxMem ?? 0)}`),
+    waitsFor('memory', waits?.pressure_memory, 'self-evident'),
+    waitsFor('IO', waits?.pressure_io, 'infrastructure'),
+    waitsFor('CPU', waits?.pressure_cpu, 'self-evident'),
+  ];
+  return figures.filter((figure) => typeof figure === 'object');
 }

@@ -56,10 +56,12 @@ const Findings = z.array(z.object({ id: z.string(), severity: z.string() })).def
 async function ask(cluster: SmallCluster, changes: object = {}, args: object = {}) {
   const responses: Record<string, unknown> = { ...responsesOf({ storages: [DUMPS], ...cluster }, NOW), ...USUAL, ...changes };
   const sent = new Set<string>();
+  const requests = new Set<string>();
   const { session } = stubCall((path, params, query) => {
     const filled = path.replace(/\{(\w+)\}/g, (_, name) => String(params[name]));
     sent.add(filled);
-    if (path.endsWith('/time')) return { time: Math.floor(Date.now() / 1000) };
+    requests.add(`${filled} ${Object.keys(query)}`);
+    if (path.endsWith('/time')) return responses[filled] ?? { time: Math.floor(Date.now() / 1000) };
     if (path === '/access/permissions') return { [String(query['path'] ?? '/')]: PRIVILEGES };
     return query['typefilter'] === undefined ? (responses[filled] ?? []) : [];
   });
@@ -68,7 +70,7 @@ async function ask(cluster: SmallCluster, changes: object = {}, args: object = {
   const { text } = await answer('text');
   const { structured = {} } = await answer('structured');
   const alarms = Findings.parse(structured['findings']).filter(({ severity }) => severity !== 'info');
-  return { text, structured, alarms: alarms.map(({ id }) => id), paths: [...sent] };
+  return { text, structured, alarms: alarms.map(({ id }) => id), paths: [...sent], requests: requests.size };
 }
 
 /** The inventory, with these fields in the rows of its nodes. */
@@ -144,6 +146,51 @@ describe('what it rests on', () => {
       ...(iface === broken ? [] : [{ iface: `eno${at}`, type: 'eth', active: 1, exists: 1 }]),
     ]);
     expect((await ask({ guests: { 100: onTank } }, { '/nodes/n1/network': network })).alarms).toEqual(ids);
+  });
+});
+
+describe('a small problem costs few requests', () => {
+  const cluster = { guests: { 100: { config: { ...onTank.config, agent: '1' } }, ...neighbours(20) } };
+  const clock = (ahead: number) => ({
+    '/nodes/n1/qemu/100/agent/get-osinfo': { result: {} },
+    '/nodes/n1/qemu/100/agent/get-time': { result: (Date.now() + 1000 * ahead) * 1e6 },
+  });
+  const live = (fields: object) => ({ '/nodes/n1/qemu/100/status/current': { status: 'running', ...fields } });
+
+  test.each([
+    ['a clock that is a minute off', () => clock(60), 1, 0],
+    ['a clock that is an hour off', () => clock(3_600), 10, 1],
+    ['a balloon', () => live({ balloon: GIB, maxmem: 4 * GIB }), 1, 0],
+    ['a wait for CPU', () => live({ pressurecpusome: 60 }), 1, 0],
+    ['a wait for IO', () => live({ pressureiosome: 60 }), 10, 1],
+    ['a node under load', () => ({ '/nodes/n1/status': { ...STATUS, loadavg: ['40', '40', '40'] } }), 10, 1],
+  ])('%s', async (_, changes, more, costly) => {
+    const healthy = await ask(cluster, clock(0));
+    const { requests, paths } = await ask(cluster, { ...clock(0), ...changes() });
+    expect([requests - healthy.requests, paths.filter(isCostly).length]).toEqual([more, costly]);
+  });
+
+  test("a guest's clock leads to its node's clock, and that to the time service", async () => {
+    const node = {
+      '/nodes/n1/time': { time: Math.floor(Date.now() / 1000) + 60 },
+      '/nodes/n1/services': [{ service: 'chrony', state: 'dead', 'active-state': 'inactive', 'unit-state': 'enabled' }],
+    };
+    const { alarms, paths } = await ask(cluster, { ...clock(60), ...node });
+    expect(alarms.toSorted()).toEqual(['PVE-N10', 'PVE-N11']);
+    expect(paths.filter(isCostly)).toEqual(['/nodes/n1/services']);
+  });
+
+  test('a wrong setting explains itself, but not a failed task beside it', async () => {
+    const guests = { 100: { config: { scsi0: 'tank:vm-100-disk-0,cache=unsafe', onboot: 1 } }, ...neighbours(20) };
+    const alone = await ask({ guests });
+    const withTask = await ask({ guests }, failedTask('qmsnapshot', 'got timeout'));
+    expect(alone.alarms).toEqual(['PVE-G27']);
+    expect([alone, withTask].map(({ paths }) => paths.filter(isCostly).length)).toEqual([0, 21]);
+  });
+
+  test("a broken pool is graded by its own node's guests", async () => {
+    const { paths } = await ask({ guests: { 100: onTank, 101: {}, 102: { node: 'n2' } } }, pools('DEGRADED'));
+    expect(paths.filter((path) => path.endsWith('/config'))).toEqual(['/nodes/n1/qemu/101/config']);
   });
 });
 

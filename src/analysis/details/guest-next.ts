@@ -40,6 +40,7 @@ export function guestNext(review: GuestReview): readonly Words[] {
     ...ofJournal,
     ...stepToAdvice(fault),
     see('get_incident_timeline', `vmid=${guest.vmid} since=${RECENT / DAY}d shows who changed what.`),
+    ...(examination.symptoms.includes('unexplained') ? [] : costlyChecksSteps(review).slice(0, 1)),
   ];
   const isFirstForItsTool = (step: Words): boolean => steps.find((other) => toolOf(other) === toolOf(step)) === step;
   const optional = [

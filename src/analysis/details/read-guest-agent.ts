@@ -18,6 +18,7 @@ import {
 import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readVmAddresses } from '../../pve/guests/read-guest-network.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { isClockOff } from '../../time/clock-tolerance.ts';
 
 /** Data from the guest agent. Any value may be missing. */
 export interface AgentReport {
@@ -97,13 +98,6 @@ async function readClockUnasked(call: Call, guest: Guest): Promise<Reading<numbe
   return clock.problems.every((problem) => problem.kind === 'upstream' || isNotApplicable(problem))
     ? complete(clock.data)
     : clock;
-}
-
-/** A clock that is less than this many seconds off isn't worth showing unasked. */
-const CLOCK_TOLERANCE = 30;
-
-export function isClockOff(clockAhead = 0): boolean {
-  return Math.abs(clockAhead) >= CLOCK_TOLERANCE;
 }
 
 function report(state: AgentReport['state'], facts: Partial<Omit<AgentReport, 'state'>> = {}): AgentReport {

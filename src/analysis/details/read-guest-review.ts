@@ -112,17 +112,19 @@ async function readAround(call: Call, evidence: GuestEvidence, examination: Subj
 
 function examine(call: Call, evidence: GuestEvidence, journal: GuestJournal | undefined): Promise<Reading<SubjectExamination>> {
   const { guest, inventory, details, start, failed, logged, figures, loop, lastChange, history } = evidence;
-  const showsTrouble =
-    failed.length + figures.length > 0 ||
+  const isUnexplained =
+    failed.length > 0 ||
     start?.failure !== undefined ||
     logged.some(isSerious) ||
     loop !== undefined ||
     wentDownUnasked(lastChange) ||
     history.some(({ observation }) => observation.isSevere) ||
     [...(journal?.own ?? []), ...(journal?.below ?? [])].some(isSymptom);
+  const symptoms = figures.map(({ symptom }) => symptom);
+  if (isUnexplained) symptoms.push('unexplained');
   // A journal that didn't come in time isn't waited for again.
   const known = { ...factsOfGuest(guest, inventory, details, start), ...(journal === undefined && { journal: NOT_READ }) };
-  return examineSubject(call, inventory, { guest, needs: needsOfGuest(guest, details.config), showsTrouble, known });
+  return examineSubject(call, inventory, { guest, needs: needsOfGuest(guest, details.config), symptoms, known });
 }
 
 async function readJournalOf(call: Call, digest: Digest, evidence: GuestEvidence, since: number): Promise<Reading<GuestJournal>> {

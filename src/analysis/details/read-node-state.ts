@@ -48,7 +48,7 @@ export async function readNodeState(
   const examined = await examineSubject(call, aged, {
     isNode: true,
     needs: { node: name, storages: 'all' },
-    showsTrouble: waitsNow,
+    symptoms: waitsNow ? ['infrastructure'] : [],
     known: clock && { clocks: { data: new Map([[name, clock]]), omissions: [] } },
   });
 

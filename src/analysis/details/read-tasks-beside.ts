@@ -8,7 +8,7 @@ import type { SubjectExamination } from '../health/subject/examine-subject.ts';
 import type { GuestQuestion } from './read-guest-details.ts';
 
 /**
- * Reads the running tasks of a guest's node that aren't its own, but can hold it up: all of them if something is wrong, and the
+ * Reads the running tasks of a guest's node that aren't its own, but can hold it up: all of them if more than its clock is wrong, and the
  * start of all guests if it is still waiting for its turn. Otherwise it sends no request.
  *
  * Source: GET /nodes/{node}/tasks?source=active.
@@ -16,17 +16,18 @@ import type { GuestQuestion } from './read-guest-details.ts';
 export async function readTasksBeside(
   call: Call,
   { guest, details: { config, tasks } }: GuestQuestion,
-  { isWrong }: SubjectExamination,
+  { symptoms }: SubjectExamination,
 ): Promise<Reading<readonly Task[]>> {
   const { node } = guest;
+  const mayBeHeldUp = symptoms.some((symptom) => symptom !== 'clock');
   const mayBeWaiting = guest.status === 'stopped' && startsByItself(config, guest);
-  if (tasks === undefined || !(isWrong || mayBeWaiting)) return withGaps([]);
+  if (tasks === undefined || !(mayBeHeldUp || mayBeWaiting)) return withGaps([]);
   const active = await attempt({ node }, async () =>
     parseTasks((await call.get('/nodes/{node}/tasks', { node }, { source: 'active' })).data),
   );
   const others = (active.data ?? []).filter((task) => isAtWork(task) && !tasks.some(({ upid }) => upid === task.upid));
   return withGaps(
-    others.filter((task) => isWrong || does(task, 'start-all')),
+    others.filter((task) => mayBeHeldUp || does(task, 'start-all')),
     active,
   );
 }

@@ -40,7 +40,7 @@ export async function examineOperations(
 ): Promise<Reading<Examined>> {
   const needs = await readNeedsByNode(call, inventory, operations);
   const readings = await Promise.all(
-    needs.data.map((ofNode) => examineSubject(call, inventory, { needs: { ...ofNode, withoutNode }, showsTrouble: true })),
+    needs.data.map((ofNode) => examineSubject(call, inventory, { needs: { ...ofNode, withoutNode }, symptoms: ['unexplained'] })),
   );
   const examinations = readings.map(({ data }) => data);
   const gaps = mergeGaps(needs, ...readings);

@@ -11,23 +11,24 @@ import { type Dependencies, readDependencies } from '../../../pve/needs/read-dep
 import { sparingWorkers } from '../../../pve/needs/spare-workers.ts';
 import type { Check } from '../checks/define-check.ts';
 import { FACT_NAMES, type FactName, type HealthFacts } from '../facts/catalog.ts';
-import { causeChecksOf, factsOf, judgeHealth } from '../judge.ts';
+import { causeChecksOf, factsOf, type HealthVerdict, judgeHealth } from '../judge.ts';
 import type { Unchecked } from '../missing-data.ts';
 import { NO_BUDGET } from '../read/budget.ts';
 import type { Fact, HealthBase } from '../read/define-fact.ts';
 import { readHealthFacts } from '../read/read-facts.ts';
 import { readAcceptedEntries } from '../read-accepted.ts';
 import { compareAdvice } from '../select-checks.ts';
-import { readOtherGuests, withOtherGuests } from './other-guests.ts';
-import { checksFor, concerns, isFault, isOverdue, isPressing, type Subject } from './subject.ts';
-import { type When, whenToRead } from './when-to-read.ts';
+import { otherGuestsFor, readOtherGuests, withOtherGuests } from './other-guests.ts';
+import { checksFor, concerns, type Subject, type Symptom, symptomOf } from './subject.ts';
+import { isDue, whenToRead } from './when-to-read.ts';
 
 export interface SubjectExamination {
   readonly subject: Subject;
   readonly dependencies: readonly Dependency[];
   /** Those that haven't been accepted, worst first. */
   readonly findings: readonly Judged[];
-  /** Whether something is wrong, so that the costly checks ran too. */
+  readonly symptoms: readonly Symptom[];
+  /** Whether it has any symptom. */
   readonly isWrong: boolean;
   /** The checks that ran. */
   readonly run: readonly Check[];
@@ -40,7 +41,7 @@ const FREE: readonly FactName[] = ['nodes', 'guests', 'storageMap', 'cpuUse'];
 export const NOT_READ: Fact<never> = { data: undefined, omissions: [{ why: 'not needed for this answer', skipped: 'asked' }] };
 
 /**
- * A first look runs the checks with the facts that they can't do without, and a second adds the costly ones if something is wrong.
+ * A first look runs the checks with the facts that they can't do without, and each new symptom adds those that can explain it.
  * The checks that have found something then get all their facts, so that they grade it as in check_health.
  */
 export async function examineSubject(
@@ -66,25 +67,27 @@ export async function examineSubject(
     return { ...verdict, findings: verdict.findings.filter((found) => concerns(found, subject, list)) };
   }
 
-  async function look(times: readonly When[]) {
-    const skipped = FACT_NAMES.filter((name) => !(name in known) && !times.includes(when[name] ?? 'at once'));
+  async function look(symptoms: readonly Symptom[]): Promise<HealthVerdict & Pick<SubjectExamination, 'symptoms'>> {
+    const skipped = FACT_NAMES.filter((name) => !(name in known) && !isDue(when[name], symptoms));
     const checks = checksFor(subject).filter((check) => essentialFacts(check).every((name) => !skipped.includes(name)));
     const needed = [...FREE, ...checks.flatMap(({ needs, also }) => [...needs, ...also])];
     const given = { ...Object.fromEntries(skipped.map((name) => [name, NOT_READ])), ...known };
     const facts = await readFacts(assumingFullView(call), needed, { base, subject, given, isFirstLook: true });
-    return judge(checks, facts);
+    const verdict = judge(checks, facts);
+    const all = [...symptoms, ...verdict.findings.flatMap((found) => symptomOf(found, subject) ?? [])];
+    return skipped.some((name) => isDue(when[name], all)) ? look(all) : { ...verdict, symptoms: all };
   }
 
-  const first = await look(['at once']);
-  const isWrong = subject.showsTrouble === true || first.findings.some((found) => isPressing(found, subject) || isOverdue(found));
-  const screened = isWrong ? await look(['at once', 'if wrong']) : first;
+  const screened = await look(subject.symptoms ?? []);
+  const { symptoms, run } = screened;
 
   const hasFound = (check: Check): boolean => screened.findings.some((found) => found.check === check);
-  const checks = screened.run.filter((check) => hasFound(check) || check.needs.includes('peers'));
+  const checks = run.filter((check) => hasFound(check) || check.needs.includes('peers'));
   const needed = factsOf([...checks, ...causeChecksOf(checks, acceptances)]);
+  const guests = otherGuestsFor(checks, screened.findings, inventory);
   const [facts, others] = await Promise.all([
     readBase(call, base, needed).then((seen) => readFacts(call, ['nodes', ...needed], { base: seen, subject, given: known })),
-    needsOtherGuests(checks, screened.findings) ? readOtherGuests(call, inventory, subject) : undefined,
+    guests && readOtherGuests(call, guests, subject),
   ]);
   const verdict = judge(checks, others === undefined ? facts : withOtherGuests(facts, others));
 
@@ -95,14 +98,8 @@ export async function examineSubject(
   const findings = groupsOf(verdict.findings).flatMap(({ members }) => members);
   // The checks that compare a guest with the others report these gaps themselves.
   const ofOthers = subject.guest === undefined ? (others ?? NO_GAPS) : NO_GAPS;
-  return withGaps({ subject, dependencies: list, findings, isWrong, run: screened.run, unchecked }, dependencies, ofOthers);
-}
-
-/** The grade of a fault in a storage, a pool or a bridge depends on the guests that use it. */
-function needsOtherGuests(checks: readonly Check[], findings: readonly Judged[]): boolean {
-  const faulty = checks.filter((check) => findings.some((found) => found.check === check && isFault(found)));
-  const shared = factsOf(faulty.filter(({ about, area }) => about !== 'guest' || area === 'nodes'));
-  return factsOf(checks).has('peers') || shared.has('details') || shared.has('storageMap');
+  const isWrong = symptoms.length > 0;
+  return withGaps({ subject, dependencies: list, findings, symptoms, isWrong, run, unchecked }, dependencies, ofOthers);
 }
 
 /** How a check that compares with a guest's neighbours grades its finding can't be told without them. */

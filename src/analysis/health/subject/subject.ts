@@ -1,6 +1,7 @@
 /** The one thing that an answer is about, and which checks and findings concern it. */
 
 import type { Area, CheckInfo, Found } from '../../../findings/check.ts';
+import type { CheckId } from '../../../findings/check-ids.ts';
 import { CLUSTER, type FindingTarget, vmidsOf } from '../../../findings/finding.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import type { Dependency } from '../../../pve/needs/dependencies.ts';
@@ -9,6 +10,15 @@ import { healthChecks } from '../checks/catalog.ts';
 import type { Check } from '../checks/define-check.ts';
 import type { HealthFacts } from '../facts/catalog.ts';
 
+/**
+ * What is wrong, going by where its cause can lie.
+ * - `self-evident`: in what was read already, as with a wrong setting or a limit that was reached
+ * - `clock`: in its node's clock
+ * - `infrastructure`: in its node or its storages
+ * - `unexplained`: anywhere, also in another guest
+ */
+export type Symptom = 'self-evident' | 'clock' | 'infrastructure' | 'unexplained';
+
 export interface Subject {
   /** What it rests on. A task or a storage has nothing else. */
   readonly needs: Needs;
@@ -16,8 +26,8 @@ export interface Subject {
   readonly guest?: Guest | undefined;
   /** True if it is the node itself. */
   readonly isNode?: boolean | undefined;
-  /** True if anything but the checks shows that something is wrong with it, such as a failed task. */
-  readonly showsTrouble?: boolean | undefined;
+  /** What the answer has seen besides the checks' findings, such as a failed task. */
+  readonly symptoms?: readonly Symptom[] | undefined;
   /** The facts that the answer has read in its own way. It reports their gaps itself. */
   readonly known?: Partial<HealthFacts> | undefined;
 }
@@ -27,6 +37,9 @@ const INFRASTRUCTURE: ReadonlySet<Area> = new Set(['cluster', 'nodes', 'storage'
 
 /** These say what would happen if a node failed, not what is wrong now. */
 const FAILOVER: ReadonlySet<CheckInfo> = new Set(healthChecks.filter(({ needs }) => needs.includes('placement')));
+
+/** A guest's full file systems and wrong settings. */
+const SELF_EVIDENT: ReadonlySet<string> = new Set<CheckId>(['PVE-G03', 'PVE-G28', 'PVE-G21', 'PVE-G27', 'PVE-G36', 'PVE-G39']);
 
 /** The checks whose findings can concern the subject or what it rests on. */
 export function checksFor({ guest, isNode = false }: Subject): readonly Check[] {
@@ -53,8 +66,18 @@ export function isPressing(found: Found, subject: Subject): boolean {
 }
 
 /** Whether a backup or a replica that should have been made wasn't. The cause can be a service of the node. */
-export function isOverdue({ check, severity }: Found): boolean {
+function isOverdue({ check, severity }: Found): boolean {
   return severity !== 'info' && check.stake === 'copy' && check.isTransient === true;
+}
+
+/** Undefined if the finding is no reason to read further. */
+export function symptomOf(found: Found, subject: Subject): Symptom | undefined {
+  if (isOverdue(found)) return 'infrastructure';
+  if (!isPressing(found, subject)) return undefined;
+  const { id, area, gauge } = found.check;
+  if (SELF_EVIDENT.has(id) || gauge === 'cpu' || gauge === 'memory') return 'self-evident';
+  const isOfGuest = found.finding.on.vmid !== undefined;
+  return INFRASTRUCTURE.has(area) && !isOfGuest ? 'infrastructure' : 'unexplained';
 }
 
 /** Whether a finding is about the subject itself. One about a pool also names the guests on it, but isn't theirs. */
