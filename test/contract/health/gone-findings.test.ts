@@ -43,6 +43,7 @@ test.each<[string, string, GivenFacts, string]>([
   ['PVE-S03', 'the storage is removed', { storages: [] }, 'no_longer_listed'],
   ['PVE-G01', 'the guest is unlocked and off', { guestStates: [guest(100, { status: 'stopped' })] }, 'resolved'],
   ['PVE-G03', 'the container is off', { guestStates: [guest(200, { type: 'lxc', disk: 0, maxDisk: 9 })] }, 'unchecked'],
+  ['PVE-G20', "another guest can't be read", { details: details({ guest: guest(999) }) }, 'resolved'],
   ['PVE-G23', 'the guest is off', { details: details(detail(guest(100, { status: 'stopped' }), {})) }, 'unchecked'],
   ['PVE-G24', "the storage's state is unknown", notReported('PVE-G24'), 'unchecked'],
   ['PVE-G29', "the storage isn't listed", { volumes: unlisted }, 'unchecked'],

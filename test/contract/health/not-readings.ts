@@ -38,17 +38,17 @@ const BY_CHECK: Readonly<Record<string, readonly string[]>> = {
   'PVE-D01': ['smart.health'],
   'PVE-G24': ['storages.state'],
   'PVE-H10': ['guests.status'],
-  // Removing the guest, the disk or its backups is a repair.
-  'PVE-G20': ['details'],
-  'PVE-G31': ['details'],
-  'PVE-G32': ['details'],
+  // Removing the guest, the disk or its backups is a repair, and a configuration that can't be read leaves a gap.
+  'PVE-G20': ['details', 'details.config'],
+  'PVE-G31': ['details', 'details.config'],
+  'PVE-G32': ['details', 'details.config'],
   'PVE-D08': ['disks'],
   'PBS-S03': ['serverJobs.groups.group.lastFinished'],
   'PBS-S04': ['serverJobs.groups.group.lastFinished'],
   // Only with a gap.
   'PVE-B16': ['details.config'],
   // Not guarded: these checks skip a part that lacks the value, and judge the rest.
-  'PVE-S07': ['details.config.disks.size'],
+  'PVE-S07': ['details.config', 'details.config.disks.size'],
   'PVE-G12': ['snapshots.snapshots.snapshots.time'],
   'PVE-B15': ['backups.backups.time'],
   'PVE-V05': ['versions.runningKernel', 'versions.newestKernel'],

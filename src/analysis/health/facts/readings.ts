@@ -31,9 +31,6 @@ const GUEST_STATE = perGuest(({ status, disk, maxDisk }: Guest) => ({
   space: disk !== 0 && shareOf(disk, maxDisk),
 }));
 const STORAGE_STATE = perStorage((_, { state }) => ({ state, health: state !== 'inactive' }));
-const ALL_CONFIGS: Source<unknown> = whole((_, { facts }) => ({
-  state: [...(facts.details.data?.values() ?? [])].map(({ config }) => config),
-}));
 
 export const READINGS: { readonly [K in FactName]?: Source<FactData[K]> } = {
   membership: whole(({ clustered, quorate, members }) => ({
@@ -104,8 +101,6 @@ export const READINGS: { readonly [K in FactName]?: Source<FactData[K]> } = {
     objects: ({ byGuest }, { guests }) => guests.map(({ vmid }) => ({ name: String(vmid), state: byGuest.has(vmid) })),
   },
   undelivered: whole((_, { facts }) => ({ state: facts.lastRuns.data?.logs.length !== 0 })),
-  fullScan: ALL_CONFIGS,
-  peers: ALL_CONFIGS,
 
   ha: {
     objects: ({ status }) => [
@@ -131,10 +126,10 @@ export const READINGS: { readonly [K in FactName]?: Source<FactData[K]> } = {
   serverSnapshots: { objects: (reports) => reports.flatMap(groupReadings) },
 
   ...alike(NODE_SETTINGS, ['dns', 'updates', 'repositories', 'nodeFirewalls']),
-  ...alike(COMPLETE, ['nodes', 'everyNode', 'release', 'guests', 'allGuests', 'definitions', 'allStorages', 'sdn']),
+  ...alike(COMPLETE, ['nodes', 'everyNode', 'release', 'guests', 'allGuests', 'fullScan', 'peers', 'definitions', 'allStorages']),
   ...alike(COMPLETE, ['jobs', 'failedRuns', 'backups', 'backupDetails', 'serverBackups', 'unreadServers', 'placement']),
   ...alike(COMPLETE, ['running', 'ended', 'lastStarts', 'crashes', 'journal', 'notifications', 'metricServers']),
-  ...alike(COMPLETE, ['access', 'users', 'clusterFirewall', 'vnetFirewalls', 'securityGroups', 'everyFirewall']),
+  ...alike(COMPLETE, ['access', 'users', 'clusterFirewall', 'vnetFirewalls', 'securityGroups', 'everyFirewall', 'sdn']),
 };
 
 function alike<K extends FactName>(source: Source<FactData[K]>, facts: readonly K[]): object {
