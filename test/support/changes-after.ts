@@ -15,7 +15,7 @@ import { type GivenFacts, guest, NOW } from './health-facts.ts';
 const by = checkContext(NOW * 1000, {});
 
 /** A fact that is given as undefined has timed out. One that is left out plays no part. */
-export function runOn(checks: readonly Check[], given: GivenFacts, guests: readonly Guest[] = []): HealthRun {
+function runOn(checks: readonly Check[], given: GivenFacts, guests: readonly Guest[] = []): HealthRun {
   const entries = FACT_NAMES.map((name) => {
     const omission = name in given ? { why: 'no response', kind: 'timeout' } : { why: 'not given', skipped: 'asked' };
     return [name, { data: given[name], omissions: given[name] === undefined ? [omission] : [] }];
